@@ -36,14 +36,16 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
   const purpose = named('purpose');
   // The actor changes the meaning: "allows life support" differs from "allows the patient's agent: life
   // support".
-  const who = objectsOf(provision['actor']).map((actor) =>
-    joinPhrases(
-      [
-        nonEmptyText(at(actor['role'], 'text')) ?? nonEmptyText(at(actor['role'], 'coding', 'display')),
-        referenceText(actor['reference'], consent, context),
-      ],
-      ' ',
-    ),
+  const who = objectsOf(provision['actor']).map(
+    (actor) =>
+      joinPhrases(
+        [
+          nonEmptyText(at(actor['role'], 'text')) ?? nonEmptyText(at(actor['role'], 'coding', 'display')),
+          referenceText(actor['reference'], consent, context),
+        ],
+        ' ',
+      ) ||
+      (referenceKeyOf(actor['reference']) ?? keyedPhrase('unnamed')),
   );
   const decided = isEmptyPhrase(named('code', 'class'))
     ? joinPhrases([named('action'), things, purpose])
@@ -68,6 +70,8 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
   const inner = objectsOf(provision['provision']).flatMap((one) => decisionsOf(one, consent, context));
   // The outermost period is shown as the consent's time.
   const period = provision === consent['provision'] ? '' : fhirPeriodText(provision['period'], 'from-date');
+  if (type === 'permit' && isEmptyPhrase(own) && !isEmptyPhrase(period))
+    return [keyedPhrase('allows', { what: period }), ...inner];
   return uniquePhrases([[own, period].some(isEmptyPhrase) ? own : [own, ' (', period, ')'], ...inner]);
 }
 
