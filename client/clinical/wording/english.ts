@@ -213,6 +213,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   // Times.
   'at-age': 'at {age}',
   recorded: 'recorded {date}',
+  onset: 'onset {time}',
   until: 'until {end}',
   since: 'since {start}',
   'from-date': 'from {start}',

@@ -7,7 +7,7 @@ import {
   isBareCode,
 } from '../../datatypes/codeable-concept.ts';
 import { absenceStatement } from '../../meaning/absence.ts';
-import { asRecordedDate } from './condition.ts';
+import { asOnset, asRecordedDate } from './condition.ts';
 import { displayTimeAt } from '../../meaning/element.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { plainText } from '../../datatypes/narrative.ts';
@@ -118,6 +118,6 @@ export const allergyRule: DisplayRule = (allergy, { language }) => {
       course.unknown,
     ],
     value: reactions,
-    time: onset ?? lastTime ?? recorded,
+    time: asOnset(onset) ?? lastTime ?? recorded,
   };
 };

@@ -10,7 +10,7 @@ import { timePhrase } from '../line.ts';
 import type { DisplayRule } from './rule.ts';
 import { displayTimeAt, type DisplayTime } from '../../meaning/element.ts';
 import type { DisplayMessageKey } from '../../wording/english.ts';
-import { joinPhrases, keyedPhrase } from '../../wording/phrase.ts';
+import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { conditionStanding } from '../../meaning/standing.ts';
 
 /** For each verification status: the label before the condition, and the status's own name shown after it. */
@@ -23,7 +23,7 @@ const CERTAINTY: Readonly<Record<string, readonly [label: DisplayMessageKey, own
 
 /** The period from onset to abatement, with both ends as written. */
 function onsetToAbatement(onset: DisplayTime | null, abatement: DisplayTime | null): DisplayTime | null {
-  if (abatement === null) return onset;
+  if (abatement === null) return asOnset(onset);
   const dates = { start: onset?.start ?? null, end: abatement.end ?? abatement.start, text: null };
   if ((onset?.text ?? abatement.text) === null) return dates;
   // A text is shown in place of the dates, so it must include both ends.
@@ -66,6 +66,13 @@ export const conditionRule: DisplayRule = (condition, context) => {
       : asRecordedDate(displayTimeAt(condition, ['recordedDate'], language)),
   };
 };
+
+/** Labels a period as that of the onset, so that its end is not mistaken for a recovery. */
+export function asOnset(time: DisplayTime | null): DisplayTime | null {
+  if (time?.end == null || time.end === time.start) return time;
+  const when: Phrase = time.start === null ? ['≤ ', { date: time.end }] : timePhrase(time);
+  return { ...time, text: keyedPhrase('onset', { time: when }) };
+}
 
 /** Labels a date as the recording date, so that it is not mistaken for the onset. */
 export function asRecordedDate(time: DisplayTime | null): DisplayTime | null {

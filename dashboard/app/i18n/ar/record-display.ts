@@ -208,6 +208,7 @@ export const recordDisplayAr: DisplayMessages = {
 
   'at-age': 'في عمر {age}',
   recorded: 'سُجل في {date}',
+  onset: 'البداية {time}',
   until: 'حتى {end}',
   since: 'منذ {start}',
   'from-date': 'ابتداء من {start}',
