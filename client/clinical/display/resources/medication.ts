@@ -254,8 +254,12 @@ export const administrationRule: DisplayRule = (administration, context) => {
   const time = displayTimeAt(administration, ['effective'], context.language);
   const draft = drugDraft(administration, context, administration['dosage'], null);
   const isGiven = firstConceptCode(administration['status']) === 'completed';
-  // Wards record an omitted dose as a dose of zero.
-  const isNothing = decimalOf(at(administration, 'dosage', 'dose', 'value')) === 0;
+  const { dosage } = administration;
+  const rate = decimalOf(
+    at(dosage, 'rateQuantity', 'value') ?? at(dosage, 'rateRatio', 'numerator', 'value'),
+  );
+  // Wards record an omitted dose as a dose of zero. With a rate, it is the start of an infusion.
+  const isNothing = decimalOf(at(dosage, 'dose', 'value')) === 0 && !rate;
   const done = isNothing
     ? ({ standing: 'not-done', labels: [keyedPhrase('not-done')] } as const)
     : ({ standing: 'current', labels: [keyedPhrase('given')] } as const);
