@@ -24,8 +24,11 @@ const DEADLY = /anaphyla|shock|schock|\bchoc\b|angio.?(o?)edem|quincke|stevens|l
 
 /** The reactions, most severe first, in case the reader sees only the first. */
 export function allergyReactions(allergy: JsonObject, language: string): Phrase[] {
-  return objectsOf(allergy['reaction'])
-    .map((reaction) => {
+  const reactions = objectsOf(allergy['reaction']);
+  const substances = reactions.map(({ substance }) => conceptName(substance, language));
+  const hasSeveral = notSaidIn('', substances).length > 1;
+  return reactions
+    .map((reaction, i) => {
       const severity = severityOf(reaction);
       const description = plainText(reaction['description']);
       const signs = conceptNames(reaction['manifestation'], language);
@@ -37,6 +40,7 @@ export function allergyReactions(allergy: JsonObject, language: string): Phrase[
       return {
         rank:
           severity + (DEADLY.test(JSON.stringify([reaction['manifestation'], names])) ? SEVERITY.length : 0),
+        substance: hasSeveral ? substances[i] : '',
         text: joinPhrases([
           names,
           word === undefined ? '' : keyedPhrase(word as 'mild'),
@@ -45,8 +49,8 @@ export function allergyReactions(allergy: JsonObject, language: string): Phrase[
       };
     })
     .toSorted((a, b) => b.rank - a.rank)
-    .map(({ text }) => text)
-    .filter((text) => !isEmptyPhrase(text));
+    .filter(({ text }) => !isEmptyPhrase(text))
+    .map(({ substance, text }) => joinPhrases([substance, text], ': '));
 }
 
 /** Ranks the risk of the next exposure, for ordering allergies in the banner. */
