@@ -297,19 +297,31 @@ export const medicationRule: DisplayRule = (medication, context) => {
   };
 };
 
+function doseNumberPhrase(protocol: JsonObject): Phrase {
+  const [dose = '', series = ''] = ['doseNumber', 'seriesDoses'].map((member) =>
+    decimalText(protocol[`${member}PositiveInt`] ?? protocol[`${member}String`]),
+  );
+  if (dose === '') return '';
+  return series === '' ? keyedPhrase('dose', { dose }) : keyedPhrase('dose-of', { dose, series });
+}
+
 export const immunizationRule: DisplayRule = (immunization, context) => {
   const { language } = context;
   const absence = absenceStatement(immunization);
   if (absence !== undefined) return { kind: 'act', standing: 'excluded', statement: absence.text };
   const protocols = objectsOf(immunization['protocolApplied']);
-  const protocol = protocols[0] ?? {};
-  const [dose = '', series = ''] = ['doseNumber', 'seriesDoses'].map((member) =>
-    decimalText(protocol[`${member}PositiveInt`] ?? protocol[`${member}String`]),
-  );
   const vaccine = conceptName(immunization['vaccineCode'], language);
-  const against = joinPhrases(
-    uniquePhrases(protocols.flatMap((one) => conceptNames(one['targetDisease'], language))),
-  );
+  const diseasesOf = (some: readonly JsonObject[]): Phrase =>
+    joinPhrases(uniquePhrases(some.flatMap((one) => conceptNames(one['targetDisease'], language))));
+  const against = diseasesOf(protocols);
+  const byDose = Map.groupBy(protocols, (one) => JSON.stringify(doseNumberPhrase(one)));
+  const doses = [...byDose.values()].map((same) => {
+    const disease = isEmptyPhrase(vaccine) && byDose.size === 1 ? '' : diseasesOf(same);
+    return joinPhrases([
+      doseNumberPhrase(same[0] ?? {}),
+      isEmptyPhrase(disease) ? '' : keyedPhrase('against', { disease }),
+    ]);
+  });
   const reasons = joinPhrases(conceptNames(immunization['subpotentReason'], language));
   const reaction = objectsOf(immunization['reaction']).map(({ detail }) =>
     detail === undefined ? '' : referenceText(detail, immunization, context) || keyedPhrase('unnamed'),
@@ -322,12 +334,7 @@ export const immunizationRule: DisplayRule = (immunization, context) => {
       immunization['isSubpotent'] === true ? joinPhrases([keyedPhrase('subpotent'), reasons], ': ') : '',
       statusReasonPhrase(immunization, language),
       bodySitePhrase(immunization['site'], language),
-      dose === ''
-        ? ''
-        : series === ''
-          ? keyedPhrase('dose', { dose })
-          : keyedPhrase('dose-of', { dose, series }),
-      isEmptyPhrase(against) || isEmptyPhrase(vaccine) ? '' : keyedPhrase('against', { disease: against }),
+      joinPhrases(doses, '; '),
     ],
     value: joinPhrases(
       [
