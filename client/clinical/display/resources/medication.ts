@@ -323,8 +323,10 @@ export const immunizationRule: DisplayRule = (immunization, context) => {
     ]);
   });
   const reasons = joinPhrases(conceptNames(immunization['subpotentReason'], language));
-  const reaction = objectsOf(immunization['reaction']).map(({ detail }) =>
-    detail === undefined ? '' : referenceText(detail, immunization, context) || keyedPhrase('unnamed'),
+  const reaction = objectsOf(immunization['reaction']).map(({ detail, date }) =>
+    (detail ?? date) === undefined
+      ? ''
+      : referenceText(detail, immunization, context) || keyedPhrase('unnamed'),
   );
   return {
     kind: 'act',
