@@ -9,7 +9,6 @@ import { OBSERVATION_TIME_MEMBERS, referencedResults } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { statusRuleOf } from '../../meaning/status.ts';
-import { choiceText } from '../../datatypes/value.ts';
 import { attachedText } from '../../datatypes/attached-text.ts';
 import { reportDetails } from '../../meaning/specimen.ts';
 import { joinTexts } from '../../wording/columns.ts';
@@ -150,15 +149,25 @@ export const reportRule: DisplayRule = (report, context) => {
 };
 
 /** Renders questions with their answers and nested questions. */
-function answersOf(items: unknown, language: string, depth = 0): Phrase[] {
+function answersOf(items: unknown, response: JsonObject, context: RecordContext, depth = 0): Phrase[] {
   if (depth > 8) return [];
   return objectsOf(items).flatMap((item): Phrase[] => {
     const answers = objectsOf(item['answer']);
-    const values = joinPhrases(answers.map((answer) => choiceText(answer, 'value', language)));
-    const question = nonEmptyText(item['text']) ?? nonEmptyText(item['linkId']) ?? '';
-    const inner = [...answers.map((answer) => answer['item']), item['item']].flatMap((one) =>
-      answersOf(one, language, depth + 1),
+    const below = (parent: JsonObject): Phrase[] => answersOf(parent['item'], response, context, depth + 1);
+    const values = joinPhrases(
+      answers.map((answer) => {
+        const own = answers.length > 1 ? below(answer) : [];
+        return joinPhrases(
+          [
+            ...phrasesAt(answer, 'value[x]', context, response),
+            own.length === 0 ? '' : ['(', joinPhrases(own, '; '), ')'],
+          ],
+          ' ',
+        );
+      }),
     );
+    const question = nonEmptyText(item['text']) ?? nonEmptyText(item['linkId']) ?? '';
+    const inner = [...(answers.length > 1 ? [] : answers), item].flatMap(below);
     if (!isEmptyPhrase(values)) return [[question, ': ', values], ...inner];
     // The heading of a group may say whom or which side its answers are about.
     const isHeaded = inner.length > 0 && nonEmptyText(item['text']) !== undefined;
@@ -174,7 +183,7 @@ export const questionnaireRule: DisplayRule = (response, context) => {
     kind: 'document',
     ...status,
     statement: name ?? (isEmptyPhrase(form) ? keyedPhrase('questionnaire') : form),
-    value: joinPhrases(answersOf(response['item'], context.language), '; '),
+    value: joinPhrases(answersOf(response['item'], response, context), '; '),
     time: displayTimeAt(response, ['authored'], context.language),
   };
 };
