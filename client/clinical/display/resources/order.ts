@@ -41,6 +41,8 @@ import { choiceText } from '../../datatypes/value.ts';
  */
 const NEGATIVE = /^\s*((do not|don['’]t|not|no|nicht|keine?|ne pas|niet|geen) |dn(a|acp)?r\b)/i;
 
+const ACTION_DEPTH_MAX = 8;
+
 const whatOf = (order: JsonObject, context: RecordContext): Phrase =>
   firstPhraseAt(
     order,
@@ -54,8 +56,6 @@ const whatOf = (order: JsonObject, context: RecordContext): Phrase =>
       'supplement.productName',
       'enteralFormula.baseFormulaProductName',
       'payload.content[x]',
-      'action.title',
-      'action.description',
       'category',
       'description',
     ],
@@ -117,6 +117,28 @@ export const orderRule: DisplayRule = (order, context) => {
     time: displayTimeAt(order, ['occurrence', 'authoredOn', 'dateTime', 'dateWritten', 'created'], language),
   };
   return endIfExpired(draft, context);
+};
+
+/** Displays an order set. An action may remove an order, or offer a choice among its own actions. */
+export const requestGroupRule: DisplayRule = (group, context) => {
+  const actionsOf = (parent: JsonObject, depth: number): Phrase =>
+    joinPhrases(
+      objectsOf(depth > ACTION_DEPTH_MAX ? [] : parent['action']).map((action) => {
+        const names = ['title', 'description', 'textEquivalent', 'code', 'resource'].flatMap((path) =>
+          phrasesAt(action, path, context, group),
+        );
+        const type = firstConceptCode(action['type']);
+        const own = joinPhrases([type === 'create' ? '' : type, joinPhrases(uniquePhrases(names))], ': ');
+        const inner = actionsOf(action, depth + 1);
+        const choice = joinPhrases([textOf(action['selectionBehavior']), inner], ': ');
+        return isEmptyPhrase(inner) ? own : joinPhrases([own, ['(', choice, ')']], ' ');
+      }),
+      '; ',
+    );
+  const [draft, actions] = [orderRule(group, context), actionsOf(group, 0)];
+  return isEmptyPhrase(whatOf(group, context)) && !isEmptyPhrase(actions)
+    ? { ...draft, statement: actions }
+    : { ...draft, value: actions };
 };
 
 const NUTRITION_MEMBERS = {

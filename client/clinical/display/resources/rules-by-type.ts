@@ -23,7 +23,7 @@ import {
 import { displayTimeAt, phrasesAt } from '../../meaning/element.ts';
 import { genericRule } from './generic.ts';
 import { observationRule } from './observation.ts';
-import { lensRule, nutritionRule, orderRule, procedureRule } from './order.ts';
+import { lensRule, nutritionRule, orderRule, procedureRule, requestGroupRule } from './order.ts';
 import { addressOf, contactPointsOf, currentNameOf, demographicPhrases } from '../../datatypes/person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import { decimalText } from '../../datatypes/decimal.ts';
@@ -268,7 +268,7 @@ const RULES: Readonly<Record<string, DisplayRule>> = {
   Patient: patientRule,
   Procedure: procedureRule,
   QuestionnaireResponse: questionnaireRule,
-  RequestGroup: orderRule,
+  RequestGroup: requestGroupRule,
   RiskAssessment: riskRule,
   ServiceRequest: orderRule,
   SupplyRequest: orderRule,
