@@ -1,6 +1,7 @@
 import { lookupOwn, resourceTypeOf, type JsonObject } from '../../resource.ts';
 import { absenceStatement } from '../../meaning/absence.ts';
-import { bodySitePhrase } from '../../datatypes/codeable-concept.ts';
+import { INTENT_LABELS } from '../../meaning/status.ts';
+import { bodySitePhrase, firstConceptCode } from '../../datatypes/codeable-concept.ts';
 import {
   endIfExpired,
   rowsAt,
@@ -260,10 +261,18 @@ export const genericRule: DisplayRule = (resource, context) => {
     .filter((row) => row.length > 0);
   const details = uniquePhrases(rows.map((row) => joinPhrases(row)));
   const narrative = details.length === 0 ? narrativeText(resource['text']) : '';
+  const intent =
+    resource['intent'] === 'plan'
+      ? undefined
+      : lookupOwn(INTENT_LABELS, firstConceptCode(resource['intent']));
   const draft: DisplayDraft = {
     kind: members.kind,
     standing: status.standing,
-    labels: [...status.labels, labelOf(resource, members, name)],
+    labels: [
+      intent === undefined ? '' : keyedPhrase(intent),
+      ...status.labels,
+      labelOf(resource, members, name),
+    ],
     statement: isEmptyPhrase(name) ? resourceTypeText(resource) : name,
     qualifiers: [
       bodySitePhrase(type === 'DeviceUseStatement' ? undefined : resource['bodySite'], language),

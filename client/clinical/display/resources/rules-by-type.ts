@@ -30,7 +30,7 @@ import { decimalText } from '../../datatypes/decimal.ts';
 import { notSaidIn } from '../../datatypes/repetition.ts';
 import { timingPhrases } from '../../datatypes/timing.ts';
 import { choiceText, notesPhrase } from '../../datatypes/value.ts';
-import { INTENT_LABELS, isDoNotPerform } from '../../meaning/status.ts';
+import { isDoNotPerform } from '../../meaning/status.ts';
 import { NOTIFICATION } from '../../fhir/communication.ts';
 import { isStated } from '../../identity/stated-details.ts';
 
@@ -103,13 +103,7 @@ const carePlanRule: DisplayRule = (plan, context) => {
       : joinPhrases([...labels, isDoNotPerform(detail) ? keyedPhrase('do-not') : '', what], ': ');
   });
   const draft = genericRule(plan, context);
-  const intent =
-    plan['intent'] === 'plan' ? undefined : lookupOwn(INTENT_LABELS, firstConceptCode(plan['intent']));
-  return {
-    ...draft,
-    labels: [intent === undefined ? '' : keyedPhrase(intent), ...(draft.labels ?? [])],
-    value: joinPhrases([draft.value, ...activities], '; '),
-  };
+  return { ...draft, value: joinPhrases([draft.value, ...activities], '; ') };
 };
 
 /** `actuality` distinguishes harm that occurred from a near miss. */
