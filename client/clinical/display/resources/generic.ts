@@ -77,7 +77,7 @@ const TYPES: Readonly<Record<string, Members>> = {
     kind: 'other',
     label: 'care-team',
     names: 'name category',
-    details: 'participant.member',
+    details: 'participant.member participant.period',
     times: 'period',
     lasts: true,
   },
@@ -127,7 +127,8 @@ const TYPES: Readonly<Record<string, Members>> = {
     kind: 'other',
     label: 'adverse-event',
     names: 'event description',
-    details: 'severity seriousness outcome resultingCondition suspectEntity.instance',
+    details:
+      'severity seriousness outcome resultingCondition suspectEntity.instance suspectEntity.causality.assessment',
     times: 'date detected',
     recorded: 'recordedDate',
   },

@@ -242,7 +242,9 @@ export const procedureRule: DisplayRule = (procedure, context) => {
       lateralityPhrase(procedure['code'], language),
       statusReasonPhrase(procedure, language),
       conceptName(procedure['outcome'], language),
-      ...phrasesAt(procedure, 'focalDevice.manipulated', context),
+      ...rowsAt(procedure, ['focalDevice.manipulated', 'focalDevice.action'], context).map((row) =>
+        joinPhrases(row, ' '),
+      ),
       ...conceptNames(procedure['complication'], language).map((one) =>
         keyedPhrase('complication', { complication: one }),
       ),
