@@ -53,7 +53,7 @@ export const documentReferenceRule: DisplayRule = (reference, context) => {
     statement: isEmptyPhrase(title) ? keyedPhrase('document') : title,
     qualifiers: [
       statusRuleOf({ status: reference['docStatus'] }).aside ?? '',
-      at(reference, 'relatesTo', 'code') === 'appends' ? keyedPhrase('addendum') : '',
+      objectsOf(reference['relatesTo']).some(({ code }) => code === 'appends') ? keyedPhrase('addendum') : '',
       hasDocumentTag(reference, 'date-estimated') ? keyedPhrase('dateEstimated') : '',
     ],
     value: joinPhrases([description === title ? '' : description, filesText(attachments, title)]),
