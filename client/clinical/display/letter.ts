@@ -76,6 +76,7 @@ function hasResults(document: Resource, context: RecordContext): boolean {
       .filter(
         ({ code, title, entry }) => entry === undefined && isOfResults(conceptCodes(code), textOf(title)),
       )
+      .flatMap((section) => [section, ...sectionsIn(section).filter(({ entry }) => entry === undefined)])
       .flatMap((section) => narrativeRows(divOf(section)).flatMap(({ cells }) => cells)),
   ];
   // Templates keep an empty section, with its headings or a "No information".

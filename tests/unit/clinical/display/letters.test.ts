@@ -286,6 +286,14 @@ it('points only to the letters that have results', () => {
   expect(lettersWithResults(contextOf(...letters)).map(({ resource }) => resource)).toEqual([letters[0]]);
 });
 
+it('points to a letter whose results are in a subsection', () => {
+  const section = [
+    { title: 'Results', section: [{ title: 'Iron', text: { div: '<div>Ferritin 6</div>' } }] },
+  ];
+  const composition = { ...letter(''), section };
+  expect(lettersWithResults(contextOf(composition))).toHaveLength(1);
+});
+
 it('extracts no allergy section that lists a withheld problem', () => {
   const problem = { resourceType: 'Condition', id: 'c', code: { text: 'Abacavir allergy' } };
   const section = [
