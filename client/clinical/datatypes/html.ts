@@ -1,6 +1,7 @@
 /** Reads HTML and XHTML as rows of plain text. No markup survives, and nothing is loaded or run. */
 import { Parser } from 'htmlparser2';
 import { NarrativeLines, type Layout, type NarrativeRow } from './narrative-lines.ts';
+import { StyleSheet } from './style-sheet.ts';
 
 const BLOCK =
   /^(?:p|div|h[1-6r]|d[tdl]|pre|blockquote|section|article|aside|main|nav|header|footer|address|center|title|figure|figcaption|fieldset|legend|details|summary|option|textarea)$/;
@@ -11,8 +12,6 @@ const LIST_ELEMENTS = new Map([
 ]);
 /** Matches CDATA, and a `<` that begins no tag, which would swallow the words up to the next one. */
 const LITERAL = /<!\[CDATA\[(.*?)(?:\]\]>|$)|<(?!!--|[!?][^<>]*>|\/?[a-z][\w:.-]*(?:[\s/][^<>]*)?>)/gis;
-/** Word writes `text-line-through: none` for text that is not struck out. */
-const STRUCK_STYLE = /line-through(?!\s*:\s*none)/i;
 /** The Symbol font draws these characters as others. Word processors write `µg` with its `m`. */
 const SYMBOLS: Readonly<Record<string, string>> = { a: 'α', b: 'β', g: 'γ', m: 'µ', '£': '≤', '³': '≥' };
 /** The parser's work for each tag grows with the depth, so deeper markup is continued by a new parser. */
@@ -33,8 +32,9 @@ class HtmlReader {
     readonly name: string;
     readonly style: NarrativeRow['style'];
     readonly font?: string | undefined;
+    readonly selectors?: ReadonlySet<string>;
   }[] = [];
-  readonly #struckSelectors = new Set<string>();
+  readonly #sheet = new StyleSheet();
   readonly #marksPictures: boolean;
 
   constructor(layout: Layout) {
@@ -66,22 +66,21 @@ class HtmlReader {
   #open(tag: string, attributes: Record<string, string>): void {
     const { lines } = this;
     const { style = '', class: classes = '', id = '', face, type = '', value = '' } = attributes;
-    const selectors = ['', `#${id}`, ...classes.split(/\s+/).map((one) => `.${one}`)];
-    const isStruck =
-      /^(?:del|s|strike)$/.test(tag) ||
-      STRUCK_STYLE.test(style) ||
-      selectors.some((one) => this.#struckSelectors.has(one) || this.#struckSelectors.has(tag + one));
-    const name = BLOCK.test(tag)
-      ? 'paragraph'
-      : tag === 'img' && this.#marksPictures
-        ? 'renderMultiMedia'
-        : /vertical-align:\s*super/i.test(style) && tag === 'span'
-          ? 'sup'
-          : (LIST_ELEMENTS.get(tag) ?? tag);
     if (/^t[rdh]$/.test(tag)) this.#endOpen(/^t[dh]$/);
     if (tag === 'tr') this.#endOpen(/^tr$/);
-    const font = /(?<!-)font-family:([^;]*)/i.exec(style)?.[1] ?? face ?? this.#elements.at(-1)?.font;
-    this.#elements.push({ name, style: lines.style, font });
+    const selectors = new Set([tag, `#${id}`, ...classes.split(/\s+/).map((one) => `.${one}`)]);
+    const css = this.#sheet.open(selectors, style);
+    const isStruck = /^(?:del|s|strike)$/.test(tag) || css.isStruck;
+    const name =
+      BLOCK.test(tag) || (css.isBlock && tag === 'span')
+        ? 'paragraph'
+        : tag === 'img' && this.#marksPictures
+          ? 'renderMultiMedia'
+          : css.isRaised && tag === 'span'
+            ? 'sup'
+            : (LIST_ELEMENTS.get(tag) ?? tag);
+    const font = css.font ?? face ?? this.#elements.at(-1)?.font;
+    this.#elements.push({ name, style: lines.style, font, selectors });
     // A list that counts down gets no numbers, because its length is not known yet.
     const listType = tag === 'ol' && !('reversed' in attributes) ? 'ordered' : '';
     const mapped: Record<string, string> = { ...attributes, listType, styleCode: isStruck ? 'strike' : '' };
@@ -97,13 +96,14 @@ class HtmlReader {
   #text(text: string): void {
     const { name, font = '' } = this.#elements.at(-1) ?? {};
     const isSymbol = /^\W*symbol\b/i.test(font);
-    if (name === 'style') for (const one of struckSelectorsIn(text)) this.#struckSelectors.add(one);
+    if (name === 'style') this.#sheet.add(text);
     else if (name !== 'script')
       this.lines.text(isSymbol ? text.replaceAll(/./g, (one) => SYMBOLS[one] ?? one) : text);
   }
 
   #close(): void {
-    const { name, style } = this.#elements.pop() ?? {};
+    const { name, style, selectors = [] } = this.#elements.pop() ?? {};
+    this.#sheet.close(selectors);
     if (!name) return;
     this.lines.close(name);
     this.lines.style = style;
@@ -118,22 +118,3 @@ class HtmlReader {
     while (this.#elements.length < length) this.#elements.push({ name: '', style: undefined });
   }
 }
-
-/** Word processors strike text out through their style sheet. Of `.list .old`, only the last class is compared. */
-const struckSelectorsIn = (css: string): string[] =>
-  css
-    .replaceAll(/<!--|\/\*.*?(?:\*\/|$)/gs, '')
-    .split('}')
-    .flatMap((rule) => {
-      const [declarations = '', selectors = ''] = rule.split('{').toReversed();
-      return STRUCK_STYLE.test(declarations)
-        ? selectors
-            .split(',')
-            .flatMap(
-              (one) =>
-                /^\w+$|(?<=^|[\s>])\w*[.#][\w-]+$/
-                  .exec(one.trim())?.[0]
-                  .replace(/^\w+/, (tag) => tag.toLowerCase()) ?? [],
-            )
-        : [];
-    });

@@ -94,6 +94,23 @@ describe('the reader of markup', () => {
       '<title/><script>a<b</script><!-- <p>x --><p>Seen</p><img src=x>',
       ['Seen', '(picture, see the original)'],
     ],
+    [
+      '<style>.a{font-family:Symbol}span{font-family:Arial}.b{vertical-align:super}</style>50 <span class=a>m</span>g, 10<span class=b>9</span>',
+      ['50 µg, 10^9'],
+    ],
+    [
+      '<style>@font-face{font-family:Symbol}.a{font-family:Symbol}.a:before{display:block}</style>5 <span class=a style="font-family:Arial">mg</span>',
+      ['5 mg'],
+    ],
+    [
+      '<style>tr.old td{text-decoration:line-through}</style><table><tr class=old><td>A<tr><td>B',
+      ['[struck out: A]', 'B'],
+    ],
+    [
+      '<style>.old > .drug{text-decoration:line-through}</style><p class=old><b class=drug>A</b><p><b class=drug>B</b>',
+      ['[struck out: A]', 'B'],
+    ],
+    ['Day 1<span style="display:block">2 tablets</span>', ['Day 1', '2 tablets']],
   ])('reads %s', (html, lines) => expect(linesOf(html)).toEqual(lines));
 
   it('quotes the text after a large picture, and marks markup that it has not read', () => {
