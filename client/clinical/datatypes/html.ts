@@ -12,8 +12,16 @@ const LIST_ELEMENTS = new Map([
 ]);
 /** Matches CDATA, and a `<` that begins no tag, which would swallow the words up to the next one. */
 const LITERAL = /<!\[CDATA\[(.*?)(?:\]\]>|$)|<(?!!--|[!?][^<>]*>|\/?[a-z][\w:.-]*(?:[\s/][^<>]*)?>)/gis;
-/** The Symbol font draws these characters as others. Word processors write `µg` with its `m`. */
-const SYMBOLS: Readonly<Record<string, string>> = { a: 'α', b: 'β', g: 'γ', m: 'µ', '£': '≤', '³': '≥' };
+/** These fonts draw characters as others. Word processors write `µg` with the `m` of Symbol. */
+const SYMBOL_FONTS: readonly (readonly [RegExp, Readonly<Record<string, string>>])[] = [
+  [
+    /^\W*symbol\b/i,
+    { a: 'α', b: 'β', g: 'γ', m: 'µ', '£': '≤', '³': '≥', '´': '×', '®': '→', '\u00AD': '↑', '¯': '↓' },
+  ],
+  [/^\W*wingdings(?! ?\d)/i, { o: '☐', '¨': '☐', þ: '☑', ý: '☒', x: '☒', ü: '✓', û: '✗' }],
+];
+/** Word also stores the characters of those fonts in the private use area, at this offset. */
+const PRIVATE_USE_OFFSET = 0xf0_00;
 /** The parser's work for each tag grows with the depth, so deeper markup is continued by a new parser. */
 const DEPTH_MAX = 256;
 
@@ -95,10 +103,8 @@ class HtmlReader {
 
   #text(text: string): void {
     const { name, font = '' } = this.#elements.at(-1) ?? {};
-    const isSymbol = /^\W*symbol\b/i.test(font);
     if (name === 'style') this.#sheet.add(text);
-    else if (name !== 'script')
-      this.lines.text(isSymbol ? text.replaceAll(/./g, (one) => SYMBOLS[one] ?? one) : text);
+    else if (name !== 'script') this.lines.text(asDrawn(text, font));
   }
 
   #close(): void {
@@ -117,4 +123,14 @@ class HtmlReader {
     while (this.#elements.length > at) this.#close();
     while (this.#elements.length < length) this.#elements.push({ name: '', style: undefined });
   }
+}
+
+function asDrawn(text: string, font: string): string {
+  const symbols = SYMBOL_FONTS.find(([name]) => name.test(font))?.[1];
+  return symbols === undefined
+    ? text
+    : text.replaceAll(
+        /./g,
+        (one) => symbols[String.fromCharCode(one.charCodeAt(0) % PRIVATE_USE_OFFSET)] ?? one,
+      );
 }

@@ -111,6 +111,10 @@ describe('the reader of markup', () => {
       ['[struck out: A]', 'B'],
     ],
     ['Day 1<span style="display:block">2 tablets</span>', ['Day 1', '2 tablets']],
+    [
+      '50 <font face=Symbol>&#61549;</font>g, K <font face=Symbol>&shy;</font> <font face=Wingdings>þ o</font>',
+      ['50 µg, K ↑ ☑ ☐'],
+    ],
   ])('reads %s', (html, lines) => expect(linesOf(html)).toEqual(lines));
 
   it('quotes the text after a large picture, and marks markup that it has not read', () => {
