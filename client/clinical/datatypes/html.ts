@@ -41,6 +41,7 @@ class HtmlReader {
     readonly style: NarrativeRow['style'];
     readonly font?: string | undefined;
     readonly selectors?: ReadonlySet<string>;
+    readonly isHidden?: boolean | undefined;
   }[] = [];
   readonly #sheet = new StyleSheet();
   readonly #marksPictures: boolean;
@@ -88,7 +89,10 @@ class HtmlReader {
             ? 'sup'
             : (LIST_ELEMENTS.get(tag) ?? tag);
     const font = css.font ?? face ?? this.#elements.at(-1)?.font;
-    this.#elements.push({ name, style: lines.style, font, selectors });
+    // A style sheet is not asked, because it may hide a text only in print or until a click.
+    const isHidden =
+      'hidden' in attributes || /display\s*:\s*none/i.test(style) || this.#elements.at(-1)?.isHidden;
+    this.#elements.push({ name, style: lines.style, font, selectors, isHidden });
     // A list that counts down gets no numbers, because its length is not known yet.
     const listType = tag === 'ol' && !('reversed' in attributes) ? 'ordered' : '';
     const mapped: Record<string, string> = { ...attributes, listType, styleCode: isStruck ? 'strike' : '' };
@@ -102,9 +106,11 @@ class HtmlReader {
   }
 
   #text(text: string): void {
-    const { name, font = '' } = this.#elements.at(-1) ?? {};
+    const { name, font = '', isHidden } = this.#elements.at(-1) ?? {};
+    const drawn = asDrawn(text, font);
     if (name === 'style') this.#sheet.add(text);
-    else if (name !== 'script') this.lines.text(asDrawn(text, font));
+    else if (name !== 'script')
+      this.lines.text(isHidden && drawn.trim() !== '' ? `[hidden: ${drawn}]` : drawn);
   }
 
   #close(): void {

@@ -115,6 +115,10 @@ describe('the reader of markup', () => {
       '50 <font face=Symbol>&#61549;</font>g, K <font face=Symbol>&shy;</font> <font face=Wingdings>þ o</font>',
       ['50 µg, K ↑ ☑ ☐'],
     ],
+    [
+      '<span style="display: none"><b>No</b></span> fever, 5<i hidden>0</i> mg',
+      ['[hidden: No] fever, 5[hidden: 0] mg'],
+    ],
   ])('reads %s', (html, lines) => expect(linesOf(html)).toEqual(lines));
 
   it('quotes the text after a large picture, and marks markup that it has not read', () => {
