@@ -10,6 +10,8 @@ const LIST_ELEMENTS = new Map([
   ['ul', 'list'],
   ['li', 'item'],
 ]);
+/** Matches a well-formed tag after its `<`. Its quoted attributes may hold another `<`. */
+const TAG_BODY = /(?<=<)[a-z][\w:.-]*(?:\s+[\w:-]+(?:=(?:"[^"]*"|'[^']*'|[^\s"'<>]+))?){1,32}\s*\/?>/gi;
 /** Matches CDATA, and a `<` that begins no tag, which would swallow the words up to the next one. */
 const LITERAL = /<!\[CDATA\[(.*?)(?:\]\]>|$)|<(?!!--|[!?][^<>]*>|\/?[a-z][\w:.-]*(?:[\s/][^<>]*)?>)/gis;
 /** These fonts draw characters as others. Word processors write `µg` with the `m` of Symbol. */
@@ -28,7 +30,9 @@ const DEPTH_MAX = 256;
 /** All rows of a text, without truncation. */
 export function narrativeRows(html: string, layout: Layout = 'quoted'): NarrativeRow[] {
   const reader = new HtmlReader(layout);
-  let rest = html.replaceAll(LITERAL, (whole, data?: string) => (data ?? whole).replaceAll('<', '&lt;'));
+  let rest = html
+    .replaceAll(TAG_BODY, (tag) => tag.replaceAll('<', '&lt;'))
+    .replaceAll(LITERAL, (whole, data?: string) => (data ?? whole).replaceAll('<', '&lt;'));
   while (rest !== '') rest = rest.slice(reader.read(rest));
   return reader.lines.rows();
 }

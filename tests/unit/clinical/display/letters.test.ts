@@ -119,6 +119,7 @@ describe('the reader of markup', () => {
       '<span style="display: none"><b>No</b></span> fever, 5<i hidden>0</i> mg',
       ['[hidden: No] fever, 5[hidden: 0] mg'],
     ],
+    ['<table><tr><td>CRP</td><td title="normal <5">40</td><td>3</td></tr></table>', ['CRP | 40 | 3']],
   ])('reads %s', (html, lines) => expect(linesOf(html)).toEqual(lines));
 
   it('quotes the text after a large picture, and marks markup that it has not read', () => {
