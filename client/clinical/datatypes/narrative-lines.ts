@@ -113,7 +113,8 @@ export class NarrativeLines {
       const rowsMax = this.#isAsImported || table.cells.length >= SPAN_MAX ? SPAN_MAX : Infinity;
       const span = (attribute: string, max: number): number =>
         Math.min(max, Math.max(1, Math.trunc(Number(said(attribute))) || 1));
-      this.#cells.push({ lines: [], columns: span('colspan', SPAN_MAX), rows: span('rowspan', rowsMax) });
+      const rows = said('rowspan') === '0' && !this.#isAsImported ? rowsMax : span('rowspan', rowsMax);
+      this.#cells.push({ lines: [], columns: span('colspan', SPAN_MAX), rows });
     }
   }
 

@@ -120,6 +120,7 @@ describe('the reader of markup', () => {
       ['[hidden: No] fever, 5[hidden: 0] mg'],
     ],
     ['<table><tr><td>CRP</td><td title="normal <5">40</td><td>3</td></tr></table>', ['CRP | 40 | 3']],
+    ['<table><tr><td rowspan=0>A<td>1<tr><td>2</table>', ['A | 1', '″ | 2']],
   ])('reads %s', (html, lines) => expect(linesOf(html)).toEqual(lines));
 
   it('quotes the text after a large picture, and marks markup that it has not read', () => {
