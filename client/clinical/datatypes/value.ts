@@ -39,6 +39,20 @@ export function unitText(unit: unknown): string {
 
 /** Matches units that some systems spell out beside the code, such as `millimeter of mercury`. */
 const IN_FULL = /\b(per|of|degrees?|percent)\b|(met|lit)(er|re)|gram|mole\b/i;
+const UNIT_WORD =
+  /^(per|of|percent|mercury|water|celsius|fahrenheit|square|cubic|international)$|(met(er|re)|lit(er|re)|gram(me?)?|mole?|degree|unit|equivalent|second|minute|hour|day)s?$/;
+
+const divisorsIn = (unit: string): number => unit.match(/\/|\bper\b/g)?.length ?? 0;
+
+/** Whether a unit only spells out its code. `mg per kg` and `mg of iron` say more than `mg`. */
+function spellsOut(unit: string, code: string): boolean {
+  const [long, short] = [unit.toLowerCase(), code.toLowerCase()];
+  return (
+    IN_FULL.test(long) &&
+    divisorsIn(long) <= divisorsIn(short) &&
+    long.split(/[\s/]+/).every((word) => UNIT_WORD.test(word) || short.includes(word))
+  );
+}
 
 /** The short display form of a quantity's unit. */
 export function quantityUnitText(quantity: unknown): string {
@@ -56,7 +70,7 @@ export function quantityUnitText(quantity: unknown): string {
     PERIODS.has(textOf(code) ?? '') ||
     (/^(1?\/|1$|\{)/.test(textOf(code) ?? '') && !/^per /i.test(textOf(unit) ?? ''));
   const isCoded = isUcum && nonEmptyText(code) !== undefined && !isPartial;
-  return unitText(isCoded && IN_FULL.test(textOf(unit) ?? '') ? code : (unit ?? code));
+  return unitText(isCoded && spellsOut(textOf(unit) ?? '', textOf(code) ?? '') ? code : (unit ?? code));
 }
 
 const raised = (digits: string): string =>
