@@ -61,10 +61,10 @@ export function quantityUnitText(quantity: unknown): string {
   const isUcum = /unitsofmeasure/.test(textOf(quantity['system']) ?? '');
   // A numeric unit code, as in "5 415818006", would read as a second number.
   const name =
-    quantity['unit'] === undefined && /^\d+$/.test(textOf(code) ?? '') && !isUcum
+    nonEmptyText(quantity['unit']) === undefined && /^\d+$/.test(textOf(code) ?? '') && !isUcum
       ? conceptName(quantity, 'en')
       : '';
-  const unit = typeof name === 'string' && name !== '' ? `(${name})` : quantity['unit'];
+  const unit = typeof name === 'string' && name !== '' ? `(${name})` : nonEmptyText(quantity['unit']);
   // A code such as `/wk` omits what is counted, so the unit text ("glasses per week") is needed.
   const isPartial =
     PERIODS.has(textOf(code) ?? '') ||
