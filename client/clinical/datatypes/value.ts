@@ -91,8 +91,9 @@ export function quantityText(quantity: unknown): Phrase {
   }
   const code = unitOf(quantity) ?? '';
   const unit = quantityUnitText(quantity);
+  const isLocal = unit !== code && textOf(quantity['system'])?.includes('unitsofmeasure') === false;
   // A unit of several words, such as "pack-years", says more than its code.
-  if (PERIODS.has(code) && Number.isInteger(number) && !/[ /-]/.test(unit))
+  if (PERIODS.has(code) && !isLocal && Number.isInteger(number) && !/[ /-]/.test(unit))
     return [sign, keyedPhrase(`length.${code}` as 'length.d', { count: number })];
   const between = unit === '' || unit.startsWith('/') ? '' : ' ';
   return `${sign}${decimalText(quantity['value'])}${between}${unit}`;
