@@ -1,4 +1,4 @@
-import { isObject, lookupOwn, textOf, unitOf, type JsonObject } from '../resource.ts';
+import { at, isObject, lookupOwn, textOf, unitOf, type JsonObject } from '../resource.ts';
 import { conceptName, nonEmptyText, stripSemanticTag } from './codeable-concept.ts';
 import { decimalOf, decimalText } from './decimal.ts';
 import { commentText } from './narrative.ts';
@@ -99,12 +99,15 @@ export function quantityText(quantity: unknown): Phrase {
   return `${sign}${decimalText(quantity['value'])}${between}${unit}`;
 }
 
+const hasComparator = (bound: unknown): boolean =>
+  Object.hasOwn(COMPARATORS, textOf(at(bound, 'comparator')) ?? '');
+
 function rangeText({ low, high }: JsonObject): Phrase {
   const [from, to] = [quantityText(low), quantityText(high)];
-  if (isEmptyPhrase(from)) return isEmptyPhrase(to) ? '' : ['≤ ', to];
-  if (isEmptyPhrase(to)) return ['≥ ', from];
+  if (isEmptyPhrase(from)) return isEmptyPhrase(to) || hasComparator(high) ? to : ['≤ ', to];
+  if (isEmptyPhrase(to)) return hasComparator(low) ? from : ['≥ ', from];
   const isSameUnit = isObject(low) && quantityUnitText(low) === quantityUnitText(high);
-  return [isSameUnit ? decimalText(low['value']) : from, '–', to];
+  return [isSameUnit && !hasComparator(low) ? decimalText(low['value']) : from, '–', to];
 }
 
 /**
