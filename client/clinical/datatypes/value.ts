@@ -117,14 +117,14 @@ export function ratioText(ratio: JsonObject): Phrase {
   const { numerator, denominator } = ratio;
   if (!isObject(numerator)) return '';
   const [above, below] = [quantityText(numerator), quantityText(denominator)];
-  if (isEmptyPhrase(below)) return above;
+  const unit = quantityUnitText(denominator);
+  if (isEmptyPhrase(below)) return unit === '' || isEmptyPhrase(above) ? above : [above, '/? ', unit];
   const isTitre = [numerator, denominator].every((part) => quantityUnitText(part) === '');
   // A titre is written without digit grouping: 1:20480.
   if (isTitre) return [above, ':', textOf(below)?.replaceAll(/,(?=\d{3})/g, '') ?? below];
   const one = isObject(denominator) && decimalOf(denominator['value']) === 1;
   const period = isObject(denominator) ? (unitOf(denominator) ?? '') : '';
   if (one && /^(min|h|d|wk|mo|a)$/.test(period)) return [above, ' ', keyedPhrase(`per.${period}` as 'per.d')];
-  const unit = quantityUnitText(denominator);
   return [above, '/', one && unit !== '' ? unit : below];
 }
 
