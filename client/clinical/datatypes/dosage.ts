@@ -6,7 +6,8 @@ import { objectsOf, type JsonObject } from '../resource.ts';
 import { bodySitePhrase, conceptName, conceptNames } from './codeable-concept.ts';
 import { decimalOf } from './decimal.ts';
 import { plainText } from './narrative.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
+import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhrase, type Phrase } from '../wording/phrase.ts';
 import { isSaidIn, notSaidIn } from './repetition.ts';
 import { timingPhrases } from './timing.ts';
 import { choiceText, quantityText, ratioText } from './value.ts';
@@ -20,8 +21,9 @@ function amountText(dosage: JsonObject, text: string, language: string): Phrase 
   const doses = [...objectsOf(dosage['doseAndRate']), dosage].map((one) => {
     const amount = joinPhrases([choiceText(one, 'dose', language), quantityText(one['dose'])]);
     // Label a dose that is a bare number, because "1 twice a day" could be misread as twelve.
-    const dose =
-      typeof amount === 'string' && /^[\d.,]+$/.test(amount) ? keyedPhrase('dose', { dose: amount }) : amount;
+    const dose = /^[\d.,/–≤≥ ]+$/.test(renderPhrase(amount, ENGLISH_DISPLAY_MESSAGES))
+      ? keyedPhrase('dose', { dose: amount })
+      : amount;
     const rate = choiceText(one, 'rate', language);
     return joinPhrases(
       [isSaidIn(text, dose) ? '' : dose, isSaidIn(text, rate) ? '' : keyedPhrase('at-rate', { rate })],
