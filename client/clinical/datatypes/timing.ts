@@ -183,7 +183,7 @@ function whenText(repeat: JsonObject, unclear: Unclear): Phrase {
 
 /** The frequency from the structured members or from the timing code; both if they disagree. */
 function scheduleText(
-  { code, repeat }: JsonObject,
+  { code }: JsonObject,
   rhythm: Frequency | undefined,
   language: string,
   unclear: Unclear,
@@ -191,12 +191,9 @@ function scheduleText(
   const short = codedSchedule(code);
   const coded = short && parseFrequency(short);
   if (rhythm === undefined) {
-    const named = coded
-      ? frequencyText(coded)
-      : short
-        ? ''
-        : (nonEmptyText(at(code, 'text')) ?? conceptName(code, language));
-    return isEmptyPhrase(named) && repeat !== undefined ? unclear(...RHYTHM) : named;
+    if (coded) return frequencyText(coded);
+    unclear(...RHYTHM);
+    return short ? '' : (nonEmptyText(at(code, 'text')) ?? conceptName(code, language));
   }
   const [own, other] = [rhythm, coded ?? rhythm].map((one) => countIn(one, DAY_MS).to);
   return [frequencyText(rhythm), Math.abs(Number(own) / Number(other) - 1) > 0.01 ? unclear('code') : ''];
