@@ -27,12 +27,12 @@ const ABBREVIATIONS: Readonly<Record<string, JsonObject>> = {
 const abbreviated = (code: string): JsonObject | undefined =>
   /^Q\dH$/.test(code) ? once(Number(code[1]), 'h') : lookupOwn(ABBREVIATIONS, code);
 
-/** The schedule of a `Timing.code`. A local code that has a name is not interpreted, because its MO may be "morning". */
+/** The schedule of a `Timing.code`. A local code that has a name is not interpreted, nor is a local MO, which may be "morning". */
 function codedSchedule(concept: unknown): JsonObject | undefined {
   const code = firstConceptCode(concept);
   const codings = codingsOf(concept).filter((one) => one.code === code);
   const isStandard = codings.some(({ system }) => /hl7\.org|113883\.5\.1022$/.test(system));
-  return !isStandard && codings.some(({ display = code }) => display !== code)
+  return !isStandard && (code === 'MO' || codings.some(({ display = code }) => display !== code))
     ? undefined
     : abbreviated(code);
 }
