@@ -150,6 +150,8 @@ const TAG =
 
 /** Removes the semantic tag from a term such as `Hypertensive disorder (disorder)`. */
 export function stripSemanticTag(term: string): string {
+  // Without their markup, struck-out words would look valid.
+  if (term.includes('line-through')) return term;
   // `213020009 | Allergy to egg protein |` is how SNOMED CT writes a code with its name.
   const plain = term
     .replace(/^\d{6,18}\s*\|\s*([^|]+?)\s*\|?$/, '$1')

@@ -16,6 +16,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import { extractCdaNarrative } from '../../../../client/clinical/cda/narrative.ts';
+import { stripSemanticTag } from '../../../../client/clinical/datatypes/codeable-concept.ts';
 import { narrativeText, plainText } from '../../../../client/clinical/datatypes/narrative.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -149,6 +150,11 @@ describe('the reader of markup', () => {
     ['<span style="text-decoration:line-through">10 mg</span> 5 &micro;g', '[struck out: 10 mg] 5 µg'],
     ['<b>1</b>0&nbsp;days<br>if <5 <ask> tea&paracetamol;', '10 days if <5 <ask> tea&paracetamol;'],
   ])('reads the note %s', (note, text) => expect(plainText(note)).toBe(text));
+
+  it('does not make the struck-out part of a term valid', () => {
+    const term = '<span style="text-decoration:line-through">Not</span> detected';
+    expect(stripSemanticTag(term)).toBe(term);
+  });
 
   it('keeps all of a long letter whose tags are never closed', () => {
     expect(linesOf('<font>word '.repeat(2000))).toEqual(['word '.repeat(2000).trim()]);
