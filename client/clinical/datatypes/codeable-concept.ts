@@ -35,7 +35,7 @@ const SYSTEMS: readonly (readonly [RegExp, string])[] = [
   [/pzn/i, 'PZN'],
   [/dmd|dm\+d/i, 'dm+d'],
   [/ccam|250\.1\.213\.2\.5$/i, 'CCAM'],
-  [/ucd|250\.1\.213\.2\.3\.4$/i, 'UCD'],
+  [/ucd(?![a-z.])|250\.1\.213\.2\.3\.4$/i, 'UCD'],
 ];
 
 /** Code systems of FHIR, HL7 and this network, whose codes are readable hyphenated words. */
