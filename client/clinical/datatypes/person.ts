@@ -22,8 +22,10 @@ const nameParts = (parts: unknown): string =>
  */
 function humanName(name: JsonObject): string {
   const family = nameParts(name['family']).toLocaleUpperCase('en');
-  const full = [family, nameParts(name['given'])].filter((part) => part !== '').join(', ');
-  return full === '' ? (nonEmptyText(name['text']) ?? '') : full;
+  const parts = [family, nameParts(name['given'])].filter((part) => part !== '');
+  const [full, text] = [parts.join(', '), nonEmptyText(name['text']) ?? ''];
+  const isTextFuller = text.length > full.length && text.toUpperCase().includes(full.toUpperCase());
+  return parts.length < 2 && isTextFuller ? text : full;
 }
 
 export const currentNameOf = (person: JsonObject, clock: Clock): string =>
