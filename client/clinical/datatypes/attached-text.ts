@@ -36,7 +36,11 @@ export function fileText(contentType: string, bytes: Uint8Array): string {
     [named(start), true],
   ] as const) {
     try {
-      if (charset !== undefined) return new TextDecoder(charset, { fatal }).decode(bytes);
+      if (charset === undefined) continue;
+      const text = new TextDecoder(charset, { fatal }).decode(bytes);
+      // A label of UTF-8 is wrong if it decodes nothing beyond ASCII.
+      if (fatal || !/^utf-?8$/i.test(charset) || marked !== undefined || /[\u0080-\uFFFC]/.test(text))
+        return text;
     } catch {
       // The character set is unknown, or is not this file's.
     }

@@ -156,6 +156,13 @@ describe('the reader of markup', () => {
     expect(stripSemanticTag(term)).toBe(term);
   });
 
+  it.each([
+    [Buffer.from('5 µg', 'latin1'), '5 µg'],
+    [Buffer.from('5 µg ü').subarray(0, -1), '5 µg \uFFFD'],
+  ])('tells a wrong label from damaged UTF-8: %#', (bytes, text) => {
+    expect(fileText('text/plain; charset=utf-8', bytes)).toBe(text);
+  });
+
   it('keeps all of a long letter whose tags are never closed', () => {
     expect(linesOf('<font>word '.repeat(2000))).toEqual(['word '.repeat(2000).trim()]);
   });
