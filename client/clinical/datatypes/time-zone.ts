@@ -30,6 +30,9 @@ export function parseTimeZone(text: string): ImportTimeZone | undefined {
 
 /** Parses a zone that the user entered, which may be just the city in an IANA name. */
 export function resolveTimeZoneInput(answer: string): ImportTimeZone | undefined {
+  // A device may report a zone such as Etc/GMT-3, whose sign is reversed.
+  const [, sign, hours] = /^Etc\/GMT([+-])([1-9]\d?)$/i.exec(answer.trim()) ?? [];
+  if (hours !== undefined) return parseTimeZone(`${sign === '+' ? '-' : '+'}${hours}`);
   const city = `/${answer.trim().normalize('NFD').replaceAll(/\p{M}/gu, '').replaceAll(' ', '_')}`;
   return (
     parseTimeZone(answer) ??

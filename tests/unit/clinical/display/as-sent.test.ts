@@ -252,5 +252,7 @@ it.each([
   ['Kolkata', 'Asia/Kolkata'],
   ['Kyiv', 'Europe/Kyiv'],
   ['Zürich', 'Europe/Zurich'],
+  ['Etc/GMT-3', 180],
+  ['Etc/GMT+5', -300],
   ['Atlantis', undefined],
 ])('the time zone of %s is %s', (city, zone) => expect(resolveTimeZoneInput(city)).toBe(zone));
