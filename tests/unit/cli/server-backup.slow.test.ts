@@ -16,6 +16,9 @@ import { recoveryCodeOf } from '#crypto';
 import { QueueDatabase } from '#client/gateway';
 import { KNOWN_DEVICE_BYTES, type PhrClient } from '#client/sdk';
 import { refusalResponse } from '#testing/fake-responses.ts';
+import type { CliIo } from '../../../cli/command.ts';
+import { Options } from '../../../cli/options.ts';
+import { ServerBackup } from '../../../cli/servers/server-backup.ts';
 import { healthConnectBody, sendAsApp } from '../../support/phone-apps.ts';
 import {
   HL7_SERVER_OPTIONS,
@@ -244,4 +247,19 @@ it("a gateway's backup brings back its apps and the readings that it had not wri
   const queue = new QueueDatabase(join(folder, 'data', 'queue.sqlite'));
   expect(queue.all('SELECT DISTINCT state FROM objects')).toEqual([{ state: 'sending' }]);
   queue.close();
+});
+
+describe('the start of a backup', () => {
+  async function open(cwd: string, state: string): Promise<string> {
+    let log = '';
+    const io = { err: (text: string) => void (log += text), stateDir: join(cwd, state) } as CliIo;
+    const options = new Options({ options: 'my fhir.json', index: 'index', backup: 'disk' }, cwd);
+    (await ServerBackup.open({ kind: 'fhir', options }, io))?.[Symbol.dispose]();
+    return log;
+  }
+
+  it('reports a journal that it will not copy', async () => {
+    expect(await open(scratchDirectory(), 'home')).toContain('PHR_STATE_DIR');
+    expect(await open(scratchDirectory(), 'my fhir.state')).toBe('');
+  });
 });
