@@ -9,6 +9,7 @@ import { lockDirectory } from '#storage';
 import { jsonLine, UsageError, type CliIo } from '../command.ts';
 import { reasonOf } from '../errors/reason.ts';
 import { isSameDisk, requireMounted } from '../files/disks.ts';
+import { shellWord } from '../terminal/text.ts';
 import { withTimeout } from '../wait.ts';
 import {
   contentOf,
@@ -50,7 +51,7 @@ export const SERVER_BACKUP_OPTION = {
 class RestoreNeeded extends UsageError {
   constructor(cause: string, server: Server) {
     super(
-      `${cause}. Run "phr backup restore --options ${server.options.requiredPath('options')} --yes". To go on without that data, empty the backup's directory and delete ${noteFile(server)}`,
+      `${cause}. Run "phr backup restore --options ${shellWord(server.options.requiredPath('options'))} --yes". To go on without that data, empty the backup's directory and delete ${noteFile(server)}`,
     );
   }
 }

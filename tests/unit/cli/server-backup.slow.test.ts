@@ -258,6 +258,14 @@ describe('the start of a backup', () => {
     return log;
   }
 
+  it('advises a command that a shell can run', async () => {
+    const cwd = scratchDirectory();
+    const note = { id: 'a', sequence: 1, atMs: 1, parts: ['shared'], directory: join(cwd, 'disk') };
+    mkdirSync(join(cwd, 'my fhir.state'));
+    writeFileSync(join(cwd, 'my fhir.state', 'backup.json'), JSON.stringify(note));
+    await expect(open(cwd, 'my fhir.state')).rejects.toThrow(`--options '${cwd}/my fhir.json' --yes`);
+  });
+
   it('reports a journal that it will not copy', async () => {
     expect(await open(scratchDirectory(), 'home')).toContain('PHR_STATE_DIR');
     expect(await open(scratchDirectory(), 'my fhir.state')).toBe('');
