@@ -9,6 +9,10 @@ import {
 } from '../display/index.ts';
 import { CODED_ENTRIES, SUMMARY_NOTE_CLASSES } from '../display/summary/document-sections.ts';
 import type { FindingCounts } from '../display/summary/patient-summary.ts';
+import { parentsOf } from '../meaning/result-parents.ts';
+import { keyInformationSectionFor } from '../meaning/sections.ts';
+import { specimenDetails } from '../meaning/specimen.ts';
+import { isolateOf, testIdentity } from '../meaning/test-identity.ts';
 import { objectsOf, type Resource } from '../resource.ts';
 import { escapeMarkup } from '../escape-markup.ts';
 import type { Authored } from '../fhir/encode-resource.ts';
@@ -126,6 +130,16 @@ function sectionOf(section: SummarySection, all: readonly SummaryEntry[]) {
   };
 }
 
+/** The reports, panels and isolate without which a result could be read as that of another specimen or organism. */
+function surroundingsOf(result: Resource, context: RecordContext): Resource[] {
+  // The emergency summary must hold no more than the key information.
+  if (result.resourceType !== 'Observation' || keyInformationSectionFor(result)) return [];
+  const details = [...testIdentity(result, result, context).qualifiers, ...specimenDetails(result, context)];
+  if (details.length === 0) return [];
+  const around = [...parentsOf(result, context), ...objectsOf(isolateOf(result, context))];
+  return around.filter((one) => !context.isSuperseded(one)) as Resource[];
+}
+
 export interface SummaryInit extends Pick<RecordContext, 'share'> {
   /** `urn:uuid:` of the document itself, and of its Composition. */
   readonly documentId: string;
@@ -167,6 +181,10 @@ export function composeSummary(init: SummaryInit): {
       entries: section.resources.flatMap((resource) => entryOf.get(resource) ?? []),
     }),
   );
+  const named = new Set(sections.flatMap((section) => section.entries));
+  const surroundings = [...new Set([...named].flatMap(({ resource }) => surroundingsOf(resource, context)))]
+    .flatMap((resource) => entryOf.get(resource) ?? [])
+    .filter((entry) => !named.has(entry));
   const date = new Date(init.timeMs).toISOString();
   const composition: Authored<'Composition'> = {
     resourceType: 'Composition',
@@ -182,12 +200,12 @@ export function composeSummary(init: SummaryInit): {
     confidentiality: 'N',
     section: [
       ...sections.map(({ section, entries }) => sectionOf(section, entries)),
-      ...othersOf(
-        sections.flatMap(({ section, entries }) => entries.filter((entry) => !fits(section.code, entry))),
-      ),
+      ...othersOf([
+        ...sections.flatMap(({ section, entries }) => entries.filter((entry) => !fits(section.code, entry))),
+        ...surroundings,
+      ]),
     ],
   };
-  const named = sections.flatMap((section) => section.entries);
   const patient = { ...init.patient, resource: summaryPatient(init.patient.resource) };
-  return { composition, entries: selfContained(patient, named, { context, entryOf }) };
+  return { composition, entries: selfContained(patient, [...named, ...surroundings], { context, entryOf }) };
 }

@@ -284,6 +284,12 @@ it('a result in a summary keeps the specimen of a report that the summary leaves
     expect.stringMatching(/urine.*15/i),
     expect.stringContaining('95'),
   ]);
+  // Only the older report tells a program that reads the entries that the glucose is not the blood's.
+  const ids = { documentId: freshUrl(), compositionId: freshUrl(), author: record.patient.fullUrl };
+  const bytes = encodeSummary({ ...ids, ...record, timeMs: Date.UTC(2026, 10, 22) });
+  const { entry } = JSON.parse(new TextDecoder().decode(bytes)) as Document;
+  const [glucose, report] = ['b', 'd'].map((id) => entry.find(({ resource }) => resource['id'] === id));
+  expect(report?.resource['result']).toEqual([{ reference: glucose?.fullUrl }]);
 });
 
 it('summarises more than 1,000 repeat prescriptions', () => {
