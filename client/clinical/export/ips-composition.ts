@@ -56,6 +56,8 @@ function sectionNarrative(lines: readonly string[], { quotes, notes: empty = [],
 }
 
 const LINES_MAX = 200;
+/** The end of a shortened section is kept, because it holds the warnings, which have no coded entries. */
+const CLOSING_LINES = 10;
 
 /**
  * The types that each IPS section may refer to, for sections where our summary has other types too
@@ -112,8 +114,11 @@ function summaryPatient(patient: Resource): Resource {
 function sectionOf(section: SummarySection, all: readonly SummaryEntry[]) {
   const { title, code, lines, empty } = section;
   const entries = all.filter((entry) => fits(code, entry));
-  const shown = lines.slice(0, LINES_MAX);
-  if (lines.length > LINES_MAX) shown.push(`and ${lines.length - LINES_MAX} more in the coded entries`);
+  const excess = lines.length - LINES_MAX;
+  const shown =
+    excess > 0
+      ? lines.toSpliced(LINES_MAX - CLOSING_LINES, excess, `and ${excess} more in the coded entries`)
+      : lines;
   const emptyReason = (reason: string) => ({
     coding: [{ system: 'http://terminology.hl7.org/CodeSystem/list-empty-reason', code: reason }],
   });

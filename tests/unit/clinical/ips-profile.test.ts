@@ -321,3 +321,14 @@ it('codes oxygen samples and single readings independently of each other', () =>
   expect(samples.code.coding).toHaveLength(1);
   expect(measure(OXYGEN_SATURATION, { value: 97 }, context).code.coding).toHaveLength(2);
 });
+
+it('keeps the warnings of a section that is shortened', () => {
+  const medicines = Array.from({ length: 201 }, (_, i) => ({
+    resourceType: 'MedicationStatement',
+    status: 'active',
+    medicationCodeableConcept: {
+      text: String(i + 1_000).replaceAll(/\d/g, (n) => 'abcdefghij'.charAt(Number(n))),
+    },
+  }));
+  expect(JSON.stringify(summaryOf(medicines).entry[0])).toMatch(/more in the coded.*interactions are not/);
+});
