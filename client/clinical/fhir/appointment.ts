@@ -1,5 +1,6 @@
 import { MINUTE_MS } from '#base';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { BEFORE_CHANGE, unsaidNarrative } from './outdated-narrative.ts';
 
 /** The values of the appointment form; blank fields are empty strings. */
 export interface AppointmentEntry {
@@ -48,6 +49,7 @@ export function appointmentResource(
   let participant = objectsOf(kept['participant']);
   if (isChanged('who')) participant = withActor(participant, PEOPLE, entry.who.trim());
   if (isChanged('place')) participant = withActor(participant, PLACES, entry.place.trim());
+  const unsaid = before && unsaidNarrative(before);
   const all = Object.entries({
     ...kept,
     resourceType: 'Appointment',
@@ -55,6 +57,7 @@ export function appointmentResource(
     ...(isChanged('what') ? { description: entry.what.trim() } : {}),
     ...(isChanged('start', 'minutes') ? timed(entry) : {}),
     ...(isChanged('note') ? { patientInstruction: entry.note.trim() || undefined } : {}),
+    ...(unsaid && { comment: `${textOf(kept['comment']) ?? ''}\n${BEFORE_CHANGE}${unsaid}`.trim() }),
     participant,
   });
   return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as Resource;

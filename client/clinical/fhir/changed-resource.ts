@@ -10,6 +10,7 @@ import {
   isRenderedDosage,
   type ClinicalChange,
 } from '../identity/clinical-change.ts';
+import { BEFORE_CHANGE, withoutNarrative } from './outdated-narrative.ts';
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem/';
 
@@ -21,10 +22,8 @@ export function changedResource(before: Resource, change: ClinicalChange, now: s
     valueString ? { url, valueString } : [],
   );
   const members = Object.entries({
-    ...before,
+    ...withoutNarrative(before, BEFORE_CHANGE),
     meta: { ...(isObject(before['meta']) && before['meta']), lastUpdated: now },
-    // Drop the narrative, which describes the old version.
-    text: undefined,
     extension: [
       ...objectsOf(before['extension']).filter((one) => !isOutdated(one)),
       { url: CHANGE_URL, extension: parts },

@@ -3,6 +3,7 @@ import { contactPointsOf } from '../datatypes/person.ts';
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 import { chartEntryResource, type HistoryEntry } from './chart-entry.ts';
 import type { KeyInformationAuthor } from './key-information-entry.ts';
+import { BEFORE_CHANGE, withoutNarrative } from './outdated-narrative.ts';
 
 /** The element that holds each field of a form. */
 const ELEMENTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -66,10 +67,7 @@ export function correctHistoryEntry(
     if (field === 'date')
       for (const form of ['Period', 'String', 'Age', 'Range']) changes[`performed${form}`] = undefined;
   }
-  return {
-    ...before,
-    ...changes,
-    text: undefined,
-    meta: { ...objectsOf(before['meta'])[0], lastUpdated: by.now },
-  };
+  const after = { ...before, ...changes, meta: { ...objectsOf(before['meta'])[0], lastUpdated: by.now } };
+  // A RelatedPerson has no notes.
+  return entry.kind === 'contact' ? { ...after, text: undefined } : withoutNarrative(after, BEFORE_CHANGE);
 }

@@ -1,9 +1,9 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { dayOn } from '../datatypes/clock.ts';
-import { narrativeText } from '../datatypes/narrative.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { COURSE_END_URL, isRenderedDosage } from '../identity/clinical-change.ts';
 import { personReference } from './consent.ts';
+import { withoutNarrative } from './outdated-narrative.ts';
 
 /** The kinds of key information that users can enter by hand. */
 export const KEY_INFORMATION_ENTRY_KINDS = ['allergy', 'condition', 'drug'] as const;
@@ -94,14 +94,7 @@ export function keyInformationResource(
   return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as Resource;
 }
 
-/** An entry as R4, without the narrative, which a correction outdates. One that says more than the elements becomes a note. */
-function editable(stored: Resource): Resource {
-  const { text, ...resource } = toR4(stored);
-  const more = at(text, 'status') === 'additional' ? narrativeText(text) : '';
-  if (more === '' || more === nameIn(resource['code'] ?? resource['medicationCodeableConcept']))
-    return resource;
-  return { ...resource, note: [...objectsOf(resource['note']), { text: more }] };
-}
+const editable = (stored: Resource): Resource => withoutNarrative(toR4(stored));
 
 /** Returning undefined removes the member. */
 const filled = <T>(text: string, make: (text: string) => T): T | undefined =>

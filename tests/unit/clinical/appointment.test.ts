@@ -58,3 +58,11 @@ it('books a missed appointment again only if it is moved', () => {
   );
   expect(appointmentResource({ ...entry, note: '' }, by, missed)['status']).toBe('noshow');
 });
+
+it('keeps an additional narrative of an edited appointment', () => {
+  const before = {
+    resourceType: 'Appointment',
+    text: { status: 'additional', div: '<div>Bring scans</div>' },
+  };
+  expect(appointmentResource(entry, by, before)['comment']).toContain('Bring scans');
+});

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import {
   changedResource,
+  correctHistoryEntry,
   createRecordContext,
   ENGLISH_DISPLAY_MESSAGES,
   keyInformationResource,
@@ -112,4 +113,22 @@ it('keeps the start of a medicine that is stopped on its first day', () => {
   const date = now.slice(0, 10);
   const stopped = changedResource({ ...drug, effectiveDateTime: now }, { action: 'stop', date }, now);
   expect(stopped['effectivePeriod']).toEqual({ start: date, end: date });
+});
+
+it('keeps the words that only a narrative had through every change', () => {
+  const text = { status: 'additional', div: '<div>Bled in 2020</div>' };
+  const nameless = { resourceType: 'Condition', text: { ...text, status: 'generated' } };
+  for (const after of [
+    changedResource({ ...drug, text }, { action: 'dose', date: now, dose: '5 mg' }, now),
+    changedResource(nameless, { action: 'resolve', date: now }, now),
+    correctHistoryEntry(
+      { resourceType: 'Procedure', text },
+      { kind: 'operation', name: 'Biopsy', date: '' },
+      by,
+    ),
+  ])
+    expect(lineOf(after)).toContain('Before the change: Bled in 2020');
+  expect(
+    changedResource({ ...nameless, ...condition }, { action: 'resolve', date: now }, now),
+  ).not.toHaveProperty('note');
 });
