@@ -63,6 +63,8 @@ export function correctHistoryEntry(
     const stored = objectsOf(before[element]);
     const others = stored.filter((one) => one !== (field === 'phone' ? phoneOf(before) : stored[0]));
     changes[element] = others.length === 0 ? built[element] : [...objectsOf(built[element]), ...others];
+    if (element === 'condition')
+      changes[element] = [{ ...stored[0], ...objectsOf(built[element])[0] }, ...others];
     // A Procedure has only one form of its date.
     if (field === 'date')
       for (const form of ['Period', 'String', 'Age', 'Range']) changes[`performed${form}`] = undefined;

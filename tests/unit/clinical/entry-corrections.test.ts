@@ -132,3 +132,9 @@ it('keeps the words that only a narrative had through every change', () => {
     changedResource({ ...nameless, ...condition }, { action: 'resolve', date: now }, now),
   ).not.toHaveProperty('note');
 });
+
+it('keeps the onset of a relative’s condition whose name is corrected', () => {
+  const before = { resourceType: 'FamilyMemberHistory', condition: [{ onsetString: 'at 35' }] };
+  const after = correctHistoryEntry(before, { kind: 'family', name: 'Stroke', relationship: 'Mother' }, by);
+  expect(lineOf(after)).toMatch(/Stroke.*at 35/);
+});
