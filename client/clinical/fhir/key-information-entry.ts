@@ -1,7 +1,10 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { dayOn } from '../datatypes/clock.ts';
+import { dosageText } from '../datatypes/dosage.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { COURSE_END_URL, isRenderedDosage } from '../identity/clinical-change.ts';
+import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
+import { renderPhraseInline } from '../wording/phrase.ts';
 import { personReference } from './consent.ts';
 import { withoutNarrative } from './outdated-narrative.ts';
 
@@ -166,10 +169,7 @@ function detailed(entry: KeyInformationEntry, before: Resource | undefined, isRe
   const [former = {}, ...others] = objectsOf(before?.[member]);
   const first =
     entry.kind === 'drug'
-      ? filled(entry.detail, (text) => ({
-          ...('sequence' in former && { sequence: former['sequence'] }),
-          text,
-        }))
+      ? filled(entry.detail, (text) => withBounds({ sequence: former['sequence'], text }, boundsOf(former)))
       : reactionOf(entry, former, isReworded);
   const all = first === undefined ? others : [first, ...others];
   return { [member]: all.length === 0 ? undefined : all };
@@ -204,7 +204,7 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
   return {
     kind,
     name: nameIn(concept) || (textOf(at(resource, 'medicationReference', 'display')) ?? ''),
-    detail: kind === 'drug' ? (textOf(dosage?.['text']) ?? '') : manifestations.join(', '),
+    detail: kind === 'drug' ? formDosage(dosage) : manifestations.join(', '),
     severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',
     since: formDay(startOf(resource)),
     ...(until && { until }),
@@ -216,6 +216,29 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
       .join('\n'),
     isNone: codingsOf(concept).some(({ code }) => code === NONE[kind].code),
   };
+}
+
+/** All that an instruction says except its dates, because a corrected text replaces all of that. */
+function formDosage(dosage: JsonObject = {}): string {
+  const wordsOf = (one: JsonObject): string =>
+    renderPhraseInline(dosageText(one, 'en'), ENGLISH_DISPLAY_MESSAGES);
+  const [text, all] = [textOf(dosage['text']) ?? '', wordsOf(withBounds(dosage, {}))];
+  return all === wordsOf({ text }) ? text : all;
+}
+
+const boundsOf = (dosage: JsonObject): JsonObject =>
+  objectsOf(at(dosage, 'timing', 'repeat', 'boundsPeriod'))[0] ?? {};
+
+function withBounds(dosage: JsonObject, period: JsonObject): JsonObject {
+  const [timing] = objectsOf(dosage['timing']);
+  const repeat = pruned({ ...objectsOf(timing?.['repeat'])[0], boundsPeriod: pruned(period) });
+  return pruned({ ...dosage, timing: pruned({ ...timing, repeat }) }) ?? {};
+}
+
+/** FHIR has no empty elements. */
+function pruned(element: JsonObject): JsonObject | undefined {
+  const members = Object.entries(element).filter(([, value]) => value !== undefined);
+  return members.length === 0 ? undefined : Object.fromEntries(members);
 }
 
 const startOf = (resource: Resource | undefined): unknown =>

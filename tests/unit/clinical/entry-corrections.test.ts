@@ -138,3 +138,12 @@ it('keeps the onset of a relative’s condition whose name is corrected', () => 
   const after = correctHistoryEntry(before, { kind: 'family', name: 'Stroke', relationship: 'Mother' }, by);
   expect(lineOf(after)).toMatch(/Stroke.*at 35/);
 });
+
+const course = { timing: { repeat: { boundsPeriod: { end: '2026-06-20' } } }, text: '5 mg' };
+
+it('offers the whole instruction for correction, and keeps its dates', () => {
+  const before = { ...drug, dosage: [{ ...course, route: { text: 'IV' }, asNeededBoolean: true }] };
+  const detail = toKeyInformationEntry(before)!.detail.replace('5', '6');
+  for (const part of ['6 mg', 'IV', 'as needed', 'until 20-Jun-2026'])
+    expect(corrected(before, { detail }).split(part)).toHaveLength(2);
+});
