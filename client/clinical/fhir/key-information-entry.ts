@@ -93,8 +93,19 @@ export function keyInformationResource(
     ...(isChanged('detail', 'severity') ? detailed(entry, before, isChanged('detail')) : {}),
     ...(isChanged('note') ? { note: filled(entry.note, (text) => [{ text }]) } : {}),
   };
-  const all = Object.entries({ ...before, ...changes, resourceType: TYPES[entry.kind] });
-  return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as Resource;
+  const after: JsonObject = { ...before, ...changes, resourceType: TYPES[entry.kind] };
+  return pruned({ ...after, ...((hasNewEnd || isResumed) && withoutLastEnd(after)) }) as Resource;
+}
+
+/** Removes the end of the instructions that last longest, which would contradict the medicine's new end. */
+function withoutLastEnd({ dosage }: JsonObject): JsonObject {
+  const ends = objectsOf(dosage).map((one) => textOf(boundsOf(one)['end']) ?? '');
+  if (ends.includes('')) return {};
+  const last = ends.toSorted().at(-1);
+  const open = objectsOf(dosage).flatMap((one, i) =>
+    ends[i] === last ? (pruned(withBounds(one, { ...boundsOf(one), end: undefined })) ?? []) : one,
+  );
+  return { dosage: open.length === 0 ? undefined : open };
 }
 
 const editable = (stored: Resource): Resource => withoutNarrative(toR4(stored));

@@ -147,3 +147,9 @@ it('offers the whole instruction for correction, and keeps its dates', () => {
   for (const part of ['6 mg', 'IV', 'as needed', 'until 20-Jun-2026'])
     expect(corrected(before, { detail }).split(part)).toHaveLength(2);
 });
+
+it('replaces the end in the instructions of a medicine that is extended or resumed', () => {
+  const before = { ...drug, dosage: [course] };
+  expect(corrected(before, { until: '2026-09-01' })).toBe('Warfarin: 5 mg, until 01-Sep-2026');
+  expect(corrected({ ...before, status: 'completed' }, { isOver: false })).toBe('Warfarin: 5 mg');
+});
