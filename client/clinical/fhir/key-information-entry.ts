@@ -94,7 +94,21 @@ export function keyInformationResource(
     ...(isChanged('note') ? { note: filled(entry.note, (text) => [{ text }]) } : {}),
   };
   const after: JsonObject = { ...before, ...changes, resourceType: TYPES[entry.kind] };
-  return pruned({ ...after, ...((hasNewEnd || isResumed) && withoutLastEnd(after)) }) as Resource;
+  return pruned({
+    ...after,
+    ...((hasNewEnd || isResumed) && withoutLastEnd(after)),
+    ...(was && isChanged('name') && withoutSubstance(after, was.name)),
+  }) as Resource;
+}
+
+/** Removes a corrected allergen from the reactions that repeat it. */
+function withoutSubstance({ reaction }: JsonObject, name: string): JsonObject {
+  const kept = objectsOf(reaction).flatMap((one) =>
+    nameIn(one['substance']).toLowerCase() === name.toLowerCase()
+      ? (pruned({ ...one, substance: undefined }) ?? [])
+      : one,
+  );
+  return { reaction: kept.length === 0 ? undefined : kept };
 }
 
 /** Removes the end of the instructions that last longest, which would contradict the medicine's new end. */
@@ -214,7 +228,9 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
   const until = formDay(at(resource, 'effectivePeriod', 'end'));
   return {
     kind,
-    name: nameIn(concept) || (textOf(at(resource, 'medicationReference', 'display')) ?? ''),
+    name:
+      nameIn(concept ?? reaction?.['substance']) ||
+      (textOf(at(resource, 'medicationReference', 'display')) ?? ''),
     detail: kind === 'drug' ? formDosage(dosage) : manifestations.join(', '),
     severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',
     since: formDay(startOf(resource)),

@@ -153,3 +153,12 @@ it('replaces the end in the instructions of a medicine that is extended or resum
   expect(corrected(before, { until: '2026-09-01' })).toBe('Warfarin: 5 mg, until 01-Sep-2026');
   expect(corrected({ ...before, status: 'completed' }, { isOver: false })).toBe('Warfarin: 5 mg');
 });
+
+it.each([allergy.code, undefined])('corrects an allergen that a reaction names, with the code %o', (code) => {
+  const before = {
+    ...allergy,
+    code,
+    reaction: [{ substance: allergy.code, manifestation: [{ text: 'Rash' }] }],
+  };
+  expect(corrected(before, { name: 'Latex' })).toBe('Allergy: Latex: Rash');
+});
