@@ -3,6 +3,7 @@ import { dayOn } from '../datatypes/clock.ts';
 import { dosageText } from '../datatypes/dosage.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { COURSE_END_URL, isRenderedDosage } from '../identity/clinical-change.ts';
+import { allergyStanding, conditionStanding } from '../meaning/standing.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
 import { renderPhraseInline } from '../wording/phrase.ts';
 import { personReference } from './consent.ts';
@@ -163,7 +164,8 @@ function stated({ kind, isOver }: KeyInformationEntry, before: JsonObject = {}):
   if (kind === 'drug') return { status: isOver ? 'completed' : 'active', statusReason: undefined };
   const system = kind === 'allergy' ? 'allergyintolerance-clinical' : 'condition-clinical';
   const abatements = Object.keys(before).filter((name) => name.startsWith('abatement'));
-  const ended = Object.fromEntries(abatements.map((name) => [name, undefined]));
+  const refutation = findingStanding(kind, before) === 'excluded' ? ['verificationStatus'] : [];
+  const ended = Object.fromEntries([...abatements, ...refutation].map((name) => [name, undefined]));
   return { clinicalStatus: coded(system, isOver ? 'resolved' : 'active'), ...(isOver ? {} : ended) };
 }
 
@@ -224,7 +226,6 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
   const [dosage] = objectsOf(resource['dosage']);
   const signs = [...objectsOf(reaction?.['manifestation']).map(nameIn), textOf(reaction?.['description'])];
   const manifestations = [...new Set(signs)].filter((name) => name && name !== UNSPECIFIED_REACTION);
-  const states = [...codingsOf(resource['clinicalStatus']).map(({ code }) => code), resource['status']];
   const until = formDay(at(resource, 'effectivePeriod', 'end'));
   return {
     kind,
@@ -235,9 +236,10 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
     severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',
     since: formDay(startOf(resource)),
     ...(until && { until }),
-    isOver: states.some((state) =>
-      ['resolved', 'inactive', 'completed', 'stopped', 'not-taken'].includes(String(state)),
-    ),
+    isOver:
+      kind === 'drug'
+        ? ['completed', 'stopped', 'not-taken'].includes(String(resource['status']))
+        : findingStanding(kind, resource) !== 'current',
     note: objectsOf(resource['note'])
       .flatMap(({ text }) => textOf(text) ?? [])
       .join('\n'),
@@ -267,6 +269,11 @@ function pruned(element: JsonObject): JsonObject | undefined {
   const members = Object.entries(element).filter(([, value]) => value !== undefined);
   return members.length === 0 ? undefined : Object.fromEntries(members);
 }
+
+const findingStanding = (kind: 'allergy' | 'condition', finding: JsonObject) =>
+  kind === 'allergy'
+    ? allergyStanding(finding, 'en').standing
+    : conditionStanding(finding, { language: 'en', nowMs: Date.now(), calendar: 'reader' }).standing;
 
 const startOf = (resource: Resource | undefined): unknown =>
   at(resource, 'onsetDateTime') ??

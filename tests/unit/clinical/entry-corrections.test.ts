@@ -162,3 +162,11 @@ it.each([allergy.code, undefined])('corrects an allergen that a reaction names, 
   };
   expect(corrected(before, { name: 'Latex' })).toBe('Allergy: Latex: Rash');
 });
+
+it('reopens whatever the list shows as resolved or ruled out', () => {
+  for (const end of [{ abatementDateTime: '2001' }, { clinicalStatus: { coding: [{ code: '413322009' }] } }])
+    expect(corrected({ ...condition, ...end }, { isOver: false })).toBe('Asthma');
+  const refuted = changedResource(allergy, { action: 'refute', date: now }, now);
+  expect(corrected(refuted, { isOver: false })).toBe(lineOf(allergy));
+  expect(corrected(refuted, { note: 'Tested' })).toMatch(/^Ruled out/);
+});
