@@ -1,5 +1,5 @@
 import { MINUTE_MS } from '#base';
-import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, numberOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { BEFORE_CHANGE, unsaidNarrative } from './outdated-narrative.ts';
 
 /** The values of the appointment form; blank fields are empty strings. */
@@ -84,7 +84,9 @@ const timed = ({ start, minutes }: AppointmentEntry): JsonObject => ({
 
 const actorTypeOf = ({ actor }: JsonObject): string => {
   const reference = textOf(at(actor, 'reference'));
-  const named = textOf(at(actor, 'type')) ?? /(?:^|\/)([A-Z][A-Za-z]+)\/[^/]+$/.exec(reference ?? '')?.[1];
+  const named =
+    textOf(at(actor, 'type')) ??
+    /(?:^|\/)([A-Z][A-Za-z]+)\/[^/]+(?:\/_history\/[^/]+)?$/.exec(reference ?? '')?.[1];
   return named ?? (reference === undefined ? '' : 'unknown');
 };
 
@@ -116,7 +118,7 @@ export function toAppointmentEntry(resource: Resource): AppointmentEntry | undef
       textOf(objectsOf(service?.['coding'])[0]?.['display']) ??
       '',
     start,
-    minutes: minutes > 0 ? minutes : MINUTES_USUAL,
+    minutes: minutes > 0 ? minutes : (numberOf(resource['minutesDuration']) ?? MINUTES_USUAL),
     who: nameOf(PEOPLE),
     place: nameOf(PLACES),
     note: textOf(resource['patientInstruction']) ?? '',

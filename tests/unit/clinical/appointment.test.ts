@@ -66,3 +66,9 @@ it('keeps an additional narrative of an edited appointment', () => {
   };
   expect(appointmentResource(entry, by, before)['comment']).toContain('Bring scans');
 });
+
+it('reads a length without an end, and a versioned reference', () => {
+  const participant = [{ actor: { reference: 'Practitioner/7/_history/2', display: 'Dr Berg' } }];
+  const read = toAppointmentEntry({ resourceType: 'Appointment', minutesDuration: 90, participant });
+  expect(read).toMatchObject({ minutes: 90, who: 'Dr Berg' });
+});
