@@ -57,14 +57,19 @@ const DOSAGE = each({
 
 /**
  * R4 keeps a prescription's period of use only in its dosage instructions. An instruction that has its own
- * bounds keeps them.
+ * bounds keeps them, unless the prescription ends first.
  */
 function periodOfUse(period: unknown, request: JsonObject): JsonObject {
   const dosages = objectsOf(request['dosageInstruction']);
   const bounded = (dosage: JsonObject): JsonObject => {
     const [timing = {}] = objectsOf(dosage['timing']);
     const [repeat = {}] = objectsOf(timing['repeat']);
-    const boundsPeriod = { ...objectsOf(period)[0], ...objectsOf(repeat['boundsPeriod'])[0] };
+    const [end] = [period, repeat['boundsPeriod']].flatMap((one) => textOf(at(one, 'end')) ?? []).toSorted();
+    const boundsPeriod = {
+      ...objectsOf(period)[0],
+      ...objectsOf(repeat['boundsPeriod'])[0],
+      ...(end && { end }),
+    };
     return { ...dosage, timing: { ...timing, repeat: { ...repeat, boundsPeriod } } };
   };
   return { dosageInstruction: (dosages.length === 0 ? [{}] : dosages).map(bounded) };
@@ -172,7 +177,14 @@ export const MEDICATION_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     wasNotTaken: negation('not-taken'),
     reasonNotTaken: statusReasons,
     reasonForUseCodeableConcept: listIn('reasonCode'),
-    effectiveTiming: (timing, { dosage }) => ({ dosage: [...objectsOf(dosage), { timing }] }),
+    effectiveTiming: (timing, { dosage }) => {
+      // The start stays in the instruction, because it would change the month under which the entry is filed.
+      const end = at(timing, 'repeat', 'boundsPeriod', 'end');
+      return {
+        dosage: [...objectsOf(dosage), { timing }],
+        ...(end !== undefined && { effectivePeriod: { end } }),
+      };
+    },
   },
   MedicationAdministration: {
     ...DRUG,
