@@ -125,6 +125,15 @@ const CONCEPT = eachWith((one) =>
   'concept' in one || isObject(one['reference']) ? (conceptsOf(one)[0] ?? {}) : one,
 );
 
+const labelOf = (concept: unknown): string | undefined =>
+  textOf(at(concept, 'text') ?? at(concept, 'coding', 'display') ?? at(concept, 'coding', 'code'));
+
+/** A further item of a DSTU2 order. Its site goes into its name, because the order's site is that of the first item. */
+const itemDetail = ({ code, bodySite }: JsonObject): JsonObject[] =>
+  objectsOf(code).map((one) =>
+    labelOf(bodySite) ? { ...one, text: `${labelOf(one)} (${labelOf(bodySite)})` } : one,
+  );
+
 const agent = (member: string): Conversion => eachWith((one) => objectsOf(one[member])[0] ?? one);
 
 export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
@@ -179,8 +188,8 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     // Each item of a DSTU2 DiagnosticOrder may have a status of its own.
     item: (items, order, member) => ({
       code: at(items, 'code'),
-      bodySite: objectsOf(items).flatMap(({ bodySite }) => objectsOf(bodySite)),
-      orderDetail: objectsOf(items).flatMap(({ code }, i) => (i === 0 ? [] : objectsOf(code))),
+      bodySite: objectsOf(at(items, 'bodySite')),
+      orderDetail: objectsOf(items).slice(1).flatMap(itemDetail),
       ...(objectsOf(items).some(({ status }) => status !== undefined && status !== order['status']) &&
         unread(items, order, member)),
     }),
