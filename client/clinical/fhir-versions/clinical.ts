@@ -6,11 +6,12 @@ import {
   each,
   eachWith,
   flag,
+  labelOf,
   listIn,
   negation,
   reasons,
   recode,
-  splitCodeableReference,
+  referenceOf,
   statusReasons,
   unread,
   type Conversion,
@@ -125,14 +126,18 @@ const CONCEPT = eachWith((one) =>
   'concept' in one || isObject(one['reference']) ? (conceptsOf(one)[0] ?? {}) : one,
 );
 
-const labelOf = (concept: unknown): string | undefined =>
-  textOf(at(concept, 'text') ?? at(concept, 'coding', 'display') ?? at(concept, 'coding', 'code'));
-
 /** A further item of a DSTU2 order. Its site goes into its name, because the order's site is that of the first item. */
 const itemDetail = ({ code, bodySite }: JsonObject): JsonObject[] =>
   objectsOf(code).map((one) =>
     labelOf(bodySite) ? { ...one, text: `${labelOf(one)} (${labelOf(bodySite)})` } : one,
   );
+
+/** R5 may name a site by a reference, of which only the label can be read here. */
+const siteLabel: Conversion = (value, { resourceType, bodySite }) => {
+  const sites = conceptsOf(value);
+  if (sites.length === 0 || bodySite !== undefined) return undefined;
+  return { bodySite: resourceType === 'Observation' ? sites[0] : sites };
+};
 
 const agent = (member: string): Conversion => eachWith((one) => objectsOf(one[member])[0] ?? one);
 
@@ -165,8 +170,15 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     notDoneReason: 'dataAbsentReason',
     deceasedQuantity: 'deceasedAge',
     condition: each({ onsetQuantity: 'onsetAge' }),
+    procedure: (value) => asNote(objectsOf(value).flatMap(({ code }) => labelOf(code) ?? [])),
   },
-  Observation: { comment: asNote, comments: asNote, related, referenceRange: each({ meaning: 'type' }) },
+  Observation: {
+    comment: asNote,
+    comments: asNote,
+    related,
+    bodyStructure: siteLabel,
+    referenceRange: each({ meaning: 'type' }),
+  },
   DiagnosticReport: { codedDiagnosis: 'conclusionCode', performer: agent('actor') },
   Procedure: {
     reason: reasons,
@@ -195,7 +207,11 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     }),
     code: CONCEPT,
     type: listIn('category'),
-    specialty: 'performerType',
+    bodyStructure: siteLabel,
+    specialty: (specialty, { code, category, text }) => ({
+      performerType: specialty,
+      ...((code ?? category ?? text) === undefined && { code: specialty }),
+    }),
     description: asNote,
     reason: reasons,
     reasonCodeableConcept: listIn('reasonCode'),
@@ -224,6 +240,9 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     actor: inProvision(),
     action: inProvision(),
     purpose: inProvision(),
+    securityLabel: inProvision(),
+    dataPeriod: inProvision(),
+    data: inProvision(),
     except: exceptions,
     policyRule: (uri) =>
       typeof uri === 'string'
@@ -242,9 +261,7 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     patient: 'subject',
     device: (value) => {
       if (at(value, 'concept') === undefined && !isObject(at(value, 'reference'))) return undefined;
-      const { concepts, references } = splitCodeableReference(value);
-      const display = at(concepts, 'text') ?? at(concepts, 'coding', 'display');
-      return { device: { display, ...references[0] } };
+      return { device: referenceOf(value) };
     },
     whenUsed: 'timingPeriod',
     dateAsserted: 'recordedOn',
@@ -279,6 +296,11 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     type: 'event',
     code: 'event',
     occurrenceDateTime: 'date',
+    description: (text, { event }) => (event === undefined ? undefined : asNote(text)),
+    suspectEntity: each({
+      instanceReference: 'instance',
+      instanceCodeableConcept: (concept) => ({ instance: referenceOf(concept) }),
+    }),
     reaction: 'resultingCondition',
     resultingEffect: 'resultingCondition',
     category: (code) =>
@@ -290,7 +312,10 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     qualifier: 'locationQualifier',
     includedStructure: unread,
   },
-  DetectedIssue: { date: 'identifiedDateTime' },
+  DetectedIssue: {
+    date: 'identifiedDateTime',
+    category: (value, { code }) => (code === undefined ? { code: objectsOf(value)[0] } : undefined),
+  },
   RiskAssessment: { comment: asNote, date: 'occurrenceDateTime' },
   ClinicalImpression: { plan: asNote, ruledOut: unread, resolved: unread },
   QuestionnaireResponse: { group: unread },

@@ -1,5 +1,5 @@
 /** The building blocks of the tables that convert elements of other FHIR versions to R4. */
-import { isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 
 /** Returns the R4 members that replace one member, or undefined to leave it as it is. */
 export type Conversion = (value: unknown, holder: JsonObject, member: string) => JsonObject | undefined;
@@ -129,3 +129,12 @@ export const conceptsOf = (value: unknown): JsonObject[] => {
 };
 
 export const statusReasons: Conversion = (value) => ({ statusReason: conceptsOf(value) });
+
+export const labelOf = (concept: unknown): string | undefined =>
+  textOf(at(concept, 'text') ?? at(concept, 'coding', 'display') ?? at(concept, 'coding', 'code'));
+
+/** A CodeableReference as a Reference, for a member that takes no concept in R4. */
+export function referenceOf(value: unknown): JsonObject {
+  const { concepts, references } = splitCodeableReference(value);
+  return { display: labelOf(concepts), ...references[0] };
+}

@@ -11,6 +11,7 @@ import {
   negation,
   reasons,
   recode,
+  referenceOf,
   statusReasons,
   unread,
   withStatus,
@@ -217,6 +218,7 @@ export const MEDICATION_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     reason: reasons,
     explanation: (explanation) =>
       convert(objectsOf(explanation)[0] ?? {}, { reason: 'reasonCode', reasonNotGiven: statusReasons }),
+    reaction: each({ manifestation: (value) => ({ detail: referenceOf(value) }) }),
     vaccinationProtocol,
     protocolApplied: each({ doseNumber: 'doseNumberString', seriesDoses: 'seriesDosesString' }),
   },
