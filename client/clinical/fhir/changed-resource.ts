@@ -3,6 +3,7 @@
  * or allergy is resolved or refuted.
  */
 import { hasPassed, isAhead } from '../datatypes/clock.ts';
+import { durationMs } from '../datatypes/duration.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import {
   CHANGE_URL,
@@ -59,7 +60,7 @@ function changedMembers(before: Resource, { action, date, reason, dose }: Clinic
   };
 }
 
-/** The start and end of a course that still lie ahead. Each counts only if every instruction has it. */
+/** A course's coming start and end, if every instruction has them, or else the length of its sole, running instruction. */
 function remainingCourse(before: Resource, date: string): JsonObject {
   const clock = { nowMs: Date.parse(date) };
   const bounds = (side: string): string[] => {
@@ -73,7 +74,14 @@ function remainingCourse(before: Resource, date: string): JsonObject {
     ...(isAhead(start, clock) && { start }),
     ...(end !== undefined && !hasPassed(end, clock) && { end }),
   };
-  return Object.keys(boundsPeriod).length === 0 ? {} : { timing: { repeat: { boundsPeriod } } };
+  if (Object.keys(boundsPeriod).length > 0) return { timing: { repeat: { boundsPeriod } } };
+  const [only, other] = objectsOf(before[dosageMember(before)]);
+  const boundsDuration = other ? undefined : at(only, 'timing', 'repeat', 'boundsDuration');
+  const begun = textOf(
+    at(before, 'effectivePeriod', 'start') ?? before['effectiveDateTime'] ?? before['authoredOn'],
+  );
+  const isRunning = boundsDuration !== undefined && !hasPassed(begun, clock, durationMs(boundsDuration));
+  return isRunning ? { timing: { repeat: { boundsDuration } } } : {};
 }
 
 function stoppedMembers(before: Resource, end: string, reason: string | undefined): JsonObject {

@@ -170,3 +170,13 @@ it('reopens whatever the list shows as resolved or ruled out', () => {
   expect(corrected(refuted, { isOver: false })).toBe(lineOf(allergy));
   expect(corrected(refuted, { note: 'Tested' })).toMatch(/^Ruled out/);
 });
+
+it.each([
+  ['2026-06-08', true],
+  ['2026-05-08', false],
+])('keeps the length of a course from %s with a new dose: %s', (authoredOn, isKept) => {
+  const dosageInstruction = [{ timing: { repeat: { boundsDuration: { value: 7, code: 'd' } } } }];
+  const before = { ...drug, resourceType: 'MedicationRequest', authoredOn, dosageInstruction };
+  const line = lineOf(changedResource(before, { action: 'dose', date: now, dose: '5 mg' }, now));
+  expect(line.includes('for 7 days')).toBe(isKept);
+});

@@ -3,12 +3,13 @@
  * change the state; they only add a remark. The exception is a course whose end date was entered in the medicine form.
  */
 import { DAY_MS } from '#base';
-import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { changeOf, COURSE_END_URL } from '../../identity/clinical-change.ts';
 import { conceptCodes, firstConceptCode } from '../../datatypes/codeable-concept.ts';
 import { hasPassed, isAhead, type Clock } from '../../datatypes/clock.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { decimalOf } from '../../datatypes/decimal.ts';
+import { durationMs, lengthMs } from '../../datatypes/duration.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { statusChangeDate } from '../resources/rule.ts';
 import { NICTIZ_STOP_TYPE } from '../../meaning/status.ts';
@@ -50,8 +51,6 @@ export interface MedicationEntry extends Entry {
   readonly isEndDated: boolean;
 }
 
-const UNIT_DAYS: Readonly<Record<string, number>> = { h: 1 / 24, d: 1, wk: 7, mo: 31, a: 366 };
-
 /** Dutch medication process (MP9): extensions, and SNOMED CT codes of a supply request and of two kinds of stop. */
 const NICTIZ_PERIOD = /nictiz\.nl\/.*(TimeInterval.Period|PeriodOfUse)$/;
 const NICTIZ_DURATION = /nictiz\.nl\/.*(TimeInterval.Duration|UseDuration)$/;
@@ -65,16 +64,6 @@ const DERIVED_LABELS = new Set(
 
 const extensionOf = (extensions: unknown, url: RegExp): JsonObject | undefined =>
   objectsOf(extensions).find((one) => url.test(textOf(one['url']) ?? ''));
-
-function lengthMs(value: unknown, unit: string | undefined): number | undefined {
-  const name = (unit ?? '').toLowerCase().replace(/^(hour|day|week|month|year)s?$/, '$1');
-  const code = lookupOwn({ hour: 'h', day: 'd', week: 'wk', month: 'mo', year: 'a' }, name) ?? name;
-  const [amount, days] = [decimalOf(value), lookupOwn(UNIT_DAYS, code)];
-  return amount === undefined || days === undefined || amount <= 0 ? undefined : amount * days * DAY_MS;
-}
-
-const durationMs = (duration: unknown): number | undefined =>
-  lengthMs(at(duration, 'value'), unitOf(duration));
 
 const repeatsOf = (resource: JsonObject): unknown[] =>
   objectsOf(resource['dosageInstruction'] ?? resource['dosage']).map((one) => at(one, 'timing', 'repeat'));
