@@ -9,8 +9,8 @@ export interface CdaSection {
   /** Its LOINC code, or ''. */
   readonly code: string;
   readonly title: string;
-  /** The enclosing section. */
-  readonly parent?: { readonly code: string; readonly title: string };
+  /** The enclosing sections, outermost first. */
+  readonly parents?: readonly { readonly code: string; readonly title: string }[];
   /** The section's text without its title, followed by the titles and texts of its subsections. */
   readonly text: string;
   /** Whether the section is coded as having no information, or all its entries are negated. */
@@ -214,13 +214,13 @@ class NarrativeReader {
 
   #closeSection(): void {
     const section = this.#sections.pop();
-    const parent = this.#sections.at(-1);
+    const parents = this.#sections.map(({ code, title }) => ({ code, title }));
     this.#finish(section);
     if (section !== undefined && this.#closedSections.length < SECTIONS_MAX)
       this.#closedSections.push({
         code: section.code,
         title: section.title,
-        ...(parent && { parent: { code: parent.code, title: parent.title } }),
+        ...(parents.length > 0 && { parents }),
         text: this.#lines.textFrom(section.start),
         substances: [...section.substances],
         isCodedEmpty:

@@ -93,6 +93,8 @@ const OPTIONAL_SECTIONS: ReadonlySet<KeyInformationSectionId> = new Set([
 ]);
 const PLACEHOLDER = /^(none|n\/a|unknown|no (information|data)( available)?|not (indicated|recorded))\.?$/i;
 const FAMILY_HISTORY = '10157-6';
+const PERSON_TITLE =
+  /^(?:newborn|neonate|baby|infant|child|twin|fo?etus|mother|maternal|father|partner|donor)(?:['’]s)?(?: (?:details|information|history|\w))?\W*$/i;
 const LOINC_CODE = /^\d+-\d$/;
 const SECTION_DEPTH_MAX = 6;
 
@@ -121,10 +123,16 @@ export const summaryQuotes = (composition: JsonObject): string[] =>
     .flatMap(({ text }) => [...(textOf(at(text, 'div')) ?? '').matchAll(SUMMARY_NOTE)])
     .flatMap(([, kind, text = '']) => (kind === 'omitted' ? [] : [text]));
 
+const isFamilyHistory = (codes: readonly string[], title: string): boolean =>
+  codes.includes(FAMILY_HISTORY) || /^family (?:\w+ )?history\W*$/i.test(title);
+
+/** Whether a heading says whose subsections follow. Other headings stay out of a quote, which more readers can open. */
+const namesPerson = (codes: readonly string[], title = ''): boolean =>
+  isFamilyHistory(codes, title) || PERSON_TITLE.test(title);
+
 /** Whether the subsections "Medications" and "Diagnoses" of this section would list allergens or a relative's diseases. */
 const qualifiesSubsections = (codes: readonly string[], title = ''): boolean =>
-  codes.includes(FAMILY_HISTORY) ||
-  /^family (?:\w+ )?history\W*$/i.test(title) ||
+  isFamilyHistory(codes, title) ||
   (sectionFor(codes, title) === 'allergies' && !isNarrowTitle(title, 'allergies'));
 
 function sectionFor(
@@ -156,8 +164,17 @@ const sectionOfPart = (
       qualifiesSubsections(conceptCodes(parent['code']), textOf(parent['title'])),
   );
 
-const sectionOfCda = ({ code, title, parent }: CdaSection): KeyInformationSectionId | undefined =>
-  sectionFor([code], title, parent !== undefined && qualifiesSubsections([parent.code], parent.title));
+const sectionOfCda = ({ code, title, parents = [] }: CdaSection): KeyInformationSectionId | undefined =>
+  sectionFor(
+    [code],
+    title,
+    parents.some((one) => qualifiesSubsections([one.code], one.title)),
+  );
+
+function titleOfCda({ title, parents = [] }: CdaSection): string {
+  const from = parents.findIndex((one) => namesPerson([one.code], one.title));
+  return from === -1 ? title : [...parents.slice(from).map((one) => one.title), title].join(', ');
+}
 
 const hasKeySection = (parent: JsonObject, depth = 0): boolean =>
   depth <= SECTION_DEPTH_MAX &&
@@ -181,7 +198,8 @@ export function documentSections(document: Resource, context: RecordContext): Do
   if (document.resourceType === 'Composition')
     return hasKeySection(document) ? compositionSections(document, document, context, 0) : undefined;
   const sections = cdaSectionsOf(document, context).flatMap((part) => {
-    const { title, text, isCodedEmpty, substances } = part;
+    const { text, isCodedEmpty, substances } = part;
+    const title = titleOfCda(part);
     const section = sectionOfCda(part);
     const rows = text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, ROW_BREAK);
     if (section === undefined) return [];
@@ -380,15 +398,17 @@ function compositionSections(
   context: RecordContext,
   depth: number,
   inherited?: KeyInformationSectionId,
+  isOfPerson = false,
 ): DocumentSection[] {
   if (depth > SECTION_DEPTH_MAX) return [];
   return objectsOf(parent['section']).flatMap((own): DocumentSection[] => {
     const section = sectionOfPart(own, parent) ?? inherited;
     const above = textOf(parent['title']);
     const isNarrowed = inherited !== undefined && section === inherited && isNarrowTitle(above, inherited);
-    const part = isNarrowed
-      ? { ...own, title: [above, textOf(own['title'])].filter(Boolean).join(', ') }
-      : own;
+    const part =
+      isNarrowed || isOfPerson
+        ? { ...own, title: [above, textOf(own['title'])].filter(Boolean).join(', ') }
+        : own;
     const heading =
       section === undefined && at(part, 'code', 'coding') !== undefined ? textOf(part['title']) : '';
     const notes = [...divOf(part).matchAll(SUMMARY_NOTE)].map(([, kind, text = '']): DocumentSection => {
@@ -399,10 +419,11 @@ function compositionSections(
         text: [heading, lines.join('\n')].filter(Boolean).join(': '),
       };
     });
+    const isNamed = isOfPerson || namesPerson(conceptCodes(own['code']), textOf(own['title']));
     return [
       ...(section === undefined ? [] : sectionContent(part, section, composition, context)),
       ...notes,
-      ...compositionSections(part, composition, context, depth + 1, section),
+      ...compositionSections(part, composition, context, depth + 1, section, isNamed),
     ];
   });
 }
