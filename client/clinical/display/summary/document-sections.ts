@@ -55,6 +55,7 @@ export type DocumentSection = {
     }
   | { readonly kind: 'unreadable' }
   | { readonly kind: 'not-shared' }
+  | { readonly kind: 'other-person' }
   | { readonly kind: 'listed'; readonly resource: Resource }
   | { readonly kind: 'absence'; readonly absence: AbsenceStatement; readonly asOf?: Phrase }
 );
@@ -420,11 +421,17 @@ function compositionSections(
       };
     });
     const isNamed = isOfPerson || namesPerson(conceptCodes(own['code']), textOf(own['title']));
-    return [
+    const parts = [
       ...(section === undefined ? [] : sectionContent(part, section, composition, context)),
       ...notes,
       ...compositionSections(part, composition, context, depth + 1, section, isNamed),
     ];
+    const [focus] = objectsOf(own['focus']);
+    return focus &&
+      context.resolve(focus, composition)?.resourceType === 'Patient' &&
+      context.isSomebodyElse(focus, composition)
+      ? parts.map((one) => ({ kind: 'other-person', section: one.section }))
+      : parts;
   });
 }
 

@@ -363,7 +363,7 @@ function collectDocument(
       distinctPhrases([display.statement, refilingPhrase(resource), dayPhrase(entry), ...titles]),
     );
     const title = joinPhrases(titles);
-    if (display.about !== null) omitted.push(omit(entry, 'other-person'));
+    if (display.about !== null || part.kind === 'other-person') omitted.push(omit(entry, 'other-person'));
     else if (!display.isSafe || part.kind === 'unreadable') omitted.push(omit(entry, 'unreadable'));
     else if (display.standing === 'ended' || (part.section === 'pregnancy' && ageMs >= PREGNANCY_MS))
       omitted.push(omit(entry, 'earlier'));
@@ -384,7 +384,8 @@ function collectDocument(
       const inner = { resource: part.resource, display: displayResource(part.resource, context) };
       const absence = absenceStatement(inner.resource);
       const isAbsence = absence?.section === part.section;
-      if (absence && isAbsence && isEmptyPhrase(notesPhrase(inner.resource['note']))) {
+      if (inner.display.about !== null) omitted.push(omit(entry, 'other-person'));
+      else if (absence && isAbsence && isEmptyPhrase(notesPhrase(inner.resource['note']))) {
         if (mayBeOtherPatient(resource)) omitted.push(omit(entry, 'absence'));
         else absences.push(statedAbsence(entry, absence));
       } else if (!isAbsence && inner.display.standing !== 'current' && part.section !== 'drugs')
