@@ -362,7 +362,7 @@ function quoted(
 }
 
 /** A "none" answers only its own heading, so it keeps a title such as "Latex allergy". */
-function underTitle(
+export function underTitle(
   absence: AbsenceStatement,
   title = '',
   written: Phrase = keyedPhrase('none-known'),

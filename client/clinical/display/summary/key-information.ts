@@ -35,6 +35,7 @@ import {
   documentText,
   hasUnquotedSections,
   isDocument,
+  underTitle,
   type DocumentSection,
 } from './document-sections.ts';
 import {
@@ -387,7 +388,7 @@ function collectDocument(
       if (inner.display.about !== null) omitted.push(omit(entry, 'other-person'));
       else if (absence && isAbsence && isEmptyPhrase(notesPhrase(inner.resource['note']))) {
         if (mayBeOtherPatient(resource)) omitted.push(omit(entry, 'absence'));
-        else absences.push(statedAbsence(entry, absence));
+        else absences.push(statedAbsence(entry, underTitle(absence, part.title).absence));
       } else if (!isAbsence && inner.display.standing !== 'current' && part.section !== 'drugs')
         omitted.push(omit(inner));
       else
