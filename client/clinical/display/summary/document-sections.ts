@@ -80,7 +80,13 @@ const SECTION_CODES: Readonly<Record<string, KeyInformationSectionId>> = {
 };
 const SECTION_TITLES: readonly (readonly [RegExp, KeyInformationSectionId])[] = [
   [ALLERGY_NAME, 'allergies'],
-  [/m[eé]di[ck](a(?!l|ux)|ine)|\bdrugs\b/i, 'drugs'],
+  [/m[eé]di[ck](a[tcçmz]|ine[sr])/i, 'drugs'],
+  // After most other words, "medicine" is a specialty.
+  [
+    /(^|\b(current|regular|usual|your|new|home|discharge|prescribed|stopped) )medicine\b(?! (consult|clinic))|medicine list/i,
+    'drugs',
+  ],
+  [/^(?!.*(alcohol|tobacco|smoking|recreational|illicit|illegal|street|abuse)).*\bdrugs\b/i, 'drugs'],
   [/probl[eè]m|diagn[oó]s(is|es|e|en)\b/i, 'conditions'],
   [DIRECTIVE_NAME, 'directives'],
   [PREGNANT, 'pregnancy'],

@@ -342,3 +342,20 @@ it('extracts no allergy section that lists a withheld problem', () => {
   const context = contextOf(problem, { resourceType: 'Composition', status: 'final', section });
   expect(planExtracts(context, ({ id }) => id === 'c').map(({ parts }) => parts)).toEqual([[]]);
 });
+
+it.each([
+  ['Addiction medicine consultation', 0],
+  ['Alcohol and drugs', 0],
+  ['Recreational drugs', 0],
+  ['Medicare', 0],
+  ['Historia médica', 0],
+  ['Current medicine list', 1],
+  ['Medicine', 1],
+  ['Discharge medicines', 1],
+  ['Drugs on admission', 1],
+  ['Medicación', 1],
+  ['Dauermedikation', 1],
+])('extracts only medication lists for a share of medicines: %s', (title, count) => {
+  const extracts = planExtracts(contextOf(letter('Heroin', title)), () => false);
+  expect(extracts.flatMap(({ parts }) => parts)).toHaveLength(count);
+});
