@@ -295,12 +295,14 @@ export const cdasOf = (document: Resource, context: RecordContext): CdaNarrative
 function listSections(list: Resource, context: RecordContext): DocumentSection[] {
   const section = sectionOfPart(list);
   if (section === undefined) return [];
-  if (
-    objectsOf(list['entry']).length === 0 &&
-    list['emptyReason'] === undefined &&
-    !isMedicationConfirmation(list)
-  )
-    return sectionContent(list, section, list, context);
+  if (objectsOf(list['entry']).length === 0 && !isMedicationConfirmation(list)) {
+    // A generated text only repeats the empty reason.
+    const isRepeat = list['emptyReason'] !== undefined && at(list, 'text', 'status') === 'generated';
+    const notes = isNilKnown(list) ? objectsOf(list['note']).flatMap(({ text }) => textOf(text) ?? []) : [];
+    const parts = sectionContent(isRepeat ? { ...list, text: undefined } : list, section, list, context);
+    const title = textOf(list['title']);
+    return [...parts, ...quoted(section, notes.join(ROW_BREAK), { title, kind: 'note' })];
+  }
   const absence = isNilKnown(list) ? noneKnownIn(section) : undefined;
   const missing = objectsOf(list['entry'])
     .filter(({ item, deleted }) => deleted !== true && context.resolve(item, list) === undefined)
