@@ -306,7 +306,11 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
   const absence = isNilKnown(list) ? noneKnownIn(section) : undefined;
   const missing = objectsOf(list['entry'])
     .filter(({ item, deleted }) => deleted !== true && context.resolve(item, list) === undefined)
-    .map(({ item }) => textOf(at(item, 'display')));
+    .map(({ item, flag }) => {
+      const [name, state] = [textOf(at(item, 'display')), conceptName(flag, context.language)];
+      const label = typeof state === 'string' ? state : firstConceptCode(flag);
+      return name && label ? `${name} (${label})` : name;
+    });
   return [
     ...(absence === undefined ? [] : [underTitle(absence, textOf(list['title']))]),
     ...listedEntries(
