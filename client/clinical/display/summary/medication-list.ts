@@ -179,7 +179,7 @@ const conceptOf = ({ resource }: Entry, context: RecordContext): unknown =>
  * Whether entry `a` is certainly earlier than entry `b`. False if either has no date, or if their dates
  * overlap.
  */
-const isBefore = (a: MedicationEntry, b: MedicationEntry): boolean =>
+const isBefore = (a: MedicationEntry, b: Pick<MedicationEntry, 'decided'>): boolean =>
   (fhirDateEndMs(a.decided ?? '') ?? Infinity) < (fhirDateStartMs(b.decided) ?? -Infinity);
 
 /**
@@ -189,6 +189,8 @@ const isBefore = (a: MedicationEntry, b: MedicationEntry): boolean =>
 function contradicts(stop: MedicationEntry, open: MedicationEntry, linksOf: LinkReader): boolean {
   if (isForeignTo(stop.resource, open.resource)) return false;
   if (linksOf(stop.resource, BASES).includes(open.resource)) return true;
+  const isRenewal = linksOf(open.resource, ['priorPrescription']).includes(stop.resource);
+  if (!isRenewal && isBefore(open, { decided: stop.endedOn })) return true;
   // A change of dose or a renewal closes the old prescription and writes the new one at the same time.
   const stopsAnother = linksOf(stop.resource, ['priorPrescription', 'basedOn']).length > 0;
   return stopsAnother ? isBefore(open, stop) : !isBefore(stop, open);
@@ -239,6 +241,7 @@ export function findRepeatedStops(
       contentPhrase(entry.display),
       conceptOf(entry, context),
       entry.isEndDated,
+      entry.endedOn === undefined,
       context.sourceOf(entry.resource),
       performerOf(entry.resource, context),
       authorsOf([entry]),

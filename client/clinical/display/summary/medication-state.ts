@@ -47,6 +47,8 @@ export interface MedicationEntry extends Entry {
   readonly written: string | undefined;
   /** For a closed entry: the stated end, or else the latest FHIR date that it has. */
   readonly closed: string | undefined;
+  /** The stated end, once its day has come. */
+  readonly endedOn: string | undefined;
   /** False if the entry has only a start date, which may be years before it ended. */
   readonly isEndDated: boolean;
 }
@@ -188,9 +190,13 @@ export function medicationEntry(entry: Entry, clock: Clock): MedicationEntry {
   const date = change?.date ?? stated;
   const decided = change?.action === 'dose' ? stated : date;
   const changed = latest([date, validUntil(resource), at(resource, 'meta', 'lastUpdated')]);
-  const ended = (change?.action === 'stop' ? change.date : statusChangeDate(resource)) ?? end;
+  const ended =
+    (change?.action === 'stop' ? change.date : statusChangeDate(resource)) ??
+    textOf(resource['statusChanged']) ??
+    end;
   const isEndDated = (ended ?? resource['dateAsserted'] ?? at(resource, 'meta', 'lastUpdated')) !== undefined;
-  const dates = { date, decided, written, closed: ended ?? changed, isEndDated };
+  const endedOn = isAhead(ended, clock) ? undefined : ended;
+  const dates = { date, decided, written, closed: ended ?? changed, endedOn, isEndDated };
   const closed = closedState(entry, isElapsed) ?? (isCourseOver(resource, end, clock) ? 'over' : undefined);
   // A prescription's line shows only its issue date, so add the end date.
   const until =
