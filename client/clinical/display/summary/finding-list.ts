@@ -1,5 +1,6 @@
 /** The lines of the sections that list entries one by one: directives, conditions, blood groups, procedures and so on. */
 import { yieldsTo } from '../../identity/authorship.ts';
+import { codingsOf } from '../../resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import {
   comparable,
@@ -65,10 +66,17 @@ export function buildFindingList(
   return { items, omitted };
 }
 
+const NO_ANSWER =
+  /\bunknown\b|^(not (yet )?(asked|known|discussed|assessed|recorded|documented|on file)|unable to|no information)/;
+
 /** Whether a later observation of the same name answers the earlier one's question. */
 function replaces({ resource, display }: Entry, earlier: Entry): boolean {
   if (resource['dataAbsentReason'] !== undefined || yieldsTo(resource, earlier.resource)) return false;
   if (isEmptyPhrase(display.value) && !isEmptyPhrase(earlier.display.value)) return false;
+  const isNull = codingsOf(resource['valueCodeableConcept']).some(
+    ({ system, code }) => /NullFlavor|absent-reason/.test(system) && code !== 'OTH',
+  );
+  if (isNull || NO_ANSWER.test(comparable(display.value))) return false;
   // One name such as "Advance directive" covers a proxy, a living will and each refusal.
   return (
     !DIRECTIVE_NAME.test(comparable(display.statement)) ||
