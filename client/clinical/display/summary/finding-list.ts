@@ -127,8 +127,9 @@ export function bloodGroupsDisagree(entries: readonly Entry[]): boolean {
 
 const NEGATIVE =
   /^\W*(neg|n[ée]g|not[- ](detected|found|present)|no[- ]|non[- ](r[ée]a|d[ée]te)|none\b|nil\b|absen|kein|nicht|aucun|geen|no$|sin )/i;
-/** A second clause can qualify a negative result, as in "Negative, previous anti-K". */
-const SECOND_CLAUSE = /([,;.(]| [–-] |\b(but|except|other than)\b).*(anti|pos)/is;
+/** Words or a second clause that qualify a negative result, as in "Negative, previous anti-K". */
+const QUALIFIED =
+  /\banti-|^no (new|other|further|additional|longer|change|sample|specimen|result)|([,;.(]| [–-] |\b(but|except|other than)\b).*(anti|pos)/is;
 
 /**
  * False only for a plain negative. Antibodies matter for life, even if a later screen is negative: the titre can fall
@@ -138,7 +139,7 @@ function mayHaveAntibody({ value, parts, note }: ResourceDisplay): boolean {
   const results = [value, ...parts.map((part) => part.value)].filter((one) => !isEmptyPhrase(one));
   return (
     results.length === 0 ||
-    results.some((one) => !NEGATIVE.test(leadOf(one)) || SECOND_CLAUSE.test(comparable([one, '; ', note])))
+    results.some((one) => !NEGATIVE.test(leadOf(one)) || QUALIFIED.test(comparable([one, '; ', note])))
   );
 }
 
