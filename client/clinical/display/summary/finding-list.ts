@@ -107,12 +107,14 @@ export function bloodGroupsDisagree(entries: readonly Entry[]): boolean {
     .flatMap(({ display }) => [{ name: display.statement, value: display.value }, ...display.parts])
     // A panel lists the antibody screen beside the group, and its "negative" is not an Rh type.
     .filter(({ name, value }) => !isEmptyPhrase(value) && !namesRedCellAntibody(comparable(name)))
+    .filter(({ name }) => !/^(kell|k|duffy|kidd|dat|direct|coombs)\b/.test(comparable(name)))
     .flatMap(({ name, value }) => {
       const text = comparable(value).replace(/\ba[12]/, 'a');
       const abo = /(?<![\p{L}\p{N}])(ab|a|b|o|0)(?=$|[^\p{L}\p{N}]|rh|pos|neg)/u
         .exec(text)?.[1]
         ?.replace('0', 'o');
-      const rh = /pos|\+/.test(text) ? '+' : /n[eé]g|[−–-](ve)?\)?$/.test(text) ? '-' : undefined;
+      const sign = /(pos|\+)|n[eé]g|[−–-](?:ve\b|(?= ?(?:$|[(),;])))/.exec(text);
+      const rh = sign === null ? undefined : sign[1] ? '+' : '-';
       const other = abo === undefined && rh === undefined && text !== '' ? text : undefined;
       return [
         { of: 'abo', value: abo },
