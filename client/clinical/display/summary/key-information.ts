@@ -278,13 +278,13 @@ function allergyDocumentTest(
   { entries, quotes, absences }: Material,
   context: RecordContext,
 ): (document: Entry) => boolean {
+  const isOwn = ({ resource }: Entry): boolean => !mayBeOtherPatient(resource);
+  const listed = entries.filter(({ display }) => display.standing === 'current');
   const knownMs = [
-    ...[...entries, ...quotes.filter(({ kind }) => kind === 'text')].map(entryTimeMs),
+    ...[...listed, ...quotes.filter(({ kind }) => kind === 'text')].filter(isOwn).map(entryTimeMs),
     ...absences.filter(({ absence }) => absence.kind === 'none').map(({ timeMs }) => timeMs),
   ].reduce<number>((newest, ms) => Math.max(newest, ms ?? -Infinity), -Infinity);
-  const hasListed = entries.some(
-    ({ resource, display }) => display.standing === 'current' && !mayBeOtherPatient(resource),
-  );
+  const hasListed = listed.some(isOwn);
   return (document) => {
     const isNewer = (entryTimeMs(document) ?? Infinity) > knownMs;
     if (!isNewer && hasListed) return false;
