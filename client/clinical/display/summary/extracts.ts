@@ -141,6 +141,7 @@ function withoutSupersededLists(newest: readonly Entry[], context: RecordContext
     ({ resource, display: { standing, about } }) =>
       standing === 'current' &&
       about === null &&
+      !mayBeOtherPatient(resource) &&
       (entriesOf(resource, 'drugs', context).length > 0 ||
         partsOf(resource, 'drugs', context).some(
           (part) => part.kind === 'text' || (part.kind === 'absence' && part.absence.kind === 'none'),

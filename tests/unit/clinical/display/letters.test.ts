@@ -18,6 +18,7 @@ import {
 import { extractCdaNarrative } from '../../../../client/clinical/cda/narrative.ts';
 import { stripSemanticTag } from '../../../../client/clinical/datatypes/codeable-concept.ts';
 import { narrativeText, plainText } from '../../../../client/clinical/datatypes/narrative.ts';
+import { OTHER_PATIENT_TAG } from '../../../../client/clinical/identity/undone-merge.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const table = (...rows: string[]): string =>
@@ -358,4 +359,10 @@ it.each([
 ])('extracts only medication lists for a share of medicines: %s', (title, count) => {
   const extracts = planExtracts(contextOf(letter('Heroin', title)), () => false);
   expect(extracts.flatMap(({ parts }) => parts)).toHaveLength(count);
+});
+
+it('extracts her own medicines beside a newer letter that may be about another patient', () => {
+  const other = { ...letter('Iron', 'Medications', 2023), meta: { tag: [OTHER_PATIENT_TAG] } };
+  const extracts = planExtracts(contextOf(letter('Warfarin', 'Medications'), other), () => false);
+  expect(extracts.flatMap(({ parts }) => parts.map(({ text }) => text))).toEqual(['Iron', 'Warfarin']);
 });
