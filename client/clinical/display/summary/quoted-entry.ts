@@ -8,7 +8,7 @@ import type { QuotedList } from './quoted-lists.ts';
 
 /** Words that outweigh those of `OVER`, as in "Current and past medicines" or "Not resolved". */
 const NOT_OVER =
-  /^active\b|(?<!not |longer )\b(?:current|continued?)\b|past medical|\b(?:not(?: yet)?|partly|partially) (?:resolved|complete|stop)/i;
+  /^active\b|(?<!not |longer )\b(?:current|present|continued?)\b|past medical|^complete \w|(?:past|previous) (?:\w+ )*reaction|\b(?:not(?: yet)?|partly|partially) (?:resolved|complete|stop)/i;
 const RELATIVE = /\b(?:family|mother|father|sister|brother)/i;
 const DENIAL = /^\W*(?:no|not|none|nil|null|nkd?a|denie[sd]|this part has no text)\b/i;
 /** A caption within a list, such as "Resolved concerns", and the label of one item. */
