@@ -14,6 +14,9 @@ const DENIAL = /^\W*(?:no|not|none|nil|null|nkd?a|denie[sd]|this part has no tex
 /** A caption within a list, such as "Resolved concerns", and the label of one item. */
 const CAPTION =
   /:$|^(?:\w+ )?(?:concerns|problems|conditions|diagnoses|medications|medicines|allergies)$|^(?:in)?active$/i;
+/** These words are captions if a list begins with one. Otherwise they may be the status of the row above. */
+const STATUS_CAPTION =
+  /^(?:stop(?:ped)?|discontinued?|ceased|resolved|continued?|current|new|start(?:ed)?|(?:un)?changed)$/i;
 const ITEM_LABEL = /^\w+ #\d+$/;
 const SEVERITIES = ['mild', 'moderate', 'severe'] as const;
 const MONTHS = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
@@ -29,10 +32,11 @@ export function quotedEntries(
   today: string,
 ): (KeyInformationEntry | undefined)[] {
   const hasTable = rows.some(({ cells }) => cells.length > 1);
+  const captions = STATUS_CAPTION.test(rows[0]?.text ?? '') ? [CAPTION, STATUS_CAPTION] : [CAPTION];
   let caption = '';
   return rows.map((row) => {
     const { name, text, cells, isHeading } = row;
-    const isCaption = name === '' && (hasTable ? text === cells[0] : CAPTION.test(text));
+    const isCaption = name === '' && (hasTable ? text === cells[0] : captions.some((one) => one.test(text)));
     if (isCaption) caption = text;
     const above = [title, caption];
     // "Timing | daily | Route | oral" is part of an entry, whose name and status are in other rows.
