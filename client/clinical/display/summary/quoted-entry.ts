@@ -116,7 +116,8 @@ function entryOf(
 
 /** The last day that a date such as `02/03/24` can mean. It is too unsure for the form, but tells whether an entry is over. */
 function latestReading(written: string): string {
-  const [, a, b, year] = /^(\d\d?)\/(\d\d?)\/(\d\d|\d{4})$/.exec(written) ?? [];
+  const [, a, b, year] =
+    /^(\d\d?)[/.-](\d\d?|[a-z]{3})[/.-](\d\d|\d{4})(?: [\d:]+(?: ?[ap]m)?)?$/i.exec(written) ?? [];
   if (year === undefined) return dateIn(written);
   const full = year.padStart(4, year < '70' ? '20' : '19');
   return [`${full}-${a}-${b}`, `${full}-${b}-${a}`].map(dateIn).toSorted().at(-1) ?? '';
