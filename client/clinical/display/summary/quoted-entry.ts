@@ -92,9 +92,15 @@ function entryOf(
   const isNotCurrent =
     /^(?:y|yes|true|x)$/i.test(ended) ||
     fields.some(({ heading, value }) => /^current/i.test(heading) && /^no$/i.test(value));
+  // The row of a table `Diagnosis | Medication` is named after its diagnosis.
+  const drug =
+    kind === 'drug'
+      ? fields.find(({ heading }) => /^(?:medication|medicine|drug)s?$/i.test(heading))
+      : undefined;
   // A clinician's name can reveal the clinic to readers who do not have the letter.
   const rest = fields.filter(
     (one) =>
+      one !== drug &&
       !details.includes(one) &&
       one.column !== 'person' &&
       !(severity && one === graded) &&
@@ -103,13 +109,13 @@ function entryOf(
   const isName = cells.length === 1 && text.length <= NAME_LENGTH_MAX;
   return {
     kind,
-    name: isName ? text : name,
+    name: isName ? text : (drug?.value ?? name),
     detail: details.map(fieldText).join(', '),
     severity,
     since: dateIn(start),
     ...(kind === 'drug' && end.length === today.length && { until: end }),
     isOver: isOver || isNotCurrent || (latestEnd !== '' && latestEnd < today.slice(0, latestEnd.length)),
-    note: name === '' && !isName ? text : rest.map(fieldText).join(', '),
+    note: name === '' && !isName ? text : [...(drug ? [name] : []), ...rest.map(fieldText)].join(', '),
     isNone: false,
   };
 }

@@ -314,6 +314,8 @@ describe('the entry that a quoted row proposes', () => {
     ['drug', table('Medication|Stop', 'Iron|12-Mar-23'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|03.04.2024'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|03/04/2024 10:00'), { isOver: true }],
+    ['drug', table('Diagnosis|Medication', 'Anaemia|Iron'), { name: 'Iron', note: 'Anaemia' }],
+    ['condition', table('Diagnosis|Medication', 'Anaemia|Iron'), { name: 'Anaemia' }],
     ['drug', table('Medication|Stop', 'Iron|06/30/15'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/03/2024'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/13/24'), { isOver: true }],
