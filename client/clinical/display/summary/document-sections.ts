@@ -276,11 +276,21 @@ function unconvertedText(original: Resource): string | undefined {
 }
 
 /**
- * Whether a CDA document has text in sections that summaries do not quote, such as results. That text is not
+ * Whether a document has text in sections that summaries do not quote, such as results. That text is not
  * stored in any other record.
  */
 export const hasUnquotedSections = (document: Resource, context: RecordContext): boolean =>
-  cdaSectionsOf(document, context).some((part) => part.text !== '' && sectionOfCda(part) === undefined);
+  cdaSectionsOf(document, context).some((part) => part.text !== '' && sectionOfCda(part) === undefined) ||
+  (extractSectionOf(document) === undefined && !isOwnSummary(document) && hasUnquotedText(document));
+
+const hasUnquotedText = (parent: JsonObject, depth = 0): boolean =>
+  depth <= SECTION_DEPTH_MAX &&
+  objectsOf(parent['section']).some(
+    (part) =>
+      sectionOfPart(part, parent) === undefined &&
+      ((divOf(part) !== '' && (part['entry'] ?? part['emptyReason']) === undefined) ||
+        hasUnquotedText(part, depth + 1)),
+  );
 
 const cdaSectionsOf = (document: Resource, context: RecordContext): CdaSection[] =>
   cdasOf(document, context).flatMap(({ sections }) => sections);
