@@ -1,5 +1,7 @@
 /** One allergy list across all sources, with a line for each name. */
 import { conceptCodes } from '../../datatypes/codeable-concept.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
+import { identityWarnings } from '../identity-warnings.ts';
 import { headPhrase } from '../line.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { allergyReactions, allergyRiskRank } from '../resources/allergy.ts';
@@ -60,7 +62,7 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
 }
 
 /** The short form for the banner: the substance, its risk, how certain it is, and each entry's worst reaction. */
-export function shortAllergyPhrase(main: Item, language: string): Phrase {
+export function shortAllergyPhrase(main: Item, context: RecordContext): Phrase {
   const entries = ownEntries(main).filter((entry) => isCurrent(entry) || !mayBeOtherPatient(entry.resource));
   const current = entries.filter(isCurrent);
   const name = main.display.statement;
@@ -76,14 +78,16 @@ export function shortAllergyPhrase(main: Item, language: string): Phrase {
   }
   const has = (member: string, code: RegExp) => (entry: Entry) =>
     conceptCodes(entry.resource[member]).some((one) => code.test(one));
+  const isUnsure = current.every(({ resource }) => context.doubtsAbout(resource).isSubjectUnsure);
   const risk = joinPhrases([
+    ...(isUnsure ? identityWarnings(main.resource, context) : []),
     current.every(({ resource }) => mayBeOtherPatient(resource)) ? keyedPhrase('other-patient') : '',
     current.some(has('criticality', /^(high|crith)$/i)) ? keyedPhrase('high-risk') : '',
     current.every(has('verificationStatus', /^(unconfirmed|presumed)$/)) ? keyedPhrase('unconfirmed') : '',
     disputed,
   ]);
   const reactions = distinctPhrases(
-    current.map(({ resource }) => allergyReactions(resource, language)[0] ?? ''),
+    current.map(({ resource }) => allergyReactions(resource, context.language)[0] ?? ''),
   );
   const aside = joinPhrases([risk, joinPhrases(reactions, '; ')], ': ');
   const isUnnamed = comparable(name) === comparable(keyedPhrase('unnamed'));

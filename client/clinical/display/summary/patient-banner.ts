@@ -61,7 +61,7 @@ const quotesIn = (group: KeyInformationGroup | undefined, kind: Quote['kind']): 
   shownQuotes(group, kind).map(bannerQuote);
 
 export function buildPatientBanner(context: RecordContext): PatientBannerData {
-  const { details: patient = context.patient, language } = context;
+  const { details: patient = context.patient } = context;
   const groups = buildKeyInformation(context);
   const allergies = groups.find(({ section }) => section === 'allergies');
   const directives = groups.find(({ section }) => section === 'directives');
@@ -69,7 +69,7 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const hasDirective = items.length > 0 || quoted.some((quote) => !isEmptyTemplate(quote, 'directives'));
   const omitted = allergies?.omitted.filter(({ reason }) => reason !== 'absence') ?? [];
   const listed = (allergies?.items ?? []).flatMap((item) => [
-    { text: shortAllergyPhrase(item, language), entries: ownEntries(item) },
+    { text: shortAllergyPhrase(item, context), entries: ownEntries(item) },
     ...(item.corrections ?? []).map((one) => ({ text: correctionLinePhrase(one), entries: [one] })),
   ]);
   const { denials = [], quotes = [] } = Object.groupBy(shownQuotes(allergies, 'text'), (quote) =>
