@@ -34,14 +34,12 @@ afterAll(async () => {
 });
 
 it('phr search shows the value that negates a finding, and shortens a long note', async () => {
-  await clinic.maria
-    .chart()
-    .create({
-      ...FINDING,
-      code: { text: 'Chest pain' },
-      valueCodeableConcept: { text: 'Absent' },
-      note: [{ text: 'Walks daily. '.repeat(50) }],
-    });
+  await clinic.maria.chart().create({
+    ...FINDING,
+    code: { text: 'Chest pain' },
+    valueCodeableConcept: { text: 'Absent' },
+    note: [{ text: 'Walks daily. '.repeat(50) }],
+  });
   expect((await run('search chest')).out).toMatch(/Chest pain: Absent.{0,200}…, 04-Mar-2025/);
 });
 
