@@ -206,7 +206,7 @@ export class IsolateFinder {
    * The results of the parent culture order. If several orders have its number, the closest in time are used.
    */
   #cultureResults(): StoredResult[] {
-    const { parentNumbers, collected, parent } = this.#order;
+    const { parentNumbers, parentFiller, collected, parent } = this.#order;
     const distance = (report: Resource): number =>
       Math.abs(timeOf(report) - Date.parse(collected ?? '')) || 0;
     const cultures = (reports: readonly Resource[]): { report: Resource; results: StoredResult[] }[] =>
@@ -227,8 +227,14 @@ export class IsolateFinder {
       numbered.length > 0
         ? numbered
         : cultures(beside.filter((one) => parent !== undefined || distance(one) === 0));
-    const closest = Math.min(...found.map(({ report }) => distance(report)));
-    return found.filter(({ report }) => distance(report) === closest).flatMap(({ results }) => results);
+    const named = found.filter(({ report }) => hasNumber(report, parentFiller));
+    // Senders misspell OBR-29, so a culture with another number still counts if it has the panel's time.
+    const possible =
+      named.length > 0
+        ? named
+        : found.filter(({ report }) => parentFiller.length === 0 || distance(report) === 0);
+    const closest = Math.min(...possible.map(({ report }) => distance(report)));
+    return possible.filter(({ report }) => distance(report) === closest).flatMap(({ results }) => results);
   }
 }
 

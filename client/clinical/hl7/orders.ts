@@ -106,6 +106,8 @@ export interface Order {
   readonly parent: { readonly test: string; readonly subId: string; readonly name: string } | undefined;
   /** The identifiers of the parent order in OBR-29, falling back to this order's identifiers. */
   readonly parentNumbers: readonly JsonObject[];
+  /** The filler number in OBR-29, if any. Unlike a placer number, it is not shared by a whole requisition. */
+  readonly parentFiller: readonly JsonObject[];
   /** Whether the line numbers in OBX-4 have gaps. */
   readonly skipsLines: boolean;
   /** Whether its results take the collection time, although OBX-14 gives them later ones. */
@@ -263,6 +265,7 @@ function readOrder(
         ? undefined
         : { test: parent.at(1, 1), subId: parent.at(2).replaceAll('&', '^'), name: parent.at(3) },
     parentNumbers: named.length > 0 ? named : identifiers(number, placer),
+    parentFiller: identifiers(obr.field(29).at(2, 1), ''),
     skipsLines: skipsLines(group.results.map(({ obx }) => obx)),
     isDatedByCollection: mayRedate && isOneCollection(group, collected, results),
     laboratoryTimes: mayRedate ? laboratoryTimes(group, collected, results, context) : [],

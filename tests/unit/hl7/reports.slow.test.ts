@@ -186,6 +186,20 @@ describe('a susceptibility', () => {
   const both = [organism(KLEBSIELLA, '1'), organism(COLI, '2')];
   const expected = [`Mero (${COLI}): S`, `Mero (${KLEBSIELLA}): R`];
 
+  it('takes no isolate from another culture than the one in OBR-29', () => {
+    const blood = report(9, { ...CULTURE, 2: 'P', 3: 'B7', 7: hour(2) }, organism(KLEBSIELLA, '1'));
+    const urine = (parent: string): string =>
+      report(
+        12,
+        { 2: 'P', 4: 'UC^Urine culture' },
+        organism(COLI, '1'),
+        panel({ 3: 'S1', 7: hour(11), 26: 'ORG^1', 29: parent }),
+        drug('Mero', 'R'),
+      );
+    expect(susceptibilities(filed(blood, urine('P^B7')))).toEqual([`Mero (${KLEBSIELLA}): R`]);
+    for (const parent of ['^B7', 'P^B7']) expect(() => filed(urine(parent))).toThrow('which organism');
+  });
+
   it.each(['two-isolates', 'two-isolates-timed'])('names its organism in every view: %s', (name) => {
     const chart = filed(...messagesOf(name));
     const lines = [
