@@ -448,6 +448,19 @@ describe('a document', () => {
     expect(chart.ofType('DocumentReference')[0]).toMatchObject({ status });
   });
 
+  it('withdraws its results when it is cancelled, unless another message has them too', () => {
+    const result = obx({ 5: '7.4', 8: 'HH', 14: hour(1) });
+    const [letter, cancellation] = [message(first, result), mdm(2, 'T11', {})];
+    const charts = [
+      filed(letter, cancellation),
+      filed(cancellation, letter),
+      filed(letter, message(cancellation, result)),
+      filed(letter, adt(1, 'A01', pid(), result), cancellation),
+      filed(letter, cancellation, message(mdm(3, 'T02', { 12: 'D2' }, 'Rest.'), result)),
+    ];
+    expect(charts.map(({ alerts }) => alerts)).toEqual([0, 0, 0, 1, 1]);
+  });
+
   it('a document that was only announced is shown as having no text or file', () => {
     expect(filed(message(mdm(1, 'T01', {}), 'NTE|||Urgent')).timeline).toEqual([
       expect.stringContaining('No text or file'),

@@ -18,6 +18,7 @@ export function storedFormsOf(original: Resource): StoredForm[] {
   return [original, compact({ ...original, extension })]
     .flatMap((form): Resource[] => [form, ...categories.map((category) => ({ ...form, category }))])
     .flatMap((form) => [form, ...withoutFlaggedResults(form)])
+    .flatMap((form) => [form, ...withoutWithdrawal(form)])
     .flatMap((form) => descriptionsOf(form).map((description) => formOf({ ...form, description })));
 }
 
@@ -47,6 +48,12 @@ const formOf = (resource: Resource): StoredForm => ({
   category: categoryOf(resource),
   month: clinicalMonthOf(resource),
 });
+
+/** Releases up to 0.6.0 missed some withdrawals in ADT and MDM messages. */
+const withoutWithdrawal = (original: Resource): Resource[] =>
+  original['status'] === 'entered-in-error' && /^(?:ADT|MDM)/.test(String(original['description']))
+    ? [{ ...original, status: 'current' }]
+    : [];
 
 /** Releases up to 0.6.0 knew only HH, LL and AA in an ADT or MDM message, so they may have lacked one report or all. */
 function withoutFlaggedResults(original: Resource): Resource[] {
