@@ -45,6 +45,26 @@ const isRevised = (status: unknown): boolean => status === 'corrected' || status
 const sitesOf = (results: readonly JsonObject[]): string[] =>
   results.flatMap(({ bodySite }) => textOf(at(bodySite, 'text'))?.toLowerCase() ?? []);
 
+/** Selects the orders that change or withdraw a stored number or flagged result of the same test and time. */
+export function findCorrections(draft: ChartDraft, orders: readonly Order[]): Order[] {
+  const reports = orders.length === 0 ? [] : draft.stored('DiagnosticReport');
+  return orders.filter(({ key, collected, block, results: [result] }) => {
+    if (result === undefined || block !== undefined) return false;
+    const { test, subId, status, elements } = result;
+    const isChanged = (stored: Resource | undefined): boolean =>
+      stored !== undefined &&
+      (stored['valueQuantity'] ?? stored['interpretation']) !== undefined &&
+      timeOf(stored) === timeOf({ effectiveDateTime: collected, ...elements }) &&
+      (isWithdrawn(status) || !(hasSameValue(elements, stored) || hasSameValue(elements, {})));
+    return reports
+      .filter(
+        (report) => hasOrderKey(report, key) && !(Math.abs(timeOf(report) - Date.parse(collected ?? '')) > 0),
+      )
+      .map((report) => `Observation/${resultId(report['id'], test, subId)}`)
+      .some((reference) => isChanged(draft.get(reference)));
+  });
+}
+
 export class OrderMerge {
   readonly #draft: ChartDraft;
   readonly #order: Order;

@@ -76,6 +76,8 @@ export interface PatientMessage {
   readonly visitKey: unknown;
   readonly allergies: Readonly<Record<string, JsonObject>>;
   readonly orders: readonly Order[];
+  /** The other values of an admission or a document. They count only if they change a stored result. */
+  readonly updates: readonly Order[];
   readonly document: SentDocument | undefined;
   /** The names of the clinical segments that were not converted. */
   readonly unconverted: readonly string[];
@@ -191,6 +193,7 @@ function readContent(
     visitKey: type === 'ADT' ? visitKey(pid, find('PV1'), context.facility) : undefined,
     allergies: readAllergies(group, context.facility),
     orders: readOrders(converted, context),
+    updates: hasResults ? [] : readUpdates(groups, converted, context),
     document: type === 'MDM' ? readDocument(find('TXA'), groups, event, context) : undefined,
     unconverted: CLINICAL_SEGMENTS.filter((kind) => left.some((segment) => segment.name === kind)),
     problems: [...context.problems],
@@ -215,6 +218,23 @@ function incidentalResults(groups: readonly OrderGroup[], context: SenderContext
       results: some,
     }));
   });
+}
+
+/** Reads each value that is no result as an order of its own. Its faults are no problems of the message. */
+function readUpdates(
+  groups: readonly OrderGroup[],
+  converted: readonly OrderGroup[],
+  context: SenderContext,
+): Order[] {
+  // A value beside a result of the same test and time is a second measurement.
+  const nameOf = (obx: Segment): string => [3, 4, 14].map((position) => obx.raw(position)).join('|');
+  const taken = new Set(converted.flatMap(({ results }) => results.map(({ obx }) => nameOf(obx))));
+  const quiet = { ...context, zone: context.zone ?? 0, problems: new Set<string>() };
+  return groups.flatMap((group) =>
+    group.results
+      .filter(({ obx }) => !taken.has(nameOf(obx)) && !['TX', 'FT', 'ED'].includes(obx.at(2)))
+      .flatMap((one) => readOrders([{ ...group, notes: [], results: [one] }], quiet)),
+  );
 }
 
 function checkHeader(msh: Segment, { type, event }: Header, { processingId = 'P' }: Hl7Settings): void {

@@ -131,6 +131,18 @@ describe('an observation value', () => {
     expect(chart.ofType('DiagnosticReport').map(categoryOf)).toEqual(['laboratory']);
   });
 
+  it.each<[Fields, string[]]>([
+    [{ 11: 'C' }, ['corrected']],
+    [{ 5: '', 11: 'W' }, ['entered-in-error']],
+    [{ 14: hour(2) }, ['final']],
+  ])('of an admission follows an unflagged OBX of the same time: %j', (fields, statuses) => {
+    const chart = filed(
+      adt(1, 'A01', pid(), obx({ 5: '7.4', 8: 'HH', 14: hour(1) })),
+      adt(2, 'A08', pid(), obx({ 14: hour(1), ...fields }), obx({ 3: 'NA', 14: hour(1) })),
+    );
+    expect(chart.ofType('Observation').map(({ status }) => status)).toEqual(statuses);
+  });
+
   it('repeated values are not merged into one number, and a value from another day shows its date', () => {
     const chart = filed(
       oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),

@@ -61,7 +61,9 @@ function withoutFlaggedResults(original: Resource): Resource[] {
   const related = objectsOf(at(original, 'context', 'related'));
   const documents = related.filter(({ reference }) => String(reference).startsWith('DocumentReference/'));
   if (!/^(?:ADT|MDM)/.test(start) || documents.length === related.length) return [];
-  if (!/^OBX(?:\|[^|\r\n]*){7}\|(?!(?:[NHLA]|HH|LL|AA)?\|)/m.test(originalText(original))) return [];
+  const mayCorrect = start.startsWith('MDM') || start.endsWith(' OBX');
+  if (!mayCorrect && !/^OBX(?:\|[^|\r\n]*){7}\|(?!(?:[NHLA]|HH|LL|AA)?\|)/m.test(originalText(original)))
+    return [];
   const omitted = start.includes('. Not added') ? ', OBX' : '. Not added to the record: OBX';
   const coding = [{ system: HL7_ORIGINAL_SYSTEM, code: 'partly-converted' }];
   const partial = start.startsWith('ADT') &&
