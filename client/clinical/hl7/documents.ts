@@ -196,6 +196,8 @@ export function applyDocument(
   const reference = `DocumentReference/${id}`;
   const parent = parentKey === undefined ? reference : `DocumentReference/${idOf(parentKey)}`;
   const stored = draft.get(reference);
+  const isSilent = isNotice && !document.hasAvailability;
+  if (stored?.['status'] === 'entered-in-error' && status === 'current' && isSilent) return reference;
   const stage =
     status === 'entered-in-error' ? status : (docStatus ?? textOf(stored?.['docStatus']) ?? 'unknown');
   const revision: Revision = { status: stage, sent: message.sent, issued: message.recorded };
@@ -217,7 +219,7 @@ export function applyDocument(
     return reference;
   }
   const isReplaced =
-    (stored?.['status'] === 'superseded' && isNotice && !document.hasAvailability) ||
+    (stored?.['status'] === 'superseded' && isSilent) ||
     others.some((one) => isLinked(one, 'replaces', reference));
   const next: Resource = {
     resourceType: 'DocumentReference',
@@ -234,7 +236,10 @@ export function applyDocument(
     content:
       content.length > 0 && !(isNotice && hasBody(stored)) ? content : (stored?.['content'] ?? [NOT_SENT]),
   };
-  draft.put(status === 'entered-in-error' ? withdrawn(next) : next);
+  const ofParent = relation === 'appends' ? revisionOf(draft.get(parent)) : undefined;
+  const isOrphan =
+    ofParent?.status === 'entered-in-error' && compareRevisions(revision, ofParent) === 'older';
+  draft.put(status === 'entered-in-error' || isOrphan ? withdrawn(next) : next);
   const replaced = relation === 'replaces' && parent !== reference ? draft.get(parent) : undefined;
   if (replaced?.['status'] === 'current') draft.put({ ...replaced, status: 'superseded' });
   if (status === 'entered-in-error')

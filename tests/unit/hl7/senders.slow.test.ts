@@ -473,6 +473,14 @@ describe('a document', () => {
     expect(charts.map(({ alerts }) => alerts)).toEqual([0, 0, 0, 1, 1]);
   });
 
+  it.each([
+    ['a notification', mdm(4, 'T03', {})],
+    ['a late addendum', mdm(2, 'T06', { 12: 'D2', 13: 'D1' }, 'For a month.')],
+  ])('stays cancelled despite %s', (_, late) => {
+    const { timeline } = filed(first, mdm(3, 'T11', {}), late);
+    expect(timeline.filter((line) => !line.startsWith('Entered in error'))).toEqual([]);
+  });
+
   it('a document that was only announced is shown as having no text or file', () => {
     expect(filed(message(mdm(1, 'T01', {}), 'NTE|||Urgent')).timeline).toEqual([
       expect.stringContaining('No text or file'),
