@@ -48,6 +48,8 @@ export interface SentDocument {
   readonly key: unknown;
   /** The facility and TXA-13, which identify the parent document. */
   readonly parentKey: unknown;
+  /** TXA-13 as an identifier, if it has no namespace. */
+  readonly parentNumber: JsonObject | undefined;
   readonly relation: 'appends' | 'replaces' | undefined;
   readonly status: 'current' | 'superseded' | 'entered-in-error';
   /** Whether TXA-19 has a value. */
@@ -101,6 +103,10 @@ export function readDocument(
   return {
     key: number ? [facility, txa.field(12).components.filter(Boolean)] : undefined,
     parentKey: parent ? [facility, txa.field(13).components.filter(Boolean)] : undefined,
+    parentNumber:
+      txa.field(13).components.filter(Boolean).length === 1
+        ? { system: localSystem('document', facility), value: parent }
+        : undefined,
     relation,
     status: isCancelled ? 'entered-in-error' : txa.at(19) === 'OB' ? 'superseded' : 'current',
     hasAvailability: txa.at(19) !== '',
@@ -194,7 +200,12 @@ export function applyDocument(
   const parentKey = isInPlace ? key : document.parentKey;
   const id = idOf(isInPlace ? [key, content] : (key ?? message.digest));
   const reference = `DocumentReference/${id}`;
-  const parent = parentKey === undefined ? reference : `DocumentReference/${idOf(parentKey)}`;
+  const others = draft.stored('DocumentReference');
+  const named = parentKey === undefined ? reference : `DocumentReference/${idOf(parentKey)}`;
+  const [numbered, twin] = others.filter(
+    (one) => document.parentNumber && isEqual(one['masterIdentifier'], document.parentNumber),
+  );
+  const parent = numbered && !twin && !isInPlace && !draft.get(named) ? keyOf(numbered) : named;
   const stored = draft.get(reference);
   const isSilent = isNotice && !document.hasAvailability;
   if (stored?.['status'] === 'entered-in-error' && status === 'current' && isSilent) return reference;
@@ -203,7 +214,6 @@ export function applyDocument(
   const revision: Revision = { status: stage, sent: message.sent, issued: message.recorded };
   const verdict = compareRevisions(revision, revisionOf(stored));
   if (verdict === 'unclear' && !isConfirmed) throw new Hl7Conflict('order-unclear');
-  const others = draft.stored('DocumentReference');
   const isLinked = (one: Resource, code: string, target: string): boolean =>
     objectsOf(one['relatesTo']).some(
       (link) => link['code'] === code && at(link, 'target', 'reference') === target,

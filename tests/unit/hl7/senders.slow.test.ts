@@ -481,6 +481,14 @@ describe('a document', () => {
     expect(timeline.filter((line) => !line.startsWith('Entered in error'))).toEqual([]);
   });
 
+  it('is replaced when TXA-13 leaves out its namespace', () => {
+    const chart = filed(
+      mdm(1, 'T02', { 12: 'D1^EHR' }, 'Do not drive.'),
+      mdm(2, 'T10', { 12: 'D2^EHR', 13: 'D1' }, 'May drive.'),
+    );
+    expect(chart.timeline[0]).toMatch(/^Superseded/);
+  });
+
   it('a document that was only announced is shown as having no text or file', () => {
     expect(filed(message(mdm(1, 'T01', {}), 'NTE|||Urgent')).timeline).toEqual([
       expect.stringContaining('No text or file'),
