@@ -80,7 +80,9 @@ export function readDocument(
   const [first, ...rest] = orders.flatMap(({ results }) => results.map(({ obx }) => obx));
   const remains = (obx: Segment): boolean =>
     obx.at(11) === 'C' ||
-    (obx.at(11) === 'F' && obx.at(2) === first?.at(2) && (obx.at(2) !== 'ED' || obx.at(3) === first.at(3)));
+    (/^[FPRSAB]$/.test(obx.at(11)) &&
+      obx.at(2) === first?.at(2) &&
+      (obx.at(2) !== 'ED' || obx.at(3) === first.at(3)));
   const isCancelled =
     event === 'T11' ||
     txa.at(19) === 'CA' ||

@@ -444,6 +444,7 @@ describe('a document', () => {
 
   it.each([
     ['DF', 'Discharge summary: Line 2.'],
+    ['DP', 'Discharge summary: Line 2.'],
     ['DC', 'Discharge summary: Line 2.'],
     ['FW', 'Discharge summary: Line 1.'],
     ['DD', 'Entered in error: Discharge summary'],
