@@ -16,8 +16,9 @@ import {
   withNotes,
 } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
-import { HL7_SYSTEM } from '../codes/hl7-names.ts';
-import type { Field, Segment } from './segments.ts';
+import { HL7_SYSTEM, isOriginal, originalBytes } from '../codes/hl7-names.ts';
+import { decodeSegments, type Field, type Segment } from './segments.ts';
+import { senderOf } from './sender.ts';
 
 /** The extension that holds a digest of the sender's last version of an allergy. */
 const SENT_URL = `${HL7_SYSTEM}:sent`;
@@ -98,6 +99,18 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
   for (const field of further)
     allergies[allergenKey(field, facility)] ??= { code: allergenOf(field, facility) };
   return allergies;
+}
+
+/** The keys of the allergies that a stored message lists. */
+export function allergyKeysOf(document: Resource): string[] {
+  if (!isOriginal(document)) return [];
+  try {
+    const segments = decodeSegments(originalBytes(document));
+    return Object.keys(readAllergies(segments, senderOf(segments[0]).facility));
+  } catch (error) {
+    if (error instanceof Hl7Error) return [];
+    throw error;
+  }
 }
 
 const allergenKey = (field: Field, facility: string): string =>

@@ -3,7 +3,7 @@
  * elements that its message set, so a late message changes only elements that no newer message has set.
  */
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { applyAllergy } from './allergies.ts';
+import { allergyKeysOf, applyAllergy } from './allergies.ts';
 import { Hl7Conflict, isEqual, type ChartDraft } from './chart-draft.ts';
 import { TERMINOLOGY } from './datatypes.ts';
 import type { PatientMessage } from './message.ts';
@@ -35,8 +35,11 @@ export function applyAdt(
     updateEncounter(draft, id, { ...visit, elements: withoutStated(visit.elements, ofVisit) });
   }
   const current = withoutStated(allergies, newer);
+  const removed = Object.keys(current).filter((key) => allergies[key]?.['clinicalStatus'] !== undefined);
+  const relisted =
+    removed.length === 0 ? [] : newer.flatMap(allergyKeysOf).filter((key) => removed.includes(key));
   for (const [key, elements] of Object.entries(allergies))
-    if (key in current) applyAllergy(draft, key, elements, recorded);
+    if (key in current && !relisted.includes(key)) applyAllergy(draft, key, elements, recorded);
   // An allergy listed without a reaction must not stop a late message from adding one.
   const detailed = Object.fromEntries(
     Object.entries(allergies).filter(([, { reaction, clinicalStatus }]) => reaction ?? clinicalStatus),

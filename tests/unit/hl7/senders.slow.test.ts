@@ -358,6 +358,11 @@ describe('an allergy update', () => {
     ]);
   });
 
+  it('ignores a late removal of an allergy that a newer message lists', () => {
+    const [allergy] = filed(iam(1, {}), iam(3, {}), iam(2, { 6: 'D' })).ofType('AllergyIntolerance');
+    expect(at(allergy, 'clinicalStatus', 'coding', 'code')).toBe('active');
+  });
+
   it('reads an allergy from IAR segments and from a result', () => {
     expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
