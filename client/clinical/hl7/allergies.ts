@@ -88,6 +88,9 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
           type: iam?.at(9) === 'IN' ? 'intolerance' : undefined,
           clinicalStatus: standing.length === 0 ? statusConcept('clinical', 'inactive') : undefined,
           verificationStatus: isDoubted ? statusConcept('verification', 'unconfirmed') : undefined,
+          // These two only take back an earlier statement, and are not stored.
+          isAllergy: iam?.at(9) === 'AL' || undefined,
+          isConfirmed: iam?.at(17) === 'C' || undefined,
           note: [...new Set(comments)].map((text) => ({ text })),
         }),
       ];
@@ -153,13 +156,13 @@ function reactionOf(al1: Segment): JsonObject {
 }
 
 /**
- * Applies one allergy. Every ADT message repeats the whole list, so only a new reaction or a removal is news. If that
- * would undo a clinician's change, it becomes a second entry, which the sender's later messages update.
+ * Applies one allergy. Every ADT message repeats the whole list, so only a new reaction, a confirmation or a removal is
+ * news. If that would undo a clinician's change, it becomes a second entry, which the sender's later messages update.
  */
 export function applyAllergy(
   draft: ChartDraft,
   key: string,
-  { note: comments, ...elements }: JsonObject,
+  { note: comments, isAllergy, isConfirmed, ...elements }: JsonObject,
   recorded: string,
 ): void {
   const id = draft.idOf('AllergyIntolerance', key);
@@ -173,7 +176,11 @@ export function applyAllergy(
   const before = [...(edit?.earlier ?? []), stored]
     .flatMap((version) => objectsOf(version?.['extension']))
     .findLast(({ url }) => url === SENT_URL)?.['valueString'];
-  const isNews = isRemoval || before === ENDED || elements['reaction'] !== undefined;
+  const endsIntolerance = isAllergy === true && stored?.['type'] === 'intolerance';
+  const endsDoubt =
+    isConfirmed === true && at(stored, 'verificationStatus', 'coding', 'code') === 'unconfirmed';
+  const isNews =
+    isRemoval || before === ENDED || elements['reaction'] !== undefined || endsIntolerance || endsDoubt;
   if (stored !== undefined && (before === sent.valueString || !isNews)) {
     const note = withNotes(stored['note'], comments);
     if (note.length > objectsOf(stored['note']).length) draft.put({ ...stored, note });
@@ -187,6 +194,7 @@ export function applyAllergy(
     ...base,
     clinicalStatus: statusConcept('clinical', 'active'),
     verificationStatus: undefined,
+    ...(endsIntolerance && { type: undefined }),
     ...elements,
     note: withNotes(base?.['note'], comments),
     extension: [...objectsOf(base?.['extension']).filter(({ url }) => url !== SENT_URL), sent],

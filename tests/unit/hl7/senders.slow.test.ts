@@ -363,6 +363,13 @@ describe('an allergy update', () => {
     expect(at(allergy, 'clinicalStatus', 'coding', 'code')).toBe('active');
   });
 
+  it.each<[Fields, Fields]>([
+    [{ 17: 'U' }, { 17: 'C' }],
+    [{ 9: 'IN' }, { 9: 'AL' }],
+  ])('makes an allergy of %j when %j follows', (before, after) => {
+    expect(filed(iam(1, before), iam(2, after)).timeline[0]).toBe('Allergy: Penicillin');
+  });
+
   it('reads an allergy from IAR segments and from a result', () => {
     expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
