@@ -119,7 +119,9 @@ export function readFlags(
   { habits, localCodes, problems }: SenderContext,
 ): JsonObject[] {
   const flags = new Map(
-    lines.flatMap((obx) => obx.repetitions(8)).map((flag) => [flag.at(1).toUpperCase(), flag]),
+    lines
+      .flatMap((obx) => obx.repetitions(8))
+      .map((flag) => [flag.at(1).toUpperCase() || `^${conceptText(flag)}`, flag]),
   );
   flags.delete('N/A');
   const coded = (code: string): JsonObject => ({

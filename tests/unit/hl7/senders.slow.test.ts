@@ -48,6 +48,7 @@ describe('a critical result', () => {
     ['a flag whose text alone is critical', oru(obx({ 3: 'X^Test', 8: 'H^Critical high' })), []],
     ['the flag CH in an admission', adt(9, 'A01', pid(), obx({ 8: 'CH' })), []],
     ['the flag Critical in an admission', adt(9, 'A01', pid(), obx({ 8: 'Critical' })), []],
+    ['two flags without codes', oru(obx({ 3: 'X^Test', 8: '^Critical~^High' })), []],
     ['a surrounding admission message', adt(9, 'A01', pid(), CRITICAL), []],
   ])('raises its alert despite %s', (_, sent, problems) => {
     const chart = filed(sent);
