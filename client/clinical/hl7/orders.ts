@@ -346,6 +346,8 @@ const lineNumbers = (lines: readonly Segment[]): number[] =>
 const skipsLines = (lines: readonly Segment[]): boolean =>
   lineNumbers(lines).some((number, i, all) => number > (all[i - 1] ?? 0) + 1);
 
+const isFinalLine = (obx: Segment): boolean => obx.at(11) === 'F' && obx.raw(5) !== '';
+
 function readResult(
   { lines: all, notes, kind, specimen }: ResultGroup,
   order: Pick<Order, 'status' | 'category'> & { readonly holder: Segment | undefined },
@@ -390,7 +392,7 @@ function readResult(
     valueType: obx.at(2),
     status:
       (['preliminary', 'corrected'] as const).find((status) => lines.map(statusOf).includes(status)) ??
-      statusOf(obx),
+      statusOf(statusOf(obx) === 'cancelled' ? (lines.find(isFinalLine) ?? obx) : obx),
     isStatusOnly: obx.at(11).toUpperCase() === 'U' && lines.every((line) => line.raw(5) === ''),
     isAmended: obx.at(11).toUpperCase() === 'A',
     observed,

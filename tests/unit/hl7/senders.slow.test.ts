@@ -49,6 +49,11 @@ describe('a critical result', () => {
     ['the flag CH in an admission', adt(9, 'A01', pid(), obx({ 8: 'CH' })), []],
     ['the flag Critical in an admission', adt(9, 'A01', pid(), obx({ 8: 'Critical' })), []],
     ['two flags without codes', oru(obx({ 3: 'X^Test', 8: '^Critical~^High' })), []],
+    [
+      'a cancelled line before it',
+      oru('OBX||TX|FILM|1|Not done||||||X', 'OBX||TX|FILM|2|Malaria seen|||AA|||F'),
+      [],
+    ],
     ['a surrounding admission message', adt(9, 'A01', pid(), CRITICAL), []],
   ])('raises its alert despite %s', (_, sent, problems) => {
     const chart = filed(sent);
