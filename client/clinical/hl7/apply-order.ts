@@ -441,6 +441,7 @@ export class OrderMerge {
     const sent = { ...elements, bodySite, ...(text !== at(note, 'text') && { note: [{ text }] }) };
     const kept = {
       ...stored,
+      interpretation: elements['interpretation'] ?? stored?.['interpretation'],
       ...(isStatusOnly && note !== undefined && { note: withNotes(stored?.['note'], note) }),
     };
     return {
@@ -480,7 +481,7 @@ export class OrderMerge {
         conclusion: withEarlierNotes(
           elements['conclusion'],
           stored?.['conclusion'],
-          results.length > 0 &&
+          (results.length > 0 || (elements['conclusion'] === undefined && !isWithdrawn(status))) &&
             results.every(({ kind, isStatusOnly }) => kind === 'addendum' || isStatusOnly),
         ),
         category: stored?.['category'] ?? elements['category'],

@@ -393,7 +393,7 @@ function readResult(
     status:
       (['preliminary', 'corrected'] as const).find((status) => lines.map(statusOf).includes(status)) ??
       statusOf(statusOf(obx) === 'cancelled' ? (lines.find(isFinalLine) ?? obx) : obx),
-    isStatusOnly: obx.at(11).toUpperCase() === 'U' && lines.every((line) => line.raw(5) === ''),
+    isStatusOnly: obx.at(11).toUpperCase() === 'U' && lines.every((line) => line.repetitions(5).length === 0),
     isAmended: obx.at(11).toUpperCase() === 'A',
     observed,
     block: isNotice ? undefined : details.block,

@@ -149,6 +149,20 @@ describe('an observation value', () => {
     expect(chart.ofType('Observation').map(({ status }) => status)).toEqual(statuses);
   });
 
+  it.each<[string, string[], number]>([
+    ['a flag', [obx({ 5: '', 8: 'HH', 11: 'U' })], 1],
+    ['a null value', [obx({ 5: '""', 11: 'U' })], 0],
+    ['no OBX', [], 0],
+  ])('loses nothing when a change of status has %s', (_, segments, alerts) => {
+    const chart = filed(
+      oru('NTE|||Drawn above a drip', obx({ 11: 'P' })),
+      message(msh({ 7: hour(10) }), pid(), obr({ 25: 'F' }), ...segments),
+    );
+    expect(chart.ofType('DiagnosticReport')).toMatchObject([{ conclusion: 'Drawn above a drip' }]);
+    expect(chart.ofType('Observation')).toMatchObject([{ valueQuantity: { value: 4.1 } }]);
+    expect(chart.alerts).toBe(alerts);
+  });
+
   it('repeated values are not merged into one number, and a value from another day shows its date', () => {
     const chart = filed(
       oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),
