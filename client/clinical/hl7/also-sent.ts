@@ -76,6 +76,9 @@ interface Source extends Pick<AlsoSent, 'about'> {
   readonly segment: Segment;
 }
 
+const isStanding = ({ segment }: Source): boolean =>
+  segment.name !== 'OBX' || !/^[DW]$/i.test(segment.at(11));
+
 function segmentsOfOrder({ segments, results }: OrderGroup): Source[] {
   const ofDevice = results
     .filter(({ obx }) => isDevicePart(obx))
@@ -109,7 +112,7 @@ function unconverted(versions: readonly (readonly Source[])[], entries: readonly
   return versions
     .filter(({ length }) => length > 0)
     .flatMap((sources, age) => {
-      const fields = sources.flatMap(({ segment, about }) =>
+      const fields = sources.filter(isStanding).flatMap(({ segment, about }) =>
         fieldsOf(segment)
           .filter((one) => !seen.has(one.place) && one.use !== 'administrative')
           .filter(

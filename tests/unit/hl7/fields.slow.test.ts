@@ -95,6 +95,11 @@ describe('a marker in any component', () => {
 });
 
 describe('"Also sent"', () => {
+  it('leaves out a withdrawn value', () => {
+    const organisms = ['OBX||CWE|ORG|1|^Escherichia coli||||||F', 'OBX||CWE|ORG|2|^Klebsiella||||||W'];
+    expect(filed(oru(obr(), ...organisms)).alsoSent).toEqual([[]]);
+  });
+
   it('is empty if everything was converted', () => {
     const specimen = spm({
       2: 'S1',
