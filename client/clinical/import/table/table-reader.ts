@@ -91,6 +91,8 @@ export class TableReader {
     )
       return yield* this.#add(row);
     const own = parseHeaderRow((row.fields ?? []).slice(0, COLUMNS_MAX), this.#options);
+    const isAfterGap = previous === undefined || filledCells(previous).length < 2;
+    if (section?.hasRowsOfWords === true && isUndatedResult(own, isAfterGap)) return yield* this.#add(row);
     const header = this.#headerAt(row, own, previous);
     if (header) {
       const [caption, ...beside] = previous ? filledCells(previous) : [];
@@ -109,7 +111,6 @@ export class TableReader {
       this.#laterDay = dated.day;
       if (titleParts(row).length === 2) return;
     }
-    const isAfterGap = previous === undefined || filledCells(previous).length < 2;
     const [text = '', ...others] = filledCells(row);
     if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {
       if (section) yield* section.end();
@@ -224,6 +225,13 @@ export function headingScore(columns: readonly ImportColumn[]): number {
 export function isPlanned(name: string): boolean {
   const words = normalizeHeading(name).split(' ');
   return words.some(isPlannedWord) && words.every((word) => isPlannedWord(word) || isNeutralWord(word));
+}
+
+/** Tells a row such as ",Potassium,4.1" from a heading row whose date column has no name. */
+function isUndatedResult(columns: readonly ImportColumn[], isAfterGap: boolean): boolean {
+  const [first, ...others] = columns;
+  if (first?.role !== 'time' || first.words !== '' || hasNamedRows(columns)) return false;
+  return !isAfterGap || others.some(({ words }) => /^\d/.test(words));
 }
 
 function looksLikeData(row: SourceRow): boolean {

@@ -434,6 +434,7 @@ describe('misleading tables', () => {
     ['one fast respiratory rate', `Date,RR\n${D},45\n${D},68\n${D},asleep`, ['Respiratory rate 45', 'Respiratory rate 68', 'bad-value']],
     ['a control time', `Date,Test name,Result,Unit,Control\n${D},Clotting,45,s,12.1`, ['Clotting 45']],
     ['a reason for a cancellation', `Date,Test,Result,Unit,Status\n${D},Potassium,7.1,mmol/L,Cancelled by lab`, ['not-a-reading']],
+    ['one date for several results', `Date,Test,Result,Unit\n${D},Sodium,140,mmol/L\n,Potassium,7.1,mmol/L\n,Calcium,clotted,mmol/L\n${D},Urea,5,mmol/L`, ['Sodium 140', 'Potassium 7.1', 'Calcium clotted mmol/L', 'Urea 5']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
