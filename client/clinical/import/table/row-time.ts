@@ -109,7 +109,12 @@ export class RowTimeReader {
   /** Whether a row without a date belongs to the day above. An earlier time of day may mean the next day. */
   #continues(current: CurrentDay, minutes: number | undefined, row: TableRow): boolean {
     if (this.group.date === undefined) return true;
-    const words = row.cells.map(normalizeHeading);
+    const { at, columns } = this.#layout;
+    // "Total bilirubin" and "mL/min" do not make a row a summary.
+    const words = row.cells.map(normalizeHeading).filter((cell, i) => {
+      if (i === at.name?.index) return !cell.includes(' ');
+      return !['unit', 'range', 'value'].some((role) => role === columns[i]?.role);
+    });
     if (minutes === undefined)
       return (
         words.some(isDayPart) ||

@@ -435,6 +435,7 @@ describe('misleading tables', () => {
     ['a control time', `Date,Test name,Result,Unit,Control\n${D},Clotting,45,s,12.1`, ['Clotting 45']],
     ['a reason for a cancellation', `Date,Test,Result,Unit,Status\n${D},Potassium,7.1,mmol/L,Cancelled by lab`, ['not-a-reading']],
     ['one date for several results', `Date,Test,Result,Unit\n${D},Sodium,140,mmol/L\n,Potassium,7.1,mmol/L\n,Calcium,clotted,mmol/L\n${D},Urea,5,mmol/L`, ['Sodium 140', 'Potassium 7.1', 'Calcium clotted mmol/L', 'Urea 5']],
+    ['tests that sound like summaries', `Test,Date,Result,Unit\nSodium,${D},140,mmol/L\nTotal bilirubin,,20,mg/dL\neGFR,,12,mL/min\nAverage,,4,`, ['Sodium 140', 'Total bilirubin 20', 'eGFR 12', 'bad-time']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
