@@ -53,6 +53,8 @@ export interface TableLayout {
   >;
   /** Whether every named row is a laboratory result, even if its test is unknown. */
   readonly isLaboratory: boolean;
+  /** The measures that the first rows name, as normalised words. */
+  readonly rowNames: readonly string[];
   readonly mark: DecimalMark | undefined;
   readonly zone: ImportTimeZone | undefined;
   readonly order: DateOrder | undefined;
@@ -122,6 +124,9 @@ export function inferTableLayout(
       event: columns.find(({ words }) => words === (format?.events ?? format?.days)?.heading),
     },
     isLaboratory: name !== undefined && isLaboratoryTable(name, columns, rows),
+    rowNames: columns
+      .filter(({ role }) => role === 'test' || role === 'kind')
+      .flatMap(({ index }) => [...new Set(sampleCells(rows, index))].map(normalizeHeading)),
     mark,
     zone: resolveTimeZoneInput(hints.zone ?? ''),
     order,

@@ -74,6 +74,16 @@ const HOMONYMS = new Map([
   ['taille', /^(?:datum|gewicht|hufte|heup|hanches?)\b/],
 ]);
 
+const IRON_TEST = /\b(?:iron|[tu]ibc|transferrin)\b/;
+/** Hours after a meal, which are not a heart rate. */
+const HOURS = /(?<=^|(?:after|post|prandial|meal|breakfast|lunch|dinner) )[\d ]+ hr\b(?! (?:hr|pulse|heart))/;
+
+/** The words that show that a name only looks like a vital sign's. */
+export function homonymQualifier(words: string, neighbours: readonly string[]): string | undefined {
+  const pattern = words === 'saturation' ? IRON_TEST : HOMONYMS.get(words.split(' ')[0] ?? '');
+  return HOURS.exec(words)?.[0] ?? (pattern && neighbours.find((other) => pattern.test(other)));
+}
+
 /** A column's context, as normalised words. */
 export interface TableContext {
   readonly headings: readonly string[];
@@ -96,8 +106,7 @@ export function contextQualifier(
 ): string | undefined {
   const { headings, title } = context;
   const beside = (pattern: RegExp): string | undefined => headings.find((other) => pattern.test(other));
-  const neighbours = HOMONYMS.get(words.split(' ')[0] ?? '');
-  const neighbour = neighbours && beside(neighbours);
+  const neighbour = homonymQualifier(words, headings);
   if (neighbour !== undefined) return neighbour;
   if (role === GLUCOSE) return SUGAR.test(words) && isFoodDiary(context) ? beside(NUTRIENT) : undefined;
   if (OF_THE_BODY.test(words)) return undefined;

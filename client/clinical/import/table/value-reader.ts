@@ -13,6 +13,7 @@ import {
   DIASTOLIC,
   GLUCOSE,
   LOINC,
+  OXYGEN_SATURATION,
   STEPS,
   SYSTOLIC,
   TEMPERATURE,
@@ -42,7 +43,7 @@ import {
   parseQuantityCell,
   type CellQuantity,
 } from '../../datatypes/parse-value.ts';
-import { contextQualifier, isPlaceWord, isPlannedWord } from './qualifiers.ts';
+import { contextQualifier, homonymQualifier, isPlaceWord, isPlannedWord } from './qualifiers.ts';
 import {
   CONTEXT_RULES,
   contextColumns,
@@ -261,8 +262,11 @@ export class ValueReader {
     const unit = name.writtenUnit ?? (row.peek(unitColumn) || column.writtenUnit) ?? '';
     if (!isResultCell(row.peek(column)) || this.#isOtherGlucose(cell, role))
       return yield this.#laboratory(cell, name);
+    const isLookalike = isVitalRole(role) && this.#isLookalike(cell, name);
     const isVital =
-      isVitalRole(role) && contextQualifier(role, name.words, column.index, context) === undefined;
+      isVitalRole(role) &&
+      !isLookalike &&
+      contextQualifier(role, name.words, column.index, context) === undefined;
     if (isVital && (role !== GLUCOSE || !isLaboratory || this.#isMeterGlucose(cell))) {
       const assumedUnit = role === 'pressure' ? undefined : givenUnit(name, role, this.#options, format);
       const named = {
@@ -280,10 +284,19 @@ export class ValueReader {
         isConcentration(unit) ||
         unit === '%'
       : isUsualResult(name.name, unit);
-    if (name.text !== '' && isResult && !isPlanned) return yield this.#laboratory(cell, name);
+    if (name.text !== '' && isResult && !isPlanned && !isLookalike) return yield this.#laboratory(cell, name);
     row.take(column);
     row.take(unitColumn);
     this.#warnings.add('measure-unknown', row.line, { column: name.text || column.text });
+  }
+
+  /** Whether a row has the name of a vital sign but another meaning, as the saturation of iron or of venous blood has. */
+  #isLookalike({ row, column }: ValueCell, { role, words }: ColumnHeading): boolean {
+    const { context, rowNames } = this.#layout;
+    return (
+      (role === OXYGEN_SATURATION && /ven[oö]/i.test(row.peek(this.#companion(column, 'specimen')))) ||
+      [context.headings, rowNames].some((names) => homonymQualifier(words, names) !== undefined)
+    );
   }
 
   /**

@@ -436,6 +436,10 @@ describe('misleading tables', () => {
     ['a reason for a cancellation', `Date,Test,Result,Unit,Status\n${D},Potassium,7.1,mmol/L,Cancelled by lab`, ['not-a-reading']],
     ['one date for several results', `Date,Test,Result,Unit\n${D},Sodium,140,mmol/L\n,Potassium,7.1,mmol/L\n,Calcium,clotted,mmol/L\n${D},Urea,5,mmol/L`, ['Sodium 140', 'Potassium 7.1', 'Calcium clotted mmol/L', 'Urea 5']],
     ['tests that sound like summaries', `Test,Date,Result,Unit\nSodium,${D},140,mmol/L\nTotal bilirubin,,20,mg/dL\neGFR,,12,mL/min\nAverage,,4,`, ['Sodium 140', 'Total bilirubin 20', 'eGFR 12', 'bad-time']],
+    ['hours after a meal', `Date,1 hr after breakfast,Lunch 2 Hr,Reading 1 HR\n${D},165,140,70`, ['Heart rate 70', 'column-qualified', 'column-qualified']],
+    ['an iron saturation', `Date,Test,Result,Unit\n${D},Iron,180,ug/dL\n${D},% Saturation,62,%\n${D},SpO2,88,%`, ['Iron 180', 'Oxygen saturation 88', 'measure-unknown']],
+    ['a venous saturation', `Date,Test,Result,Unit,Specimen\n${D},O2 Sat,65,%,Venous blood\n${D},O2 Sat,85,%,Arterial`, ['Oxygen saturation 85', 'measure-unknown']],
+    ['a PR interval in a row', `Date,Parameter,Value\n${D},PR,180\n${D},QRS,90`, ['measure-unknown', 'measure-unknown']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
