@@ -115,6 +115,9 @@ function monthOf(word: string): number | undefined {
 
 type WrittenDate = Pick<TimeCell, 'date' | 'isOpen'>;
 
+/** "Mar 8-14", "Mar 8 - Mar 14" and "8-14 March" have no year. */
+const RANGE_OF_DAYS =
+  /^\p{L}+\.? \d\d? ?(?:[-–]|to) ?(?:\p{L}+\.? )?\d\d?$|^\d\d?\.?(?: (\p{L}+) ?[-–] ?\d\d?\.? \1| ?[-–] ?\d\d?\.? \p{L}+\.?)$/u;
 const FIRST_WORD = /^([\p{L}-]+)\.?,?\s*(.+)$/u;
 const LAST_WORD = /^(.+?)[\s,(]+([\p{L}-]+)\.?\)?$/u;
 
@@ -124,6 +127,7 @@ const LAST_WORD = /^(.+?)[\s,(]+([\p{L}-]+)\.?\)?$/u;
  */
 function dateOf(text: string): WrittenDate | undefined {
   if (!/\p{L}/u.test(text)) return dateWithoutWeekday(text);
+  if (RANGE_OF_DAYS.test(text)) return undefined;
   const [, first = '', behind = ''] = FIRST_WORD.exec(text) ?? [];
   const [, before = '', last = ''] = LAST_WORD.exec(text) ?? [];
   return (

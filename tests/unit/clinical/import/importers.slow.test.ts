@@ -440,6 +440,7 @@ describe('misleading tables', () => {
     ['an iron saturation', `Date,Test,Result,Unit\n${D},Iron,180,ug/dL\n${D},% Saturation,62,%\n${D},SpO2,88,%`, ['Iron 180', 'Oxygen saturation 88', 'measure-unknown']],
     ['a venous saturation', `Date,Test,Result,Unit,Specimen\n${D},O2 Sat,65,%,Venous blood\n${D},O2 Sat,85,%,Arterial`, ['Oxygen saturation 85', 'measure-unknown']],
     ['a PR interval in a row', `Date,Parameter,Value\n${D},PR,180\n${D},QRS,90`, ['measure-unknown', 'measure-unknown']],
+    ['weeks without a year', 'Date,Pulse\nMar 1-7,60\nMar 8 - Mar 14,61\n15-21 March,62\nMar-13-24,63', ['bad-time', 'bad-time', 'bad-time', 'Heart rate 63']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
