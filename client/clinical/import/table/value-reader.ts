@@ -57,6 +57,7 @@ import { TableRow } from './table-row.ts';
 const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
 const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
 const DEVICE_ERROR = /^(?:e|er|err|error|fehler|erreur) ?\d*$/;
+const EARLIER_RESULT = /\((?:previous|prev|prior|vorwert|vorbefund|change|delta)\b/i;
 const BOTH_PRESSURES = /^(\d{2,3})\s*[/|\\-]\s*(\d{2,3})\s*(.*)$/;
 const LABORATORY_ROLES: readonly LaboratoryRole[] = [
   'range',
@@ -256,6 +257,8 @@ export class ValueReader {
   *#named(cell: ValueCell): Generator<ParsedItem> {
     const { row, column } = cell;
     const { at, context, format, isLaboratory } = this.#layout;
+    // The cell stays unused, and is therefore reported.
+    if (EARLIER_RESULT.test(column.name)) return;
     const name = this.#nameOf(row.take(at.name) || row.take(at.panel));
     const { role } = name;
     const unitColumn = this.#companion(column, 'unit');
