@@ -1,7 +1,7 @@
 /**
  * Recognises the values to which releases up to 0.6.0 gave the wrong context. They took any mention of a specimen for the
  * specimen, and gave a value the repeated column after it even if each stood before its value. They gave a row's only
- * unit to every test, and dropped the critical flag of a glucose.
+ * unit to every test, and dropped the critical flag of a glucose and a comparator in its own column.
  */
 import { equalBytes } from '#crypto';
 import { namesBlood } from '../../laboratory/analytes.ts';
@@ -18,6 +18,7 @@ const MENTION =
 
 export const EARLIER_CONTEXT_RULES: ContextRules = {
   precede: () => false,
+  isComparator: () => false,
   isCriticalFlag: () => false,
   isForeignUnit: () => false,
   specimenOf: (_test, unread, titles) =>
@@ -25,7 +26,8 @@ export const EARLIER_CONTEXT_RULES: ContextRules = {
 };
 
 const mayNameSpecimen = (text: string): boolean => text.search(OTHER_SPECIMEN) >= 0;
-const mayBeMisread = (cell: string): boolean => mayNameSpecimen(cell) || CONTEXT_RULES.isCriticalFlag(cell);
+const mayBeMisread = (cell: string): boolean =>
+  mayNameSpecimen(cell) || CONTEXT_RULES.isCriticalFlag(cell) || CONTEXT_RULES.isComparator(cell);
 
 export class MisreadContext {
   readonly #values: ValueReader;

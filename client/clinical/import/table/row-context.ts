@@ -33,6 +33,8 @@ export interface ContextRules {
   isForeignUnit(test: string, unit: string, layout: TableLayout): boolean;
   /** Whether a flag makes a glucose a laboratory result, since a meter reading has no place for one. */
   isCriticalFlag(flag: string): boolean;
+  /** Whether a cell is a comparator that stands apart from its number. */
+  isComparator(cell: string): boolean;
 }
 
 const SPECIMEN_HEADING =
@@ -63,6 +65,7 @@ export const CONTEXT_RULES: ContextRules = {
     values.some(({ role }) => typeof role === 'object' && fitsSign(unit, role)) &&
     analyteByName(test) !== undefined &&
     !isUsualResult(test, unit),
+  isComparator: (cell) => /^(?:[<>]=?|[≤≥])$/.test(cell),
   isCriticalFlag: (flag) => /^(?:HH|LL|AA)$|^(?:crit|panic)/i.test(flag),
 };
 

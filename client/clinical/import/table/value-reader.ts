@@ -338,7 +338,7 @@ export class ValueReader {
     const placed = this.#companion(column, 'specimen');
     const context = this.#rowContext(cell, [placed]);
     const specimen = said('specimen') || context.specimen;
-    const cells = { ...details, specimen, name, value: row.take(column), unit };
+    const cells = { ...details, specimen, name, value: this.#resultOf(cell), unit };
     const { mark } = this.#layout;
     const mayGuess = specimen !== '' || !context.hasUnreadWords;
     // Earlier releases recognised a specimen column only by its heading.
@@ -347,6 +347,19 @@ export class ValueReader {
     const codedName = mayGuess ? name : '';
     const asText = laboratoryResult(cells, mark, codedName, WITHOUT_EXPONENTS);
     return this.#result(cell, laboratoryResult(cells, mark, codedName), context.notes, earlier, asText);
+  }
+
+  /** Takes a result's cell, with the comparator from a column such as "Operator". */
+  #resultOf({ row, column }: ValueCell): string {
+    const { columns, values } = this.#layout;
+    const text = row.take(column);
+    const comparator = columns.find(
+      (other) =>
+        (values.length === 1 || other.index === column.index - 1) &&
+        /^(?:result |value )?(?:operator|comparator|qualifier|modifier|prefix)$/.test(other.words) &&
+        this.#rules.isComparator(row.peek(other)),
+    );
+    return /^[\d.]/.test(text) ? row.peek(comparator) + text : text;
   }
 
   #result(

@@ -59,6 +59,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['Potassium', 'Sodium'],
   },
   {
+    name: 'a table with a column of comparators',
+    file: 'results.csv',
+    content: `Date,Test,Operator,Result,Unit\n${TIME},CRP,<,5,mg/L\n`,
+    show: ({ valueQuantity }) => valueQuantity?.comparator,
+    shown: ['<'],
+  },
+  {
     name: 'a table with notes before their values',
     file: 'diary.csv',
     content: `Date,Note,Pulse,Note,Pulse\n${TIME},resting,61,running,140\n`,
