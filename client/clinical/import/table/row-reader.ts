@@ -74,6 +74,8 @@ export class RowReader {
   readonly #times: readonly RowTimeReader[];
   readonly #misdated: readonly (MisdatedRows | undefined)[];
   readonly #groups: readonly ValueGroup[];
+  /** The status column of each value, if several values have one each. */
+  readonly #ownStatuses: readonly ImportColumn[];
   readonly #values: ValueReader;
   readonly #misread: MisreadContext;
   readonly #isShifted: (cells: readonly string[]) => boolean;
@@ -123,6 +125,12 @@ export class RowReader {
         columns: group,
       }));
     });
+    const statuses = layout.columns.filter(({ role }) => role === 'status');
+    const alternate = layout.values.every(
+      ({ index }, i) => index < (statuses[i]?.index ?? -1) && index > (statuses[i - 1]?.index ?? -1),
+    );
+    this.#ownStatuses =
+      alternate && statuses.length > 1 && statuses.length === layout.values.length ? statuses : [];
     this.#values = new ValueReader(layout, options, this.#warnings, line);
     this.#misread = new MisreadContext(withoutPanel, options, layout !== withoutPanel);
     this.#isShifted = options.source === undefined ? shiftedRowTest(layout, rows) : () => false;
@@ -186,9 +194,16 @@ export class RowReader {
     if (notReading)
       return yield { kind: 'reject', line, code: 'not-a-reading', about: { column: notReading.text } };
     let isWhole = true;
-    for (const group of this.#groups)
-      if (group.columns.some((column) => hasValue(row, column, this.#layout)))
-        isWhole = (yield* this.#readGroup(row, group, times)) && isWhole;
+    const cancelled = values.filter((_, i) => NOT_MEASURED.test(row.peek(this.#ownStatuses[i])));
+    for (const column of cancelled) {
+      row.take(column);
+      yield { kind: 'reject', line, code: 'not-a-reading', about: { column: column.text } };
+    }
+    for (const group of this.#groups) {
+      const measured = group.columns.filter((column) => !cancelled.includes(column));
+      if (measured.some((column) => hasValue(row, column, this.#layout)))
+        isWhole = (yield* this.#readGroup(row, { ...group, columns: measured }, times)) && isWhole;
+    }
     // If the row was rejected because of its time or person, do not also report the cells that describe its
     // values.
     this.#reportLeftOver(row, (column) => isWhole || values.some(({ index }) => index === column.index));
@@ -237,7 +252,8 @@ export class RowReader {
     if (format?.events && !format.events.readings.includes(event.toLowerCase())) return at.event;
     if (!isBlankCell(control) && !NO.test(control)) return at.control;
     return columns.find((column) => {
-      if (column.role === 'status') return NOT_MEASURED.test(row.peek(column));
+      if (column.role === 'status')
+        return this.#ownStatuses.length === 0 && NOT_MEASURED.test(row.peek(column));
       return column.role === 'kind' && column !== at.name && this.#isOtherKind(row.peek(column));
     });
   }
