@@ -28,6 +28,7 @@ import { hasValue, ValueReader } from './value-reader.ts';
 
 /** Values that mean that a row's flag is not set. */
 const NO = /^(?:0|no|false|nein|non|nee|off)$/i;
+const METER_CHECK = /^(?:qc|(?:quality )?control(?: test)?)$/i;
 const NOT_MEASURED =
   /^(?:cancell?ed(?: by .*| ?[-:(].*)?|deleted|entered.in.error|storniert|control solution|kontrolllösung)$/i;
 
@@ -266,7 +267,7 @@ export class RowReader {
     if (text !== this.#lastKind?.text) {
       const isTest = isUsualResult(text, 'mmol/L') && parseHeading(text).role === undefined;
       const isOther =
-        (isTest && this.#layout.values.every(({ role }) => role === GLUCOSE)) ||
+        ((isTest || METER_CHECK.test(text)) && this.#layout.values.every(({ role }) => role === GLUCOSE)) ||
         NOT_MEASURED.test(text) ||
         normalizeHeading(text).split(' ').some(isPlannedWord);
       this.#lastKind = { text, isOther };

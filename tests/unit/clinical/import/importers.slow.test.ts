@@ -445,6 +445,7 @@ describe('misleading tables', () => {
     ['a previous result', `Date,Test,Result,Result (previous),Unit\n${D},Potassium,6.9,4,mmol/L`, ['Potassium 6.9']],
     ['a comparator in its own column', `Date,Test,Operator,Result,Unit\n${D},CRP,<,5,mg/L\n${D},Urea,=,5,mmol/L`, [expect.stringMatching(/^CRP <\s?5/), 'Urea 5']],
     ['one cancelled test in a row', `Date,Potassium (mmol/L),Status,Sodium (mmol/L),Status\n${D},7.1,Final,140,Cancelled`, ['not-a-reading', 'Potassium 7.1']],
+    ['checks of a meter', `Date,Type,Glucose (mg/dL)\n${D},Control,45\n${D},QC,44`, ['not-a-reading', 'not-a-reading']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
