@@ -12,7 +12,7 @@ import { isFillerWord, isVitalRole } from './column-names.ts';
 import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
 import { isUnreadable, readParts, type TablePart } from './table-parts.ts';
 import { COLUMNS_MAX, type TableImportOptions } from './table-reader.ts';
-import type { SourceRow } from './table-row.ts';
+import { LIST_CELL, type SourceRow } from './table-row.ts';
 
 /** Maximum depth searched for lists and values. Anything deeper in a row is reported as one cell. */
 const DEPTH_MAX = 4;
@@ -31,7 +31,7 @@ function* cellsOf(
     // having one.
     else if (typeof value === 'number') yield [path, String(value).replace(/\.\d{3}$/, '$&0')];
     else if (typeof value === 'boolean') yield [path, String(value)];
-    else yield [path, value === null || (Array.isArray(value) && value.length === 0) ? '' : '[list]'];
+    else yield [path, value === null || (Array.isArray(value) && value.length === 0) ? '' : LIST_CELL];
   }
 }
 

@@ -70,3 +70,6 @@ export class TableRow {
     return indexes;
   }
 }
+
+/** Stands for a JSON list or object, which does not fit into a cell. */
+export const LIST_CELL = '[list]';

@@ -52,7 +52,7 @@ import {
   type RowContext,
 } from './row-context.ts';
 import type { TableImportOptions } from './table-reader.ts';
-import { TableRow } from './table-row.ts';
+import { LIST_CELL, TableRow } from './table-row.ts';
 
 const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
 const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
@@ -323,7 +323,10 @@ export class ValueReader {
   #laboratory(cell: ValueCell, heading: ColumnHeading): ParsedItem {
     const { row, column } = cell;
     const said = (role: ColumnRole): string => {
-      const text = row.take(this.#companion(column, role));
+      const companion = this.#companion(column, role);
+      const text = row.take(companion);
+      if (companion && text === LIST_CELL)
+        this.#warnings.add('column-unknown', this.#headerLine, { column: companion.text });
       return isBlankCell(text) ? '' : text;
     };
     const details = Object.fromEntries(LABORATORY_ROLES.map((role) => [role, said(role)]));
@@ -339,6 +342,7 @@ export class ValueReader {
     const context = this.#rowContext(cell, [placed]);
     const specimen = said('specimen') || context.specimen;
     const cells = { ...details, specimen, name, value: this.#resultOf(cell), unit };
+    if (cells.value === LIST_CELL) return reject(cell, 'bad-value');
     const { mark } = this.#layout;
     const mayGuess = specimen !== '' || !context.hasUnreadWords;
     // Earlier releases recognised a specimen column only by its heading.

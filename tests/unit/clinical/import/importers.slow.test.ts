@@ -457,3 +457,9 @@ describe('misleading tables', () => {
     expect(shown).toEqual(expected);
   });
 });
+
+it('reports the lists in a JSON result', async () => {
+  const rows = [{ date: '2024-03-13', analyte: 'Culture', result: ['E. coli'], flags: ['A'] }];
+  const { items } = await openRecords([utf8(JSON.stringify(rows))], { subject, name: 'a.json' });
+  expect(await all(items)).toMatchObject([{ code: 'bad-value' }, { about: { column: 'flags' } }]);
+});
