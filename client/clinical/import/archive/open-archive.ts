@@ -196,7 +196,7 @@ async function* parseFiles(
   for (const member of files) {
     const { name, open } = member;
     try {
-      const file = await peek(counted(open()));
+      const file = { ...(await peek(counted(open()))), reopen: open };
       const kind = detectFormat(file.head, file.isWhole, name);
       if (kind === 'zip' || kind === 'gzip') throw new RecordsError('file-damaged');
       for await (const item of parseFile(kind, file, { ...together, name, member }, { bytesRead: 0 }))

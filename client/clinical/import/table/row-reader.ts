@@ -108,8 +108,11 @@ export class RowReader {
     const withoutPanel = inferTableLayout(columns, rows, options);
     const layout = withPanel(withoutPanel, rows);
     this.#layout = layout;
-    this.#personColumns = personColumns(layout.columns, rows, hasMoreRows);
     this.#people = options.tablePeople ?? new TablePeople();
+    this.#people.addDetails(layout.columns, rows);
+    const isChosenSheet = options.people?.includes(options.part ?? '') === true;
+    const mayVary = hasMoreRows || (!isChosenSheet && this.#people.hasVaryingDetails);
+    this.#personColumns = personColumns(layout.columns, rows, mayVary);
     for (const cells of rows) this.#people.add(personIn(cells, this.#personColumns));
     for (const { person = '' } of layout.values) this.#people.add(person);
     this.#times = layout.groups.map((group) => new RowTimeReader(group, layout, nowMs, day));

@@ -42,9 +42,10 @@ export async function* readParts(
   given: TableImportOptions,
 ): AsyncGenerator<ParsedItem> {
   const options = { ...given, tablePeople: new TablePeople() };
+  const measured = parts.filter(({ name }) => parts.length === 1 || !isPlanned(name));
+  for (const { name, rows } of measured) await TableReader.surveyPeople(rows, { ...options, part: name });
   const [only] = parts;
   if (only && parts.length === 1) return yield* readPart(only, options);
-  const measured = parts.filter(({ name }) => !isPlanned(name));
   const people = await peopleAmong(measured, options);
   const warnings = new WarningCounter();
   /**

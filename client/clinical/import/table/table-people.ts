@@ -1,28 +1,32 @@
 /** Tells apart the people in the tables of one file. */
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import type { ImportColumn } from './header-row.ts';
-import { subdivides, type SampleRows } from './time-columns.ts';
+import { sampleCells, subdivides, type SampleRows } from './time-columns.ts';
 
 const PEOPLE_MAX = 2_000;
 const PERSONAL_DETAIL =
   /^(?:(?:pat|patient|patienten|person|subject|participant|member|resident|user|nhs|medical record) ?(?:id|no|nr|number|nummer|name)|(?:first|given|last|family|full) ?name|surname|forename|mrn|user|patient|participant|vorname|nachname|prenom|paciente|paziente|apellidos?|cognome)$/;
 
+const isDetail = ({ role = 'person', words }: ImportColumn): boolean =>
+  role === 'person' && PERSONAL_DETAIL.test(words);
+
+export const namesPeople = (columns: readonly ImportColumn[]): boolean =>
+  columns.some((column) => column.role === 'person' || isDetail(column));
+
 /**
  * The columns that together name a row's person: the person column, and each number or part of a name that tells more
  * people apart.
- * @param hasMoreRows whether rows follow the sample, in which a constant detail may still change
+ * @param mayVary whether a detail that is constant in the sample may differ elsewhere in the file
  */
 export function personColumns(
   columns: readonly ImportColumn[],
   rows: SampleRows,
-  hasMoreRows: boolean,
+  mayVary: boolean,
 ): ImportColumn[] {
   const found = columns.filter(({ role }) => role === 'person').slice(0, 1);
-  const details = columns.filter(
-    ({ role = 'person', words }) => role === 'person' && PERSONAL_DETAIL.test(words),
-  );
+  const details = columns.filter(isDetail);
   for (const detail of details) if (subdivides(detail, found, rows)) found.push(detail);
-  return found.length === 0 && hasMoreRows ? details : found;
+  return found.length === 0 && mayVary ? details : found;
 }
 
 export const personIn = (cells: readonly string[], columns: readonly ImportColumn[]): string =>
@@ -35,6 +39,19 @@ export const personIn = (cells: readonly string[], columns: readonly ImportColum
 export class TablePeople {
   /** The list grows in place, so a question that holds it also offers the people of later rows. */
   readonly names: string[] = [];
+  /** The first value of each personal detail, by its heading. */
+  readonly #details = new Map<string, string>();
+  hasVaryingDetails = false;
+
+  /** Compares the first name or number in a table with those of the file's other tables. */
+  addDetails(columns: readonly ImportColumn[], rows: SampleRows): void {
+    for (const { words, index } of columns.filter(isDetail)) {
+      const [value] = sampleCells(rows, index);
+      if (value === undefined) continue;
+      if (!this.#details.has(words)) this.#details.set(words, value);
+      this.hasVaryingDetails ||= this.#details.get(words) !== value;
+    }
+  }
 
   add(name: string): void {
     if (name !== '' && this.names.length < PEOPLE_MAX && !this.names.includes(name)) this.names.push(name);

@@ -22,7 +22,7 @@ import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
 import { unreadColumn, type TableHeader } from './row-reader.ts';
 import { isUnitRow, TableSection } from './section.ts';
 import type { StepSourceByDay } from './step-deduplication.ts';
-import { TablePeople } from './table-people.ts';
+import { namesPeople, TablePeople } from './table-people.ts';
 import { plainText, type SourceRow } from './table-row.ts';
 
 export type TableImportOptions = ImportOptions &
@@ -69,6 +69,30 @@ export class TableReader {
 
   constructor(options: TableImportOptions) {
     this.#options = { tablePeople: new TablePeople(), ...options };
+  }
+
+  /**
+   * Adds everybody in a table to `options.tablePeople`, so that no row is stored before a second person is noticed.
+   * Stops at the first heading row if it has no column for people.
+   */
+  static async surveyPeople(
+    rowsOf: (table: TableReader) => AsyncIterable<SourceRow> | Iterable<SourceRow>,
+    options: TableImportOptions,
+  ): Promise<void> {
+    const table = new TableReader({ ...options, people: [] });
+    let isNamed: boolean | undefined;
+    try {
+      for await (const row of rowsOf(table)) {
+        options.signal?.throwIfAborted();
+        Array.from(table.push(row));
+        isNamed ??= table.#section && namesPeople(table.#section.header.columns);
+        if (isNamed === false) return;
+      }
+      Array.from(table.end());
+    } catch (error) {
+      // The import itself reports what is wrong with the table.
+      if (!(error instanceof RecordsError)) throw error;
+    }
   }
 
   /** The number of columns under the current heading. */

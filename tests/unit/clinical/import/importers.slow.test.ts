@@ -417,7 +417,7 @@ describe('misleading tables', () => {
     ['one patient number', `MRN,Date,Pulse\n1,${D},60\n,${D},70`, ['Heart rate 60', 'Heart rate 70'], { people: ['p'] }],
     ['one family name', `Name,Vorname,Date,Pulse\nLund,Ida,${D},60\nLund,Bo,${D},70`, ['Heart rate 70', 'other-person'], { people: ['Lund Bo'] }],
     ['a row without a name', `Name,Date,Pulse\nIda,${D},60\nBo,${D},70\n,${D},71`, ['Heart rate 60', 'other-person', 'owner-unknown'], { people: ['Ida'] }],
-    ['a section for each person', `Name,Date,Pulse\nIda,${D},60\n\nName,Date,Pulse\nBo,${D},70`, ['Heart rate 60', 'person-missing|Ida|Bo']],
+    ['a section for each person', `Name,Date,Pulse\nIda,${D},60\n\nName,Date,Pulse\nBo,${D},70`, ['person-missing|Ida|Bo', 'person-missing|Ida|Bo']],
     ['a late second person', `MRN,Date,Pulse\n${`1,${D},\n`.repeat(2000)}2,${D},70`, ['person-missing|1|2']],
     ['panels and their tests', `Date,Test,Component,Result,Unit\n${D},BMP,Potassium,7.1,mmol/L\n${D},BMP,Urea,7.1,mmol/L\n${D},Urine panel,Sodium,40,mmol/L\n${D},TSH,,2,mU/L`, ['Potassium 7.1', 'Urea 7.1', 'Sodium (Urine panel) 40', 'TSH 2']],
     ['a French blood pressure', `Date,PAS,PAD,Pouls\n${D},190,120,60`, ['Heart rate 60', 'column-qualified']],
@@ -446,6 +446,7 @@ describe('misleading tables', () => {
     ['a comparator in its own column', `Date,Test,Operator,Result,Unit\n${D},CRP,<,5,mg/L\n${D},Urea,=,5,mmol/L`, [expect.stringMatching(/^CRP <\s?5/), 'Urea 5']],
     ['one cancelled test in a row', `Date,Potassium (mmol/L),Status,Sodium (mmol/L),Status\n${D},7.1,Final,140,Cancelled`, ['not-a-reading', 'Potassium 7.1']],
     ['checks of a meter', `Date,Type,Glucose (mg/dL)\n${D},Control,45\n${D},QC,44`, ['not-a-reading', 'not-a-reading']],
+    ['a section for each number', `MRN,Date,Pulse\n1,${D},60\n\nMRN,Date,Pulse\n2,${D},70`, ['other-person', 'Heart rate 70'], { people: ['2'] }],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
@@ -462,4 +463,11 @@ it('reports the lists in a JSON result', async () => {
   const rows = [{ date: '2024-03-13', analyte: 'Culture', result: ['E. coli'], flags: ['A'] }];
   const { items } = await openRecords([utf8(JSON.stringify(rows))], { subject, name: 'a.json' });
   expect(await all(items)).toMatchObject([{ code: 'bad-value' }, { about: { column: 'flags' } }]);
+});
+
+it('stores nobody from a long table whose last row names a second person', async () => {
+  const rows = `Ida,2024-03-13,60,${'x'.repeat(40)}\n`.repeat(2001);
+  const bytes = utf8(`Name,Date,Pulse,Note\n${rows}Bo,2024-03-13,70,`);
+  const { items } = await openRecords(() => [bytes], { subject, name: 'a.csv' });
+  expect((await all(items))[0]).toMatchObject({ code: 'person-missing' });
 });
