@@ -163,8 +163,12 @@ const HOUR_ALONE = /(?<=^| )(\d{1,2})(?= ?[ap]\.? ?m\.?$)/i;
 /** Reorders a time's parts as date, time of day, AM or PM. */
 const inUsualOrder = (text: string): string =>
   text
+    .replace(/^(\d{8}T\d\d)(\d\d)(\d\d)/, '$1:$2:$3')
     .replace(CLOCK_FIRST, '$2 $1')
-    .replace(MERIDIEM_FIRST, (_, am: string | undefined, clock: string) => ` ${clock} ${am ? 'AM' : 'PM'}`)
+    .replace(
+      MERIDIEM_FIRST,
+      (_, am: string | undefined, clock: string) => ` ${clock.replace(/^0?0:/, '12:')} ${am ? 'AM' : 'PM'}`,
+    )
     .replace(HOUR_ALONE, '$1:00')
     .trim();
 

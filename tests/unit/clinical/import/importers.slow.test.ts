@@ -447,6 +447,7 @@ describe('misleading tables', () => {
     ['one cancelled test in a row', `Date,Potassium (mmol/L),Status,Sodium (mmol/L),Status\n${D},7.1,Final,140,Cancelled`, ['not-a-reading', 'Potassium 7.1']],
     ['checks of a meter', `Date,Type,Glucose (mg/dL)\n${D},Control,45\n${D},QC,44`, ['not-a-reading', 'not-a-reading']],
     ['a section for each number', `MRN,Date,Pulse\n1,${D},60\n\nMRN,Date,Pulse\n2,${D},70`, ['other-person', 'Heart rate 70'], { people: ['2'] }],
+    ['compact and Japanese times', 'Date,Pulse\n20240313T080000Z,60\n2024/03/13 午後0:15,61', ['Heart rate 60 2024-03-13T08:00:00Z', 'Heart rate 61 2024-03-13T12:15:00Z']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
