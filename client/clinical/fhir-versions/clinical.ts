@@ -193,6 +193,7 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
   },
   ServiceRequest: {
     patient: 'subject',
+    asNeededBoolean: flag,
     serviceRequested: (services) => ({
       code: objectsOf(services)[0],
       orderDetail: objectsOf(services).slice(1),

@@ -46,6 +46,7 @@ const DOSAGE = each({
   ...SITE,
   timing: TIMING,
   asNeeded: flag,
+  asNeededBoolean: flag,
   additionalInstructions: listIn('additionalInstruction'),
   doseQuantity: doseAndRate('doseQuantity'),
   doseRange: doseAndRate('doseRange'),

@@ -191,6 +191,14 @@ describe('the display line of a resource', () => {
 });
 
 describe('toR4', () => {
+  it('reads "as needed" from the XML of an older type', () => {
+    const [text, read] = [{ asNeededBoolean: 'true' }, { asNeededBoolean: true }];
+    expect(toR4({ resourceType: 'MedicationOrder', dosageInstruction: text })).toMatchObject({
+      dosageInstruction: read,
+    });
+    expect(toR4({ resourceType: 'ProcedureRequest', ...text })).toMatchObject(read);
+  });
+
   it('returns an R4 resource unchanged, preserving its identity and origin', () => {
     for (const { resource } of readBundleEntries(SYNTHEA_BUNDLES[0].url))
       expect(toR4(resource)).toBe(resource);
