@@ -7,6 +7,18 @@ import { bundle, everyWord, found, message, openScene, SODIUM } from './scene.ts
 
 const UTC = { zone: 'UTC' };
 
+const picture = (last: number) => Uint8Array.of(0x89, 0, last);
+
+/** An archive whose XDM metadata restricts the named files. */
+function portal(files: Record<string, Uint8Array>, ...restricted: string[]): File {
+  const entries = restricted.map(
+    (name) =>
+      `<ExtrinsicObject><Slot name="URI"><ValueList><Value>${name}</Value></ValueList></Slot><Classification classificationScheme="urn:uuid:f4f85eac-e6cb-4883-b524-f2705394840f" nodeRepresentation="R"/></ExtrinsicObject>`,
+  );
+  const archive = zipSync({ ...files, 'METADATA.XML': utf8(`<List>${entries.join('')}</List>`) });
+  return new File([Uint8Array.from(archive)], 'portal.zip');
+}
+
 describe('the unread columns of a table', () => {
   const diary = new File(
     [
@@ -120,6 +132,23 @@ describe('a restriction by the source', () => {
     await reference('zqlater', 'c');
     await reference('zqserved', toHex(recordId));
     expect(await everyWord(shared)).toBe('zqopen zqtitle');
+  });
+
+  it('costs a resumed import no document', async () => {
+    using scene = await openScene();
+    const file = portal({ 'zqopen.png': picture(1), 'zqsealed.png': picture(2) }, 'zqsealed.png');
+    const stop = new AbortController();
+    let resume: Awaited<ReturnType<typeof scene.own.import>> | undefined;
+    const interrupted = scene.own.import(file, {
+      signal: stop.signal,
+      onProgress: ({ report }) => {
+        resume = report;
+        if (report.position.documents === 1) stop.abort();
+      },
+    });
+    await expect(interrupted).rejects.toMatchObject({ code: 'aborted' });
+    await scene.own.import(file, { resume });
+    expect(await everyWord(scene.own)).toBe('zqopen zqsealed');
   });
 
   it("is read from an XDM package's metadata", async () => {
