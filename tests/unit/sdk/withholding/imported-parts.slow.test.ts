@@ -151,6 +151,18 @@ describe('a restriction by the source', () => {
     expect(await everyWord(scene.own)).toBe('zqopen zqsealed');
   });
 
+  it('reaches the documents that were imported without their metadata', async () => {
+    using scene = await openScene();
+    const files = {
+      'a.xml': utf8(await letter(2020, { Course: 'zqcourse' }).text()),
+      'zqopen.png': picture(1),
+      'zqsealed.png': picture(2),
+    };
+    await scene.own.import(portal(files));
+    await scene.own.import(portal(files, 'a.xml', 'zqsealed.png'));
+    expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
+  });
+
   it("is read from an XDM package's metadata", async () => {
     using scene = await openScene();
     const entries = Object.entries({ 'a.xml': 'V', 'zqsealed.png': 'R', 'zqopen.png': 'N' }).map(
