@@ -1,6 +1,6 @@
 import { SaxesParser } from 'saxes';
 import { RecordsError } from '../records-error.ts';
-import { restricts } from './confidentiality.ts';
+import { isRestrictingElement } from './confidentiality.ts';
 import { NarrativeLines, type Layout, type NarrativeRow } from '../datatypes/narrative-lines.ts';
 import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 
@@ -48,7 +48,6 @@ const PERSON = 'ClinicalDocument/recordTarget/patientRole/patient';
 const AUTHOR = 'ClinicalDocument/author/assignedAuthor/assignedPerson/name';
 const ORGANISATION = /^ClinicalDocument\/(?:author|custodian)\/.*Organization\/name$/;
 const BODY = 'ClinicalDocument/component/nonXMLBody/text';
-const CONFIDENTIALITY_OID = '2.16.840.1.113883.5.25';
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 
 /** A section that is being parsed. */
@@ -89,9 +88,7 @@ class NarrativeReader {
     const parent = this.#path.at(-1);
     if (this.#path.push(name) > DEPTH_MAX) throw new RecordsError('too-large', { depthMax: DEPTH_MAX });
     const section = this.#sections.at(-1);
-    // An entry has no confidentialityCode, and is labelled by an observation's value instead (HL7 DS4P).
-    if (name === 'confidentialityCode' || said('codeSystem') === CONFIDENTIALITY_OID)
-      this.#isRestricted ||= restricts(said('code'));
+    this.#isRestricted ||= isRestrictingElement(name, said);
     if (this.#block?.is === 'text') this.#lines.open(name, said);
     else if (this.#block !== undefined) this.#openInEntry(name, parent, said);
     else if (name === 'section') {

@@ -12,6 +12,11 @@ type Files = Readonly<Record<string, Uint8Array>>;
 const OPTIONS = { name: 'a.zip', subject: 'Patient/1', keepsDocuments: true };
 const open = (files: Files) => openRecords([zipSync(files, { mtime: new Date(2021, 4, 6, 12) })], OPTIONS);
 
+const restrictedCda = (body: string) =>
+  strToU8(
+    `<ClinicalDocument><confidentialityCode code="R"/><component><nonXMLBody><text>${body}</text></nonXMLBody></component></ClinicalDocument>`,
+  );
+
 async function overviewOf(files: Files) {
   const overview = await buildImportOverview(await open(files), OPTIONS.subject);
   return {
@@ -131,6 +136,14 @@ describe('importing a whole archive', () => {
     expect((await overviewOf({ [name]: Uint8Array.of(0x89, 0, 1) })).dated).toEqual([
       [name, '2024-04-12', true],
     ]);
+  });
+
+  it('restricts a CDA document that is too large for a record', async () => {
+    const { documents } = await openRecords(
+      [zipSync({ 'a.xml': restrictedCda('A'.repeat(2 ** 23)) }, { level: 0 })],
+      OPTIONS,
+    );
+    expect(await documents[0]!.describe()).toMatchObject({ isRestricted: true });
   });
 
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {

@@ -163,6 +163,15 @@ describe('a restriction by the source', () => {
     expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
   });
 
+  it('is read from an uploaded CDA file', async () => {
+    using scene = await openScene();
+    await scene.own.addDocument(letter(2020, {}, { header: RESTRICTED_CODE }), { title: 'zqsealed' });
+    await scene.own.addDocument(letter(2021, {}), { title: 'zqopen' });
+    const words = await everyWord((await scene.share()).shared);
+    expect(words).toContain('zqopen');
+    expect(words).not.toContain('zqsealed');
+  });
+
   it("is read from an XDM package's metadata", async () => {
     using scene = await openScene();
     const entries = Object.entries({ 'a.xml': 'V', 'zqsealed.png': 'R', 'zqopen.png': 'N' }).map(
