@@ -1,7 +1,8 @@
 /** Classifies each file in a folder or an archive: it is read as records, kept as a document, or skipped. */
-import { fromHex } from '#crypto';
+import { concatBytes, fromHex, sha256, toHex } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
 import { DOCUMENT_BYTES_MAX as CDA_BYTES_MAX } from '../cda/cda-parser.ts';
+import { readCdaRestriction } from '../cda/restriction.ts';
 import { detectFormat } from '../detect-format.ts';
 import { isDicom, readDicomStudy, type DicomStudy } from '../documents/dicom.ts';
 import {
@@ -18,6 +19,7 @@ import type { RejectCode } from '../import-item.ts';
 import type { ImportLimit } from '../limits.ts';
 import { peekOnly } from '../../streams/peek.ts';
 import type { SeekableFile } from '../../streams/seekable-file.ts';
+import { readFixedBlocks } from '../../streams/text-decoding.ts';
 import { parseCsv } from '../table/csv-parser.ts';
 
 /** FHIR's limit for an attachment. */
@@ -70,6 +72,7 @@ export async function sortFolder<File extends FolderFile>(
   // The innermost disc comes first.
   const discs = rootsOf(/^((?:.*\/)?)DICOMDIR$/i).toSorted((a, b) => b.length - a.length);
   const { described, indexes } = await xdmEntries(files);
+  const restricted = await restrictedFiles(files, described);
   const attachments = await exportedFiles(files);
   const [data, documents, skipped]: [File[], ImportDocument[], SkippedFile[]] = [[], [], []];
   const groups = new Map<string, { files: [File, ...File[]]; studies: DicomStudy[] }>();
@@ -80,7 +83,7 @@ export async function sortFolder<File extends FolderFile>(
     const attached = attachments.get(name);
     const file = {
       ...given,
-      ...(stated?.isRestricted && { isRestricted: true }),
+      ...(restricted.has(given) && { isRestricted: true }),
       ...(attached && { attached }),
     };
     const disc = discs.find((root) => name.startsWith(root));
@@ -170,6 +173,43 @@ const percentDecode = (uri: string): string =>
     new TextDecoder().decode(fromHex(run.replaceAll('%', '').toLowerCase())),
   );
 
+/** The `pathKey` of each file that an address in the file `holder` may mean. */
+function keysOf(address: string, holder: string): string[] {
+  const uri = address.replaceAll('\\', '/').replace(/^\.\//, '');
+  return [uri, percentDecode(uri)]
+    .flatMap((path) => [path, path.replace(/^.*\//, '')])
+    .map((path) => pathKey(folderOf(holder) + path));
+}
+
+/** The files that XDM metadata restricts, the bodies of restricted CDA documents, and the copies of both. */
+async function restrictedFiles(
+  all: readonly FolderFile[],
+  described: ReadonlyMap<string, XdmEntry>,
+): Promise<Set<FolderFile>> {
+  const files = all.filter(({ name, isSupported }) => isSupported && !UNREAD_DATA.test(name));
+  const keys = new Set([...described.keys()].filter((key) => described.get(key)?.isRestricted));
+  for (const { name, open } of files) {
+    const body = /\.xml$/i.test(name) ? (await readCdaRestriction(open()))?.body : undefined;
+    if (body !== undefined) for (const key of keysOf(body, name)) keys.add(key);
+  }
+  const restricted = new Set(files.filter(({ name }) => keys.has(pathKey(name))));
+  for (const alike of Map.groupBy(files, ({ size }) => size).values()) {
+    if (new Set(alike.map((file) => restricted.has(file))).size === 1) continue;
+    const digests: string[] = [];
+    for (const file of alike) digests.push(await digestOf(file));
+    for (const copies of Map.groupBy(alike, (_, i) => digests[i]).values())
+      if (copies.some((file) => restricted.has(file))) for (const file of copies) restricted.add(file);
+  }
+  return restricted;
+}
+
+async function digestOf({ open }: FolderFile): Promise<string> {
+  let digest: Uint8Array = new Uint8Array(0);
+  for await (const block of readFixedBlocks(open(), { bytesRead: 0 }))
+    digest = sha256(concatBytes(digest, block));
+  return toHex(digest);
+}
+
 /** The metadata files of XDM packages, and their entries by `pathKey`. */
 async function xdmEntries(files: readonly FolderFile[]) {
   const [described, indexes] = [new Map<string, XdmEntry>(), new Set<string>()];
@@ -177,12 +217,8 @@ async function xdmEntries(files: readonly FolderFile[]) {
     if (isSupported && /(?:^|\/)METADATA\.XML$/i.test(name))
       for (const entry of await readXdmEntries(open())) {
         indexes.add(name);
-        const uri = entry.uri.replaceAll('\\', '/').replace(/^\.\//, '');
-        for (const written of [uri, percentDecode(uri)])
-          for (const path of [written, written.replace(/^.*\//, '')]) {
-            const key = pathKey(folderOf(name) + path);
-            if (!described.get(key)?.isRestricted) described.set(key, entry);
-          }
+        for (const key of keysOf(entry.uri, name))
+          if (!described.get(key)?.isRestricted) described.set(key, entry);
       }
   return { described, indexes };
 }

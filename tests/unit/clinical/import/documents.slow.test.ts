@@ -146,6 +146,17 @@ describe('importing a whole archive', () => {
     expect(await documents[0]!.describe()).toMatchObject({ isRestricted: true });
   });
 
+  it('restricts the body of a restricted CDA document, and its copy', async () => {
+    const [body, other] = [pdfFile(['x']), pdfFile(['y'])];
+    const { documents } = await open({
+      'copy.pdf': body,
+      'a.xml': restrictedCda('<reference value="a.pdf"/>'),
+      'a.pdf': body,
+      'b.pdf': other,
+    });
+    expect(documents.map(({ files }) => files[0]!.isRestricted)).toEqual([true, true, false]);
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });

@@ -179,10 +179,11 @@ describe('a restriction by the source', () => {
         `<ExtrinsicObject id="${name}"><Slot name="URI"><ValueList><Value>${name}</Value></ValueList></Slot><Classification classificationScheme="urn:uuid:f4f85eac-e6cb-4883-b524-f2705394840f" nodeRepresentation="${code}"/></ExtrinsicObject>`,
     );
     const archive = zipSync({
-      'zqcopy.png': Uint8Array.of(0x89, 0, 1),
+      'copy.xml': utf8(await letter(2020, { Course: 'zqcourse' }).text()),
       'IHE_XDM/S/METADATA.XML': utf8(`<List>${entries.join('')}</List>`),
       'IHE_XDM/S/a.xml': utf8(await letter(2020, { Course: 'zqcourse' }).text()),
       'IHE_XDM/S/zqsealed.png': Uint8Array.of(0x89, 0, 1),
+      'zqcopy.png': Uint8Array.of(0x89, 0, 1),
       'IHE_XDM/S/zqopen.png': Uint8Array.of(0x89, 0, 2),
     });
     await scene.own.import(new File([Uint8Array.from(archive)], 'portal.zip'));
