@@ -43,16 +43,13 @@ const versionOf = (entry: JsonObject): number =>
       Number.NaN,
   );
 
-/**
- * Whether an entry is newer than an earlier one in the list. If neither time nor version decides, a deletion
- * wins.
- */
-function isNewer(entry: JsonObject, before: JsonObject): boolean {
+/** Whether an entry is newer than another. Undefined if neither version nor time decides. */
+function isNewer(entry: JsonObject, before: JsonObject): boolean | undefined {
   for (const age of [versionOf, updatedOf]) {
     const difference = age(entry) - age(before);
     if (difference !== 0 && !Number.isNaN(difference)) return difference > 0;
   }
-  return isDeletion(entry) && Number.isNaN(updatedOf(entry) - updatedOf(before));
+  return Number.isNaN(updatedOf(entry) - updatedOf(before)) ? undefined : false;
 }
 
 /**
@@ -61,11 +58,15 @@ function isNewer(entry: JsonObject, before: JsonObject): boolean {
  */
 function newestOf(entries: readonly JsonObject[], server: string | undefined): Map<string, JsonObject> {
   const newest = new Map<string, JsonObject>();
-  for (const entry of entries) {
-    const identity = identityOf(entry, server);
-    if (identity === undefined) continue;
-    const before = newest.get(identity);
-    if (before === undefined || isNewer(entry, before)) newest.set(identity, entry);
+  for (const [identity, versions] of Map.groupBy(entries, (entry) => identityOf(entry, server))) {
+    const [first, last] = [versions[0], versions.at(-1)];
+    if (identity === undefined || first === undefined || last === undefined) continue;
+    // An undated deletion wins, unless the versions around it show that the resource was created again.
+    const isInOrder = isNewer(first, last) === true;
+    let latest = first;
+    for (const entry of versions)
+      if (isNewer(entry, latest) ?? (isDeletion(entry) && !isInOrder)) latest = entry;
+    newest.set(identity, latest);
   }
   return newest;
 }

@@ -378,6 +378,15 @@ describe('the standing of a Bundle entry', () => {
   const resource = { resourceType: 'MedicationRequest', id: '1' };
   const url = 'MedicationRequest/1';
 
+  it('is a record if it was created again after an undated deletion', async () => {
+    const version = (versionId: string) => ({ resource: { ...resource, meta: { versionId } } });
+    const entry = [version('3'), { request: { method: 'DELETE', url } }, version('1')];
+    const items = await all(
+      importBundle([utf8(JSON.stringify({ resourceType: 'Bundle', type: 'history', entry }))]),
+    );
+    expect(items).toMatchObject([{ kind: 'record' }, { code: 'older-version' }, { code: 'older-version' }]);
+  });
+
   it.each([
     [
       'document',
