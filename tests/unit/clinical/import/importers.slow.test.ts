@@ -481,3 +481,9 @@ it('stores nobody from a long table whose last row names a second person', async
   const { items } = await openRecords(() => [bytes], { subject, name: 'a.csv' });
   expect((await all(items))[0]).toMatchObject({ code: 'person-missing' });
 });
+
+it('reads the resources in the parts of Parameters', async () => {
+  const [a, b] = ['a', 'b'].map((id) => ({ resource: { resourceType: 'Condition', id } }));
+  const file = utf8(JSON.stringify({ resourceType: 'Parameters', parameter: [a, { part: [b] }] }));
+  expect(await all(importBundle([file]))).toMatchObject([a, b]);
+});
