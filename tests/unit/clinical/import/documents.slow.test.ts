@@ -157,6 +157,15 @@ describe('importing a whole archive', () => {
     expect(documents.map(({ files }) => files[0]!.isRestricted)).toEqual([true, true, false]);
   });
 
+  it('keeps the day of a letter with an impossible zone', async () => {
+    const { items } = await open({
+      'a.xml': strToU8('<ClinicalDocument><effectiveTime value="20150622101010-5000"/></ClinicalDocument>'),
+    });
+    expect((await items.next()).value).toMatchObject({
+      resource: { context: { period: { start: '2015-06-22' } } },
+    });
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
