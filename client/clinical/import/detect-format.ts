@@ -30,7 +30,8 @@ const OTHERS: readonly (readonly [string, string])[] = [
 /** Signatures that start at an offset. */
 const OTHERS_LATER: readonly (readonly [number, string, string])[] = [
   [4, 'ftyp', 'a picture or video'],
-  [257, 'ustar', NO_ARCHIVE],
+  [257, 'ustar\0', NO_ARCHIVE],
+  [257, 'ustar  \0', NO_ARCHIVE],
   [8, '.FIT', 'a FIT file of a sports watch: export it as CSV in the app of the watch'],
   [128, 'DICM', 'a DICOM image'],
 ];

@@ -166,6 +166,11 @@ describe('importing a whole archive', () => {
     });
   });
 
+  it('takes no table for a tar archive', async () => {
+    const diary = `${'time,pulse,note\n2024-02-03T07:00:00Z,62,'.padEnd(256)}mustard\n`;
+    expect(await overviewOf({ 'a.csv': strToU8(diary) })).toMatchObject({ kinds: [{ count: 1 }] });
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
