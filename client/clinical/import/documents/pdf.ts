@@ -74,9 +74,12 @@ export async function readPdf(
   return { title: found.title, day: found.day, text: { coverage, words } };
 }
 
-/** Whether a file is a PDF. PDF readers accept a header anywhere in the first kilobyte. */
-export const isPdf = (head: Uint8Array): boolean =>
-  /%PDF-\d/.test(String.fromCodePoint(...head.subarray(0, 1024)));
+/** Whether a file is a PDF. Its header may be anywhere in the first kilobyte, but not inside an archive. */
+export function isPdf(head: Uint8Array): boolean {
+  const start = String.fromCodePoint(...head.subarray(0, 1024));
+  const at = start.search(/%PDF-\d/);
+  return at >= 0 && !/^(?:PK|Rar!|7z|.{257}ustar)/s.test(start.slice(0, at));
+}
 
 interface Findings {
   title?: string | undefined;

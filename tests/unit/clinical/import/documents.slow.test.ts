@@ -171,6 +171,10 @@ describe('importing a whole archive', () => {
     expect(await overviewOf({ 'a.csv': strToU8(diary) })).toMatchObject({ kinds: [{ count: 1 }] });
   });
 
+  it('takes no archive for the PDF inside it', async () => {
+    expect(await readPdf(bytesFile(zipSync({ 'a.pdf': pdfFile(['x']) }, { level: 0 })))).toBeUndefined();
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
