@@ -160,7 +160,7 @@ async function isTable(head: Uint8Array): Promise<boolean> {
   let hasValues = false;
   for await (const item of parseCsv([head], { subject: 'Patient/any' }, { bytesRead: 0 }))
     if (item.kind === 'record') return true;
-    else hasValues ||= item.code !== 'no-value' && item.code !== 'no-rows';
+    else hasValues ||= !['no-value', 'no-rows', 'bad-time'].includes(item.code);
   return hasValues;
 }
 

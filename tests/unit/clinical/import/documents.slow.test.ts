@@ -102,7 +102,9 @@ describe('importing a whole archive', () => {
   });
 
   it('keeps a note in which a line resembles headings', async () => {
-    const note = strToU8('Please write down:\nDate, weight, pulse\nand bring it along\n');
+    const note = strToU8(
+      'Please write down:\nDate, weight, pulse\nand bring it along\nalso, if you can, your pills\n',
+    );
     expect((await open({ 'note.txt': note })).documents).toHaveLength(1);
   });
 
