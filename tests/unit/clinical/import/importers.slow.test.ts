@@ -487,3 +487,9 @@ it('reads the resources in the parts of Parameters', async () => {
   const file = utf8(JSON.stringify({ resourceType: 'Parameters', parameter: [a, { part: [b] }] }));
   expect(await all(importBundle([file]))).toMatchObject([a, b]);
 });
+
+it('reads numbered ECG samples whose last line is cut', async () => {
+  const file = utf8('Date,2024-04-12 10:15:00 +0000\nSample Rate,512 hertz\n\n0,58\n1,70\n2');
+  const { items } = await openRecords([file], { name: 'ecg.csv', subject });
+  expect(JSON.stringify(await all(items))).toContain('"data":"58 70');
+});
