@@ -114,6 +114,7 @@ describe('importing a whole archive', () => {
     ['<List>', '%C3%9Cbersicht%20%281%29.pdf', 'Übersicht (1).pdf'],
     ['<List>', 'Übersicht 5%.pdf', 'U\u0308bersicht 5%.pdf'],
     ['<List>&nbsp;', 'a.pdf', 'a.pdf'],
+    ['<List>', '<![CDATA[H&P.pdf]]>', 'H&P.pdf'],
     ['<List>', '<![CDATA[a.pdf]]>', 'a.pdf'],
   ])('finds the restriction in XDM metadata: %j, %s', async (start, uri, name) => {
     const label =
