@@ -101,10 +101,11 @@ describe('importing a whole archive', () => {
     ).toMatchObject({ kinds: [{ count: 1 }], documents: [{ name: 'note.txt' }] });
   });
 
-  it('keeps a note in which a line resembles headings', async () => {
-    const note = strToU8(
-      'Please write down:\nDate, weight, pulse\nand bring it along\nalso, if you can, your pills\n',
-    );
+  it.each([
+    'Please write down:\nDate, weight, pulse\nand bring it along\n',
+    'Dear colleague,\nDate, weight, pulse\nwere noted, as usual, today\n',
+  ])('keeps a note in which a line resembles headings: %j', async (text) => {
+    const note = strToU8(text);
     expect((await open({ 'note.txt': note })).documents).toHaveLength(1);
   });
 
