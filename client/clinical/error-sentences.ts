@@ -31,7 +31,7 @@ export const RECORDS_ERROR_TEXTS: Readonly<
     'To keep it as a document, use "phr upload", or import the folder that it is in. Records are read from FHIR, CDA, HL7 v2, Apple Health and tables.',
   ],
   'breaks-off': [
-    'The file is truncated. The entries before that point were imported.',
+    'The file is truncated or malformed. Any entries that could be read were imported.',
     'Get the complete file and run the same command again. Nothing is stored twice.',
   ],
   'file-damaged': [
