@@ -46,8 +46,21 @@ function plain(elements: JsonObject): string {
   return text;
 }
 
-const repeats = (whole: JsonObject, part: JsonObject): boolean =>
+const contains = (whole: JsonObject, part: JsonObject): boolean =>
   plain(part) !== '' && plain(whole).includes(plain(part));
+const bySentence = (text: string): string =>
+  `\n${text}\n`
+    .replaceAll(/[.:;!?](?=\s)/g, '\n')
+    .replaceAll(/\s+/g, (gap) => (gap.includes('\n') ? '\n' : ' '));
+/** Only whole sentences or lines count, because "No mass" also contains "mass". */
+const repeats = (whole: JsonObject, part: JsonObject): boolean =>
+  contains(whole, part) &&
+  [findingOf, plain].some((read) => bySentence(read(whole)).includes(bySentence(read(part))));
+/** Another test may have the same value by chance, but not an addendum with its heading. */
+const hasAddendum = (whole: Finding, { test, elements }: Finding): boolean =>
+  ADDENDUM.test(plain(elements))
+    ? contains(whole.elements, elements)
+    : whole.test === test && repeats(whole.elements, elements);
 const isFinal = (status: unknown): boolean => status === 'final' || stageOf(status) === stageOf('corrected');
 const isDraft = (status: unknown): boolean => stageOf(status) < stageOf('unknown');
 
@@ -73,7 +86,8 @@ export function withEarlierNotes(sent: unknown, stored: unknown, isAddendum = fa
   const [later, earlier] = [textOf(sent) ?? '', textOf(stored) ?? ''];
   if (!(isAddendum || ADDENDUM.test(later)) || repeats({ valueString: later }, { valueString: earlier }))
     return later || undefined;
-  return (earlier.includes(later) ? earlier : `${earlier}\n${later}`.trim()) || undefined;
+  const isKnown = repeats({ valueString: earlier }, { valueString: later });
+  return (isKnown ? earlier : `${earlier}\n${later}`.trim()) || undefined;
 }
 
 /** Treats an addendum that repeats the report as the complete new text. */
@@ -129,7 +143,7 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
     const rules = { order, isOneText: excerpt !== 'apart' && isOneText(texts, standing) };
     for (const [other, stored] of findings) {
       const verdict = verdictOn(other);
-      const isKnown = result.kind === 'addendum' && repeats(stored.elements, sent.elements);
+      const isKnown = result.kind === 'addendum' && hasAddendum(stored, sent);
       if (own === undefined && (isKnown || (verdict === 'older' && replaces(stored, sent, rules))))
         overtaken.add(result);
       else if (verdict !== 'older' && replaces(sent, stored, rules)) {
@@ -156,7 +170,7 @@ function replaces(
   if (earlier.elements['valueQuantity'] !== undefined) return false;
   if (earlier.kind === 'addendum')
     return (
-      repeats(later.elements, earlier.elements) ||
+      hasAddendum(later, earlier) ||
       (isSameTest && (later.kind === 'addendum' ? isDraft(earlier.status) : isWithdrawn(later.status)))
     );
   if (later.kind === 'addendum') return false;
@@ -221,7 +235,7 @@ function mayBeAddendum(result: Result, texts: readonly StoredResult[]): boolean 
   const lines = texts
     .filter((one) => isProse(one, one.resource))
     .flatMap(({ resource }) => findingOf(resource).split(/\n|(?<=\.) /, SENTENCES_MAX));
-  return lines.length > 0 && !lines.some((valueString) => repeats(result.elements, { valueString }));
+  return lines.length > 0 && !lines.some((valueString) => contains(result.elements, { valueString }));
 }
 
 /**
@@ -246,7 +260,7 @@ function unrepeatedSections(
     const isChanged =
       before.length === 0
         ? result.status === 'corrected'
-        : before.some(({ resource }) => isFinal(resource['status']) && !repeats(result.elements, resource));
+        : before.some(({ resource }) => isFinal(resource['status']) && !contains(result.elements, resource));
     return isChanged && isSection(result, result.elements);
   });
   if (!isNarrative || changed.length === 0) return [];

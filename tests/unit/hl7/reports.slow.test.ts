@@ -537,3 +537,17 @@ it.each([
 ])('tells a line of three capitals from a segment: %j', (lines, shown) => {
   expect(filed(scan(9, lines)).timeline.join()).toMatch(shown);
 });
+
+it.each([
+  ['ER', 'Positive', 'HER2', 'Positive'],
+  ['CT', 'NO MASS IS SEEN.', 'CT', 'MASS IS SEEN.'],
+  ['CT', 'Positive', 'CT', 'Addendum: HER2 Positive'],
+])('keeps both %s "%s" and the appended %s "%s"', (test, value, added, addition) => {
+  const sent = [scan(9, text(value, { 3: test })), scan(12, text(addition, { 3: added, 11: 'B' }))];
+  for (const messages of [sent, sent.toReversed()]) {
+    const values = filed(...messages)
+      .ofType('Observation')
+      .map(({ valueString }) => String(valueString));
+    expect(values.toSorted()).toEqual([value, addition].toSorted());
+  }
+});
