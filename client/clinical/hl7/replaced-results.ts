@@ -3,7 +3,7 @@
  * an addendum is appended to it, and an organism replaces "no growth". A numeric result is replaced only
  * explicitly.
  */
-import { findingOf, namesOrganism, testNameOf } from '../laboratory/microbiology.ts';
+import { findingOf, reportsGrowth, testNameOf } from '../laboratory/microbiology.ts';
 import { textOf, type JsonObject } from '../resource.ts';
 import { Hl7Conflict } from './chart-draft.ts';
 import { ADDENDUM, type Order, type Result } from './orders.ts';
@@ -117,7 +117,7 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
       elements: one.resource,
       status: one.resource['status'],
       hasSubId: !one.hasSubId(''),
-      hasOrganism: namesOrganism(plain(one.resource)),
+      hasOrganism: reportsGrowth(one.resource),
       timeMs: timeOf(one.resource),
       isComplete: isFinal(storedStatus),
     },
@@ -136,7 +136,7 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
       ...result,
       test,
       hasSubId: result.subId !== '',
-      hasOrganism: namesOrganism(plain(result.elements)),
+      hasOrganism: reportsGrowth(result.elements),
       timeMs: timeOf({ effectiveDateTime: order.collected, ...result.elements }),
       isComplete: isFinal(order.status),
     };

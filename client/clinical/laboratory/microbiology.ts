@@ -120,6 +120,15 @@ export function isOrganism(result: JsonObject): boolean {
   return !isReport && hasName(finding);
 }
 
+/** Whether a result's own words report an organism, or a kind of organism that a culture grew. */
+export function reportsGrowth(result: JsonObject): boolean {
+  const finding = findingOf(result).replaceAll(/\s+/g, ' ').trim();
+  if (namesOrganism(finding)) return true;
+  if (finding.length > ORGANISM_LENGTH_MAX || !isOrganism(result)) return false;
+  const affirmed = affirmedIn(finding).replaceAll(/\w+ (?:stain|culture)/gi, '');
+  return GROUP.test(affirmed) || SPECIES.test(affirmed);
+}
+
 /** Whether a finding affirms any word. One that runs into a digit is the number of an isolate. */
 const hasName = (finding: string): boolean =>
   /\p{L}{3}(?![\p{L}\d]|-\d)/u.test(

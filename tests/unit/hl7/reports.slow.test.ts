@@ -551,3 +551,10 @@ it.each([
     expect(values.toSorted()).toEqual([value, addition].toSorted());
   }
 });
+
+it.each(['Yeast', 'Gram-negative rods', 'Rothia mucilaginosa'])('takes %s for growth', (name) => {
+  const found = report(12, CULTURE, organism(`${name}, sensitivities to follow`, '1', { 11: 'P' }));
+  const chart = filed(report(9, CULTURE, text('No growth')), found, report(14, CULTURE, organism(COLI, '2')));
+  expect(chart.timeline.join()).toContain(name);
+  expect(filed(report(9, CULTURE, text('No growth')), found).timeline.join()).not.toContain('No growth');
+});
