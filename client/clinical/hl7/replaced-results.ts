@@ -184,7 +184,7 @@ function replaces(
     isDraft(earlier.status) &&
     (isNoGrowth || PENDING.test(`${testNameOf(earlier.elements)} ${plain(earlier.elements)}`)) &&
     // An organism with "sensitivities to follow" is a finding, which only the culture's outcome replaces.
-    (!hasOrganism || (!isOtherBottle && (later.hasOrganism || NO_GROWTH.test(plain(later.elements)))));
+    (!hasOrganism || (!isOtherBottle && isOutcomeOf(later, earlier)));
   if (isNoGrowth && !isOtherBottle && !isWithdrawn(later.status) && later.hasOrganism) return true;
   const isFinished = isDraft(earlier.status) && later.isComplete;
   if (!isSameTest)
@@ -200,6 +200,12 @@ function replaces(
   if (earlier.hasSubId) return isFinished || later.status === 'corrected';
   return isSameTime || isDraft(earlier.status) || later.status === 'corrected';
 }
+
+/** Another test may be about another isolate or bottle, unless it names the same organism or follows an interim report. */
+const isOutcomeOf = (later: Finding, earlier: Finding): boolean =>
+  later.test === earlier.test || PENDING.test(testNameOf(earlier.elements))
+    ? later.hasOrganism || NO_GROWTH.test(plain(later.elements))
+    : later.hasOrganism && contains(earlier.elements, later.elements);
 
 /**
  * Whether the stored texts are lines of a single text, rather than a series or findings on several specimens.

@@ -558,3 +558,14 @@ it.each(['Yeast', 'Gram-negative rods', 'Rothia mucilaginosa'])('takes %s for gr
   expect(chart.timeline.join()).toContain(name);
   expect(filed(report(9, CULTURE, text('No growth')), found).timeline.join()).not.toContain('No growth');
 });
+
+it.each([
+  ['Organism 1', 'Organism 2', KLEBSIELLA, true],
+  ['Aerobic culture', 'Anaerobic culture', 'No growth', true],
+  ['Culture', 'Organism', COLI, false],
+  ['Preliminary report', 'Organism', KLEBSIELLA, false],
+])('decides whether an organism under %s outlasts %s: %s', (test, other, outcome, isKept) => {
+  const first = report(9, CULTURE, organism(`${COLI}, sensitivities to follow`, '', { 3: test, 11: 'P' }));
+  const { timeline } = filed(first, report(12, CULTURE, organism(outcome, '', { 3: other })));
+  expect(timeline.join().includes('to follow')).toBe(isKept);
+});
