@@ -11,6 +11,7 @@ import { compareRevisions, isWithdrawn, stageOf, type Revision } from './revisio
 import { storedTest, timeOf, type StoredResult } from './stored-report.ts';
 
 const NO_GROWTH = /^no (?:\w+ ){0,2}growth|^kein wachstum/i;
+const CULTURE_KIND = /(?:an)?aerob|fung|mycobact|\bafb\b/;
 const PENDING = /to follow|\bpending|in progress|to date|await|prelim|interim/i;
 /** Maximum number of sentences compared when looking for one that two texts have in common. */
 const SENTENCES_MAX = 200;
@@ -185,7 +186,8 @@ function replaces(
     (isNoGrowth || PENDING.test(`${testNameOf(earlier.elements)} ${plain(earlier.elements)}`)) &&
     // An organism with "sensitivities to follow" is a finding, which only the culture's outcome replaces.
     (!hasOrganism || (!isOtherBottle && isOutcomeOf(later, earlier)));
-  if (isNoGrowth && !isOtherBottle && !isWithdrawn(later.status) && later.hasOrganism) return true;
+  const isContradicted = isNoGrowth && later.hasOrganism && !isWithdrawn(later.status);
+  if (isContradicted && !isOtherBottle && !isOtherCulture(later, earlier, order)) return true;
   const isFinished = isDraft(earlier.status) && later.isComplete;
   if (!isSameTest)
     return isFinished && (isPending || (earlier.kind === 'text' && order.category === 'imaging'));
@@ -199,6 +201,14 @@ function replaces(
   if (earlier.hasSubId === later.hasSubId) return isPending && later.isComplete;
   if (earlier.hasSubId) return isFinished || later.status === 'corrected';
   return isSameTime || isDraft(earlier.status) || later.status === 'corrected';
+}
+
+/** One order may have several kinds of culture. A routine one is aerobic. */
+function isOtherCulture(later: Finding, earlier: Finding, order: Order): boolean {
+  const [sent, stored, ordered] = [later, earlier, order].map(
+    ({ elements }) => CULTURE_KIND.exec(testNameOf(elements).toLowerCase())?.[0],
+  );
+  return stored !== undefined && stored !== (sent ?? ordered ?? 'aerob');
 }
 
 /** Another test may be about another isolate or bottle, unless it names the same organism or follows an interim report. */

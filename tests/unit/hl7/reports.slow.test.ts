@@ -569,3 +569,16 @@ it.each([
   const { timeline } = filed(first, report(12, CULTURE, organism(outcome, '', { 3: other })));
   expect(timeline.join().includes('to follow')).toBe(isKept);
 });
+
+it.each([
+  ['Fungal culture', 'Organism', 'Culture', true],
+  ['Anaerobic bottle', 'Aerobic bottle', 'Culture', true],
+  ['Fungal culture', 'Organism', 'Fungus culture', false],
+  ['Aerobic culture', 'Organism', 'Culture', false],
+])('decides whether "no growth" under %s outlasts %s in a %s', (test, other, order, isKept) => {
+  const { timeline } = filed(
+    report(9, { 4: order }, text('No growth', { 3: test })),
+    report(12, { 4: order }, organism(COLI, '', { 3: other })),
+  );
+  expect(timeline.join().includes('No growth')).toBe(isKept);
+});
