@@ -3,7 +3,7 @@
  * kind.
  */
 import { DAY_MS } from '#base';
-import { findingOf, namesOrganism } from '../laboratory/microbiology.ts';
+import { findingOf, namesOrganism, testNameOf } from '../laboratory/microbiology.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { ChartDraft } from './chart-draft.ts';
 import { HL7_SYSTEM, LINE_NAME } from '../codes/hl7-names.ts';
@@ -70,7 +70,10 @@ export function storedResults(draft: ChartDraft, report: Resource | undefined): 
     const resource = draft.get(String(entry['reference']));
     if (resource === undefined) return [];
     const [id, test] = [String(resource['id']), storedTest(resource)];
-    const hasSubId = (subId: string): boolean => id === resultId(report?.['id'], test, subId);
+    const hasSubId = (subId: string): boolean =>
+      (test === '' ? ['', testNameOf(resource)] : [test]).some(
+        (sent) => id === resultId(report?.['id'], sent, subId),
+      );
     const noted = objectsOf(entry['extension']).find(({ url }) => url === KIND_URL);
     const [kind = legacyKind(resource), ...numbers] = textOf(noted?.['valueString'])?.split(' ') ?? [];
     const line =

@@ -582,3 +582,8 @@ it.each([
   );
   expect(timeline.join().includes('No growth')).toBe(isKept);
 });
+
+it('replaces a value called "Results" by a correction that has a sub-id', () => {
+  const [first, second] = [text('1:8', { 3: '^Results' }), text('1:64', { 3: '^Results', 4: '1', 11: 'C' })];
+  expect(filed(report(9, {}, first), report(12, {}, second)).timeline.join()).not.toContain('1:8');
+});
