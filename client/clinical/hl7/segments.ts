@@ -31,6 +31,7 @@ const CHARSETS: Readonly<Record<string, string>> = {
   'KS X 1001': 'euc-kr',
   'BIG-5': 'big5',
 };
+const TWO_BYTE_CHARSET = /^(?:BIG|GB)/i;
 
 interface Syntax {
   /** Left out of the declarations, because applications do not have Medplum's package. @internal */
@@ -181,8 +182,16 @@ const byteString = (bytes: Uint8Array): string =>
 export function peekHeader(message: Uint8Array): Segment | undefined {
   const [line = new Uint8Array()] = splitSegments(withoutBom(message).subarray(0, 4096));
   const context = delimitersOf(line);
-  return context && new Segment(line, { context, decode: byteString });
+  if (context === undefined) return undefined;
+  const header = new Segment(line, { context, decode: byteString });
+  if (TWO_BYTE_CHARSET.test(header.at(18)) || line.every((byte) => byte < 0x80)) return header;
+  const paired = new Segment(line, { context, decode: pairedByteString });
+  return TWO_BYTE_CHARSET.test(paired.at(18)) ? paired : header;
 }
+
+/** A bar that is the second byte of a letter becomes U+017C, which a Buffer writes in Latin-1 as the same byte. */
+const pairedByteString = (bytes: Uint8Array): string =>
+  byteString(bytes).replaceAll(/[\u0081-\u00FE]./g, (letter) => letter.replace('|', '\u017C'));
 
 /**
  * @param charset overrides MSH-18

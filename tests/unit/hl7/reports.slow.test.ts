@@ -12,6 +12,7 @@ import {
   resourceListLines,
   type Resource,
 } from '#client/clinical';
+import { peekHeader } from '#client/clinical/hl7';
 import { filed, FiledChart, messagesOf } from './filed-chart.ts';
 import { hour, message, msh, obr, obx, pid, type Fields } from './messages.ts';
 
@@ -586,4 +587,11 @@ it.each([
 it('replaces a value called "Results" by a correction that has a sub-id', () => {
   const [first, second] = [text('1:8', { 3: '^Results' }), text('1:64', { 3: '^Results', 4: '1', 11: 'C' })];
   expect(filed(report(9, {}, first), report(12, {}, second)).timeline.join()).not.toContain('1:8');
+});
+
+it('reads a sender whose name in Big5 ends in the byte of a bar', () => {
+  const name = '\u00C2\u00E5\u00B0|';
+  const sent = Buffer.from(message(msh({ 4: name, 18: 'BIG-5' }), pid(), obr(), obx()), 'latin1');
+  expect(filed(sent).ofType('DiagnosticReport')).toMatchObject([{ performer: [{ display: '醫院' }] }]);
+  expect(Buffer.from(peekHeader(sent)?.raw(4) ?? '', 'latin1').toString('latin1')).toBe(name);
 });
