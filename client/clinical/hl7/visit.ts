@@ -28,6 +28,8 @@ const CLASSES: Readonly<Record<string, JsonObject>> = {
   O: { code: 'AMB', display: 'ambulatory' },
   E: { code: 'EMER', display: 'emergency' },
   P: { code: 'PRENC', display: 'pre-admission' },
+  B: { system: `${TERMINOLOGY}/v2-0004`, code: 'B', display: 'Obstetrics' },
+  R: { system: `${TERMINOLOGY}/v2-0004`, code: 'R', display: 'Recurring patient' },
 };
 
 export interface Visit {

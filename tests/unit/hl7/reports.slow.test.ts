@@ -14,7 +14,7 @@ import {
 } from '#client/clinical';
 import { peekHeader } from '#client/clinical/hl7';
 import { filed, FiledChart, messagesOf } from './filed-chart.ts';
-import { hour, message, msh, obr, obx, pid, type Fields } from './messages.ts';
+import { adt, hour, message, msh, obr, obx, pid, type Fields } from './messages.ts';
 
 /** A version of a report that was issued at this hour. */
 const report = (issued: number, order: Fields, ...segments: string[]): string =>
@@ -594,4 +594,9 @@ it('reads a sender whose name in Big5 ends in the byte of a bar', () => {
   const sent = Buffer.from(message(msh({ 4: name, 18: 'BIG-5' }), pid(), obr(), obx()), 'latin1');
   expect(filed(sent).ofType('DiagnosticReport')).toMatchObject([{ performer: [{ display: '醫院' }] }]);
   expect(Buffer.from(peekHeader(sent)?.raw(4) ?? '', 'latin1').toString('latin1')).toBe(name);
+});
+
+it.each(['B', 'R'])('ends a pre-admission with a visit of the class %s', (code) => {
+  const chart = filed(adt(1, 'A05').replace('|I|', '|P|'), adt(2, 'A01').replace('|I|', `|${code}|`));
+  expect(chart.ofType('Encounter')).toMatchObject([{ class: { code } }]);
 });
