@@ -45,14 +45,14 @@ export function compareDetails(sent: JsonObject, stored: JsonObject): Details {
 export const detailsAgree = ({ given, family, born, sex, birthOrder }: Details): boolean =>
   [given, family, born, sex, birthOrder].every((one) => one !== 'close' && one !== 'different');
 
-/** Whether only one of the two has a given name in Latin letters, so that a person must compare the names. */
+/** Whether one has given names only in Latin letters and the other in none, so that a person must compare the names. */
 export function differInScript(a: JsonObject, b: JsonObject): boolean {
-  const names = [a, b].map((person) =>
+  const [ours = [], theirs = []] = [a, b].map((person) =>
     namesOf(person)
-      .map(({ given, family }) => given || family)
-      .join(''),
+      .flatMap(({ given, family }) => given || family || [])
+      .map((name) => /\p{Script=Latin}/u.test(name)),
   );
-  return !names.includes('') && names.filter((name) => /\p{Script=Latin}/u.test(name)).length === 1;
+  return ours.length > 0 && theirs.length > 0 && !ours.some((isLatin) => theirs.includes(isLatin));
 }
 
 /** Like `detailsAgree`, for files, which give a name in any order, in part, with a title or in another script. */

@@ -119,3 +119,9 @@ it('keeps the question about people after many invalid rows', async () => {
   const opened = await openRecords([Buffer.from(table)], { name: 'r.csv', subject: 'Patient/me' });
   expect((await buildImportOverview(opened, 'Patient/me')).leftOut.at(-1)?.code).toBe('person-missing');
 });
+
+it('compares a name in Arabic if the record has it in both scripts', async () => {
+  const known = { ...maria, name: [...maria.name, ...named('', 'ماريا').name] };
+  const twins = [named('a', 'ماريا', maria.birthDate), named('b', 'سارة', maria.birthDate)];
+  expect(await takenOf(twins, [known])).toEqual(['a']);
+});
