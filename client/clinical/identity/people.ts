@@ -29,12 +29,22 @@ const nameWords = (person: JsonObject, ...parts: readonly string[]): string[] =>
     parts.flatMap((part) => name[part]).flatMap((text) => wordsOf(textOf(text) ?? '')),
   );
 
-/** The words that may be a person's given names. A name's text also has the family name and title that relatives share. */
-function givenWords(person: JsonObject, other: JsonObject): string[] {
+/** The words of each name that may be given names. A name's text also has the family name and title that relatives share. */
+function givenWords(person: JsonObject, other: JsonObject): string[][] {
   const inEither = (...parts: string[]): string[] =>
     [person, other].flatMap((one) => nameWords(one, ...parts));
   const [given, rest] = [new Set(inEither('given')), new Set(inEither('family', 'prefix', 'suffix'))];
-  return nameWords(person, 'text', 'given').filter((word) => given.has(word) || !rest.has(word));
+  return objectsOf(person['name']).map((name) =>
+    nameWords({ name: [name] }, 'given', 'text').filter((word) => given.has(word) || !rest.has(word)),
+  );
+}
+
+/** Twins may share a middle name, so the shared word must come first for one of the two. */
+function shareGivenName(a: JsonObject, b: JsonObject): boolean | undefined {
+  const [ours, theirs] = [givenWords(a, b), givenWords(b, a)];
+  const leads = (names: string[][], words: string[]): boolean =>
+    names.some(([first = '']) => words.includes(first));
+  return shareWord(ours.flat(), theirs.flat()) && (leads(ours, theirs.flat()) || leads(theirs, ours.flat()));
 }
 
 const isLatin = (words: readonly string[]): boolean => words.some((word) => /\p{Script=Latin}/u.test(word));
@@ -77,7 +87,7 @@ export function comparePeople(a: JsonObject, b: JsonObject): PersonMatch {
   if (isBornAlike === false || birthOrders.size > 1) return 'different';
   const numbers = personalNumbers(b);
   if (personalNumbers(a).some((number) => numbers.includes(number)) && !differInSex(a, b)) return 'same';
-  const given = shareWord(givenWords(a, b), givenWords(b, a));
+  const given = shareGivenName(a, b);
   if (given === false) return 'unsure';
   // A family name may change, so it is compared only if the birth dates cannot confirm the match.
   if (isBornAlike === true) return 'same';

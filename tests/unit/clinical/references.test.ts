@@ -113,3 +113,15 @@ it.each(['urn:mrn', 'https://fhir.nhs.uk/Id/nhs-number'])(
     expect(createRecordContext([entry], { nowMs: 0 }).isSomebodyElse(entry.subject, entry)).toBe(false);
   },
 );
+
+it.each([
+  [{ given: ['Ann', 'Marie'] }, { given: ['Eva', 'Marie'] }, true],
+  [{ given: ['Ann', 'Marie'] }, { given: ['Marie'] }, false],
+  [{ text: 'Ann Lind' }, { text: 'Eva Lind' }, true],
+  [{ text: 'Ann Lind' }, { text: 'Mrs Ann Berg' }, false],
+])('compares the first names of %j and %j', (own, name, isUnsure) => {
+  const known = { resourceType: 'Patient', birthDate: '2020-02-02', name: [own] };
+  const entry = { resourceType: 'Condition', subject: { reference: 'Patient/2' } };
+  const context = createRecordContext([{ ...known, id: '2', name: [name] }, entry], { nowMs: 0, known });
+  expect(context.doubtsAbout(entry).isSubjectUnsure).toBe(isUnsure);
+});
