@@ -11,6 +11,9 @@ export type PersonMatch = 'same' | 'different' | 'unsure' | 'unknown';
 /** Subscriber and member numbers (HL7 table 0203), which a family may share. */
 const FAMILY_NUMBERS: ReadonlySet<string> = new Set(['SN', 'MB']);
 
+/** Scripts that put no space between the family name and the given name. */
+const UNSPACED_SCRIPT = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hiragana}\p{sc=Katakana}]/u;
+
 /** Strips accents and vowel points, which some systems omit. The marks of other scripts are part of the spelling. */
 export const foldName = (text: string): string =>
   text
@@ -59,8 +62,22 @@ const shareWord = (a: readonly string[], b: readonly string[]): boolean | undefi
     : a.some((word) => b.includes(word));
 
 /** Whether free text, such as `Reference.display`, has no part of this person's name. */
-export const lacksNameOf = (text: string, person: JsonObject): boolean =>
-  shareWord(wordsOf(text), nameWords(person, 'text', 'given', 'family')) === false;
+export function lacksNameOf(text: string, person: JsonObject): boolean {
+  const isJoined = objectsOf(person['name']).some(({ family, given, text: whole }) =>
+    [unspaced(whole), given === undefined ? '' : unspaced([family, given].flat())].some(
+      (name) => UNSPACED_SCRIPT.test(name) && unspaced(text).includes(name),
+    ),
+  );
+  return !isJoined && shareWord(wordsOf(text), nameWords(person, 'text', 'given', 'family')) === false;
+}
+
+const unspaced = (parts: unknown): string =>
+  foldName(
+    [parts]
+      .flat()
+      .map((part) => textOf(part) ?? '')
+      .join(''),
+  ).replaceAll(/\s/g, '');
 
 /** Whether two birth dates agree, allowing for one that has only a year. Undefined if a date is missing. */
 export function shareBirthDate(a: JsonObject, b: JsonObject): boolean | undefined {

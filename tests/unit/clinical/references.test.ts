@@ -125,3 +125,16 @@ it.each([
   const context = createRecordContext([{ ...known, id: '2', name: [name] }, entry], { nowMs: 0, known });
   expect(context.doubtsAbout(entry).isSubjectUnsure).toBe(isUnsure);
 });
+
+it.each([
+  ['山田', '太郎', '山田太郎', false],
+  ['王', '小明', '王小明', false],
+  ['홍', '길동', '홍길동', false],
+  ['山田', '太郎', '佐藤花子', true],
+])('looks for %s %s in the subject %s', (family, given, display, isOther) => {
+  const known = { resourceType: 'Patient', name: [{ family, given: [given] }] };
+  const entry = { resourceType: 'Observation', subject: { reference: 'Patient/2', display } };
+  expect(createRecordContext([entry], { nowMs: 0, known }).isSomebodyElse(entry.subject, entry)).toBe(
+    isOther,
+  );
+});
