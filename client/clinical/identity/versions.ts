@@ -278,7 +278,14 @@ export function differInDrug(a: Resource, b: Resource): boolean {
   const names = drugs.map((drug) => textOf(at(drug, 'display'))?.toLowerCase());
   const keys = drugs.map(referenceKeyOf).filter((key) => key?.startsWith('Medication/'));
   const [one, other] = names.includes(undefined) ? keys : names;
-  return differ(one, other);
+  return differ(one, other) || (names.includes(undefined) && differ(containedDrugOf(a), containedDrugOf(b)));
+}
+
+function containedDrugOf({ contained, medicationReference }: Resource): string | undefined {
+  const drug = objectsOf(contained).find(
+    ({ id }) => `#${textOf(id)}` === referenceKeyOf(medicationReference),
+  );
+  return textOf(at(drug, 'code', 'coding', 'code') ?? at(drug, 'code', 'text'))?.toLowerCase();
 }
 
 /** Whether a resource is a withdrawal with little more than an id, as some sources send. */

@@ -171,3 +171,17 @@ it('reads who refiled an entry of a summary', () => {
   const extension = [{ url: 'urn:phr-mesh:authorship', valueString: JSON.stringify(author) }];
   expect(readEntryAuthorship({ extension })).toEqual(author);
 });
+
+it.each([
+  ['Warfarin', 1],
+  ['Metformin', 0],
+])('compares a contained %s with the drug of an earlier prescription', (drug, replaced) => {
+  const versions = ['Warfarin', drug].map((text, i) =>
+    order(text, {
+      meta: { versionId: String(i + 1) },
+      contained: [{ resourceType: 'Medication', id: 'm', code: { text } }],
+      medicationReference: { reference: '#m' },
+    }),
+  );
+  expect(findVersions(versions).superseded.size).toBe(replaced);
+});
