@@ -7,6 +7,7 @@ import {
   findVersions,
   isDirective,
   isDocument,
+  isFromMessage,
   isGloballyUnique,
   isListEntry,
   isSameFile,
@@ -66,21 +67,30 @@ const resultsOf = (record: OpenedRecord): string[] => referencesAt(record, 'resu
 const drugsOf = (record: OpenedRecord): string[] => referencesAt(record, 'medicationReference');
 const filesOf = (record: OpenedRecord): string[] => attachmentsOf(record).map(({ url }) => url);
 
-/** Returns a function that finds an entry's files, results and Medication among these records. */
+/** An HL7 susceptibility repeats the name of its isolate. */
+const isolateOf = (record: OpenedRecord): string | undefined =>
+  isFromMessage(resourceOf(record)) ? referencesAt(record, 'derivedFrom')[0] : undefined;
+const mayBeIsolate = (resource: Resource): boolean =>
+  isFromMessage(resource) && ('valueString' in resource || 'valueCodeableConcept' in resource);
+
+/** Returns a function that finds an entry's files, results, susceptibilities and Medication among these records. */
 export function partFinder(among: readonly OpenedRecord[]): (entry: OpenedRecord) => OpenedRecord[] {
   const context = contextOf(among);
   const byResource = new Map(among.map((record) => [resourceOf(record), record]));
   const byId = new Map(among.map((record) => [idOf(record), record]));
+  const byIsolate = Map.groupBy(among, isolateOf);
   return (entry) =>
-    [...filesOf(entry), ...resultsOf(entry), ...drugsOf(entry)].flatMap(
-      (url) =>
-        // The FHIR server identifies a resource by its record id.
-        byId.get(url.slice(url.lastIndexOf('/') + 1)) ??
-        context
-          .candidatesFor(url, resourceOf(entry))
-          .flatMap((resource) => byResource.get(resource) ?? [])
-          .filter((part) => isGloballyUnique(url) || mayShareSource(entry, part)),
-    );
+    [...filesOf(entry), ...resultsOf(entry), ...drugsOf(entry)]
+      .flatMap(
+        (url) =>
+          // The FHIR server identifies a resource by its record id.
+          byId.get(url.slice(url.lastIndexOf('/') + 1)) ??
+          context
+            .candidatesFor(url, resourceOf(entry))
+            .flatMap((resource) => byResource.get(resource) ?? [])
+            .filter((part) => isGloballyUnique(url) || mayShareSource(entry, part)),
+      )
+      .concat(byIsolate.get(versionKeyOf(resourceOf(entry)) ?? '') ?? []);
 }
 
 /** An id such as `Binary/1` can come from several sources. */
@@ -246,12 +256,12 @@ export class RelatedRecords {
     return candidates;
   }
 
-  /** The results of reports, and the files that are being uploaded. */
+  /** The results of reports and isolates, and the files that are being uploaded. */
   async parts(
     entries: readonly OpenedRecord[],
     takesPart: Reach['takesPart'] = () => true,
   ): Promise<OpenedRecord[]> {
-    const reports = entries.filter((one) => resultsOf(one).length > 0);
+    const reports = entries.filter((one) => resultsOf(one).length > 0 || mayBeIsolate(resourceOf(one)));
     const results = reports.length === 0 ? [] : await this.#candidates('Observation', reports);
     const partsOf = partFinder([...results, ...ofType('Binary', this.#unstored)]);
     return entries.flatMap((entry) => partsOf(entry).filter((part, _, all) => takesPart(entry, part, all)));

@@ -191,3 +191,22 @@ describe('a restriction by the source', () => {
     expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
   });
 });
+
+it('withholds the susceptibilities that name a withheld organism', async () => {
+  using scene = await openScene();
+  const { own } = scene;
+  const isolate = (n: number, name: string, mark = ''): string[] => [
+    `OBX|1|ST|O${n}^Organism|${n}|Neisseria ${name}||||||F||${mark}`,
+    `OBX|2|ST|Cipro|${n}|R||||||F`,
+  ];
+  await own.import(
+    message(1, ...isolate(1, 'zqsealed', 'R'), ...isolate(2, 'zqchosen'), ...isolate(3, 'zqopen')),
+  );
+  const { entries } = await own.search();
+  await own.withhold(
+    entries.find(({ resource }) => JSON.stringify(resource).includes('"valueString":"Neisseria zqchosen"'))!,
+  );
+  await own.import(message(2, 'OBX|1|ST|zqlater|2|S||||||F'));
+  expect(await everyWord(own)).toContain('zqlater');
+  expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
+});
