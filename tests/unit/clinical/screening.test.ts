@@ -507,6 +507,14 @@ it('flags a value by a normal range with another code', () => {
   expect(displayResource(resource, contextOf([resource])).flags).toEqual(['high']);
 });
 
+const flagsOf = (resource: Resource) => displayResource(resource, contextOf([resource])).flags;
+
+it.each(['High normal', 'Low-normal'])('shows the interpretation "%s" without a flag', (text) => {
+  const resource = result('2823-3', [4, 'mmol/L'], { interpretation: [{ text }] });
+  expect(flagsOf(resource)).toEqual([]);
+  expect(JSON.stringify(displayResource(resource, contextOf([resource])).value)).toContain(text);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
