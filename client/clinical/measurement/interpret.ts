@@ -6,7 +6,7 @@ import { categoryOf } from '../category.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { interpretationFlags, sourceFlags } from './flags.ts';
+import { flagsInRemark, interpretationFlags, sourceFlags } from './flags.ts';
 import { parentsOf } from '../meaning/result-parents.ts';
 import { identifyTest, localMeaningOf, type IdentifiedTest } from '../meaning/test-identity.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
@@ -266,10 +266,11 @@ function quantityOf(part: JsonObject, isUnit: (unit: string) => boolean): Report
   if (value !== undefined) return { value, comparator };
   const written = parseWrittenValue(valueTextOf(part) ?? '', isUnit);
   if (written === undefined) return undefined;
-  const words = written.remarks.filter((word) => /\p{L}/u.test(word)).map((text) => ({ text }));
-  const flags = words.filter((word) => interpretationFlags(word) !== undefined);
+  const words = written.remarks.filter((word) => /\p{L}/u.test(word));
+  const flags = flagsInRemark(words);
   // A number without a unit among other words is probably prose, as in "48 hours without growth".
-  if (written.unit === undefined && flags.length < words.length) return undefined;
+  if (written.unit === undefined && words.some((text) => interpretationFlags({ text }) === undefined))
+    return undefined;
   return { ...written, comparator: written.comparator ?? comparator, flags };
 }
 

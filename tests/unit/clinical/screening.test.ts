@@ -515,6 +515,16 @@ it.each(['High normal', 'Low-normal'])('shows the interpretation "%s" without a 
   expect(JSON.stringify(displayResource(resource, contextOf([resource])).value)).toContain(text);
 });
 
+it.each([
+  ['5.6 mmol/L above normal', ['high']],
+  ['7.5 mmol/L (low volume sample)', ['critical', 'high']],
+  ['4 mmol/L on a repeat, not critical', []],
+  ['5.6 mmol/L H haemolysed', ['high']],
+  ['5.9 mmol/L critical, phoned', ['critical', 'abnormal']],
+])('reads the remark in "%s"', (text, flags) => {
+  expect(flagsOf(result('Potassium', text))).toEqual(flags);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
