@@ -185,7 +185,12 @@ function measurementOf(
 ): Measurement {
   const convert = (value: number, unit: string): number | undefined =>
     test?.unit === undefined ? undefined : convertValue(value, unit, test.unit, test);
-  const quantity = quantityOf(part, (unit) => (convert(1, unit) ?? parseLabUnit(unit)) !== undefined);
+  // In an unknown test, "3.5 L" and "24 h" are not flagged.
+  const isLitresOrHours = test?.unit === undefined && /^[\d.,]+ ?[Llh]$/.test(valueTextOf(part) ?? '');
+  const quantity = quantityOf(
+    part,
+    (unit) => isLitresOrHours || (convert(1, unit) ?? parseLabUnit(unit)) !== undefined,
+  );
   const holder = part['valueQuantity'] ?? at(part, 'valueSampledData', 'origin');
   const assumed = assumedUnit ?? (test && isCoded ? onlyUnitOf(test) : undefined);
   const units = unitsOf(holder, quantity?.unit, assumed, part['referenceRange']);

@@ -525,6 +525,11 @@ it.each([
   expect(flagsOf(result('Potassium', text))).toEqual(flags);
 });
 
+it('tells litres and hours from flags', () => {
+  const results = [result('Volume', '3.5 L'), result('Collection time', '24 h'), result('2823-3', '3.1 L')];
+  expect(results.map(flagsOf)).toEqual([[], [], ['low']]);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
