@@ -136,17 +136,19 @@ function pressuresIn(
   context: RecordContext,
   local: LocalMeaning | undefined,
 ): Measurement[] | undefined {
-  const [, upper, lower, unit] =
-    /^(\d{2,3}) ?\/ ?(\d{1,3}) ?(\S*)$/.exec(valueTextOf(part)?.trim() ?? '') ?? [];
-  if (upper === undefined) return undefined;
+  const [, upper, lower, rest = ''] =
+    /^(\d{2,3}) ?\/ ?(\d{1,3})(?: ?\(\d{2,3}\))?(\D{0,80})$/.exec(valueTextOf(part)?.trim() ?? '') ?? [];
+  if (upper === undefined || TARGET.test(rest)) return undefined;
   const { test, isUnmapped } = identifyTest(part, resource, context);
   if (test === undefined || !isBloodPressurePanel(test.code)) return undefined;
   // Whole numbers with a systolic value this large can only be millimetres of mercury.
   const assumed = Number(upper) >= SYSTOLIC.plausible[0] ? SYSTOLIC.ucum : undefined;
+  const unit = /kPa|[cm]m ?\[?Hg\]?/i.exec(rest)?.[0].replace(' ', '') ?? assumed;
+  const interpretation = part['interpretation'] ?? flagsInRemark(rest.match(/\p{L}{2,}/gu) ?? []);
   const halves = [SYSTOLIC, DIASTOLIC].map(({ code, display }, i) => ({
     code: { coding: [{ system: LOINC, code, display }] },
-    valueQuantity: { value: Number(i === 0 ? upper : lower), unit: unit || assumed },
-    interpretation: part['interpretation'],
+    valueQuantity: { value: Number(i === 0 ? upper : lower), unit },
+    interpretation,
   }));
   return halves.map((half) => ({
     ...interpretPart(half, resource, context, local),

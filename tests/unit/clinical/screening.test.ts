@@ -530,6 +530,16 @@ it('tells litres and hours from flags', () => {
   expect(results.map(flagsOf)).toEqual([[], [], ['low']]);
 });
 
+it.each(['mm Hg', 'mmHg (sitting)', 'sitting', '(167) mmHg'])(
+  'screens a pressure that ends in "%s"',
+  (rest) => {
+    const outcomes = ['230/135', '120/80'].map((text) =>
+      outcome(result('85354-9', `${text} ${rest}`, VITAL)),
+    );
+    expect(outcomes).toEqual(['urgent', 'fine']);
+  },
+);
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
