@@ -145,10 +145,15 @@ function pressuresIn(
   const assumed = Number(upper) >= SYSTOLIC.plausible[0] ? SYSTOLIC.ucum : undefined;
   const unit = /kPa|[cm]m ?\[?Hg\]?/i.exec(rest)?.[0].replace(' ', '') ?? assumed;
   const interpretation = part['interpretation'] ?? flagsInRemark(rest.match(/\p{L}{2,}/gu) ?? []);
+  const flags = sourceFlags({ interpretation }) ?? [];
+  const explainsFlag = [SYSTOLIC, DIASTOLIC].map(({ usual: [low, high] }, i) => {
+    const value = Number(i === 0 ? upper : lower);
+    return (value > high && flags.includes('high')) || (value < low && flags.includes('low'));
+  });
   const halves = [SYSTOLIC, DIASTOLIC].map(({ code, display }, i) => ({
     code: { coding: [{ system: LOINC, code, display }] },
     valueQuantity: { value: Number(i === 0 ? upper : lower), unit },
-    interpretation,
+    interpretation: explainsFlag[i] || !explainsFlag.includes(true) ? interpretation : undefined,
   }));
   return halves.map((half) => ({
     ...interpretPart(half, resource, context, local),

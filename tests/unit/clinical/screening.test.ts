@@ -14,6 +14,7 @@ import {
   withOrigin,
   type Resource,
 } from '#client/clinical';
+import { screenObservation } from '../../../client/clinical/measurement/screen.ts';
 import { isLoincCode } from '../../../client/clinical/screening/local-codes-file.ts';
 import { SNOMED_TO_LOINC } from '../../../client/clinical/codes/standard-codes.ts';
 import {
@@ -539,6 +540,12 @@ it.each(['mm Hg', 'mmHg (sitting)', 'sitting', '(167) mmHg'])(
     expect(outcomes).toEqual(['urgent', 'fine']);
   },
 );
+
+it("gives a written pressure's flag to the half that explains it", () => {
+  const resource = result('85354-9', '190/70', VITAL, flag('HH'));
+  const { measurements } = screenObservation(resource, contextOf([resource]));
+  expect(measurements.map(({ flags }) => flags)).toEqual([['critical', 'high'], []]);
+});
 
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
