@@ -292,6 +292,9 @@ function withLocalFlag(concept: unknown, local: LocalMeaning | undefined): unkno
   return means === undefined ? concept : { coding: [{ code: means }] };
 }
 
+/** In "Low sample volume" the first word describes something other than the value. */
+const DESCRIBES_OTHER = /^(low|high(ly)?) (sample|specimen|volume|ha?emoly|lipa?em|icter|normal)/i;
+
 /**
  * FHIR marks an off-scale value with an infinity code. A glucose meter writes a word in place of the number.
  */
@@ -300,7 +303,7 @@ function offScaleSide(part: JsonObject, { sign }: Test): '<' | '>' | undefined {
   if (reasons.includes('negative-infinity')) return '<';
   if (reasons.includes('positive-infinity')) return '>';
   const text = valueTextOf(part)?.trim() ?? '';
-  if (sign !== GLUCOSE || text === '') return undefined;
+  if (sign !== GLUCOSE || text === '' || DESCRIBES_OTHER.test(text)) return undefined;
   // An import stores a meter's "low" or "high" text in its original language, with the glucose code and a
   // flag, so use that flag.
   const isFromMeter = conceptCodes(part['code']).includes(GLUCOSE.code) && !/\d/.test(text);

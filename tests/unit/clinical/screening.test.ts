@@ -547,6 +547,10 @@ it("gives a written pressure's flag to the half that explains it", () => {
   expect(measurements.map(({ flags }) => flags)).toEqual([['critical', 'high'], []]);
 });
 
+it.each(['Highly hemolyzed', 'Low sample volume', 'Low normal'])('has a glucose of "%s" reviewed', (text) => {
+  expect(outcome(result('2345-7', text))).toBe('value, review');
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
