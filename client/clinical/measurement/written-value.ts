@@ -20,7 +20,7 @@ const NUMBER_AND_REST =
 export function parseWrittenValue(text: string, isUnit: (unit: string) => boolean): WrittenValue | undefined {
   if (text.length > TEXT_LENGTH_MAX) return undefined;
   const [comparator, bound] = splitComparator(text.trim());
-  const [, digits = '', rest = ''] = NUMBER_AND_REST.exec(bound) ?? [];
+  const [, digits = '', rest = ''] = NUMBER_AND_REST.exec(bound.replace(/^\s*\.(?=\d)/, '0.')) ?? [];
   const value = isAmbiguousNumber(digits, undefined) ? undefined : parseNumberCell(digits, false);
   const words = rest.split(/\s+/).filter((word) => word !== '');
   if (value === undefined || words.length > WORDS_MAX) return undefined;

@@ -551,6 +551,10 @@ it.each(['Highly hemolyzed', 'Low sample volume', 'Low normal'])('has a glucose 
   expect(outcome(result('2345-7', text))).toBe('value, review');
 });
 
+it.each(['.3 mmol/L', '<.3 mmol/L'])('finds a magnesium of "%s" urgent', (text) => {
+  expect(outcome(result('2601-3', text))).toBe('urgent');
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
