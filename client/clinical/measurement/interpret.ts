@@ -276,7 +276,10 @@ function quantityOf(part: JsonObject, isUnit: (unit: string) => boolean): Report
   const comparator = textOf(at(part, 'valueQuantity', 'comparator'));
   const value = decimalOf(at(part, 'valueQuantity', 'value') ?? part['valueInteger'] ?? part['valueDecimal']);
   if (value !== undefined) return { value, comparator };
-  const written = parseWrittenValue(valueTextOf(part) ?? '', isUnit);
+  const said = valueTextOf(part) ?? '';
+  // A short code may be a number that was sent with the wrong type.
+  if (/^\d{6,}$/.test(said) && said === at(part, 'valueCodeableConcept', 'coding', 'code')) return undefined;
+  const written = parseWrittenValue(said, isUnit);
   if (written === undefined) return undefined;
   const words = written.remarks.filter((word) => /\p{L}/u.test(word));
   const flags = flagsInRemark(words);

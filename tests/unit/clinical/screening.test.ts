@@ -555,6 +555,11 @@ it.each(['.3 mmol/L', '<.3 mmol/L'])('finds a magnesium of "%s" urgent', (text) 
   expect(outcome(result('2601-3', text))).toBe('urgent');
 });
 
+it('does not read the code of an answer as a number', () => {
+  const valueCodeableConcept = { coding: [{ code: '125154007' }] };
+  expect(outcome(observation({ code: part('2823-3', '').code, valueCodeableConcept }))).toBe('value, review');
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
