@@ -64,6 +64,7 @@ function inValueUnit(
   const to = unitOf(part['valueQuantity']);
   if (bound === undefined || from === undefined || to === undefined || ucumOf(from) === ucumOf(to))
     return bound;
+  if (from === at(part, 'valueQuantity', 'unit') && parseLabUnit(from) === undefined) return bound;
   // convertUnit handles only vital signs, and assumes that every concentration is glucose.
   return parseLabUnit(to)?.kind === 'moles' || parseLabUnit(from) !== undefined
     ? convertLabValue(bound, from, to, analyteIn(part['code']))
@@ -108,10 +109,11 @@ function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
     .replace(AT_LEAST, '>');
   const [, from, to, comparator = '', bound, rest = ''] = RANGE_TEXT.exec(text) ?? [];
   const unit = rest !== '' && parseLabUnit(rest) !== undefined ? rest : undefined;
+  const isOwnUnit = rest === at(part, 'valueQuantity', 'unit');
   // Further numbers mean that the text holds more than one range.
-  if (unit === undefined && /\d/.test(rest)) return [];
+  if (unit === undefined && !isOwnUnit && /\d/.test(rest)) return [];
   if (ABNORMAL.test(rest)) return [];
-  if (AGE.test(rest) && rest !== textOf(at(part, 'valueQuantity', 'unit'))) return [];
+  if (AGE.test(rest) && !isOwnUnit) return [];
   const sides = bound === undefined ? [from, to] : /[<≤]/.test(comparator) ? [undefined, bound] : [bound];
   const readings = (['.', ','] as const).flatMap((mark): ReferenceRange[] => {
     const [low, high] = sides.map((side) => (side === undefined ? undefined : parseNumber(side, mark)));

@@ -560,6 +560,16 @@ it('does not read the code of an answer as a number', () => {
   expect(outcome(observation({ code: part('2823-3', '').code, valueCodeableConcept }))).toBe('value, review');
 });
 
+it.each([{ text: '0-150 mg/24h' }, { high: { value: 150, unit: 'mg/24h' } }])(
+  'applies the range %j',
+  (one) => {
+    const valueQuantity = { value: 900, unit: 'mg/24h', code: 'mg/(24.h)' };
+    expect(flagsOf(observation({ code: { text: 'Protein' }, valueQuantity, referenceRange: [one] }))).toEqual(
+      ['high'],
+    );
+  },
+);
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
