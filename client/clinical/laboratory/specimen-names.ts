@@ -9,6 +9,10 @@ export const OTHER_SPECIMEN =
 /** The codes of HL7 tables 0070 and 0487 for the same specimens, which many senders give without a text. */
 export const OTHER_SPECIMEN_CODE = /^(?:UR|URC|URT|URNS|PLR|PRT|SNV|DIAF|DRN|FLU|STL|SWT|SAL|BLDCO)$/;
 
+/** A fluid or a drain as part of the patient's care. */
+export const FLUID_IN_CARE =
+  /\b(?:iv|intravenous|pre|post|before|after)[ -](?:fluid|drain)\b|\b(?:fluid|drain) (?:bolus|challenge|overload|balance|restrict|resus|removal)/gi;
+
 /** Words that are a specimen in any title. */
 const PLAINLY_OTHER =
   /\b(?:urin(?:es?|alysis|status)?|harn|orina|csf|cerebrospinal|liquor|dialysate|stool|saliva|cord blood|(?:body|pleural|ascitic|peritoneal|synovial|drain) fluid|\w+(?<!\b(?:iv|intravenous|maintenance|excess|pre|post|before|after)) (?:fluid|drain)$)\b/i;

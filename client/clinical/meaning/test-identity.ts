@@ -13,6 +13,7 @@ import { isBloodPressurePanel, signCodeByName, testOfCode, type Test } from '../
 import { mappingOf, type LocalMeaning } from '../laboratory/local-meaning.ts';
 import {
   bloodTestIn,
+  FLUID_IN_CARE,
   isNamedAsBloodTest,
   OTHER_SPECIMEN,
   OTHER_SPECIMEN_CODE,
@@ -110,7 +111,10 @@ export function identifyTest(
   const titles = around.map((one) => textOf(conceptName(one['code'], 'en')) ?? '');
   const isSensor = [...codes, ...conceptCodes(part['code'])].some((code) => SENSOR_CODES.has(code));
   const specimenWords = (text: Phrase): string[] => [
-    ...wordsIn(text, OTHER_SPECIMEN).filter((word) => !isSensor || word !== 'fluid'),
+    ...wordsIn(
+      coded && typeof text === 'string' ? text.replaceAll(FLUID_IN_CARE, '') : text,
+      OTHER_SPECIMEN,
+    ).filter((word) => !isSensor || word !== 'fluid'),
     ...(BLOOD_GASES.includes(coded?.code ?? '') && wordsIn(text, VENOUS).length > 0 ? ['venous'] : []),
   ];
   const [words, inName] = [[specimen, ...titles].flatMap(specimenWords), specimenWords(name)];

@@ -570,6 +570,15 @@ it.each([{ text: '0-150 mg/24h' }, { high: { value: 150, unit: 'mg/24h' } }])(
   },
 );
 
+it.each([
+  ['Lactate after fluid bolus', 'urgent'],
+  ['Plasma lactate, fluid challenge', 'urgent'],
+  ['Lactate post drain removal', 'urgent'],
+  ['Drain lactate, day 3', 'specimen, review'],
+])('tells a treatment from a specimen in "%s"', (name, expected) => {
+  expect(outcome(result(coded('http://loinc.org', '2524-7', name), [8, 'mmol/L']))).toBe(expected);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
