@@ -21,6 +21,7 @@ import {
 } from '../laboratory/specimen-names.ts';
 import { isRowId } from '../identity/reference.ts';
 import { loincCodesOf } from '../codes/standard-codes.ts';
+import { PULSE_OXIMETRY } from '../codes/vital-sign-codes.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { notSaidIn } from '../datatypes/repetition.ts';
@@ -101,7 +102,7 @@ export function identifyTest(
     return { ...found, test: coded, specimen: 'blood', specimenNames: [] };
 
   const name = inRow?.name ?? conceptName(part['code'], 'en');
-  const specimen = specimenName(resource, context);
+  const specimen = codes.includes(PULSE_OXIMETRY.code) ? '' : specimenName(resource, context);
   // A LOINC code implies the specimen. A name such as "Glucose" does not, but the enclosing panel or report
   // may name it.
   const around =

@@ -579,6 +579,15 @@ it.each([
   expect(outcome(result(coded('http://loinc.org', '2524-7', name), [8, 'mmol/L']))).toBe(expected);
 });
 
+it('screens a pulse oximetry in the report of a venous gas', () => {
+  const report = {
+    resourceType: 'DiagnosticReport',
+    specimen: [{ display: 'Venous blood' }],
+    result: [{ reference: 'Observation/o' }],
+  };
+  expect(outcome(result('59408-5', [75, '%'], { id: 'o' }), undefined, report)).toBe('urgent');
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
