@@ -104,7 +104,10 @@ export const effectiveOf = (resource: JsonObject): string | undefined =>
 
 const TARGET = /\b(target(?! cell)|goal|ideal|desired|zielgewicht|sollgewicht)\b/i;
 /** A remark that gives the target's own number, as in "INR (target 2-3)". The value is then the result. */
-const STATED_TARGET = /[([,;:–-] ?(\w+ )?(target|goal|ideal|desired)\b[^\d(),]{0,20}\d/gi;
+const STATED_TARGET =
+  /[([,;:–-] ?(\w+ )?(target|goal|ideal|desired)\b[^\d(),]{0,20}\d| (target|goal):? ([<>≤≥]|[\d.]+ ?[-–] ?\d)|\b(above|below|outside|within) (target|goal)/gi;
+/** A number that says when a target is due. */
+const DEADLINE = /\b(20\d\d\b|[\d-]{1,5} ?(day|week|month|year)|(day|week|month|year) \d+)/gi;
 
 /**
  * Whether a value is a target rather than a measurement. For example, "Target weight after dialysis" has the
@@ -112,7 +115,8 @@ const STATED_TARGET = /[([,;:–-] ?(\w+ )?(target|goal|ideal|desired)\b[^\d(),]
  */
 export function isTargetValue(part: JsonObject): boolean {
   const name = conceptName(part['code'], 'en');
-  if (typeof name !== 'string' || !TARGET.test(name.replaceAll(STATED_TARGET, ''))) return false;
+  if (typeof name !== 'string' || !TARGET.test(name.replaceAll(DEADLINE, '').replaceAll(STATED_TARGET, '')))
+    return false;
   // A laboratory also calls the gene that it looks for a target.
   const isFinding = categoryOf(part) === 'laboratory' && /^\D+$/.test(valueTextOf(part) ?? '');
   return !isFinding && (sourceFlags(part) ?? []).length === 0;

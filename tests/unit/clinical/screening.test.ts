@@ -588,6 +588,15 @@ it('screens a pulse oximetry in the report of a venous gas', () => {
   expect(outcome(result('59408-5', [75, '%'], { id: 'o' }), undefined, report)).toBe('urgent');
 });
 
+it.each([
+  ['INR target 2-3', 'urgent'],
+  ['INR (above target)', 'urgent'],
+  ['INR (target at 6 months)', 'fine'],
+  ['INR, goal 2027', 'fine'],
+])('tells whether "%s" was measured', (name, expected) => {
+  expect(outcome(result(coded('http://loinc.org', '6301-6', name), [9]))).toBe(expected);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
