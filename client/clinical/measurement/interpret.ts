@@ -3,6 +3,7 @@
  * compared with limits. Trends, marks and alerts all start here, so they cannot disagree about what a value is.
  */
 import { categoryOf } from '../category.ts';
+import { loincCodesOf } from '../codes/standard-codes.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
@@ -69,7 +70,7 @@ export function interpretObservation(
   const written = measuredDateOf(observation, context);
   const local = localMeaningOf(observation, context);
   const measurements = [observation, ...objectsOf(observation['component'])]
-    .filter(hasResult)
+    .filter((part) => hasResult(part) && !isTargetValue(part, observation))
     .flatMap(
       (part) =>
         pressuresIn(part, observation, context, local) ?? interpretPart(part, observation, context, local),
@@ -113,18 +114,23 @@ const DEADLINE = /\b(20\d\d\b|[\d-]{1,5} ?(day|week|month|year)|(day|week|month|
  * Whether a value is a target rather than a measurement. For example, "Target weight after dialysis" has the
  * code of a weight.
  */
-export function isTargetValue(part: JsonObject): boolean {
+export function isTargetValue(part: JsonObject, observation = part): boolean {
+  if (
+    part !== observation &&
+    loincCodesOf(observation['code']).some(isBloodPressurePanel) &&
+    isTargetValue(observation)
+  )
+    return (sourceFlags(part) ?? []).length === 0;
   const name = conceptName(part['code'], 'en');
   if (typeof name !== 'string' || !TARGET.test(name.replaceAll(DEADLINE, '').replaceAll(STATED_TARGET, '')))
     return false;
   // A laboratory also calls the gene that it looks for a target.
-  const isFinding = categoryOf(part) === 'laboratory' && /^\D+$/.test(valueTextOf(part) ?? '');
+  const isFinding = categoryOf(observation) === 'laboratory' && /^\D+$/.test(valueTextOf(part) ?? '');
   return !isFinding && (sourceFlags(part) ?? []).length === 0;
 }
 
 const hasResult = (part: JsonObject): boolean =>
-  Object.keys(part).some((name) => /^(value|interpretation|dataAbsentReason)/.test(name)) &&
-  !isTargetValue(part);
+  Object.keys(part).some((name) => /^(value|interpretation|dataAbsentReason)/.test(name));
 
 const valueTextOf = (part: JsonObject): string | undefined =>
   textOf(

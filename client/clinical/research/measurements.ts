@@ -51,7 +51,7 @@ export const convertObservation: Converter = (observation, context) => {
   const reasons = [
     ...results.flatMap((result) => (typeof result === 'string' ? result : (result.lost ?? []))),
     ...objectsOf(observation['component']).flatMap((part) =>
-      isTargetValue(part) ? ('target' as const) : [],
+      isTargetValue(part, observation) ? ('target' as const) : [],
     ),
   ].filter((reason) => reason !== 'no-value');
   if (kept.length === 0) return reasons[0] ?? 'no-value';

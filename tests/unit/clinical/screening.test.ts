@@ -597,6 +597,13 @@ it.each([
   expect(outcome(result(coded('http://loinc.org', '6301-6', name), [9]))).toBe(expected);
 });
 
+it('tells targets from results among components', () => {
+  const code = coded('http://loinc.org', '85354-9', 'Target blood pressure');
+  expect(outcome({ ...pressure(185, 105), code })).toBe('fine');
+  const component = [part('SARS-CoV-2 Target 1', 'Detected')];
+  expect(outcome(observation({ code: { text: 'PCR' }, component }))).toBe('test, review');
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
