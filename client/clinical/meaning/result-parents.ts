@@ -23,8 +23,9 @@ function indexParents(context: RecordContext): Map<unknown, JsonObject> {
   for (const parent of context.resources)
     for (const contained of objectsOf(parent['contained'])) index.set(contained, parent);
   const olderFirst = context.resources
-    .filter((one) => (one['result'] ?? one['hasMember']) !== undefined)
-    .toSorted((a, b) => Number(context.isSuperseded(b)) - Number(context.isSuperseded(a)));
+    .filter((one) => (one['result'] ?? one['hasMember'] ?? one['contained']) !== undefined)
+    .toSorted((a, b) => Number(context.isSuperseded(b)) - Number(context.isSuperseded(a)))
+    .flatMap((one): JsonObject[] => [one, ...objectsOf(one['contained'])]);
   // A report may also list the members of its panels. Panels are indexed last, so that the panel wins as the
   // nearest parent.
   for (const member of ['result', 'hasMember'])

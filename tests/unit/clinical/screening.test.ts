@@ -604,6 +604,13 @@ it('tells targets from results among components', () => {
   expect(outcome(observation({ code: { text: 'PCR' }, component }))).toBe('test, review');
 });
 
+it('takes the specimen from a contained panel', () => {
+  const panel = observation({ id: 'p', code: { text: 'Urine chemistry' }, hasMember: [{ reference: '#k' }] });
+  const contained = [panel, result('Potassium', [40, 'mmol/L'], { id: 'k' })];
+  const report = { resourceType: 'DiagnosticReport', result: [{ reference: '#p' }], contained };
+  expect(screenRecord(report, contextOf([report])).findings).toEqual([]);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
