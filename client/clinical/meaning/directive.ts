@@ -108,12 +108,18 @@ export function isDirective(resource: Resource): boolean {
       );
     case 'Condition':
       return hasDirectiveCode(code) || isNamed([code], DIRECTIVE_NAME, INSTRUCTION, REFUSAL);
-    case 'Observation':
+    case 'Observation': {
+      // As the result of a test, "DNR" means "do not report".
+      const isTest =
+        (resource['specimen'] ?? resource['referenceRange']) !== undefined && !isNamed([code], RESUSCITATION);
+      const said =
+        isTest && isNamed([valueCodeableConcept], /^(dnr|do not report)$/i)
+          ? [code]
+          : [code, valueCodeableConcept];
       return (
-        hasDirectiveCode([code, valueCodeableConcept]) ||
-        isNamed([code], CODE_STATUS) ||
-        isNamed([code, valueCodeableConcept], DIRECTIVE_NAME, INSTRUCTION)
+        hasDirectiveCode(said) || isNamed([code], CODE_STATUS) || isNamed(said, DIRECTIVE_NAME, INSTRUCTION)
       );
+    }
     default:
       return false;
   }

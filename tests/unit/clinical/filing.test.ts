@@ -19,6 +19,14 @@ const result = (code, more = {}) => of('Observation', { code, valueString: 'x', 
 
 it.each([
   [of('Consent', { scope: coded('adr', '') }), 'directives'],
+  [
+    of('Observation', {
+      code: { text: 'Casts' },
+      valueCodeableConcept: { text: 'DNR' },
+      specimen: { display: 'Urine' },
+    }),
+    undefined,
+  ],
   [result({ text: 'Rai stage' }), undefined],
   [result({ text: 'RAI' }), 'blood-group'],
   ...['Antibody ID', 'Ab screen', 'Anti-Kp(a)'].map((text) => [result({ text }), 'blood-group']),
