@@ -368,10 +368,9 @@ export class RecordSet {
     const { access } = this.caller;
     const identified: string[] = [];
     let { hasUnknownPatient = false } = query;
-    for (const { chained } of query.filters.filter(isSubjectFilter)) {
-      const filter = chained?.get('Patient');
-      const terms = filter?.parameter.kind === 'token' ? filterTerms('Patient', filter) : undefined;
-      if (filter === undefined || terms === undefined) continue;
+    for (const filter of patientChainEnds(query.filters)) {
+      const terms = filter.parameter.kind === 'token' ? filterTerms('Patient', filter) : undefined;
+      if (terms === undefined) continue;
       const charts = await this.searchable(await this.holders(terms), 'person');
       for (const value of filter.values) {
         const filters = [{ ...filter, values: [value] }];
@@ -454,7 +453,8 @@ export class RecordSet {
       const id = key.replace('Patient/', '');
       if (mayBePatient && !lookups.people.has(id)) lookups.people.set(id, await this.#findPerson(id));
       const person = mayBePatient ? lookups.people.get(id) : undefined;
-      isUnknown ||= person === undefined && isSubjectFilter(filter) && (leadsTo ?? 'Patient') === 'Patient';
+      const namesPatient = leadsTo === undefined ? isSubject : leadsTo === 'Patient';
+      isUnknown ||= person === undefined && namesPatient && !isOwnId;
       if (person === undefined || !isSubject) values.push(value);
       if (person !== undefined) {
         values.push(isOwnId ? person.id : `Patient/${person.id}`);
@@ -479,6 +479,17 @@ export class RecordSet {
 
 const isSubjectFilter = ({ parameter, from }: FhirSearchFilter): boolean =>
   from === undefined && (parameter.name === 'patient' || parameter.name === 'subject');
+
+/** The filters that chains of any length apply to a patient. */
+function patientChainEnds(filters: readonly FhirSearchFilter[]): Set<FhirSearchFilter> {
+  const [links, ends] = [new Set(filters), new Set<FhirSearchFilter>()];
+  for (const link of links)
+    for (const [type, rest] of link.chained ?? []) {
+      links.add(rest);
+      if (type === 'Patient' && (isSubjectFilter(link) || link.chained?.size === 1)) ends.add(rest);
+    }
+  return ends;
+}
 
 /**
  * A Patient that is addressed by an alias is returned with the alias as its id, as reads and updates require.

@@ -560,6 +560,16 @@ describe('an answer about a whole record', () => {
       expect(await tagOf(filter), filter).toBe('complete');
   });
 
+  it.each([
+    'Condition?encounter.patient.identifier=Ann',
+    'Coverage?beneficiary.identifier=Ann',
+    'Appointment?actor=Patient/<id>',
+  ])('is complete for %s only if the server serves her', async (search) => {
+    const tagOf = async (address: string) => (await ward.get(address)).body.meta.tag?.[0]?.code;
+    expect(await tagOf(search.replace('<id>', idOf(ward.a)))).toBe('complete');
+    expect(await tagOf(search.replace(/<id>|Ann/, 'nobody'))).toBeUndefined();
+  });
+
   it('includes another patient whom a reference names with a version', async () => {
     const id = idOf(await ward.create(result(ward.a, 'Twin', { focus: [to(`${ward.b}/_history/1`)] })));
     const { body } = await ward.get(`${ward.a}/Observation?_id=${id}&_include=Observation:focus`);
