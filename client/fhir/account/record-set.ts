@@ -348,7 +348,14 @@ export class RecordSet {
     const charts = await this[load](patients, scope);
     if (!isLinked || (named === undefined && !this.isInstitution)) return { query, charts };
     // A chain or an include can lead to another patient, such as the subscriber of a policy.
-    const candidates = [...charts.values()].flatMap(({ byType }) => byType.get(type) ?? []);
+    const sources = [
+      type,
+      ...includes.flatMap(({ source, isRepeated }) => (isRepeated ? source : [])),
+      ...chainSteps(filters).flatMap((step) => (step.rest.chained ? step.type : [])),
+    ];
+    const candidates = [...new Set(sources)].flatMap((source) =>
+      [...charts.values()].flatMap(({ byType }) => byType.get(source) ?? []),
+    );
     const references = new Set(candidates.flatMap(({ resource }) => referencesIn(resource)));
     const related: string[] = [];
     for (const id of [...references].flatMap(
@@ -480,16 +487,31 @@ export class RecordSet {
 const isSubjectFilter = ({ parameter, from }: FhirSearchFilter): boolean =>
   from === undefined && (parameter.name === 'patient' || parameter.name === 'subject');
 
-/** The filters that chains of any length apply to a patient. */
-function patientChainEnds(filters: readonly FhirSearchFilter[]): Set<FhirSearchFilter> {
-  const [links, ends] = [new Set(filters), new Set<FhirSearchFilter>()];
+interface ChainStep {
+  readonly link: FhirSearchFilter;
+  readonly type: string;
+  readonly rest: FhirSearchFilter;
+}
+
+/** Every step of these filters' chains, at any depth. */
+function chainSteps(filters: readonly FhirSearchFilter[]): ChainStep[] {
+  const links = new Set(filters);
+  const steps: ChainStep[] = [];
   for (const link of links)
     for (const [type, rest] of link.chained ?? []) {
       links.add(rest);
-      if (type === 'Patient' && (isSubjectFilter(link) || link.chained?.size === 1)) ends.add(rest);
+      steps.push({ link, type, rest });
     }
-  return ends;
+  return steps;
 }
+
+/** The filters that chains of any length apply to a patient. */
+const patientChainEnds = (filters: readonly FhirSearchFilter[]): Set<FhirSearchFilter> =>
+  new Set(
+    chainSteps(filters)
+      .filter(({ link, type }) => type === 'Patient' && (isSubjectFilter(link) || link.chained?.size === 1))
+      .map(({ rest }) => rest),
+  );
 
 /**
  * A Patient that is addressed by an alias is returned with the alias as its id, as reads and updates require.

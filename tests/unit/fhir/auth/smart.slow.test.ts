@@ -576,6 +576,20 @@ describe('an answer about a whole record', () => {
     expect(body.entry).toHaveLength(2);
   });
 
+  it('follows a second link to another patient', async () => {
+    const member = await ward.create(result(ward.a, 'Donor', { focus: [to(ward.b)] }));
+    await ward.create({
+      ...result(ward.a, 'Match', { result: [to(member)] }),
+      resourceType: 'DiagnosticReport',
+    });
+    const search = `${ward.a}/DiagnosticReport?code:text=Match`;
+    expect(await ward.total(`${search}&result.focus:Patient.given=Ben`)).toBe(1);
+    const { body } = await ward.get(
+      `${search}&_include=DiagnosticReport:result&_include:iterate=Observation:focus`,
+    );
+    expect(body.entry).toHaveLength(3);
+  });
+
   it('summarises every category that the token may read', async () => {
     const patient = { reference: ward.a };
     await ward.create({
