@@ -7,6 +7,7 @@ import {
   isObject,
   isSamePerson,
   isShared,
+  isSharedType,
   isStated,
   mapSubjects,
   markCorrection,
@@ -307,8 +308,8 @@ function createLinker(
       !context.isSomebodyElse(plain, from);
     if (isOwner) return self;
     // Left as it is, the reference would lead to a resource to which a client has given the same id.
-    // A drug with that id may also be in the shared store or in another record.
-    const mayMislead = served.has(plain) || /^(?:Medication|Substance)\//.test(plain);
+    // That resource may also be in the shared store or in another patient's record.
+    const mayMislead = served.has(plain) || isClinicalContent(plain);
     return isSourceId && mayMislead ? `${server ?? UNKNOWN_SERVER}/${reference}` : reference;
   };
   /**
@@ -337,6 +338,13 @@ function createLinker(
       meansOwner(subject, stored) ? { ...subject, reference: self } : subject,
     );
   };
+}
+
+/** Whether a relative reference names a drug or an entry. Clients search by the source's ids of people, places and visits. */
+function isClinicalContent(reference: string): boolean {
+  const { key, type } = parseReference(reference);
+  if (type === undefined || key !== reference || type === 'Patient' || type === 'Encounter') return false;
+  return type === 'Medication' || type === 'Substance' || !isSharedType(type);
 }
 
 const conditionFor = (type: string, { system, value }: JsonObject): string =>

@@ -6,6 +6,23 @@ import { withClientAssignedId } from '../../../client/fhir/write/meta-tags.ts';
 const drug = { resourceType: 'Medication', id: '1', code: { text: 'Warfarin' } };
 
 it.each([
+  ['Observation/5', 'https://unknown-source.invalid/'],
+  ['Condition/5', 'https://unknown-source.invalid/'],
+  ['Encounter/5', ''],
+  ['Practitioner/5', ''],
+  ['#5', ''],
+])('serves the missing target %s of an import under "%s"', (reference, prefix) => {
+  const resource = withOrigin(
+    { resourceType: 'ServiceRequest', supportingInfo: [{ reference }] },
+    { file: 'b.json' },
+  );
+  const { byKey } = unprovenChartView('a'.repeat(64), [{ id: 'r', versions: [{ resource, timeMs: 1 }] }]);
+  expect(byKey.get('ServiceRequest/r')!.resource['supportingInfo']).toEqual([
+    { reference: prefix + reference },
+  ]);
+});
+
+it.each([
   ['its own file', 'Medication/1', true, withOrigin(drug, { file: 'b.json' })],
   ['another file', 'Medication/1', false, withOrigin(drug, { file: 'a.json' })],
   ['another file', 'urn:uuid:1', false, withOrigin(drug, { file: 'a.json' })],
