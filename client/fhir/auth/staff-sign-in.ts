@@ -207,11 +207,13 @@ export class StaffSignIn {
 }
 
 function refusalText(reason: string): string {
+  if (['no_rule', 'receptionist'].includes(reason))
+    return 'Your account does not have access to this server. Ask your IT service desk for access.';
   if (['no_auth_time', 'old_auth_time'].includes(reason))
     return `The hospital’s sign-in service did not confirm a new sign-in (${reason}). If this happens again, tell your IT service desk.`;
   return reason === 'too_many_groups'
     ? `You are in too many groups for the hospital’s sign-in service to list them (${reason}). Ask your IT service desk to use app roles for this server.`
-    : 'Your account does not have access to this server. Ask your IT service desk for access.';
+    : `The sign-in was cancelled, or the hospital’s sign-in service refused it (${reason}). If this happens again, tell your IT service desk.`;
 }
 
 export const staffHome = ({ publicBase }: FhirRequest): string => `${publicBase}/${AUTH_PATHS.staff}`;

@@ -165,6 +165,15 @@ describe('staff sign-in', () => {
     expect((await page.text()).match(/MOSS[^<]*/g)).toEqual(['MOSS, 1980-01-01, M-2']);
   });
 
+  it('does not send a user who cancelled at the provider to ask for access', async () => {
+    const browser = new CookieJar();
+    const state = locationOf(await browser.fetch(smart.home)).searchParams.get('state') ?? '';
+    const query = new URLSearchParams({ error: 'access_denied', state, iss: smart.provider.issuer });
+    expect(await (await browser.fetch(`${smart.base}/auth/callback?${query}`)).text()).toContain(
+      'was cancelled',
+    );
+  });
+
   it('shows a page if the node is down during a sign-in', async () => {
     vi.spyOn(receptionists, 'has').mockImplementationOnce(() => {
       throw new ClientError('unreachable');
