@@ -1,5 +1,6 @@
 import { MINUTE_MS } from '#base';
 import { textOf } from '#client/clinical';
+import { ClientError } from '#client/sdk';
 import { OpenIdError, type ProviderSession } from '#node/api/openid.ts';
 import { FhirError } from '../fhir-error.ts';
 import { matchingRules } from './access-rules.ts';
@@ -19,7 +20,7 @@ export interface OpenIdInit {
   readonly isReceptionist?: (subject: string) => Promise<boolean>;
   /** Receives lines for the security log. */
   onEvent(line: {
-    readonly event: 'signed-in' | 'sign-in-refused' | 'locked-out' | 'provider-failure';
+    readonly event: 'signed-in' | 'sign-in-refused' | 'locked-out' | 'provider-failure' | 'node-failure';
     readonly subject?: string;
     readonly reason?: string;
   }): void;
@@ -36,6 +37,7 @@ export class StaffIdentity {
   #confirmedMs = Date.now();
   #retryMs = 0;
   #checking: Promise<void> | undefined;
+  #isNodeAtFault = false;
   #isLockedOut = false;
 
   constructor(init: OpenIdInit, session: ProviderSession) {
@@ -57,7 +59,9 @@ export class StaffIdentity {
     await this.#checkIfDue();
     if (this.#isLockedOut) return false;
     if (this.#isFresh) return true;
-    const diagnostics = 'The hospital’s sign-in service is not answering. Try again shortly.';
+    const diagnostics = this.#isNodeAtFault
+      ? 'This server cannot reach the network to confirm your access. Try again shortly.'
+      : 'The hospital’s sign-in service is not answering. Try again shortly.';
     throw new FhirError(503, { code: 'transient', diagnostics }, { 'retry-after': String(RETRY_MS / 1000) });
   }
 
@@ -96,6 +100,9 @@ export class StaffIdentity {
     } catch (error) {
       if (error instanceof OpenIdError && error.code === 'refused') return this.#lockOut(error.reason);
       this.#retryMs = Date.now() + RETRY_MS;
+      this.#isNodeAtFault = error instanceof ClientError;
+      if (error instanceof ClientError)
+        return this.#init.onEvent({ event: 'node-failure', reason: error.code });
       this.#init.onEvent({
         event: 'provider-failure',
         reason: error instanceof OpenIdError ? error.reason : 'internal',

@@ -146,6 +146,25 @@ describe('the settings', () => {
     expect(identity.poll()).toBe(false);
   });
 
+  it('does not blame the provider for an outage of the node', async () => {
+    onTestFinished(() => void vi.useRealTimers());
+    const session = { subject: 'ana', claims: {}, recheck: () => Promise.resolve() };
+    const settings = parseOpenIdSettings(example('fhir-openid'));
+    const onEvent = vi.fn<() => void>();
+    const identity = new StaffIdentity(
+      {
+        settings,
+        clientSecret: '',
+        onEvent,
+        isReceptionist: () => Promise.reject(new ClientError('unreachable')),
+      },
+      session as unknown as ProviderSession,
+    );
+    vi.setSystemTime(Date.now() + 300_000);
+    await expect(identity.confirm()).rejects.toThrow('cannot reach the network');
+    expect(onEvent).toHaveBeenCalledWith({ event: 'node-failure', reason: 'unreachable' });
+  });
+
   it('accepts the example settings', () => {
     expect(parseOpenIdSettings(example('fhir-openid')).recheck_seconds).toBe(60);
     expect(parseRegisteredClients(example('fhir-clients')).at(-1)?.permissions).toEqual(['launch']);
