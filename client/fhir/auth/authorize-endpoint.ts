@@ -157,12 +157,15 @@ export class AuthorizeEndpoint {
     const search = form.get('search') ?? '';
     try {
       const patients = await lookup.byNumberOrName(search);
+      const miss = lookup.isIncomplete
+        ? 'No match was found, but some records could not be searched.'
+        : 'No match was found among your patients.';
       const isMiss = (form.has('search') || form.has('patient')) && patients.length === 0;
       return approvalPage({
         ...page,
         search,
         patients,
-        problem: isMiss ? 'No match was found among your patients.' : undefined,
+        problem: isMiss ? miss : undefined,
       });
     } catch (error) {
       if (!(error instanceof FhirError)) throw error;

@@ -32,6 +32,8 @@ export interface RecordSource {
  * apply.
  */
 export class PatientLookup {
+  /** Whether a search so far has left out some records. */
+  isIncomplete = false;
   readonly #records: RecordSource;
   readonly #request: FhirRequest;
 
@@ -81,6 +83,7 @@ export class PatientLookup {
     );
     query.set('_count', String(CHOICES_MAX));
     const { resource: bundle } = await this.#records.answer({ ...this.#request, path: type, query });
+    this.isIncomplete ||= objectsOf(at(bundle, 'meta', 'tag')).some(({ code }) => code === 'incomplete');
     if (Number(at(bundle, 'total')) > CHOICES_MAX)
       throw fhirError(422, 'too-costly', 'Too many patients match. Enter the number or the full name.');
     return objectsOf(at(bundle, 'entry'))

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { decodeJwt, exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { FhirRouter } from '#client/fhir';
 import { ClientError } from '#client/sdk';
 import { CookieJar, locationOf, signInAtProvider } from '../../../support/openid.ts';
 import { until } from '../../../until.ts';
@@ -172,6 +173,14 @@ describe('staff sign-in', () => {
     expect(await (await browser.fetch(`${smart.base}/auth/callback?${query}`)).text()).toContain(
       'was cancelled',
     );
+  });
+
+  it('says if the search for a patient was incomplete', async () => {
+    const resource = { resourceType: 'Bundle', total: 0, meta: { tag: [{ code: 'incomplete' }] } };
+    const spy = vi.spyOn(FhirRouter.prototype, 'answer').mockResolvedValue({ status: 200, resource });
+    onTestFinished(() => spy.mockRestore());
+    const page = await submit(doctor, smart.authorizeUrl('patient/*.rs'), { search: 'Ann' });
+    expect(await page.text()).toContain('some records could not be searched');
   });
 
   it('shows a page if the node is down during a sign-in', async () => {
