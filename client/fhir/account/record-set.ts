@@ -485,7 +485,7 @@ export class RecordSet {
 }
 
 const isSubjectFilter = ({ parameter, from }: FhirSearchFilter): boolean =>
-  from === undefined && (parameter.name === 'patient' || parameter.name === 'subject');
+  from === undefined && ['patient', 'subject', 'beneficiary'].includes(parameter.name);
 
 interface ChainStep {
   readonly link: FhirSearchFilter;
