@@ -2,7 +2,8 @@
 import { isPlausible } from '../measurement/plausibility.ts';
 import type { Measurement } from '../measurement/interpret.ts';
 import { convertValue } from '../laboratory/known-tests.ts';
-import { at, numberOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { decimalOf } from '../datatypes/decimal.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { decodeSamples, OFFSETS, type TimedSample } from '../vitals/sampled-data.ts';
 import { codeList, fhirConcept, hl7Concept, isKnown, readConcept } from './codes.ts';
 import { exportedDate, GROUPED_AGE, type DateRule } from './dates.ts';
@@ -171,7 +172,7 @@ function sampledData(
   unit: string,
   dates: DateRule,
 ): JsonObject {
-  const period = numberOf(source['period']) ?? 1;
+  const period = decimalOf(source['period']) ?? 1;
   const isUneven = objectsOf(source['extension']).some(({ url }) => url === OFFSETS);
   const slots: (string | number | undefined)[] = [];
   for (const [i, { timeMs, value, bound }] of samples.entries())

@@ -1,4 +1,5 @@
-import { isObject, numberOf, objectsOf, textOf } from '../resource.ts';
+import { decimalOf } from '../datatypes/decimal.ts';
+import { isObject, objectsOf, textOf } from '../resource.ts';
 import { UCUM, type VitalSign } from '../codes/vital-sign-codes.ts';
 
 /** FHIR R5's `SampledData.offsets`, as an R4 cross-version extension. */
@@ -69,17 +70,17 @@ export interface TimedSample {
  */
 export function decodeSamples(startMs: number, sampled: unknown): TimedSample[] {
   if (!isObject(sampled) || sampled['dimensions'] !== 1) return [];
-  const period = numberOf(sampled['period']);
+  const period = decimalOf(sampled['period']);
   const data = textOf(sampled['data']);
   if (period === undefined || !(period > 0) || data === undefined) return [];
   const parts = data.trim().split(/\s+/, SAMPLES_MAX + 1);
   if (parts.length > SAMPLES_MAX) return [];
-  const factor = numberOf(sampled['factor']) ?? 1;
-  const origin = isObject(sampled['origin']) ? (numberOf(sampled['origin']['value']) ?? 0) : 0;
+  const factor = decimalOf(sampled['factor']) ?? 1;
+  const origin = isObject(sampled['origin']) ? (decimalOf(sampled['origin']['value']) ?? 0) : 0;
   const offsets = offsetsOf(sampled);
   const limits = {
-    L: ['<', numberOf(sampled['lowerLimit'])],
-    U: ['>', numberOf(sampled['upperLimit'])],
+    L: ['<', decimalOf(sampled['lowerLimit'])],
+    U: ['>', decimalOf(sampled['upperLimit'])],
   } as const;
   return parts.flatMap((text, i): TimedSample[] => {
     const timeMs = startMs + (offsets?.[i] ?? i * period);

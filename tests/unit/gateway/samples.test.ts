@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { nobleBackend, sha256 } from '#crypto';
-import { decodeSamples, encodeSamples, vitalSignOf } from '#client/clinical';
+import { decodeSamples, encodeSamples, parseJsonKeepingDecimals, vitalSignOf } from '#client/clinical';
 import {
   DiskCipher,
   EnrolmentQueue,
@@ -63,6 +63,16 @@ describe('SampledData', () => {
     const id = new Uint8Array(32);
     const observation = streamObservation({ kind: 'day', stream, samples, covers: [], amends: null }, id, id);
     expect(observation).toMatchObject({ valueSampledData });
+  });
+
+  it.each([
+    ['"period": 1000.0, "data": "38"', [38]],
+    ['"period": 1, "factor": 0.10, "data": "380"', [38]],
+    ['"period": 1, "origin": { "value": 36.0 }, "data": "2"', [38]],
+    ['"period": 1, "lowerLimit": 2.0, "upperLimit": 22.0, "data": "L U"', [2, 22]],
+  ])('reads the stored decimals in %s', (members, values) => {
+    const sampled = parseJsonKeepingDecimals(`{ "dimensions": 1, ${members} }`);
+    expect(decodeSamples(0, sampled).map(({ value }) => value)).toEqual(values);
   });
 
   it('puts per-second samples with gaps on a grid, and takes at most 0.4 MB per day', () => {
