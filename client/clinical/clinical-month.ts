@@ -100,8 +100,6 @@ export function clinicalMonthAsWritten(resource: unknown): string {
  * The clinical date as written, or '' if there is none. A year-only date is returned as it is, because the
  * fallback fields hold the dates of other events.
  */
-export const clinicalDateOf = (resource: unknown): string => dateAsWritten(toR4(resource));
-
 function dateAsWritten(resource: unknown): string {
   const paths = lookupOwn(DATES, resourceTypeOf(resource)) ?? OTHERWISE;
   for (const path of paths) {
@@ -117,11 +115,16 @@ function dateAsWritten(resource: unknown): string {
  * reaches back so far is sure to cover it.
  */
 export function eventMonthOf(input: unknown, nowMs: number): string {
-  const resource = toR4(input);
-  const date = dateAsWritten(resource) || (originOf(resource).date ?? latestDateIn(resource, nowMs));
+  const date = eventDateOf(input, nowMs);
   const [, year, month = '01'] = LOOSE_DATE.exec(date) ?? [];
   const exact = clinicalMonthAsWritten({ date });
   return exact === PERIOD_ALL && year !== undefined ? `${year}-${month}` : exact;
+}
+
+/** The date from which `eventMonthOf` takes its month, or '' if there is none. */
+export function eventDateOf(input: unknown, nowMs: number): string {
+  const resource = toR4(input);
+  return dateAsWritten(resource) || (originOf(resource).date ?? latestDateIn(resource, nowMs));
 }
 
 const LOOSE_DATE = /^((?:19|20)\d\d)(?:$|[-/]?(0[1-9]|1[0-2]))/;

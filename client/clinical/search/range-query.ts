@@ -1,4 +1,5 @@
-import { clinicalDateOf } from '../clinical-month.ts';
+import { eventDateOf } from '../clinical-month.ts';
+import { at, textOf } from '../resource.ts';
 import { isInRange, rangeKeywordsOf } from './numeric-buckets.ts';
 import { isQueryDate, splitQuery } from './query-dates.ts';
 import { measuredSignOf } from '../codes/units.ts';
@@ -44,7 +45,7 @@ export function isInRangesOf(query: string | readonly string[], resource: unknow
     .flatMap(splitQuery)
     .every((part) =>
       isQueryDate(part)
-        ? clinicalDateOf(resource).startsWith(part)
+        ? (textOf(at(resource, 'sent')) ?? eventDateOf(resource, Date.now())).startsWith(part)
         : rangeKeywordsOf(part) === undefined || isInRange(part, resource),
     );
 }

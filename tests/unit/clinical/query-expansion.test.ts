@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   addedSearchNames,
+  isInRangesOf,
   parseLooseQuery,
   searchTermsOf,
   similarWords,
@@ -81,6 +82,15 @@ it.each([
   ['March 12, 2026', '2026-03-12'],
   ['INR Mar 2nd 2026', '2026-03-02'],
 ])('reads the date in "%s"', (query, date) => expect(parseLooseQuery(query).required).toEqual([date]));
+
+it.each([
+  { resourceType: 'Communication', sent: '2020-03-12T10:00:00Z', received: '2020-03-13T10:00:00Z' },
+  { resourceType: 'Consent', dateTime: '2020-03-12' },
+  { resourceType: 'NutritionOrder', dateTime: '2020-03-12' },
+])('finds a $resourceType by the date under which it is filed', (resource) => {
+  const queries = ['March 2020', '12 March 2020', '13 March 2020'];
+  expect(queries.map((query) => isInRangesOf(query, resource))).toEqual([true, true, false]);
+});
 
 it('searches for either of two codes', () => {
   expect(parseLooseQuery('icd-10:I10 or icd-10:I11')).toMatchObject({
