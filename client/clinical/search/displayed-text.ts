@@ -91,12 +91,19 @@ export function filePassages({ kind, contentType: type, content }: DisplayedFile
   const text = cda?.text ?? attachedText(type.replace(/^[^;]*/, 'text/plain'), content['data']);
   // The file is binary, or in an encoding that it does not declare.
   if (text.includes('\0')) return [];
-  const passages =
-    cda === undefined && /html|xml/i.test(type)
-      ? rowsOf(text)
-      : withHeadings(text.replaceAll(/\r\n?/g, '\n'));
+  const isMarkup = cda === undefined && /html|xml/i.test(type);
+  const passages = withHeadings(isMarkup ? plainLayout(text) : text.replaceAll(/\r\n?/g, '\n'));
   return passages.map((one) => one.replaceAll(BASE64_RUN, '')).filter((one) => one.trim() !== '');
 }
+
+/** Lays out markup like an imported CDA document, so that a line stays with the heading or negation above it. */
+const plainLayout = (markup: string): string =>
+  narrativeRows(markup)
+    .map((row) =>
+      row.cells.length > 1 ? `| ${rowText(row)} |` : `${row.style === 'title' ? '\n' : ''}${rowText(row)}`,
+    )
+    .join('\n')
+    .trim();
 
 /** Repeats a table's heading before each row, because "Stroke" under "Family history" is no diagnosis. */
 function withHeadings(text: string): string[] {
@@ -135,7 +142,7 @@ export function displayedPassages(resource: Resource, context: RecordContext): P
     // An imported CDA document has its text twice.
     ...files.filter(({ kind }) => kind !== 'xml' || !hasPlainText).flatMap(filePassages),
     ...sectionPassages(resource),
-    ...(isShortened(resource, shown) ? rowsOf(divOf(resource)) : []),
+    ...(isShortened(resource, shown) ? withHeadings(plainLayout(divOf(resource))) : []),
     ...shown,
     ...quotesOf(resource, context),
     ...bundled(resource).flatMap((one) => displayedPassages(...one)),

@@ -109,6 +109,15 @@ describe('the sentence of a match', () => {
     expect(sentencesIn([texts.join('\n\n')], 'DVT')).toEqual(sentences);
   });
 
+  it.each([
+    ['<p>No evidence of<br>stroke</p>', 'No evidence of *stroke*'],
+    ['<p>Ruled out:</p><ul><li>Gout</li><li>Stroke</li></ul>', 'Ruled out: / Gout / *Stroke*'],
+    ['<p>Well</p><h2>Family history</h2><p>Stroke</p>', 'Family history / *Stroke*'],
+    ['<h2>Family history</h2><table><tr><td>Stroke<td>1999</table>', 'Family history: *Stroke* | 1999'],
+  ])('keeps what qualifies the word in the HTML %s', (html, sentence) => {
+    expect(shown(letter(html, 'text/html'), 'stroke')).toEqual([sentence]);
+  });
+
   it('is found beyond the part of a letter or a narrative that is displayed', () => {
     const long = 'Nothing happened. '.repeat(400);
     const div = `<div><p>${long}</p><p>No <b>stroke</b></p></div>`;
