@@ -51,6 +51,7 @@ const SECTION_DEPTH_MAX = 6;
 const OUR_REMARK = /^\((?:This part has no text|The document (?:is|inside)) ?[^\n]*\)$/gm;
 /** A short line that begins a paragraph, and the table below it, as the import of a CDA document writes them. */
 const HEADED_TABLE = /(?<=^|\n\n)([^|\n]{1,60}(?:\n\|[^\n]*)+)/;
+const BREAK_IN_SENTENCE = /<br\s*\/?>(?=\s*\p{Ll})/gu;
 const BASE64_RUN = /[A-Za-z\d+/=]{200,}/g;
 
 export function displayedFiles(resource: Resource, context: RecordContext): DisplayedFile[] {
@@ -168,7 +169,8 @@ function withRecordedWords(resource: Resource): (phrase: Phrase) => Phrase {
 }
 
 const divOf = ({ text }: JsonObject): string => textOf(at(text, 'div')) ?? '';
-const rowsOf = (markup: string): string[] => narrativeRows(markup).map((row) => rowText(row));
+const rowsOf = (markup: string): string[] =>
+  narrativeRows(markup.replaceAll(BREAK_IN_SENTENCE, ' / ')).map((row) => rowText(row));
 
 /** Whether the display shows only the beginning of the resource's narrative. */
 function isShortened({ text }: JsonObject, shown: Phrase): boolean {
@@ -177,13 +179,12 @@ function isShortened({ text }: JsonObject, shown: Phrase): boolean {
 }
 
 /** The display shows a section's narrative while its entries are unopened, so the search covers it in any case. */
-function sectionPassages(parent: JsonObject, depth = 0): Phrase[] {
-  return objectsOf(depth > SECTION_DEPTH_MAX ? [] : parent['section']).flatMap((section) => [
-    ...(isMachineNarrative(divOf(section)) ? [] : rowsOf(divOf(section))).map((row) =>
-      joinPhrases([textOf(section['title']), row], ': '),
-    ),
-    ...sectionPassages(section, depth + 1),
-  ]);
+function sectionPassages(parent: JsonObject, above: readonly string[] = []): Phrase[] {
+  return objectsOf(above.length > SECTION_DEPTH_MAX ? [] : parent['section']).flatMap((section) => {
+    const titles = [...above, textOf(section['title']) ?? ''];
+    const rows = isMachineNarrative(divOf(section)) ? [] : rowsOf(divOf(section));
+    return [...rows.map((row) => joinPhrases([...titles, row], ': ')), ...sectionPassages(section, titles)];
+  });
 }
 
 /** The key information also quotes a document's coded substances and contained entries. */

@@ -118,6 +118,18 @@ describe('the sentence of a match', () => {
     expect(shown(letter(html, 'text/html'), 'stroke')).toEqual([sentence]);
   });
 
+  it.each([
+    ['Stroke', '*Stroke*'],
+    ['No known<br/>stroke', 'No known / *stroke*'],
+  ])('keeps the headings above “%s” in a subsection', (html, sentence) => {
+    const inner = { title: 'Neurological', text: { div: `<div>${html}</div>` } };
+    const document = {
+      resourceType: 'Composition',
+      section: [{ title: 'Family history', section: [inner] }],
+    };
+    expect(shown(document, 'stroke')[0]).toBe(`Family history: Neurological: ${sentence}`);
+  });
+
   it('is found beyond the part of a letter or a narrative that is displayed', () => {
     const long = 'Nothing happened. '.repeat(400);
     const div = `<div><p>${long}</p><p>No <b>stroke</b></p></div>`;
