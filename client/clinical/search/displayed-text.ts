@@ -43,6 +43,8 @@ export interface DisplayedFile {
   readonly size: number;
   /** How much of its text the entry itself lists as words, if it does. */
   readonly indexed: TextCoverage | undefined;
+  /** Whether it is the XML form of a document whose text is at hand too, as after the import of a CDA document. */
+  readonly isCopy?: boolean;
 }
 
 const COVERAGES = ['all', 'part', 'none', 'unread'] as const;
@@ -75,7 +77,13 @@ export function displayedFiles(resource: Resource, context: RecordContext): Disp
         indexed: i === 0 ? indexed : undefined,
       };
     });
-  return [...own, ...bundled(resource).flatMap((one) => displayedFiles(...one))];
+  const hasPlainForm =
+    resource.resourceType === 'DocumentReference' &&
+    own.some(({ kind, content }) => kind === 'text' && content !== undefined);
+  return [
+    ...own.map((file) => ({ ...file, isCopy: hasPlainForm && file.kind === 'xml' })),
+    ...bundled(resource).flatMap((one) => displayedFiles(...one)),
+  ];
 }
 
 function kindOf(file: JsonObject): DisplayedFile['kind'] {
@@ -122,7 +130,6 @@ export function displayedPassages(resource: Resource, context: RecordContext): P
   if (isOriginal(resource)) return segmentsOf(resource);
   const display = displayResource(resource, context);
   const files = displayedFiles(resource, context);
-  const hasPlainText = files.some(({ kind, content }) => kind === 'text' && content !== undefined);
   const recorded = withRecordedWords(resource);
   const shown = [
     headPhrase({
@@ -140,8 +147,7 @@ export function displayedPassages(resource: Resource, context: RecordContext): P
   ];
   const typeName = resourceTypeText(resource);
   return [
-    // An imported CDA document has its text twice.
-    ...files.filter(({ kind }) => kind !== 'xml' || !hasPlainText).flatMap(filePassages),
+    ...files.filter(({ isCopy }) => !isCopy).flatMap(filePassages),
     ...sectionPassages(resource),
     ...(isShortened(resource, shown) ? withHeadings(plainLayout(divOf(resource))) : []),
     ...shown,

@@ -130,6 +130,13 @@ describe('the sentence of a match', () => {
     expect(shown(document, 'stroke')[0]).toBe(`Family history: Neurological: ${sentence}`);
   });
 
+  it('is found in an XML file beside a covering note', () => {
+    const payload = [letter('See attached'), letter('<report>Old stroke</report>', 'application/xml')].map(
+      ({ content }) => ({ contentAttachment: content[0]?.attachment }),
+    );
+    expect(shown({ resourceType: 'Communication', payload }, 'stroke')).toEqual(['Old *stroke*']);
+  });
+
   it('is found beyond the part of a letter or a narrative that is displayed', () => {
     const long = 'Nothing happened. '.repeat(400);
     const div = `<div><p>${long}</p><p>No <b>stroke</b></p></div>`;

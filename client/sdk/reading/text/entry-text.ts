@@ -81,10 +81,9 @@ export async function readEntryText(record: OpenedRecord, context: RecordContext
   const files = displayedFiles(resource, context);
   const pdfs = await readPdfs(files);
   const passages = [...pdfs.flatMap(({ pages }) => pages), ...displayedPassages(resource, context)];
-  const hasPlainText = files.some(({ kind, content }) => kind === 'text' && content !== undefined);
   const unread = files.flatMap((file, i) => {
     const { title, kind, content, reference, indexed } = file;
-    const isRead = (): boolean => (kind === 'xml' && hasPlainText) || filePassages(file).length > 0;
+    const isRead = (): boolean => file.isCopy === true || filePassages(file).length > 0;
     const coverage = indexed ?? (isRead() ? 'all' : pdfs[i]?.coverage);
     const isAbsent = content === undefined && reference !== undefined && kind !== 'other' && !indexed;
     return coverage === 'all' ? [] : { title, isPartly: coverage === 'part', isAbsent };
