@@ -102,7 +102,7 @@ export function parseLooseQuery(query: string): LooseQuery {
   if (monthsOfYear(query)) return { ...read, required: [query] };
   const unknown = splitQueryWords(query).words;
   // In "vitamin K" or "penicillin K", the letter is not a test.
-  const isLetterAlone = wordsOf(query).every((word) => weightOf(word) < WEIGHTS.subject);
+  const isLetterAlone = tokens.flatMap(wordsOf).every((word) => weightOf(word) < WEIGHTS.subject);
   const found: (QueryPart | 'or')[] = [];
   const run: string[] = [];
   const endRun = (): void => {

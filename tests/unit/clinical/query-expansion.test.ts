@@ -92,6 +92,10 @@ it.each([
   expect(queries.map((query) => isInRangesOf(query, resource))).toEqual([true, true, false]);
 });
 
+it.each(['K 2026-03', 'K March 2026'])('reads potassium in "%s"', (query) => {
+  expect(parseLooseQuery(query).spelledOut).toEqual(['Potassium']);
+});
+
 it('searches for either of two codes', () => {
   expect(parseLooseQuery('icd-10:I10 or icd-10:I11')).toMatchObject({
     required: [],
