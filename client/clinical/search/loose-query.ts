@@ -123,7 +123,11 @@ export function parseLooseQuery(query: string): LooseQuery {
     else if (wordsOf(typed).length > 0) {
       run.push(...wordsOf(typed));
       read.ignored.push(...(typed.match(/[<>=≤≥]+-?\d[\d.,]*/g) ?? []));
-    } else if (/[\p{L}\p{N}]/u.test(typed) && !/\p{L}{2}/u.test(typed)) read.ignored.push(typed);
+    } else if (/[\p{L}\p{N}]/u.test(typed) && !/\p{L}{2}/u.test(typed)) {
+      read.ignored.push(typed);
+      // In "type 1 or 2 diabetes", the "or" does not join the words.
+      if (OR.test(tokens[0] ?? '') && /^(?:\p{L}|[\d.]+)$/u.test(tokens[1] ?? '')) tokens.shift();
+    }
   }
   endRun();
   return { ...read, parts: joinAlternatives(found) };

@@ -96,6 +96,14 @@ it.each(['K 2026-03', 'K March 2026'])('reads potassium in "%s"', (query) => {
   expect(parseLooseQuery(query).spelledOut).toEqual(['Potassium']);
 });
 
+it.each([
+  ['hepatitis A or B vaccine', ['hepatitis', 'vaccine']],
+  ['type 1 or 2 diabetes', ['type', 'diabetes']],
+  ['vitamin D or calcium', ['vitamin / calcium']],
+])('joins only the alternatives in "%s"', (query, parts) => {
+  expect(parseLooseQuery(query).parts.map(({ typed }) => typed)).toEqual(parts);
+});
+
 it('searches for either of two codes', () => {
   expect(parseLooseQuery('icd-10:I10 or icd-10:I11')).toMatchObject({
     required: [],
