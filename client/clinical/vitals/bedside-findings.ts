@@ -71,6 +71,11 @@ export function oxygenTherapyIn(part: JsonObject): OxygenTherapy | undefined {
     (['oxygen', 'air'] as const).find((one) => some.includes(BEDSIDE_CODES[one][0]));
   const answer = named(answersOf(part));
   if (answer !== undefined) return answer;
+  if (codes.includes(BEDSIDE_CODES.therapy[0])) {
+    const said = [String(part['valueBoolean']), ...answersOf(part)];
+    if (said.some((one) => /^(?:true|yes|(?:(?:patient )?on )?oxygen)$/.test(one))) return 'oxygen';
+    if (said.some((one) => /^(?:false|no|(?:(?:breathing )?room )?air)$/.test(one))) return 'air';
+  }
   const amount = decimalOf(at(part, 'valueQuantity', 'value'));
   const finding = named(codes);
   if (amount !== undefined) {
