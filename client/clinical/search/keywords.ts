@@ -19,7 +19,9 @@ export const KEYWORDS_MAX = 64;
  * Marks an Observation whose flags and buckets come from today's tables; readers check the others themselves. Raise the
  * number when a table gains a code, unit or limit.
  */
-export const INDEXED_KEYWORD = 'index:1';
+export const INDEXED_KEYWORD = 'index:2';
+/** The marker of release 0.6.0, whose charts would otherwise open every new Observation that has no buckets. */
+const EARLIER_INDEXED_KEYWORD = 'index:1';
 const DEPTH_MAX = 16;
 const WORDS_BESIDE_SAMPLES = 8;
 
@@ -173,6 +175,7 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
   const max = Math.min(context.keywordsMax ?? KEYWORDS_MAX, KEYWORDS_MAX);
   const room = max - named.length - Math.min(texts.length, WORDS_BESIDE_SAMPLES);
   const buckets = bucketKeywords(resource, display, room);
+  if (type === 'Observation' && buckets.length === 0) buckets.push(EARLIER_INDEXED_KEYWORD);
   // The marker follows the buckets, so it is lost if any of them is. Samples have no room to spare for it.
   if (type === 'Observation' && !buckets.some((one) => one.startsWith('span:')))
     buckets.push(INDEXED_KEYWORD);

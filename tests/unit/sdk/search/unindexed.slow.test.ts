@@ -44,6 +44,10 @@ const STORED = [
   }),
   observation('below', part(LOINC, '15074-8', 2.2, 'mmol/L', { comparator: '<' }), 'laboratory'),
   observation('potassium', part(SNOMED, '1000651000000109', 7, 'mmol/L'), 'laboratory'),
+  observation('comatose', {
+    code: { coding: [{ system: LOINC, code: '80288-4', display: 'Level of consciousness' }] },
+    valueString: 'Comatose',
+  }),
   // Its values need more tags than a record has.
   observation('panel', {
     code: { text: 'Ward round' },
@@ -97,6 +101,7 @@ describe.each([...INSTALLED_RELEASES, 'today'] as const)('values written by the 
     ['spo2', 'panel saturation'],
     ['pulse high', 'bpm monitor named plain snomed'],
     ['loinc:2823-3', 'potassium'],
+    ['consciousness critical', 'comatose'],
     ['potassium critical', 'potassium'],
   ])('are found by %s, for the patient and for a delegate', async (text, ids) => {
     for (const chart of [clinic.maria.chart(), clinic.bob.chart({ grant })])
@@ -148,5 +153,5 @@ it('is incomplete until it has checked every value that a program stored under i
 
 it('raises the number of the index marker whenever the vital signs or the limits change', () => {
   const tables = toHex(sha256(utf8(JSON.stringify([MEASURED, URGENT_MEASURES])))).slice(0, 8);
-  expect([INDEXED_KEYWORD, tables]).toEqual(['index:1', 'ec62551d']);
+  expect([INDEXED_KEYWORD, tables]).toEqual(['index:2', 'ec62551d']);
 });
