@@ -18,6 +18,9 @@ export interface Test {
 
 const VARIANT_OF = inverted(ANALYTE_VARIANTS);
 
+/** Whether a code has the limits of a common test, but values that cannot be compared with that test's. */
+export const isVariantCode = (loinc: string): boolean => VARIANT_OF.has(loinc);
+
 export function testOfCode(loinc: string): Test {
   const plain = VARIANT_OF.get(loinc);
   if (plain !== undefined) return { ...testOfCode(plain), sign: undefined };

@@ -1,6 +1,7 @@
 /** Converts Observations. Their tests, dates, units and doubts are the ones that the chart shows. */
 import { gatewayQualityFlags } from '../measurement/plausibility.ts';
 import { analyteCode } from '../laboratory/analytes.ts';
+import { isVariantCode, testOfCode } from '../laboratory/known-tests.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
 import { identifyTest, testIdentity } from '../meaning/test-identity.ts';
 import { isTargetValue } from '../measurement/interpret.ts';
@@ -119,7 +120,12 @@ function withoutRepeats(all: readonly ScreenedMeasurement[], observation: JsonOb
 }
 
 /** The test's published codes, LOINC first. Without any, the LOINC code that the chart finds for it. */
-function readTest(part: JsonObject, observation: JsonObject, chart: RecordContext, unit = ''): Concept {
+function readTest(
+  part: JsonObject,
+  observation: JsonObject,
+  chart: RecordContext,
+  unit = '',
+): Concept & { readonly variant: string | undefined } {
   const {
     test: named,
     loinc,
@@ -133,7 +139,14 @@ function readTest(part: JsonObject, observation: JsonObject, chart: RecordContex
   const codes = own.length > 0 ? own : publishedCodes({ coding: { system: LOINC, code: found } });
   const name =
     codes.map(codeName).find((one) => one !== undefined) ?? test?.analyte?.name ?? test?.sign?.display;
-  return { codes, name: codes.length > 0 ? name : undefined };
+  const variant = isVariantCode(loinc ?? '') ? loinc : undefined;
+  return { codes, name: codes.length > 0 ? name : undefined, variant };
+}
+
+/** A test's own `code` is that of its limits, which adjusted calcium shares with total calcium. */
+function standardCodeOf({ test }: ScreenedMeasurement): string | undefined {
+  if (test?.analyte === undefined || test.analyte === testOfCode(test.code).analyte) return test?.code;
+  return analyteCode(test.analyte, test.unit ?? '') ?? test.analyte.codes[0];
 }
 
 function convertPart(
@@ -157,7 +170,8 @@ function convertPart(
 
   const yearsAgo = new Date(chart.nowMs).getUTCFullYear() - new Date(timeMs ?? chart.nowMs).getUTCFullYear();
   const isAge = test.codes.some(({ code }) => AGES.has(code));
-  const value = convertResult(one, { observation, dates, isAge, yearsAgo });
+  const standardCode = test.variant ?? standardCodeOf(one);
+  const value = convertResult(one, { observation, dates, isAge, yearsAgo, standardCode });
   // The chart adds a flag of its own to a level of consciousness.
   const flags = knownWords((consciousnessIn(one.part) ? one.part : one.standard)['interpretation'], FLAGS);
   // A susceptibility may consist of its flag alone.

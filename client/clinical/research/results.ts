@@ -22,6 +22,7 @@ export interface ResultContext {
   /** Whether the test's code means the participant's age, so that a bare number is in years. */
   readonly isAge: boolean;
   readonly yearsAgo: number;
+  readonly standardCode: string | undefined;
 }
 
 /** The largest bare number of an unknown test. Postal codes and record numbers have more digits. */
@@ -66,10 +67,14 @@ function mayIdentify(amount: Amount, { test }: Measurement, context: ResultConte
   return (isBare && amount.value > COUNT_MAX) || (years > 0 && years + context.yearsAgo > GROUPED_AGE);
 }
 
-function standardCells({ test }: Measurement, value: number | undefined): Row<'measurements'> {
+function standardCells(
+  { test }: Measurement,
+  { standardCode }: ResultContext,
+  value: number | undefined,
+): Row<'measurements'> {
   return value === undefined
     ? {}
-    : { standard_code: test?.code, standard_value: value, standard_unit: test?.unit };
+    : { standard_code: standardCode, standard_value: value, standard_unit: test?.unit };
 }
 
 function convertNumber(one: Measurement, context: ResultContext): Result | OmissionReason {
@@ -87,7 +92,7 @@ function convertNumber(one: Measurement, context: ResultContext): Result | Omiss
     amount.value <= COUNT_MAX;
   return {
     members: isCount ? { valueInteger: amount.value } : { valueQuantity: fhirQuantity(amount) },
-    rows: [{ ...amount, ...standardCells(one, numbers[0]?.value) }],
+    rows: [{ ...amount, ...standardCells(one, context, numbers[0]?.value) }],
   };
 }
 
@@ -127,7 +132,8 @@ function convertPair(one: Measurement, context: ResultContext): Result | Omissio
   };
 }
 
-function convertSamples(one: Measurement, { observation, dates }: ResultContext): Result | OmissionReason {
+function convertSamples(one: Measurement, context: ResultContext): Result | OmissionReason {
+  const { observation, dates } = context;
   const { test } = one;
   const [sampled = {}] = objectsOf(one.part['valueSampledData']);
   const unit = quantityUnit(sampled['origin'], test);
@@ -158,7 +164,7 @@ function convertSamples(one: Measurement, { observation, dates }: ResultContext)
       value: sample.value,
       comparator: sample.bound,
       unit,
-      ...standardCells(one, sample.standard),
+      ...standardCells(one, context, sample.standard),
     })),
     lost: Array.from({ length: expected - kept.length }, (_, i) =>
       i < decoded.length - kept.length ? 'implausible' : 'other-value',

@@ -360,3 +360,24 @@ it('warns about a prescription that another entry stops', async () => {
     { state: 'ended' },
   ]);
 });
+
+it('gives one standard code to the units of a test, but not to tests that only share its limits', async () => {
+  const codes = ['17861-6', '46099-8', '2345-7', '1558-6', '20436-2'];
+  const { measurements, summary } = await exported(
+    ...codes.map((code) => observation(code, { valueQuantity: quantity(60, 'mg/dL') })),
+  );
+  expect(measurements.map((row) => row.standard_code)).toEqual([
+    '2000-8',
+    '29265-6',
+    '15074-8',
+    '14771-0',
+    '20436-2',
+  ]);
+  expect(summary.trends.map(({ name }) => name)).toEqual([
+    'Calcium',
+    'Adjusted calcium',
+    'Glucose',
+    'Fasting glucose',
+    'Glucose',
+  ]);
+});
