@@ -78,3 +78,16 @@ it('keeps the earlier limits of the tests for which a correcting writer has none
   const corrected = withLocalCodes(first, localLimits({ loinc: '2951-2', unit: 'mmol/L', high: 155 }));
   expect(screened(corrected).findings).toEqual([{ code: '2823-3', side: 'high' }]);
 });
+
+it('shows an urgent rate that has a waveform beside it', () => {
+  const { code, valueQuantity } = result('8867-4', [190, '/min']);
+  const valueSampledData = { origin: { value: 0 }, period: 2, dimensions: 1, data: '1 2 3' };
+  const ecg = observation({
+    code: { text: 'ECG' },
+    component: [
+      { code, valueQuantity },
+      { code: { text: 'Lead I' }, valueSampledData },
+    ],
+  });
+  expect(urgentResults(ecg, ['alert:8867-4-high'])[0].resource.component[0]).toEqual({ code, valueQuantity });
+});
