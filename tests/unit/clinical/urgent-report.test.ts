@@ -91,3 +91,13 @@ it('shows an urgent rate that has a waveform beside it', () => {
   });
   expect(urgentResults(ecg, ['alert:8867-4-high'])[0].resource.component[0]).toEqual({ code, valueQuantity });
 });
+
+it.each([{}, { interpretation: [{ coding: [{ code: 'HH' }] }] }])(
+  'leaves a withdrawn value with %j out of an alert by her own limits',
+  (more) => {
+    const sent = report(potassium(9, { status: 'entered-in-error' }, more), potassium(5.7));
+    expect(urgentResults(sent, ['alert:2823-3-high'])).toMatchObject([
+      { resource: { valueQuantity: { value: 5.7 } } },
+    ]);
+  },
+);
