@@ -90,8 +90,13 @@ export function identifyTest(
   confirmed?: string,
 ): IdentifiedTest {
   const local = localMeaningOf(resource, context);
-  const mapped = mappingOf(part['code'], local);
-  const codes = mapped ? [mapped.loinc] : loincCodesOf(part['code']);
+  const standard = loincCodesOf(part['code']);
+  // The results of one record share its mappings, and a name does not overrule a standard code.
+  const mapped = mappingOf(
+    standard.length > 0 ? { coding: at(part, 'code', 'coding') } : part['code'],
+    local,
+  );
+  const codes = mapped ? [mapped.loinc] : standard;
   const loinc = codes.find((code) => testOfCode(code).unit !== undefined) ?? codes[0] ?? confirmed;
   const inRow = isRowId(part['id']) ? bloodTestIn(textOf(at(part, 'code', 'text')) ?? '') : undefined;
   const isUnmapped =

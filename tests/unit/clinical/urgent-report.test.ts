@@ -101,3 +101,15 @@ it.each([{}, { interpretation: [{ coding: [{ code: 'HH' }] }] }])(
     ]);
   },
 );
+
+it("does not apply one result's mapped name to another that has a standard code", () => {
+  const local = parseLocalCodes(
+    JSON.stringify({ version: 1, sources: [{ codes: [{ code: 'Calcium', loinc: '2000-8' }] }] }),
+  );
+  const ionised = result('1995-0', [1.9, 'mmol/L']);
+  const sent = report(
+    { ...ionised, code: { text: 'Calcium' } },
+    { ...ionised, code: { ...ionised.code, text: 'Calcium' } },
+  );
+  expect(screened(withLocalCodes(sent, local)).findings).toEqual([{ code: '1995-0', side: 'high' }]);
+});
