@@ -95,16 +95,20 @@ const parametersOf = (entries: readonly News2Entry[]): string[] =>
 export const repeatsParameter = (some: readonly News2Entry[], others: readonly News2Entry[]): boolean =>
   parametersOf(some).some((parameter) => parametersOf(others).includes(parameter));
 
-/** Groups one writer's entries into sets, oldest first. A parameter that was measured alone is no set. */
+/**
+ * Groups one writer's entries into sets, oldest first. Sets may overlap, so that an earlier value cannot split a round.
+ * A parameter that was measured alone is no set.
+ */
 export function news2Sets<T extends News2Entry>(entries: readonly T[]): T[][] {
   const sets: T[][] = [];
   for (const [timeMs, same] of Map.groupBy(
     entries.toSorted((a, b) => a.timeMs - b.timeMs),
     (one) => one.timeMs,
   )) {
-    const last = sets.at(-1);
-    if (last?.[0] && timeMs - last[0].timeMs <= SET_MS && !repeatsParameter(last, same)) last.push(...same);
-    else sets.push(same);
+    const last = sets.at(-1) ?? [];
+    const outdated = last.findLast((one) => timeMs - one.timeMs > SET_MS || repeatsParameter([one], same));
+    if (outdated === undefined) sets.pop();
+    sets.push([...last.filter((one) => one.timeMs > (outdated?.timeMs ?? -Infinity)), ...same]);
   }
   return sets.filter((set) => new Set(parametersOf(set)).size > 1);
 }

@@ -115,6 +115,19 @@ describe('NEWS2', () => {
     expect(['11:05', '11:06'].map(setsWith)).toEqual([1, 0]);
   });
 
+  it.each([
+    ['8310-5', 37, 'Cel'],
+    ['8867-4', 80, '/min'],
+  ])('does not let an earlier value of %s split a set', (code, value, unit) => {
+    const round = [
+      measured(code, value, unit),
+      measured('9279-1', 24, '/min'),
+      measured('8867-4', 120, '/min'),
+      measured('8480-6', 100, 'mmHg'),
+    ].map((one, i) => ({ ...one, effectiveDateTime: `2026-11-22T11:0${[0, 4, 6, 7][i]}:00Z` }));
+    expect(news2Sets(entriesOf(round)).map((set) => scoreNews2(set, 1).score.total)).toEqual([2, 6]);
+  });
+
   it('applies from the sixteenth birthday', () => {
     const births = ['2010-11-22', '2010-11-23', '2025-05-01', '2026-11-23', undefined];
     expect(births.map((born) => isTooYoungForNews2(born, nowMs))).toEqual([false, true, true, true, false]);
