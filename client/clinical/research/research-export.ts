@@ -7,7 +7,7 @@ import {
   resourceKeyOf,
   resourceSubject,
 } from '../identity/reference.ts';
-import { at, textOf, type Resource } from '../resource.ts';
+import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 import type { DatasetSummary } from './dataset.ts';
 import type { ResearchDates } from './dates.ts';
 import { loadResearch } from './load.ts';
@@ -51,7 +51,7 @@ export async function exportForResearch(
   const { drugs = [], rest = [] } = Object.groupBy(all, (one) =>
     one.resourceType === 'Medication' ? 'drugs' : 'rest',
   );
-  for (const own of [...Map.groupBy(rest, personOf).values()].flatMap(splitByServer)) {
+  for (const own of groupByPerson(rest).flatMap(splitByServer)) {
     const entries = [...own, ...drugs].map((resource, i) => ({ id: String(i), writer: '', resource }));
     const hasNoSubject = own.every((one) => one.resourceType !== 'Patient' && personOf(one) === undefined);
     await dataset.add({ secret: init.random(32), entries: () => entries, hasNoSubject });
@@ -60,14 +60,32 @@ export async function exportForResearch(
   return researchReport(await dataset.finish());
 }
 
+/** An identifier stands for a Patient resource only if no other has it. */
+function groupByPerson(resources: readonly Resource[]): Resource[][] {
+  const owners = new Map<string | undefined, string | undefined>();
+  for (const patient of resources.filter(({ resourceType }) => resourceType === 'Patient'))
+    for (const key of new Set(objectsOf(patient['identifier']).flatMap((one) => identifierKey(one) ?? [])))
+      owners.set(key, owners.has(key) ? undefined : personOf(patient));
+  return [...Map.groupBy(resources, (one) => owners.get(personOf(one)) ?? personOf(one)).values()];
+}
+
+function identifierKey(identifier: unknown): string | undefined {
+  const [system = '', value] = ['system', 'value'].map((name) => textOf(at(identifier, name)));
+  return value === undefined ? undefined : `${system}|${value}`;
+}
+
 /** `urn:uuid:x` and `Patient/x`, with or without a base URL, are the same person. */
 function personOf(resource: Resource): string | undefined {
   const key =
     resource.resourceType === 'Patient' ? resourceKeyOf(resource) : referenceKeyOf(resourceSubject(resource));
+  if (key?.startsWith('#')) {
+    const person = objectsOf(resource['contained']).find(({ id }) => id === key.slice(1));
+    return JSON.stringify({ ...person, id: undefined });
+  }
+  if (key?.includes('?')) return new URLSearchParams(key.slice(key.indexOf('?'))).get('identifier') ?? key;
   if (key !== undefined) return key.split(/[/:]/).at(-1);
   const subject = resource['subject'] ?? resource['patient'];
-  const [system = '', value] = ['system', 'value'].map((name) => textOf(at(subject, 'identifier', name)));
-  return value === undefined ? textOf(at(subject, 'display')) : `${system}|${value}`;
+  return identifierKey(at(subject, 'identifier')) ?? textOf(at(subject, 'display'));
 }
 
 /** Two servers can give the same id to different people. */

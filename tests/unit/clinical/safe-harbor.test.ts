@@ -171,6 +171,11 @@ describe('a study with shifted dates', () => {
 
 it.each([
   [2, { identifier: { value: '1' } }, { identifier: { value: '2' } }],
+  [
+    2,
+    { reference: 'Patient?identifier=https://a.example/mrn|7' },
+    { reference: 'Patient?identifier=https://b.example/mrn|7' },
+  ],
   [2, { display: 'Ann' }, { display: 'Bea' }],
   [2, { reference: 'https://a.example/Patient/1' }, { reference: 'https://b.example/Patient/1' }],
   [1, { reference: 'https://a.example/Patient/1' }, { reference: 'Patient/1' }],
@@ -191,4 +196,23 @@ it('finds nothing in an exported step count or an undated dose', async () => {
   ]);
   expect(resources).toHaveLength(2);
   expect(safeHarborFindings(resources)).toEqual([]);
+});
+
+it('tells contained patients apart, and finds a Patient by her identifier', async () => {
+  const identifier = { system: 'urn:mrn', value: '7' };
+  const inside = (family: string) => ({
+    ...pulse,
+    subject: { reference: '#p' },
+    contained: [{ resourceType: 'Patient', id: 'p', name: [{ family }] }],
+  });
+  const { resources } = await exported([
+    { ...patient, identifier: [identifier] },
+    ...[pulse.subject, { identifier }, { reference: 'Patient?identifier=urn:mrn%7C7' }].map((subject) => ({
+      ...pulse,
+      subject,
+    })),
+    ...['Abel', 'Abel', 'Bell'].map(inside),
+  ]);
+  const people = Map.groupBy(resources.slice(1), ({ subject }) => JSON.stringify(subject));
+  expect([...people.values()].map(({ length }) => length)).toEqual([3, 2, 1]);
 });
