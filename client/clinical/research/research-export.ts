@@ -57,7 +57,12 @@ export async function exportForResearch(
     await dataset.add({ secret: init.random(32), entries: () => entries, hasNoSubject });
     for (const line of lines.splice(0)) await init.write(line);
   }
-  return researchReport(await dataset.finish());
+  const summary = await dataset.finish();
+  // Every person's entries included all the drugs.
+  const omissions = summary.omissions.map((one) =>
+    one.type === 'Medication' ? { ...one, entries: drugs.length } : one,
+  );
+  return researchReport({ ...summary, omissions });
 }
 
 /** An identifier stands for a Patient resource only if no other has it. */

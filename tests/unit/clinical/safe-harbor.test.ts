@@ -216,3 +216,8 @@ it('tells contained patients apart, and finds a Patient by her identifier', asyn
   const people = Map.groupBy(resources.slice(1), ({ subject }) => JSON.stringify(subject));
   expect([...people.values()].map(({ length }) => length)).toEqual([3, 2, 1]);
 });
+
+it('counts a drug once, however many people there are', async () => {
+  const { report } = await exported([patient, { ...patient, id: 'p2' }, { resourceType: 'Medication' }]);
+  expect(report.omissions.find(({ type }) => type === 'Medication')?.entries).toBe(1);
+});
