@@ -8,7 +8,7 @@ import { isTargetValue } from '../measurement/interpret.ts';
 import { screenObservation, uncheckedReason, type ScreenedMeasurement } from '../measurement/screen.ts';
 import { at, objectsOf, type JsonObject } from '../resource.ts';
 import { LOINC } from '../codes/vital-sign-codes.ts';
-import { consciousnessIn } from '../vitals/bedside-findings.ts';
+import { hasReducedConsciousness } from '../vitals/bedside-findings.ts';
 import {
   codeName,
   conceptCells,
@@ -173,7 +173,10 @@ function convertPart(
   const standardCode = test.variant ?? standardCodeOf(one);
   const value = convertResult(one, { observation, dates, isAge, yearsAgo, standardCode });
   // The chart adds a flag of its own to a level of consciousness.
-  const flags = knownWords((consciousnessIn(one.part) ? one.part : one.standard)['interpretation'], FLAGS);
+  const flags = knownWords(
+    (hasReducedConsciousness(one.part) ? one.part : one.standard)['interpretation'],
+    FLAGS,
+  );
   // A susceptibility may consist of its flag alone.
   const isFlagOnly = flags.length > 0 && (value === 'no-value' || value === 'free-text');
   const result = isFlagOnly ? { members: {}, rows: [{}], lost: [value] } : value;

@@ -315,6 +315,7 @@ it.each([
     order({ dosageInstruction: [{ asNeededBoolean: true, timing: { code: { text: 'Alternate days' } } }] }),
     { dosage: 'partial' },
   ],
+  ['omissions', observation('80288-4', { valueString: 'Drowsy' }), { reason: 'free-text', entries: '1' }],
   ['medicines', order({ doNotPerform: true }), { state: 'not-done' }],
   ['medicines', order({ status: 'on-hold' }), { state: 'paused' }],
   ['medicines', order({ dosageInstruction: [{ text: '5 mg daily' }] }), { dosage: 'text' }],
