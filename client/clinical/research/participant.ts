@@ -15,6 +15,7 @@ import {
   resourceSubject,
   type RecordContext,
 } from '../meaning/record-context.ts';
+import { parentsOf } from '../meaning/result-parents.ts';
 import { hasOnlyKnownModifiers, isDoNotPerform } from '../meaning/status.ts';
 import { effectiveOf } from '../measurement/interpret.ts';
 import { coveredBy } from '../measurement/repeated-readings.ts';
@@ -203,7 +204,11 @@ export function convertEntry(
     const converted =
       (part === resource ? undefined : exclusionOf(part, survey)) ?? convert(part, { chart, dates });
     if (typeof converted === 'string') return converted;
-    const all = new Set([...doubts, ...textDoubts(part), ...(converted.doubts ?? [])]);
+    const all = new Set([
+      ...doubts,
+      ...textDoubts(part, parentsOf(part, chart)),
+      ...(converted.doubts ?? []),
+    ]);
     return { ...converted, type: part.resourceType, doubts: [...all] };
   });
 }

@@ -1,5 +1,5 @@
 /** Warns where an entry's text, which the analyst never sees, may reverse its code. The word lists are model-labelled. */
-import { at, codingsOf, objectsOf, textOf, type Resource } from '../resource.ts';
+import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { knownWord, publishedCodes, readConcept } from './codes.ts';
 import type { Doubt } from './tables.ts';
 
@@ -9,10 +9,11 @@ const NEGATION =
 /** SNOMED CT and LOINC codes for a family history. */
 const FAMILY_HISTORY = '57177007 416471007 10157-6 family-history';
 
-/** Whether a concept's text has one of the words, and neither a published code's display nor our own name has it. */
+/** Whether a concept has one of the words, but neither in a published code's display nor in our own name. */
 function adds(concept: unknown, words: RegExp): boolean {
   const wordsOf = (text: unknown): string[] => textOf(text)?.toLowerCase().match(words) ?? [];
-  return wordsOf(at(concept, 'text')).some((word) => {
+  const texts = [at(concept, 'text'), ...objectsOf(at(concept, 'coding')).map(({ display }) => display)];
+  return texts.flatMap(wordsOf).some((word) => {
     const published = codingsOf(concept).filter((coding) => publishedCodes({ coding }).length > 0);
     return ![readConcept(concept).name, ...published.map(({ display }) => display)]
       .flatMap(wordsOf)
@@ -20,7 +21,8 @@ function adds(concept: unknown, words: RegExp): boolean {
   });
 }
 
-export function textDoubts(resource: Resource): (Doubt | false)[] {
+/** @param parents the panels and the report around a result */
+export function textDoubts(resource: Resource, parents: readonly JsonObject[]): (Doubt | false)[] {
   const parts = [resource, ...objectsOf(resource['component'])];
   const names = parts.map((part) => part['code'] ?? part['medicationCodeableConcept'] ?? part['vaccineCode']);
   const answers = parts
@@ -29,8 +31,9 @@ export function textDoubts(resource: Resource): (Doubt | false)[] {
   // A test's name may be a question.
   const statements = resource.resourceType === 'Observation' ? answers : names;
   const isFamilyHistory = knownWord(resource['category'], FAMILY_HISTORY) !== undefined;
+  const titles = parents.map(({ code }) => code);
   return [
-    (isFamilyHistory || [...names, ...answers].some((one) => adds(one, RELATIVE))) && 'subject',
+    (isFamilyHistory || [...titles, ...names, ...answers].some((one) => adds(one, RELATIVE))) && 'subject',
     statements.some((one) => adds(one, NEGATION)) && 'wording',
   ];
 }

@@ -316,6 +316,28 @@ it.each([
     { dosage: 'partial' },
   ],
   ['omissions', observation('80288-4', { valueString: 'Drowsy' }), { reason: 'free-text', entries: '1' }],
+  [
+    'conditions',
+    condition({
+      code: {
+        coding: [
+          { system: 'urn:local', code: '1', display: 'Suspected asthma' },
+          ...snomed('195967001').coding,
+        ],
+      },
+    }),
+    { doubts: 'wording' },
+  ],
+  [
+    'measurements',
+    {
+      resourceType: 'DiagnosticReport',
+      code: { text: 'Fetal monitoring' },
+      result: [{ reference: '#a' }],
+      contained: [pulses('140', { id: 'a' })],
+    },
+    { doubts: 'subject' },
+  ],
   ['medicines', order({ doNotPerform: true }), { state: 'not-done' }],
   ['medicines', order({ status: 'on-hold' }), { state: 'paused' }],
   ['medicines', order({ dosageInstruction: [{ text: '5 mg daily' }] }), { dosage: 'text' }],
