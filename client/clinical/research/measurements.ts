@@ -32,7 +32,7 @@ const FLAGS = 'N A AA H HH HU L LL LU < > POS NEG DET ND IND E RR NR WR R S I SD
 const AGES = new Set('30525-0 21612-7 29553-5 21611-9 63900-5 397669002 424144002'.split(' '));
 /** Codes for a birth date, an address, a postal code, and telephone, insurance and record numbers. */
 const IDENTIFIERS = new Set([
-  ...'21112-8 56799-0 45401-7 42077-8 45396-9 45397-7 45400-9 46106-1 76435-7'.split(' '),
+  ...'21112-8 80904-6 56799-0 45401-7 42077-8 45396-9 45397-7 45400-9 46106-1 76435-7'.split(' '),
   ...'184099003 184097001 184102003 184103008 398093005 398225001'.split(' '),
 ]);
 
