@@ -53,5 +53,6 @@ export function periodOf(
   start: string | undefined,
   end: string | undefined,
 ): Record<'start' | 'end', string | undefined> {
+  if (end !== undefined && start?.startsWith(end)) return { start: end, end };
   return { start: Date.parse(start ?? '') > Date.parse(end ?? '') ? undefined : start, end };
 }

@@ -405,3 +405,11 @@ it('gives one standard code to the units of a test, but not to tests that only s
     'Glucose',
   ]);
 });
+
+it('keeps the start of a visit that ends on the same day', async () => {
+  const { resources } = await exported({
+    resourceType: 'Encounter',
+    period: { start: '2026-03-03T10:00:00Z', end: '2026-03-03' },
+  });
+  expect(resources[1].period).toEqual({ start: '2026-03-02', end: '2026-03-02' });
+});
