@@ -45,7 +45,9 @@ export const convertMedicine: Converter = (resource, { chart, dates }) => {
   const isNegated = isDoNotPerform(resource) || display.standing === 'not-done';
   const written = readStatus(resource);
   const listed = isListed(resource) ? medicationEntry({ resource, display }, chart) : undefined;
-  const state = isNegated ? 'not-done' : listed ? STATES[listed.state] : written.state;
+  // In FHIR, a dispense in progress is ready to be collected.
+  const unlisted = kind === 'dispense' && written.status === 'in-progress' ? 'planned' : written.state;
+  const state = isNegated ? 'not-done' : listed ? STATES[listed.state] : unlisted;
   // A Dutch stop is an active entry with a modifier, which is not exported.
   const closing = state === 'ended' ? 'stopped' : state === 'paused' ? 'on-hold' : undefined;
   const status = written.status === 'active' ? (closing ?? 'active') : written.status;
