@@ -10,7 +10,7 @@ export interface Dosage {
   readonly row: Row<'dosages'>;
   readonly element: JsonObject;
   readonly isEmpty: boolean;
-  /** Whether the source's structure says more about the amount or the schedule than the row. */
+  /** Whether the source may say more about the amount or the schedule than the row. */
   readonly isPartial: boolean;
 }
 
@@ -79,6 +79,7 @@ export function convertDosage(dosage: JsonObject, dates: DateRule): Dosage {
       at(dosage, 'timing', 'event') !== undefined ||
       (at(dosage, 'timing', 'code') !== undefined && (schedule ?? cells.period) === undefined) ||
       (has(/^dose|^text$/) && row.dose === undefined) ||
+      (given !== dosage && dosage['text'] !== undefined && dosage['timing'] === undefined) ||
       (has(/^rate/) && rate === undefined) ||
       Object.keys(source).some((name) => size(source, name) > size(repeat, name)),
   };

@@ -340,6 +340,11 @@ it.each([
   ],
   ['omissions', observation('80904-6', { valueInteger: 1925 }), { reason: 'identifying' }],
   ['medicines', order({ resourceType: 'MedicationDispense', status: 'in-progress' }), { state: 'planned' }],
+  [
+    'medicines',
+    order({ dosageInstruction: [{ text: 'Weekly', doseAndRate: [{ doseQuantity: quantity(5, 'mg') }] }] }),
+    { dosage: 'partial' },
+  ],
   ['medicines', order({ doNotPerform: true }), { state: 'not-done' }],
   ['medicines', order({ status: 'on-hold' }), { state: 'paused' }],
   ['medicines', order({ dosageInstruction: [{ text: '5 mg daily' }] }), { dosage: 'text' }],
