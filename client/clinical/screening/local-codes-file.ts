@@ -5,7 +5,7 @@ import { CodedError, decodeTextFile, parseJsonFile } from '#base';
 import { resolveTimeZoneInput } from '../datatypes/time-zone.ts';
 import { jsonElements, jsonMembers, jsonValueSpan, type JsonSpan } from '../json-bytes.ts';
 import { urgentMeasureOf, type LocalLimit } from '../laboratory/urgent-limits.ts';
-import { convertValue, testOfCode, type Test } from '../laboratory/known-tests.ts';
+import { convertValue, isBloodPressurePanel, testOfCode, type Test } from '../laboratory/known-tests.ts';
 import { codeKey, type LocalCodes } from './local-codes.ts';
 import type { LocalFlag, LocalTest } from '../laboratory/local-meaning.ts';
 
@@ -244,6 +244,10 @@ function readLimits(rows: CodesFile['limits'], findings: Findings): LocalLimit[]
     else if (others.length === LIMITS_PER_TEST_MAX)
       mismatch(`a test can have at most ${LIMITS_PER_TEST_MAX} limits`);
     else {
+      if (isBloodPressurePanel(test.code))
+        findings.warnings.push(
+          `limits[${i}]: it applies to neither pressure: use 8480-6 (systolic) or 8462-4 (diastolic)`,
+        );
       if (isImpossible(test, { low, high }))
         findings.warnings.push(
           `limits[${i}]: it is not a possible limit for this test: is the unit really ${row.unit}?`,

@@ -113,3 +113,9 @@ it("does not apply one result's mapped name to another that has a standard code"
   );
   expect(screened(withLocalCodes(sent, local)).findings).toEqual([{ code: '1995-0', side: 'high' }]);
 });
+
+it('warns that a limit on the blood pressure panel applies to neither pressure', () => {
+  expect(localLimits({ loinc: '85354-9', unit: 'mm[Hg]', high: 160 }).warnings).toEqual([
+    expect.stringContaining('8480-6'),
+  ]);
+});
