@@ -60,7 +60,7 @@ const COUNT_MAX = 9_999;
 const DAY = /^\d{4}-\d{2}-\d{2}$/;
 const EVENT_DATE = /DateTime$|^(?:authoredOn|recordedDate|dateAsserted|when[A-Z]\w+|start|end)$/;
 /** SampledData.data: decimals with at most six digits before the point, or the markers E, U and L. */
-const SAFE_SAMPLES_PATTERN = /^(?:(?:-?\d{1,6}(?:\.\d+)?|[EUL])(?: |$))+$/;
+const SAFE_SAMPLES_PATTERN = /^(?:(?:-?\d{1,6}(?:\.\d+)?(?:e-\d{1,3})?|[EUL])(?: |$))+$/;
 const DEPTH_MAX = 24;
 
 /** Whether an extension holds nothing but the offsets of samples, in milliseconds. */

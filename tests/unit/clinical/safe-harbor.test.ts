@@ -221,3 +221,7 @@ it('counts a drug once, however many people there are', async () => {
   const { report } = await exported([patient, { ...patient, id: 'p2' }, { resourceType: 'Medication' }]);
   expect(report.omissions.find(({ type }) => type === 'Medication')?.entries).toBe(1);
 });
+
+it('accepts samples with a negative exponent', () => {
+  expect(safeHarborFindings({ valueSampledData: { data: '1e-7 -5.5e-17' } })).toEqual([]);
+});
