@@ -91,6 +91,12 @@ describe('time', () => {
     await add(world, 'alice', potassium(7.6, { ...late, issued: ago(99) }));
     const imported = { ...uploadRecordFixture(potassium(7.7, late)), origin: { file: 'export.json' } };
     await (await world.as('alice')).records.upload({ patient: world.patient, records: [imported] });
+    await (
+      await world.as('alice')
+    ).alerts.setLimits(world.patient, { limits: { '2823-3': { low: 3, high: 5.5 } } });
+    records.push(
+      await add(world, 'alice', potassium(5.7, { effectiveDateTime: ago(10), referenceRange: undefined })),
+    );
     await expectListed(world, 'alice', results(...records));
   });
 });
