@@ -38,7 +38,7 @@ export interface ExportSelection {
   readonly types?: readonly string[] | undefined;
 }
 
-/** The export has failed or expired, so polling it again is of no use. */
+/** The export seems to have failed or expired, so a new one may be needed. */
 export class ExportEndedError extends PullError {}
 
 /** @returns the address to poll */
@@ -78,7 +78,9 @@ export async function awaitManifest(
     failures = response.status === 202 ? 0 : failures + 1;
     const isTransient = objectsOf(body['issue']).some(({ code }) => TRANSIENT.has(code));
     if (failures >= (isTransient ? FAILURES_MAX : 1))
-      throw new ExportEndedError(`the export has failed or expired at the source (${response.status})`);
+      throw new ExportEndedError(
+        `the source did not deliver the export (${response.status}); run the same command again to resume or restart it`,
+      );
     onProgress(response.headers.get('x-progress')?.slice(0, 100) ?? '');
     await server.wait(attempt, response);
   }

@@ -49,7 +49,9 @@ export type PullResult = ResourceCopier['counts'] & {
 };
 
 /** Anything that is not stored is listed in the state's problems. @throws PullError */
-export async function pullExport(init: PullInit): Promise<PullResult> {
+export const pullExport = (init: PullInit): Promise<PullResult> => runPull(init, { mayResume: true });
+
+async function runPull(init: PullInit, { mayResume }: { mayResume: boolean }): Promise<PullResult> {
   const { source, state, isFull, onProgress } = init;
   const destination = new Destination(init.destination);
   // Send an empty batch first, so that a wrong address or token fails before the source spends hours on the
@@ -61,7 +63,7 @@ export async function pullExport(init: PullInit): Promise<PullResult> {
   const job = isIncremental ? 'incremental-export' : 'full-export';
   // Discard an unfinished export of the other kind, which would later overwrite newer data.
   state.set(isIncremental ? 'full-export' : 'incremental-export', undefined);
-  const resumed = state.get(job);
+  const resumed = mayResume ? state.get(job) : undefined;
   const address = resumed ?? (await startExport(source, init, since));
   state.set(job, address);
   try {
@@ -80,10 +82,9 @@ export async function pullExport(init: PullInit): Promise<PullResult> {
     if (!hasMessages) await release(source, address);
     return { ...copier.counts, since, nextSince: state.get('since') };
   } catch (error) {
-    if (!(error instanceof ExportEndedError)) throw error;
-    state.set(job, undefined);
-    if (resumed === undefined) throw error;
-    return await pullExport(init);
+    // The address is kept until a new export has started, because the cause may be an expired token or an outage.
+    if (!(error instanceof ExportEndedError) || resumed === undefined) throw error;
+    return await runPull(init, { mayResume: false });
   }
 }
 

@@ -98,3 +98,20 @@ it('downloads a changed file of an unchanged document in the next full pull', as
   }
   expect(await feed.pull(true)).toMatchObject([{ content: [{ attachment: { data: btoa('final') } }] }]);
 });
+
+it.each(['/job', '/Patient'])('resumes the same export after the token was refused at %s', async (path) => {
+  const feed = await openFeed();
+  feed.publish([ANN]);
+  feed.faults.set(path, [(one) => one.writeHead(401).end(), (one) => one.writeHead(401).end()]);
+  await expect(feed.pull()).rejects.toThrow('401');
+  await feed.pull();
+  expect(feed.exports()).toHaveLength(1);
+});
+
+it('starts one new export in place of an expired one', async () => {
+  const feed = await openFeed();
+  for (const count of [1, 2]) {
+    await expect(feed.pull()).rejects.toThrow('404');
+    expect(feed.exports()).toHaveLength(count);
+  }
+});
