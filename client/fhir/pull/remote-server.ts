@@ -139,7 +139,13 @@ export async function readBytes({ body }: Response, bytesMax: number): Promise<B
  * page.
  */
 export async function readJson(response: Response): Promise<JsonObject> {
-  const text = new TextDecoder().decode(await readBytes(response, JSON_BYTES_MAX));
+  const bytes = await readBytes(response, JSON_BYTES_MAX).catch((cause: unknown) => {
+    if (!(cause instanceof TypeError)) throw cause;
+    throw new PullError(
+      `the connection to ${new URL(response.url).origin} broke; run the same command again to resume`,
+    );
+  });
+  const text = new TextDecoder().decode(bytes);
   try {
     const value: unknown = JSON.parse(text);
     return isObject(value) ? value : {};

@@ -115,3 +115,9 @@ it('starts one new export in place of an expired one', async () => {
     expect(feed.exports()).toHaveLength(count);
   }
 });
+
+it('explains an answer that breaks off', async () => {
+  const feed = await openFeed();
+  feed.faults.set('/job', [(response) => response.write('{', () => response.destroy())]);
+  await expect(feed.pull()).rejects.toThrow('run the same command again');
+});
