@@ -14,7 +14,7 @@ import {
   textOf,
   type Resource,
 } from '#client/clinical';
-import { canonicalJson, mapReferences } from '../format/exact-json.ts';
+import { canonicalJson, mapReferences, splitVersion } from '../format/exact-json.ts';
 import { isSupportedType } from '../search/parameters.ts';
 import { PULLED_ID_PREFIX } from '../write/clinician-edits.ts';
 import { withoutEchoes } from '../write/meta-tags.ts';
@@ -207,8 +207,10 @@ export class ResourceCopier {
     const { files, failure } = await inlineAttachments(resource, source, needsToken);
     for (const [url, data] of files) {
       const file = this.#sourceKey(url);
+      // A document that names one version of a file does not follow the file's changes.
+      const holder = splitVersion(url)[1] === '' ? local : '';
       if (file?.startsWith('Binary/'))
-        state.remember({ key: file, local, subject: '', patient: '', digest: hash('sha256', data) });
+        state.remember({ key: file, local: holder, subject: '', patient: '', digest: hash('sha256', data) });
     }
     const bytes = Buffer.byteLength(JSON.stringify(resource));
     if (bytes > RESOURCE_BYTES_MAX)
@@ -255,7 +257,8 @@ export class ResourceCopier {
         : (URL.parse(reference, `${source.base}/`)?.href ?? source.base);
     const { type = '' } = parseReference(key);
     const atSource = `${source.base}/${key}`;
-    if (type === 'Binary' || !isSupportedType(type)) return atSource;
+    if (type === 'Binary') return atSource + splitVersion(reference)[1];
+    if (!isSupportedType(type)) return atSource;
     return state.copyOf(key)?.local ?? (type === 'Patient' ? atSource : this.#localKey(key, patient));
   }
 }

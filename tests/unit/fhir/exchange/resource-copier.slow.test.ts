@@ -121,3 +121,13 @@ it('explains an answer that breaks off', async () => {
   feed.faults.set('/job', [(response) => response.write('{', () => response.destroy())]);
   await expect(feed.pull()).rejects.toThrow('run the same command again');
 });
+
+it('downloads the version of a file that the document names, once', async () => {
+  const feed = await openFeed();
+  const letter = { ...LETTER, content: [{ attachment: { url: 'Binary/f/_history/1' } }] };
+  feed.publish([ANN, letter, { resourceType: 'Binary', id: 'f', data: btoa('second') }]);
+  feed.files.set('/Binary/f', 'second').set('/Binary/f/_history/1', 'first');
+  await feed.pull();
+  expect(await feed.pull(true)).toMatchObject([{ content: [{ attachment: { data: btoa('first') } }] }]);
+  expect(feed.requests.filter(({ url }) => url.pathname.startsWith('/Binary/f'))).toHaveLength(1);
+});
