@@ -5,6 +5,9 @@ import { PullError, readBytes, readJson, type RemoteServer } from './remote-serv
 /** Limits for one resource. */
 const ATTACHMENTS_MAX = 64;
 const ATTACHMENT_BYTES_MAX = 16 * 1024 * 1024;
+/** Media types whose files never begin like a web page. */
+const NEVER_HTML = /^(?:application\/(?:pdf|dicom)|image\/|audio\/|video\/)/i;
+const HTML_START = /^\s*<(?:!doctype html|html)/i;
 
 interface Downloads {
   /** Base64 content by address. */
@@ -33,6 +36,11 @@ export async function inlineAttachments(
         attemptsMax: 3,
       });
       const { bytes, contentType } = await readFile(response, bytesLeft);
+      if (
+        NEVER_HTML.test(textOf(attachment['contentType']) ?? '') &&
+        HTML_START.test(bytes.toString('utf8', 0, 256))
+      )
+        throw new PullError('the link leads to a web page instead of the file');
       const data = bytes.toString('base64');
       bytesLeft -= bytes.length;
       files.set(url, data);

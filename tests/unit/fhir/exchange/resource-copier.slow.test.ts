@@ -27,6 +27,7 @@ async function openFeed() {
   const source = new RemoteServer({ base: mock.origin, token: async () => 'secret', signal });
   return {
     ...mock,
+    problems: () => [...state.problems()].map(({ item, reason }) => `${item} ${reason}`),
     /** @returns the copies at the destination */
     async pull(isFull = false): Promise<unknown[]> {
       await pullExport({ source, destination: source, state, isFull });
@@ -130,4 +131,15 @@ it('downloads the version of a file that the document names, once', async () => 
   await feed.pull();
   expect(await feed.pull(true)).toMatchObject([{ content: [{ attachment: { data: btoa('first') } }] }]);
   expect(feed.requests.filter(({ url }) => url.pathname.startsWith('/Binary/f'))).toHaveLength(1);
+});
+
+it.each([
+  ['application/pdf', ['DocumentReference/d attachment']],
+  ['text/html', []],
+])('checks a web page that arrives for a file of %s', async (contentType, problems) => {
+  const feed = await openFeed();
+  feed.publish([ANN, { ...LETTER, content: [{ attachment: { ...link, contentType } }] }]);
+  feed.files.set('/Binary/f', '\n<!DOCTYPE html><title>Sign in</title>');
+  await feed.pull();
+  expect(feed.problems()).toEqual(problems);
 });
