@@ -20,6 +20,7 @@ export const PULL_PROBLEMS = {
   conflict: 'changes that would undo a change made here to an allergy, medicine or condition',
   refused: 'resources that our server refused',
   attachment: 'resources that were stored without an attached file',
+  'missing-drug': 'medicines that were stored without the Medication that names them',
   'not-withdrawn': 'copies that should be withdrawn, but are still here',
   unreadable: 'lines or files that could not be read',
   'source-error': 'errors and warnings from the source',

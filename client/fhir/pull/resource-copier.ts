@@ -22,7 +22,7 @@ import { withoutServerMetadata } from '../write/resource-draft.ts';
 import { inlineAttachments } from './attachments.ts';
 import { isConflict, type Destination } from './destination.ts';
 import { RESOURCE_BYTES_MAX } from './export-client.ts';
-import type { Copy, PullState } from './pull-state.ts';
+import type { Copy, PullProblem, PullState } from './pull-state.ts';
 import { PullError, type RemoteServer } from './remote-server.ts';
 
 const BATCH_ENTRIES_MAX = 64;
@@ -42,7 +42,8 @@ interface PendingCopy {
   readonly copy: Copy;
   readonly earlier: Copy | undefined;
   readonly resource: Resource;
-  readonly missingFile: string | undefined;
+  /** A part without which the resource is stored. */
+  readonly missing: Omit<PullProblem, 'item'> | undefined;
 }
 
 export class ResourceCopier {
@@ -115,14 +116,14 @@ export class ResourceCopier {
         request: { method: 'PUT', url: copy.local, ...(earlier?.digest && { ifMatch: '*' }) },
       })),
     );
-    for (const [i, { copy, earlier, missingFile }] of pending.entries()) {
+    for (const [i, { copy, earlier, missing }] of pending.entries()) {
       const { status = 500, detail = '' } = outcomes[i] ?? {};
       if (status === 200 || status === 201) {
         this.counts.stored += 1;
         state.endWithdrawal(copy.local);
-        state.remember(missingFile === undefined ? copy : { ...copy, digest: STALE });
-        if (missingFile === undefined) state.resolve(copy.key);
-        else state.report(copy.key, 'attachment', missingFile);
+        state.remember(missing === undefined ? copy : { ...copy, digest: STALE });
+        if (missing === undefined) state.resolve(copy.key);
+        else state.report(copy.key, missing.reason, missing.detail);
       } else if (isConflict(detail)) {
         state.remember({ ...copy, digest: STALE });
         state.report(copy.key, 'conflict', `the source has changed it, and ${copy.local} was changed here`);
@@ -197,7 +198,8 @@ export class ResourceCopier {
     const resource = { ...content, id: local.split('/')[1], meta };
     const copy = { ...place, digest: hash('sha256', canonicalJson(resource)) };
     const earlier = state.copyOf(key);
-    if (earlier?.digest === copy.digest) {
+    const missingDrug = this.#missingDrug(original);
+    if (earlier?.digest === copy.digest && missingDrug === undefined) {
       this.counts.unchanged += 1;
       state.remember(copy);
       return state.resolve(key);
@@ -216,9 +218,17 @@ export class ResourceCopier {
     if (bytes > RESOURCE_BYTES_MAX)
       return state.report(key, 'refused', `it is larger than ${RESOURCE_BYTES_MAX} bytes`);
     state.remember({ ...copy, digest: earlier?.digest ? STALE : '' });
-    this.#pending.set(key, { copy, earlier, resource, missingFile: failure });
+    const missing = failure === undefined ? missingDrug : { reason: 'attachment' as const, detail: failure };
+    this.#pending.set(key, { copy, earlier, resource, missing });
     this.#pendingBytes += bytes;
     if (this.#pending.size >= BATCH_ENTRIES_MAX || this.#pendingBytes >= BATCH_BYTES_MAX) await this.flush();
+  }
+
+  /** Medication is outside the patient's compartment, so an export may leave it out. */
+  #missingDrug({ medicationReference: drug }: Resource): PendingCopy['missing'] {
+    const key = this.#sourceKey(textOf(at(drug, 'reference')) ?? '');
+    if (key === undefined || textOf(at(drug, 'display')) || this.#init.state.copyOf(key)) return undefined;
+    return { reason: 'missing-drug', detail: key };
   }
 
   /**

@@ -143,3 +143,16 @@ it.each([
   await feed.pull();
   expect(feed.problems()).toEqual(problems);
 });
+
+it('reports a prescription until the source exports its drug', async () => {
+  const feed = await openFeed();
+  const medicationReference = { reference: 'Medication/m' };
+  const order = { resourceType: 'MedicationRequest', id: 'r', subject, medicationReference };
+  const named = { ...order, id: 'n', medicationReference: { ...medicationReference, display: 'Warfarin' } };
+  feed.publish([ANN, order, named]);
+  expect(await feed.pull()).toHaveLength(2);
+  expect(feed.problems()).toEqual(['MedicationRequest/r missing-drug']);
+  feed.publish([ANN, order, { resourceType: 'Medication', id: 'm' }]);
+  await feed.pull(true);
+  expect(feed.problems()).toEqual([]);
+});
