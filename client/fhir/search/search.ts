@@ -20,7 +20,7 @@ import type { FhirSearchFilter, FhirSearchInclude, FhirSearchQuery } from './que
 
 /** Maximum number of included resources in one response. */
 const INCLUDED_MAX = 5_000;
-const ROUNDS_MAX = 5;
+const ROUNDS_MAX = 32;
 
 /** One page of a list. */
 export interface Page {
@@ -261,7 +261,9 @@ export function includedBy(
   const seen = new Set(matches);
   const included: ResourceView[] = [];
   let fresh = matches;
-  for (let round = 0; round < ROUNDS_MAX && fresh.length > 0; round += 1) {
+  for (let round = 0; fresh.length > 0; round += 1) {
+    if (round > ROUNDS_MAX)
+      throw fhirError(400, 'too-costly', `:iterate follows at most ${ROUNDS_MAX} links`);
     const isAsked = ({ isRepeated }: FhirSearchInclude): boolean => round === 0 || isRepeated;
     const next = [
       ...fresh.flatMap((view) => referred(charts, view, query.includes.filter(isAsked))),

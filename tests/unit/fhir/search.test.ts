@@ -60,3 +60,13 @@ it("searches an identifier's type with :text", () => {
 it.each(['2026-02-30', '2026-02-30T10:00:00Z'])('refuses the date %s', (date) => {
   expect(() => search(`Observation?date=${date}`)).toThrow('must be a date');
 });
+
+it('follows an iterated include to its end, or refuses it', () => {
+  const url = 'Location?_id=0&_include:iterate=Location:partof';
+  const places = Array.from({ length: 40 }, (_, i) => ({
+    resourceType: 'Location',
+    partOf: { reference: `Location/${i + 1}` },
+  }));
+  expect(search(url, ...places.slice(0, 8))).toBe('0 1 2 3 4 5 6 7');
+  expect(() => search(url, ...places)).toThrow('at most 32 links');
+});
