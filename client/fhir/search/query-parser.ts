@@ -215,6 +215,8 @@ class FilterParser {
   readonly #values: readonly string[];
   /** An untyped link can lead to any type, so each remainder of the chain is parsed only once per type. */
   readonly #parsed = new Map<string, FhirSearchFilter | undefined>();
+  /** The first refusal by one of the types that an untyped link can lead to. */
+  #fault: FhirError | undefined;
 
   constructor(key: string, value: string) {
     this.#key = key;
@@ -229,7 +231,9 @@ class FilterParser {
     const name = `${type} ${key}`;
     if (!this.#parsed.has(name))
       this.#parsed.set(name, key.startsWith('_has:') ? this.#reverse(key) : this.#forward(type, key));
-    return this.#parsed.get(name);
+    const filter = this.#parsed.get(name);
+    if (filter === undefined && key === this.#key && this.#fault) throw this.#fault;
+    return filter;
   }
 
   #forward(type: string, key: string): FhirSearchFilter | undefined {
@@ -282,6 +286,7 @@ class FilterParser {
         if (filter !== undefined) filters.set(type, filter);
       } catch (error) {
         if (types.length === 1 || !(error instanceof FhirError)) throw error;
+        this.#fault ??= error;
       }
     }
     return filters.size === 0 ? undefined : filters;

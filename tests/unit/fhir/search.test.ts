@@ -70,3 +70,10 @@ it('follows an iterated include to its end, or refuses it', () => {
   expect(search(url, ...places.slice(0, 8))).toBe('0 1 2 3 4 5 6 7');
   expect(() => search(url, ...places)).toThrow('at most 32 links');
 });
+
+it.each([
+  ['subject.birthdate=01.02.1980', 'must be a date'],
+  ['subject.colour=red', 'has no search parameter'],
+])('explains the fault in %s', (query, message) => {
+  expect(() => search(`Observation?${query}`)).toThrow(message);
+});
