@@ -227,6 +227,7 @@ async function get(
   if (id === '_history' && what === undefined) return await history(records, request, type);
   if (request.path === 'Patient/$everything') return await everythingOperation(records, request);
   if (request.path === 'Observation/$lastn') return await lastNOperation(records, request);
+  if (id.startsWith('$')) throw unknownPath(request);
   if (!RESOURCE_ID.test(id)) throw fhirError(404, 'not-found', 'the resource id is not valid');
   if (what === undefined) return await read(records, request, [type, id]);
   if (what === '_history' && version === undefined)

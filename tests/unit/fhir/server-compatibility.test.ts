@@ -127,3 +127,7 @@ it.each(['Group', 'Subscription', 'Patient/<id>'])('searches with POST %s/_searc
   });
   expect(body).toMatchObject({ type: 'searchset', total: 0 });
 });
+
+it('names an operation that it does not have', async () => {
+  await expect(fixture.call('GET', 'Observation/$stats')).rejects.toThrow('operation: /Observation/$stats');
+});
