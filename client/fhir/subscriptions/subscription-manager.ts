@@ -111,7 +111,8 @@ export class SubscriptionManager {
       this.#keep();
       return { status: 204 };
     }
-    if (method !== 'GET' || (what !== undefined && what !== '$status'))
+    const isRead = method === 'GET' || method === 'HEAD' || (method === 'POST' && what === '$status');
+    if (!isRead || (what !== undefined && what !== '$status'))
       throw fhirError(
         405,
         'not-supported',

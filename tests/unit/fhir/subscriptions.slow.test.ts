@@ -113,6 +113,8 @@ it('notifies a subscriber once of each write by others, even after subscriber do
 
   const call = createRouterCaller(second);
   expect((await call('GET', `${address}/$status`)).body.total).toBe(1);
+  expect((await call('POST', `${address}/$status`)).body.total).toBe(1);
+  expect((await call('HEAD', address)).status).toBe(200);
   expect(await call('DELETE', address)).toMatchObject({ status: 204 });
   expect((await call('GET', 'Subscription')).body.total).toBe(0);
   await second.close();
