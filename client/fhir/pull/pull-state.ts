@@ -9,6 +9,7 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS copies (key TEXT PRIMARY KEY, local TEXT, subject TEXT, patient TEXT, digest TEXT) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS versions (key TEXT PRIMARY KEY, ms INTEGER, run INTEGER) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS withdrawals (local TEXT PRIMARY KEY, key TEXT, patient TEXT) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS former_devices (key TEXT PRIMARY KEY) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS problems (item TEXT PRIMARY KEY, reason TEXT, detail TEXT, run INTEGER) WITHOUT ROWID;`;
 
 export const PULL_PROBLEMS = {
@@ -116,7 +117,13 @@ export class PullState {
   /** The source reports a deletion only once, so it stays queued until our server has applied it. */
   queueWithdrawal({ key, local, patient }: Copy): void {
     this.#database.run('REPLACE INTO withdrawals VALUES (?, ?, ?)', local, key, patient);
+    if (key.startsWith('Device/')) this.#database.run('REPLACE INTO former_devices VALUES (?)', key);
     this.forget(key);
+  }
+
+  /** Whether a Device has left a patient. Its first id stays in her record, so nobody else can use that id. */
+  isFormerDevice(key: string): boolean {
+    return this.#database.get('SELECT 1 FROM former_devices WHERE key = ?', key) !== undefined;
   }
 
   nextWithdrawal(after = ''): Withdrawal | undefined {

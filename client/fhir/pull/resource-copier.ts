@@ -253,7 +253,10 @@ export class ResourceCopier {
 
   #localKey(key: string, patient: string): string {
     const { type = '' } = parseReference(key);
-    const name = JSON.stringify([this.#init.source.base, key, isSharedType(type) ? '' : patient]);
+    const { source, state } = this.#init;
+    const firstOwner = isSharedType(type) ? '' : patient;
+    const owner = type === 'Device' && state.isFormerDevice(key) ? patient || 'shared' : firstOwner;
+    const name = JSON.stringify([source.base, key, owner]);
     return `${type}/${PULLED_ID_PREFIX}${hash('sha256', name).slice(0, 40)}`;
   }
 
@@ -269,6 +272,9 @@ export class ResourceCopier {
     const atSource = `${source.base}/${key}`;
     if (type === 'Binary') return atSource + splitVersion(reference)[1];
     if (!isSupportedType(type)) return atSource;
-    return state.copyOf(key)?.local ?? (type === 'Patient' ? atSource : this.#localKey(key, patient));
+    const copy = state.copyOf(key);
+    // A device may have passed to another patient, and our server refuses a link into her record.
+    if (type === 'Device' && patient !== '' && copy?.patient && copy.patient !== patient) return atSource;
+    return copy?.local ?? (type === 'Patient' ? atSource : this.#localKey(key, patient));
   }
 }

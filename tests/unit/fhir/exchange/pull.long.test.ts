@@ -158,6 +158,28 @@ it('applies corrections, deletions and moves, and asks for a full pull when a pa
   expect(feed.exports()).toEqual([undefined, '2001', undefined, '2002']);
 });
 
+it('stores the results of each patient who has had a device', async () => {
+  const feed = await openFeed();
+  const results = [];
+  for (const owner of ['a', 'stranger', 'b']) {
+    if (owner !== 'stranger') results.push(resultOf(owner, `of-${owner}`, { device: to('Device/d') }));
+    feed.publish([
+      ANN,
+      BEN,
+      { resourceType: 'Device', id: 'd', patient: to(`Patient/${owner}`) },
+      ...results,
+    ]);
+    await feed.pull({ isFull: true });
+  }
+  expect([feed.problems(), await feed.results(ward.a), await feed.results(ward.b)]).toEqual([
+    [],
+    ['of-a'],
+    ['of-b'],
+  ]);
+  expect(await feed.copies(ward.a, 'Device')).toHaveLength(0);
+  expect(await feed.copies(ward.b, 'Device')).toHaveLength(1);
+});
+
 it('honours Retry-After, renews its token, and resumes a download and an interrupted run', async () => {
   const feed = await openFeed();
   const results = [resultOf('a', 'one'), resultOf('a', 'two')];
