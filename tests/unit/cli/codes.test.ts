@@ -91,7 +91,7 @@ it('lists the codes and flags that the file lacks', async () => {
 const results = readFileSync(join(cwd, 'results.hl7'), 'utf8');
 it.each([
   ['refused.hl7', 'MSH-9 must be', `${results}\r${results.replace('ORU^R01|M2', 'ZZZ^Z01|M3')}`],
-  ['dates.csv', 'day and month', 'date,test,value,unit\n03/04/2026,Zork,5,mmol/L\n'],
+  ['dates.csv', 'day, month and year', 'date,test,value,unit\n03/04/2026,Zork,5,mmol/L\n'],
   ['cut.ndjson', 'line 2', '{"resourceType":"Patient"}\n{"resou\n{"resourceType":"Patient"}\n'],
 ])('reports the part of %s that was not surveyed', async (name, reason, text) => {
   writeFileSync(join(cwd, name), text);
