@@ -15,13 +15,14 @@ export const FLUID_IN_CARE =
 
 /** Words that are a specimen in any title. */
 const PLAINLY_OTHER =
-  /\b(?:urin(?:es?|alysis|status)?|harn|orina|csf|cerebrospinal|liquor|dialysate|stool|saliva|cord blood|(?:body|pleural|ascitic|peritoneal|synovial|drain) fluid|\w+(?<!\b(?:iv|intravenous|maintenance|excess|pre|post|before|after)) (?:fluid|drain)$)\b/i;
+  /\b(?:urin(?:es?|alysis|status)?|harn|orina|(?<!\bgm?[- ])csf|cerebrospinal|liquor|dialysate|stool|saliva|cord blood|(?:body|pleural|ascitic|peritoneal|synovial|drain) fluid|\w+(?<!\b(?:iv|intravenous|maintenance|excess|pre|post|before|after)) (?:fluid|drain)$)\b/i;
 /** A title that covers blood tests too, such as "Renal panel with urinalysis". */
 const ALSO_BLOOD =
-  /\b(?:serum|plasma|bloods|(?:blut|sangre)(?= (?:und|y) |\/)|[cf]bc|[bc]mp|(?<!cord |occult )blood(?! cell))\b|(?:\b(?:and|und|with|mit|plus|in[ck]l\w*\.?)|[&+]) (?:urin|csf|stool)/i;
+  /\b(?:serum|plasma|bloods|(?:blut|sangre)(?= (?:und|y) |\/)|(?<= (?:und|y) |\/)(?:blut|sangre)|blutbild|hba1c|fluid ?[&+] ?electrolytes|[cf]bc|[bc]mp|(?<!cord |occult )blood(?! cell))\b|(?:\b(?:and|und|with|mit|plus|in[ck]l\w*\.?)|[&+]) (?:urin|csf|stool)/i;
 /** Orders that name their own specimen, unlike "urine" in "Electrolytes, urine". */
-const WHOLE_ORDER = /urinalysis|(?:urine|stool|csf) culture/i;
-const BLOOD_PANEL = /\b(?:renal|liver|metabolic) (?:panel|profile|function)|\b(?:u ?& ?e|lft)s?\b/i;
+const WHOLE_ORDER = /urinalysis|urinstatus|urine acr|(?:urine|stool|csf) culture/i;
+const BLOOD_PANEL =
+  /\b(?:renal|liver|metabolic) (?:panel|profile|function)|\b(?:u ?& ?e|lft|electrolyte|lipid)s?\b|ha?ematology|chemistry ?[,/]|(?:and|[&+]) (?:bio)?chemistry/i;
 /** Words that say how a specimen was taken or what was ordered. */
 const LABEL_WORD =
   /^(?:\d*(?:h|hrs?|hours?)?|samples?|specimens?|spot|random|timed|first|morning|midstream|clean|catch|catheter|collection|body|tap|aspirate|effusion|tests?|results?|labs?|panel|profile|studies|analysis|(?:bio)?chemistry|electrolytes|dipstick|cell|count|gas(?:es)?|[ct]sv|xlsx)$/;

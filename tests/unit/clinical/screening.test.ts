@@ -245,6 +245,13 @@ describe('a value that cannot be checked', () => {
       'Urinalysis and renal panel',
       'U&E, urine culture',
       'Sangre y orina',
+      'Orina y sangre',
+      'Blutbild, Urinstatus',
+      'Electrolytes/Urinalysis',
+      'Urinalysis and chemistry',
+      'U&E, urine ACR',
+      'Fluid & electrolytes',
+      'G-CSF monitoring',
       'Labs after fluid',
       'Intravenous fluid',
     ])
