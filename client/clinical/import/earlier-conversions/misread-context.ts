@@ -69,7 +69,7 @@ export class MisreadContext {
   }
 }
 
-function withForm(item: ParsedItem, stored: ParsedItem): ParsedItem {
+export function withForm(item: ParsedItem, stored: ParsedItem): ParsedItem {
   if (item.kind !== 'record' || stored.kind !== 'record') return item;
   const known = item.earlierForms ?? [];
   const added = [stored.bytes, ...(stored.earlierForms ?? [])].filter(

@@ -1,7 +1,8 @@
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { knownUnit } from '../../codes/units.ts';
 import type { ParsedItem } from '../import-item.ts';
-import { hasNamedRows, type ImportColumn } from './header-row.ts';
+import { MisreadHeading } from '../earlier-conversions/misread-heading.ts';
+import { hasNamedRows, hasTime, type ImportColumn } from './header-row.ts';
 import { isResultCell } from './laboratory-result.ts';
 import { RowReader, type TableHeader } from './row-reader.ts';
 import type { TableImportOptions } from './table-reader.ts';
@@ -10,6 +11,11 @@ import type { SourceRow } from './table-row.ts';
 /** Rows sampled before reading, to infer the date order, the decimal separator and the units. */
 const SAMPLE_ROWS = 2_000;
 
+interface SectionRow extends SourceRow {
+  /** Replaces the section's heading for this row, as the heading of a report's second panel does. */
+  readonly subheading?: TableHeader | undefined;
+}
+
 /**
  * A heading row with the rows under it; some files have several. The first rows are buffered until their
  * conventions are known.
@@ -17,7 +23,9 @@ const SAMPLE_ROWS = 2_000;
 export class TableSection {
   readonly header: TableHeader;
   readonly #options: TableImportOptions;
-  #sample: SourceRow[] = [];
+  #sample: SectionRow[] = [];
+  #subsection: TableSection | undefined;
+  #misread: MisreadHeading | undefined;
   #rows: RowReader | undefined;
 
   constructor(header: TableHeader, options: TableImportOptions) {
@@ -37,7 +45,10 @@ export class TableSection {
   }
 
   isRepeatedHeading(columns: readonly ImportColumn[]): boolean {
-    return this.header.columns.every(({ text, index }) => text === (columns[index]?.text ?? ''));
+    const own = this.header.columns;
+    return [...own, ...columns].every(
+      ({ index }) => (own[index]?.text ?? '') === (columns[index]?.text ?? ''),
+    );
   }
 
   /** Whether data rows may consist only of text, and so look like headings, as in a laboratory report. */
@@ -45,8 +56,8 @@ export class TableSection {
     return hasNamedRows(this.header.columns);
   }
 
-  *push(row: SourceRow): Generator<ParsedItem> {
-    if (this.#rows) return yield* this.#rows.push(row);
+  *push(row: SectionRow): Generator<ParsedItem> {
+    if (this.#rows) return yield* this.#read(row, this.#rows);
     this.#sample.push(row);
     if (this.#sample.length >= SAMPLE_ROWS) yield* this.#begin();
   }
@@ -54,7 +65,24 @@ export class TableSection {
   *end(): Generator<ParsedItem> {
     if (this.isEmpty) return yield { kind: 'reject', line: this.header.line, code: 'no-rows', about: {} };
     const rows = this.#rows ?? (yield* this.#begin());
+    yield* this.#withEarlierForms(this.#subsection?.end());
     yield* rows.end();
+  }
+
+  *#read(row: SectionRow, rows: RowReader): Generator<ParsedItem> {
+    const { subheading } = row;
+    this.#misread?.push(row, subheading !== undefined);
+    if (subheading !== this.#subsection?.header) {
+      yield* this.#withEarlierForms(this.#subsection?.end());
+      this.#subsection = subheading && new TableSection(subheading, this.#options);
+    }
+    yield* this.#subsection
+      ? this.#withEarlierForms(this.#subsection.push({ ...row, subheading: undefined }))
+      : rows.push(row);
+  }
+
+  #withEarlierForms(items: Iterable<ParsedItem> = []): Iterable<ParsedItem> {
+    return this.#misread?.withEarlierForms(items) ?? items;
   }
 
   *#begin(): Generator<ParsedItem, RowReader> {
@@ -63,9 +91,13 @@ export class TableSection {
     const hasMoreRows = sample.length >= SAMPLE_ROWS;
     const columns = withUnitsBelow(this.header.columns, sample[0]?.fields ?? []);
     if (columns !== this.header.columns) sample.shift();
-    const rows = new RowReader({ ...this.header, columns }, sample, this.#options, hasMoreRows);
+    const reader = (): RowReader =>
+      new RowReader({ ...this.header, columns }, sample, this.#options, hasMoreRows);
+    if (sample.some(({ subheading }) => subheading) || (hasMoreRows && !hasTime(columns)))
+      this.#misread = new MisreadHeading(reader());
+    const rows = reader();
     this.#rows = rows;
-    for (const row of sample) yield* rows.push(row);
+    for (const row of sample) yield* this.#read(row, rows);
     return rows;
   }
 }

@@ -66,6 +66,8 @@ export class TableReader {
   #dateLabel: string | undefined;
   /** The date of the current report, if it is not the first. */
   #laterDay: TimeCell | undefined;
+  /** The heading of the current rows, if it differs from the one that opened their section. */
+  #subheading: TableHeader | undefined;
 
   constructor(options: TableImportOptions) {
     this.#options = { tablePeople: new TablePeople(), ...options };
@@ -97,7 +99,7 @@ export class TableReader {
 
   /** The number of columns under the current heading. */
   get width(): number | undefined {
-    return this.#section?.header.columns.length;
+    return (this.#subheading ?? this.#section?.header)?.columns.length;
   }
 
   /** @throws RecordsError `too-large`, `no-table`, `no-time-column`, `no-measure-column` */
@@ -129,6 +131,8 @@ export class TableReader {
       if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
       return;
     }
+    if (section && !hasTime(section.header.columns) && hasNamedRows(own))
+      return yield* this.#continueReport(section, { ...section.header, line: row.line, columns: own });
     if (section?.isRepeatedHeading(own) === true) return;
     const dated = this.#dateLabel === undefined ? undefined : dateInTitles([row]);
     if (dated && dated.label === this.#dateLabel && section && !hasTime(section.header.columns)) {
@@ -147,13 +151,21 @@ export class TableReader {
     } else yield* this.#add(row);
   }
 
+  /** Reads the following rows of a report under a further heading. */
+  *#continueReport(section: TableSection, header: TableHeader): Generator<ParsedItem> {
+    const caption = this.#caption && filledCells(this.#caption)[0];
+    yield* this.#add(undefined);
+    const isSame = this.#subheading === undefined && section.isRepeatedHeading(header.columns);
+    if (!isSame) this.#subheading = { ...header, caption };
+  }
+
   /** Adds a row to the current table, preceded by any pending caption that turned out not to be a title. */
   *#add(row: SourceRow | undefined): Generator<ParsedItem> {
     const rows = [this.#caption, row];
     this.#caption = undefined;
+    const [day, subheading] = [this.#laterDay, this.#subheading];
     for (const one of rows)
-      if (one && this.#section)
-        yield* this.#section.push(this.#laterDay ? { ...one, day: this.#laterDay } : one);
+      if (one && this.#section) yield* this.#section.push({ ...one, ...(day && { day }), subheading });
       else if (one && this.#unrelated) this.#passOver(one, this.#unrelated);
   }
 
@@ -197,6 +209,7 @@ export class TableReader {
     // A file's own title, such as "Template", may stand above real readings.
     const isSkipped = this.#titles === undefined && isPlanned(header.caption ?? '');
     this.#titles = undefined;
+    this.#subheading = undefined;
     this.#caption = undefined;
     this.#unrelated = isSkipped ? header : undefined;
     this.#section = isSkipped ? undefined : new TableSection(header, this.#options);

@@ -124,3 +124,23 @@ it('compares daily steps that are stamped at midnight with the hours of their da
   expect(steps.isCountedBy('days.csv', `${DAY}T00:00:00Z`)).toBe(true);
   expect(steps.isCountedBy('hours.csv', `${DAY}T11:00:00Z`)).toBe(false);
 });
+
+const REPORT = `Collected: ${DAY}|Test,Result|Na,140|`;
+
+it.each<[string, string, string[]]>([
+  [
+    'a panel with other columns',
+    `${REPORT}Test,Previous,Result|Hb,13,6|Test,Result|K,4`,
+    ['Na 140', 'Hb 6', 'K 4'],
+  ],
+  ['a panel with more columns', `${REPORT}Test,Result,Unit,Flag|Hb,6,g/dL,LL`, ['Na 140', 'Hb 6 g/dL LL']],
+])('describes %s', async (_, content, expected) => {
+  const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
+    item.kind === 'record' ? [item.resource] : [],
+  );
+  const described = (one) =>
+    [one.code.text, show(one), one.valueQuantity?.unit, one.interpretation?.[0].text]
+      .filter(Boolean)
+      .join(' ');
+  expect(results.map(described)).toEqual(expected);
+});

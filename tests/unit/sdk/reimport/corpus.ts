@@ -80,6 +80,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['Glucose (CSF)'],
   },
   {
+    name: 'a report whose second panel has other columns',
+    file: 'results.csv',
+    content: 'Collected: 2024-03-13\nTest,Result\nSodium,140\nTest,Unit,Result\nHb,g/dL,13\n',
+    show: ({ code, valueQuantity }) => (code?.text === 'Hb' ? String(valueQuantity?.value) : undefined),
+    shown: ['13'],
+  },
+  {
     name: 'a table with two reports',
     file: 'results.csv',
     content:
