@@ -2,6 +2,7 @@ import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { knownUnit } from '../../codes/units.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { MisreadHeading } from '../earlier-conversions/misread-heading.ts';
+import { parseHeading } from './column-heading.ts';
 import { hasNamedRows, hasTime, type ImportColumn } from './header-row.ts';
 import { isResultCell } from './laboratory-result.ts';
 import { RowReader, type TableHeader } from './row-reader.ts';
@@ -24,6 +25,8 @@ export class TableSection {
   readonly header: TableHeader;
   readonly #options: TableImportOptions;
   #sample: SectionRow[] = [];
+  /** The first subheading, or its absence, completed by the row of units below it. */
+  readonly #withUnits = new Map<TableHeader | undefined, TableHeader>();
   #subsection: TableSection | undefined;
   #misread: MisreadHeading | undefined;
   #rows: RowReader | undefined;
@@ -70,7 +73,7 @@ export class TableSection {
   }
 
   *#read(row: SectionRow, rows: RowReader): Generator<ParsedItem> {
-    const { subheading } = row;
+    const subheading = this.#withUnits.get(row.subheading) ?? row.subheading;
     this.#misread?.push(row, subheading !== undefined);
     if (subheading !== this.#subsection?.header) {
       yield* this.#withEarlierForms(this.#subsection?.end());
@@ -89,11 +92,21 @@ export class TableSection {
     const sample = this.#sample;
     this.#sample = [];
     const hasMoreRows = sample.length >= SAMPLE_ROWS;
-    const columns = withUnitsBelow(this.header.columns, sample[0]?.fields ?? []);
-    if (columns !== this.header.columns) sample.shift();
+    const { fields, subheading: titled } = sample[0] ?? {};
+    const columns = withUnitsBelow(this.header.columns, fields ?? []);
+    if (columns !== this.header.columns) {
+      sample.shift();
+      const complete = columns.map((column) => withTestUnit(column, fields?.[column.index] ?? ''));
+      if (titled || complete.some((column, i) => column !== columns[i]))
+        this.#withUnits.set(titled, { ...(titled ?? this.header), columns: complete });
+    }
     const reader = (): RowReader =>
       new RowReader({ ...this.header, columns }, sample, this.#options, hasMoreRows);
-    if (sample.some(({ subheading }) => subheading) || (hasMoreRows && !hasTime(columns)))
+    if (
+      this.#withUnits.size > 0 ||
+      sample.some(({ subheading }) => subheading) ||
+      (hasMoreRows && !hasTime(columns))
+    )
       this.#misread = new MisreadHeading(reader());
     const rows = reader();
     this.#rows = rows;
@@ -129,4 +142,11 @@ function withUnitsBelow(columns: readonly ImportColumn[], row: readonly string[]
     if (writtenUnit === undefined || column.unit !== undefined) return column;
     return { ...column, writtenUnit, unit: knownUnit(writtenUnit) ?? writtenUnit };
   });
+}
+
+/** Takes a test's unit as written, even one such as G/L or fL that does not mark a row of units by itself. */
+function withTestUnit(column: ImportColumn, cell: string): ImportColumn {
+  if (column.role !== 'laboratory' || column.unit !== undefined || !isResultCell(cell.trim())) return column;
+  const { unit, writtenUnit } = parseHeading(`(${cell.replaceAll(/[()[\]]/g, '')})`);
+  return writtenUnit === undefined ? column : { ...column, unit, writtenUnit };
 }

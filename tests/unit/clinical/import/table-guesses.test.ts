@@ -134,6 +134,11 @@ it.each<[string, string, string[]]>([
     ['Na 140', 'Hb 6', 'K 4'],
   ],
   ['a panel with more columns', `${REPORT}Test,Result,Unit,Flag|Hb,6,g/dL,LL`, ['Na 140', 'Hb 6 g/dL LL']],
+  [
+    'every unit of a second heading row',
+    `Date,Hb,Platelets,MCV|,g/dL,G/L,fL|${DAY},13,20,90`,
+    ['Hb 13 g/dL', 'Platelets 20 G/L', 'MCV 90 fL'],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
