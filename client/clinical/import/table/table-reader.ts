@@ -51,12 +51,19 @@ const DAY_AS_NAME = /(?:^|\/)(\d{4}-\d{2}-\d{2})\.\w+$/;
 const filledCells = ({ fields }: SourceRow): string[] =>
   (fields ?? []).map(plainText).filter((cell) => !isBlankCell(cell));
 
+function captionIn(row: SourceRow | undefined): string {
+  const [text = '', other] = row ? filledCells(row) : [];
+  return other === undefined ? text : '';
+}
+
 export class TableReader {
   readonly #options: TableImportOptions;
   readonly #warnings = new WarningCounter();
   /** The rows before the first heading row; undefined once that row has been found. */
   #titles: SourceRow[] | undefined = [];
   #previous: SourceRow | undefined;
+  /** The last row that was not empty, unless it was dated data. */
+  #lastFilled: SourceRow | undefined;
   /** A pending single-cell row, which becomes the next table's title if a heading follows. */
   #caption: SourceRow | undefined;
   #section: TableSection | undefined;
@@ -109,6 +116,8 @@ export class TableReader {
     const previous = this.#previous;
     this.#previous = row;
     const section = this.#section;
+    const lastFilled = this.#lastFilled;
+    this.#lastFilled = undefined;
     if (section?.isData(row) === true) return yield* this.#add(row);
     if (
       this.#unrelated?.columns.some(
@@ -116,16 +125,17 @@ export class TableReader {
       )
     )
       return yield* this.#add(row);
+    this.#lastFilled = filledCells(row).length > 0 ? row : lastFilled;
+    const title = captionIn(lastFilled);
     const own = parseHeaderRow((row.fields ?? []).slice(0, COLUMNS_MAX), this.#options);
     const isAfterGap = previous === undefined || filledCells(previous).length < 2;
     if (section?.hasRowsOfWords === true && isUndatedResult(own, isAfterGap)) return yield* this.#add(row);
     const header = this.#headerAt(row, own, previous);
     if (header) {
-      const [caption, ...beside] = previous ? filledCells(previous) : [];
       // Only a date of issue may stand between a report's own date and its heading.
       if (hasTime(header.columns) || !isEntryTime(dateInTitles(previous ? [previous] : [])?.label ?? ''))
         this.#laterDay = undefined;
-      return yield* this.#open(beside.length === 0 ? { ...header, caption } : header);
+      return yield* this.#open({ ...header, caption: captionIn(previous) }, title);
     }
     if (this.#titles) {
       if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
@@ -202,16 +212,18 @@ export class TableReader {
     return reported && { line, columns: own, day: reported };
   }
 
-  *#open(header: TableHeader): Generator<ParsedItem> {
+  /** @param title the caption above the heading, even beyond empty rows */
+  *#open(header: TableHeader, title: string): Generator<ParsedItem> {
     if (this.#section) yield* this.#section.end();
     for (const row of this.#titles ?? [])
       if (looksLikeData(row)) this.#warnings.add('no-heading', row.line, {});
     // A file's own title, such as "Template", may stand above real readings.
-    const isSkipped = this.#titles === undefined && isPlanned(header.caption ?? '');
+    const isSkipped =
+      isPlanned(title) && (this.#titles === undefined || /^(?:goals|targets|ziele)$/i.test(title));
     this.#titles = undefined;
     this.#subheading = undefined;
     this.#caption = undefined;
-    this.#unrelated = isSkipped ? header : undefined;
+    this.#unrelated = isSkipped ? { ...header, caption: title } : undefined;
     this.#section = isSkipped ? undefined : new TableSection(header, this.#options);
   }
 

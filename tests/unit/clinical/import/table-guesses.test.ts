@@ -110,6 +110,11 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     }),
     ['60', 'column-unknown'],
   ],
+  [
+    'goals above an empty line and the readings',
+    `Goals||Date,Pulse|${NEXT},60||Readings|Date,Pulse|${DAY},80`,
+    ['80', 'not-a-reading'],
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
