@@ -2,6 +2,7 @@
  * Reads tables of vital signs and laboratory results from rows, whatever file they come from. Every cell under a heading is either
  * stored, used for the time, unit or name of something stored, or reported.
  */
+import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { RecordsError } from '../../records-error.ts';
 import { WarningCounter, type ImportAnswers, type ImportOptions, type ParsedItem } from '../import-item.ts';
 import { normalizeHeading } from './column-heading.ts';
@@ -75,6 +76,8 @@ export class TableReader {
   #laterDay: TimeCell | undefined;
   /** The heading of the current rows, if it differs from the one that opened their section. */
   #subheading: TableHeader | undefined;
+  /** The text after "Specimen:" since the last heading or result. */
+  #specimen = '';
 
   constructor(options: TableImportOptions) {
     this.#options = { tablePeople: new TablePeople(), ...options };
@@ -118,7 +121,10 @@ export class TableReader {
     const section = this.#section;
     const lastFilled = this.#lastFilled;
     this.#lastFilled = undefined;
-    if (section?.isData(row) === true) return yield* this.#add(row);
+    if (section?.isData(row) === true) {
+      this.#specimen = '';
+      return yield* this.#add(row);
+    }
     if (
       this.#unrelated?.columns.some(
         ({ role, index }) => role === 'time' && /\d/.test(row.fields?.[index] ?? ''),
@@ -137,18 +143,25 @@ export class TableReader {
         this.#laterDay = undefined;
       return yield* this.#open({ ...header, caption: captionIn(previous) }, title);
     }
+    const labels = labelsIn(row);
+    const specimen = labels.find(({ label }) => columnRoleFor(label) === 'specimen');
+    if (specimen) this.#specimen = specimen.text;
+    // A titled specimen lifts the urgent limits, so it must not reach into the next report.
+    if (this.#subheading?.caption && (specimen ?? dateInTitles([row])))
+      this.#subheading = { ...this.#subheading, caption: '' };
     if (this.#titles) {
       if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
       return;
     }
     if (section && !hasTime(section.header.columns) && hasNamedRows(own))
-      return yield* this.#continueReport(section, { ...section.header, line: row.line, columns: own });
+      return yield* this.#continueReport(section, { ...section.header, line: row.line, columns: own }, title);
     if (section?.isRepeatedHeading(own) === true) return;
     const dated = this.#dateLabel === undefined ? undefined : dateInTitles([row]);
     if (dated && dated.label === this.#dateLabel && section && !hasTime(section.header.columns)) {
       this.#laterDay = dated.day;
       if (titleParts(row).length === 2) return;
     }
+    if (labels.length === 0 && filledCells(row).length > 1) this.#specimen = '';
     const [text = '', ...others] = filledCells(row);
     if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {
       if (section) yield* section.end();
@@ -162,11 +175,18 @@ export class TableReader {
   }
 
   /** Reads the following rows of a report under a further heading. */
-  *#continueReport(section: TableSection, header: TableHeader): Generator<ParsedItem> {
-    const caption = this.#caption && filledCells(this.#caption)[0];
+  *#continueReport(section: TableSection, header: TableHeader, title: string): Generator<ParsedItem> {
+    const caption = this.#takeSpecimen(title);
     yield* this.#add(undefined);
     const isSame = this.#subheading === undefined && section.isRepeatedHeading(header.columns);
-    if (!isSame) this.#subheading = { ...header, caption };
+    if (!isSame || caption) this.#subheading = { ...header, caption };
+  }
+
+  /** The specimen other than blood that the lines above a heading state. */
+  #takeSpecimen(title: string): string | undefined {
+    const specimen = this.#specimen || title;
+    this.#specimen = '';
+    return isOtherSpecimen(specimen) ? specimen : undefined;
   }
 
   /** Adds a row to the current table, preceded by any pending caption that turned out not to be a title. */
@@ -221,7 +241,8 @@ export class TableReader {
     const isSkipped =
       isPlanned(title) && (this.#titles === undefined || /^(?:goals|targets|ziele)$/i.test(title));
     this.#titles = undefined;
-    this.#subheading = undefined;
+    const caption = this.#takeSpecimen(title);
+    this.#subheading = caption && !isOtherSpecimen(header.caption ?? '') ? { ...header, caption } : undefined;
     this.#caption = undefined;
     this.#unrelated = isSkipped ? { ...header, caption: title } : undefined;
     this.#section = isSkipped ? undefined : new TableSection(header, this.#options);
@@ -297,6 +318,15 @@ const titleParts = (row: SourceRow): string[] =>
   filledCells(row)
     .flatMap((cell) => cell.split(/(?<=\p{L}):\s*/u))
     .filter(Boolean);
+
+/** The pairs of a line such as "Specimen: Urine", with normalised labels. */
+function labelsIn(row: SourceRow): { readonly label: string; readonly text: string }[] {
+  const cells = filledCells(row);
+  return cells.flatMap((cell, i) => {
+    const [, label, own] = /^([^:]*\p{L}) ?:\s*(.*)$/u.exec(cell) ?? [];
+    return label === undefined ? [] : [{ label: normalizeHeading(label), text: own || (cells[i + 1] ?? '') }];
+  });
+}
 
 /** The date after a label such as "Collected:" in the rows above a table; undefined if there are several. */
 function dateInTitles(rows: readonly SourceRow[]): LabelledDate | undefined {

@@ -144,6 +144,17 @@ it.each<[string, string, string[]]>([
     `Date,Hb,Platelets,MCV|,g/dL,G/L,fL|${DAY},13,20,90`,
     ['Hb 13 g/dL', 'Platelets 20 G/L', 'MCV 90 fL'],
   ],
+  [
+    'a specimen in the title',
+    `Specimen:,Urine|${REPORT}Collected: ${NEXT}|K,7`,
+    ['Na (Urine) 140', `K 7 ${NEXT}`],
+  ],
+  ['a specimen above an empty line', `Urine||Date,Test,Result|${DAY},Na,20`, ['Na (Urine) 20']],
+  [
+    'the specimen of one panel',
+    `${REPORT}Urine chemistry|Test,Result|Na,20|Test,Result|K,7`,
+    ['Na 140', 'Na (Urine chemistry) 20', 'K 7'],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
