@@ -157,8 +157,12 @@ export class TableReader {
       return yield* this.#continueReport(section, { ...section.header, line: row.line, columns: own }, title);
     if (section?.isRepeatedHeading(own) === true) return;
     const dated = this.#dateLabel === undefined ? undefined : dateInTitles([row]);
-    if (dated && dated.label === this.#dateLabel && section && !hasTime(section.header.columns)) {
-      this.#laterDay = dated.day;
+    const isNewReport = dated
+      ? dated.label === this.#dateLabel || isCollection(dated.label)
+      : labels.some(({ label, text }) => label === this.#dateLabel && parseTimeCell(text) === undefined);
+    if (isNewReport && section && !hasTime(section.header.columns)) {
+      // The rows of a report without a readable date are rejected.
+      this.#laterDay = dated?.day ?? {};
       if (titleParts(row).length === 2) return;
     }
     if (labels.length === 0 && filledCells(row).length > 1) this.#specimen = '';
@@ -308,6 +312,8 @@ function looksLikeData(row: SourceRow): boolean {
   const [first = '', ...others] = filledCells(row);
   return parseTimeCell(first)?.date !== undefined && others.some((cell) => /^\d[\d.,/]*$/.test(cell));
 }
+
+const isCollection = (label: string): boolean => /collect|draw|sample|specimen|nahme|prelev|toma/.test(label);
 
 interface LabelledDate {
   readonly label: string;

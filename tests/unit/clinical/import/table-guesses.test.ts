@@ -155,6 +155,12 @@ it.each<[string, string, string[]]>([
     `${REPORT}Urine chemistry|Test,Result|Na,20|Test,Result|K,7`,
     ['Na 140', 'Na (Urine chemistry) 20', 'K 7'],
   ],
+  [
+    'a report with another label',
+    `${REPORT}Sample date: ${NEXT}||Test,Result|K,7`,
+    ['Na 140', `K 7 ${NEXT}`],
+  ],
+  ['nothing of a report without a date', `${REPORT}Collected: unknown|Test,Result|K,7`, ['Na 140']],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
