@@ -334,7 +334,7 @@ function labelsIn(row: SourceRow): { readonly label: string; readonly text: stri
   });
 }
 
-/** The date after a label such as "Collected:" in the rows above a table; undefined if there are several. */
+/** The date after a label such as "Collected:" in the rows above a table; undefined if they disagree. */
 function dateInTitles(rows: readonly SourceRow[]): LabelledDate | undefined {
   const found = rows.map(titleParts).flatMap((parts) =>
     parts.flatMap((text, i): LabelledDate[] => {
@@ -346,6 +346,6 @@ function dateInTitles(rows: readonly SourceRow[]): LabelledDate | undefined {
     }),
   );
   const measured = found.filter(({ label }) => !isEntryTime(label));
-  const [only, other] = measured.length > 0 ? measured : found;
-  return other === undefined ? only : undefined;
+  const [first, ...others] = measured.length > 0 ? measured : found;
+  return others.every(({ day }) => String(day.date) === String(first?.day.date)) ? first : undefined;
 }

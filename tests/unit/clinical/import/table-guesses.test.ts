@@ -161,6 +161,7 @@ it.each<[string, string, string[]]>([
     ['Na 140', `K 7 ${NEXT}`],
   ],
   ['nothing of a report without a date', `${REPORT}Collected: unknown|Test,Result|K,7`, ['Na 140']],
+  ['a report that gives its date twice', `Date: ${DAY}|${REPORT}`, ['Na 140']],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
