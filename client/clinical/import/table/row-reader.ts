@@ -206,7 +206,8 @@ export class RowReader {
     for (const group of this.#groups) {
       const measured = group.columns.filter((column) => !cancelled.includes(column));
       if (measured.some((column) => hasValue(row, column, this.#layout)))
-        isWhole = (yield* this.#readGroup(row, { ...group, columns: measured }, times)) && isWhole;
+        isWhole =
+          (yield* this.#readGroup(row, { ...group, columns: measured }, times, source.person)) && isWhole;
     }
     // If the row was rejected because of its time or person, do not also report the cells that describe its
     // values.
@@ -214,17 +215,24 @@ export class RowReader {
   }
 
   /** @returns false if the values were skipped because of their time or person */
-  *#readGroup(row: TableRow, group: ValueGroup, times: readonly RowTime[]): Generator<ParsedItem, boolean> {
+  *#readGroup(
+    row: TableRow,
+    group: ValueGroup,
+    times: readonly RowTime[],
+    titled = '',
+  ): Generator<ParsedItem, boolean> {
     const { at, format } = this.#layout;
     const [time, reader] = [times[group.time], this.#times[group.time]];
     if (time === undefined || reader === undefined) return true;
     reader.take(row);
     row.take(at.person);
-    const person = group.person ?? personIn(row.cells, this.#personColumns);
+    const { people, part = '' } = this.#options;
+    const isByTitle = this.#people.hasVaryingTitles && people?.includes(part) !== true;
+    const person = group.person ?? (personIn(row.cells, this.#personColumns) || (isByTitle ? titled : ''));
     const isWanted = this.#isWanted(
       row.line,
       person,
-      group.person === undefined ? this.#personColumns[0] : group.columns[0],
+      group.person === undefined && !isByTitle ? this.#personColumns[0] : group.columns[0],
     );
     if (!isWanted || 'fault' in time) {
       if (isWanted && 'fault' in time) yield* this.#reportTime(row, reader.group, time.fault);

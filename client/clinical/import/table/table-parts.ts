@@ -2,11 +2,9 @@
 import { RecordsError } from '../../records-error.ts';
 import { codingsOf, at, textOf } from '../../resource.ts';
 import { WarningCounter, type ParsedItem } from '../import-item.ts';
-import { normalizeHeading, parseHeading } from './column-heading.ts';
-import { isFillerWord } from './column-names.ts';
+import { normalizeHeading } from './column-heading.ts';
 import { isMonthName } from './parse-time.ts';
-import { isNeutralWord } from './qualifiers.ts';
-import { TablePeople } from './table-people.ts';
+import { kindOfName, TablePeople } from './table-people.ts';
 import { isPlanned, TableReader, type TableImportOptions } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
 
@@ -93,26 +91,6 @@ export async function* readParts(
     throw failure;
   }
   yield* warnings.take();
-}
-
-const GENERIC_WORD =
-  /^(?:sheet|tabelle|feuil|feuille|hoja|foglio|blad|planilha|arkusz|table|week|woche|kw|q|log|diary|entries)?\d*$/;
-
-/**
- * Classifies a part's name as descriptive ("Evening", "CGM"), generic ("Sheet1", "2026") or unknown
- * ("Maria").
- * @param hasMonths whether several parts are named after months; "April" alone may be a person
- */
-function kindOfName(name: string, hasMonths: boolean): 'telling' | 'generic' | 'unknown' {
-  const words = normalizeHeading(name).split(' ');
-  if (parseHeading(name.replaceAll(/\d/g, '')).role === 'person' && /\d/.test(name)) return 'unknown';
-  const specific = words.filter(
-    (word) => !GENERIC_WORD.test(word) && !isFillerWord(word) && !(hasMonths && isMonthName(word)),
-  );
-  if (specific.length === 0) return 'generic';
-  const isUnderstood =
-    specific.every((word) => isNeutralWord(word)) || parseHeading(specific.join(' ')).role !== undefined;
-  return isUnderstood ? 'telling' : 'unknown';
 }
 
 /**

@@ -1,5 +1,9 @@
 /** Tells apart the people in the tables of one file. */
 import { isBlankCell } from '../../datatypes/parse-value.ts';
+import { normalizeHeading, parseHeading } from './column-heading.ts';
+import { isFillerWord } from './column-names.ts';
+import { isMonthName } from './parse-time.ts';
+import { isNeutralWord } from './qualifiers.ts';
 import type { ImportColumn } from './header-row.ts';
 import { sampleCells, subdivides, type SampleRows } from './time-columns.ts';
 
@@ -35,6 +39,26 @@ export const personIn = (cells: readonly string[], columns: readonly ImportColum
     .filter((cell) => !isBlankCell(cell))
     .join(' ');
 
+const GENERIC_WORD =
+  /^(?:sheet|tabelle|feuil|feuille|hoja|foglio|blad|planilha|arkusz|table|week|woche|kw|q|log|diary|entries)?\d*$/;
+
+/**
+ * Classifies a part's name as descriptive ("Evening", "CGM"), generic ("Sheet1", "2026") or unknown
+ * ("Maria").
+ * @param hasMonths whether several parts are named after months; "April" alone may be a person
+ */
+export function kindOfName(name: string, hasMonths: boolean): 'telling' | 'generic' | 'unknown' {
+  const words = normalizeHeading(name).split(' ');
+  if (parseHeading(name.replaceAll(/\d/g, '')).role === 'person' && /\d/.test(name)) return 'unknown';
+  const specific = words.filter(
+    (word) => !GENERIC_WORD.test(word) && !isFillerWord(word) && !(hasMonths && isMonthName(word)),
+  );
+  if (specific.length === 0) return 'generic';
+  const isUnderstood =
+    specific.every((word) => isNeutralWord(word)) || parseHeading(specific.join(' ')).role !== undefined;
+  return isUnderstood ? 'telling' : 'unknown';
+}
+
 /** The people that a file has named so far. */
 export class TablePeople {
   /** The list grows in place, so a question that holds it also offers the people of later rows. */
@@ -42,6 +66,17 @@ export class TablePeople {
   /** The first value of each personal detail, by its heading. */
   readonly #details = new Map<string, string>();
   hasVaryingDetails = false;
+  #firstTitled: string | undefined;
+  /** Whether the titles of the tables name several people. */
+  hasVaryingTitles = false;
+
+  addTitled(name: string): void {
+    this.#firstTitled ??= name;
+    if (name === this.#firstTitled) return;
+    this.hasVaryingTitles = true;
+    this.add(this.#firstTitled);
+    this.add(name);
+  }
 
   /** Compares the first name or number in a table with those of the file's other tables. */
   addDetails(columns: readonly ImportColumn[], rows: SampleRows): void {

@@ -23,7 +23,7 @@ import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
 import { unreadColumn, type TableHeader } from './row-reader.ts';
 import { isUnitRow, TableSection } from './section.ts';
 import type { StepSourceByDay } from './step-deduplication.ts';
-import { namesPeople, TablePeople } from './table-people.ts';
+import { kindOfName, namesPeople, TablePeople } from './table-people.ts';
 import { plainText, type SourceRow } from './table-row.ts';
 
 export type TableImportOptions = ImportOptions &
@@ -78,6 +78,8 @@ export class TableReader {
   #subheading: TableHeader | undefined;
   /** The text after "Specimen:" since the last heading or result. */
   #specimen = '';
+  /** The person in the last title. A bare caption has no label. */
+  #person: { readonly label?: string; readonly text: string } | undefined;
 
   constructor(options: TableImportOptions) {
     this.#options = { tablePeople: new TablePeople(), ...options };
@@ -85,7 +87,7 @@ export class TableReader {
 
   /**
    * Adds everybody in a table to `options.tablePeople`, so that no row is stored before a second person is noticed.
-   * Stops at the first heading row if it has no column for people.
+   * Stops at the first heading row if neither it nor its title names people.
    */
   static async surveyPeople(
     rowsOf: (table: TableReader) => AsyncIterable<SourceRow> | Iterable<SourceRow>,
@@ -97,7 +99,9 @@ export class TableReader {
       for await (const row of rowsOf(table)) {
         options.signal?.throwIfAborted();
         Array.from(table.push(row));
-        isNamed ??= table.#section && namesPeople(table.#section.header.columns);
+        isNamed ??=
+          table.#section &&
+          (table.#person?.label !== undefined || namesPeople(table.#section.header.columns));
         if (isNamed === false) return;
       }
       Array.from(table.end());
@@ -121,7 +125,9 @@ export class TableReader {
     const section = this.#section;
     const lastFilled = this.#lastFilled;
     this.#lastFilled = undefined;
-    if (section?.isData(row) === true) {
+    // A patient's number must not pass for a date.
+    const isTitle = this.#person?.label !== undefined && this.#notePerson(row);
+    if (!isTitle && section?.isData(row) === true) {
       this.#specimen = '';
       return yield* this.#add(row);
     }
@@ -143,6 +149,7 @@ export class TableReader {
         this.#laterDay = undefined;
       return yield* this.#open({ ...header, caption: captionIn(previous) }, title);
     }
+    if (this.#titles) this.#notePerson(row);
     const labels = labelsIn(row);
     const specimen = labels.find(({ label }) => columnRoleFor(label) === 'specimen');
     if (specimen) this.#specimen = specimen.text;
@@ -165,6 +172,7 @@ export class TableReader {
       this.#laterDay = dated?.day ?? {};
       if (titleParts(row).length === 2) return;
     }
+    if (isTitle && titleParts(row).length === 2 * labels.length) return;
     if (labels.length === 0 && filledCells(row).length > 1) this.#specimen = '';
     const [text = '', ...others] = filledCells(row);
     if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {
@@ -176,6 +184,30 @@ export class TableReader {
       yield* this.#add(undefined);
       this.#caption = row;
     } else yield* this.#add(row);
+  }
+
+  /** Notes the person in a line such as "Patient: Maria". Further reports repeat the first label. */
+  #notePerson(row: SourceRow): boolean {
+    const person = peopleInTitle(row).find(({ label }) => label === (this.#person?.label ?? label));
+    if (person === undefined) return false;
+    this.#person = person;
+    this.#options.tablePeople?.addTitled(person.text);
+    return true;
+  }
+
+  /** Equal tables of vital signs under different unknown words may be about different people, as sheets may. */
+  #noteCaption({ columns }: TableHeader, text: string): void {
+    const isName =
+      /^\p{L}+(?: \d)?$/u.test(text) &&
+      kindOfName(text, true) === 'unknown' &&
+      !isNeutralWord(normalizeHeading(text), 'pressure') &&
+      !isPlanned(text) &&
+      !isOtherSpecimen(text);
+    const isDiary = columns.some(({ role }) => isVitalRole(role)) && !namesPeople(columns);
+    if (this.#person?.label !== undefined || !isName || !isDiary) return;
+    if (this.#person && this.#section?.isRepeatedHeading(columns) === true)
+      for (const name of [this.#person.text, text]) this.#options.tablePeople?.addTitled(name);
+    this.#person = { text };
   }
 
   /** Reads the following rows of a report under a further heading. */
@@ -199,7 +231,8 @@ export class TableReader {
     this.#caption = undefined;
     const [day, subheading] = [this.#laterDay, this.#subheading];
     for (const one of rows)
-      if (one && this.#section) yield* this.#section.push({ ...one, ...(day && { day }), subheading });
+      if (one && this.#section)
+        yield* this.#section.push({ ...one, ...(day && { day }), subheading, person: this.#person?.text });
       else if (one && this.#unrelated) this.#passOver(one, this.#unrelated);
   }
 
@@ -238,6 +271,7 @@ export class TableReader {
 
   /** @param title the caption above the heading, even beyond empty rows */
   *#open(header: TableHeader, title: string): Generator<ParsedItem> {
+    this.#noteCaption(header, title);
     if (this.#section) yield* this.#section.end();
     for (const row of this.#titles ?? [])
       if (looksLikeData(row)) this.#warnings.add('no-heading', row.line, {});
@@ -333,6 +367,14 @@ function labelsIn(row: SourceRow): { readonly label: string; readonly text: stri
     return label === undefined ? [] : [{ label: normalizeHeading(label), text: own || (cells[i + 1] ?? '') }];
   });
 }
+
+/** The people in a title line, which begins with a label. A laboratory's "Profile" is a panel. */
+export const peopleInTitle = (row: SourceRow): ReturnType<typeof labelsIn> =>
+  /^[^:\d]+:/.test(row.fields?.find(Boolean) ?? '')
+    ? labelsIn(row).filter(
+        ({ label, text }) => text !== '' && label !== 'profile' && namesPeople(parseHeaderRow([label], {})),
+      )
+    : [];
 
 /** The date after a label such as "Collected:" in the rows above a table; undefined if they disagree. */
 function dateInTitles(rows: readonly SourceRow[]): LabelledDate | undefined {

@@ -115,6 +115,26 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Goals||Date,Pulse|${NEXT},60||Readings|Date,Pulse|${DAY},80`,
     ['80', 'not-a-reading'],
   ],
+  [
+    'the reports of two patients',
+    `Patient:,Maria|Collected: ${DAY}|Test,Result|Na,140|Patient:,Jonas|Test,Result|Na,120`,
+    ['120', 'other-person'],
+    { people: ['Jonas'] },
+  ],
+  [
+    'sheets with a patient in their titles',
+    workbook({
+      Sheet1: [['MRN: 1'], ...sheet('Pulse', '60')],
+      Sheet2: [['MRN: 2'], ...sheet('Weight (kg)', '90')],
+    }),
+    ['person-missing', 'person-missing'],
+  ],
+  [
+    'tables under two names',
+    `Maria|Date,Pulse|${DAY},60|Jonas|Date,Pulse|${DAY},90`,
+    ['person-missing', 'person-missing'],
+  ],
+  ['tables under two postures', `Sitting|Date,Pulse|${DAY},60|Standing|Date,Pulse|${DAY},90`, ['60', '90']],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
