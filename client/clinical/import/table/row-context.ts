@@ -29,7 +29,7 @@ export interface ContextRules {
   precede(repeated: readonly ImportColumn[], layout: TableLayout): boolean;
   /** The unread cell or title that names another specimen for a test. */
   specimenOf(test: string, unread: readonly ContextCell[], titles: readonly string[]): string | undefined;
-  /** Whether a row's unit is that of a vital sign beside this test, and cannot be the test's. */
+  /** Whether a row's unit is that of another value beside this test, and cannot be the test's. */
   isForeignUnit(test: string, unit: string, layout: TableLayout): boolean;
   /** Whether a flag makes a glucose a laboratory result, since a meter reading has no place for one. */
   isCriticalFlag(flag: string): boolean;
@@ -62,7 +62,9 @@ export const CONTEXT_RULES: ContextRules = {
   },
   isForeignUnit: (test, unit, { values, columns }) =>
     columns.filter(({ role }) => role === 'unit').length === 1 &&
-    values.some(({ role }) => typeof role === 'object' && fitsSign(unit, role)) &&
+    values.some(({ role, name }) =>
+      typeof role === 'object' ? fitsSign(unit, role) : isUsualResult(name, unit),
+    ) &&
     analyteByName(test) !== undefined &&
     !isUsualResult(test, unit),
   isComparator: (cell) => /^(?:[<>]=?|[≤≥])$/.test(cell),
