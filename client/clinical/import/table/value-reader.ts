@@ -313,6 +313,7 @@ export class ValueReader {
       (this.#layout.at.name?.role === 'kind' || fitsSign(column.unit ?? '', GLUCOSE)) &&
       column.date === undefined &&
       !this.#rules.isCriticalFlag(row.peek(this.#companion(column, 'flag'))) &&
+      !this.#rules.isCriticalFlag(row.peek(this.#companion(column, 'status'))) &&
       quantity !== undefined &&
       quantity.comparator === undefined &&
       fitsSign(quantity.unit ?? GLUCOSE.ucum, GLUCOSE) &&

@@ -183,6 +183,11 @@ it.each<[string, string, string[]]>([
   ['nothing of a report without a date', `${REPORT}Collected: unknown|Test,Result|K,7`, ['Na 140']],
   ['a report that gives its date twice', `Date: ${DAY}|${REPORT}`, ['Na 140']],
   ['an INR beside the unit of another test', `Date,Hb,Unit,INR|${DAY},13,g/dL,7`, ['Hb 13 g/dL', 'INR 7']],
+  [
+    'a glucose with a critical status',
+    `Date,Parameter,Value,Unit,Range,Status|${DAY},Glucose,58,mg/dL,70-99,LL`,
+    ['Glucose 58 mg/dL LL'],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
