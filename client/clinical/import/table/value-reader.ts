@@ -280,7 +280,9 @@ export class ValueReader {
         ? this.#awaitOtherHalf(yield* this.#half(named))
         : this.#vital(named);
     }
-    const isPlanned = name.words.split(' ').some(isPlannedWord);
+    // A goal is a number, unlike the finding of "Target cells".
+    const isPlanned =
+      (!isLaboratory || /\d(?!\+)/.test(row.peek(column))) && name.words.split(' ').some(isPlannedWord);
     const isResult = isLaboratory
       ? name.qualified === undefined ||
         name.qualified.role === GLUCOSE ||

@@ -188,6 +188,11 @@ it.each<[string, string, string[]]>([
     `Date,Parameter,Value,Unit,Range,Status|${DAY},Glucose,58,mg/dL,70-99,LL`,
     ['Glucose 58 mg/dL LL'],
   ],
+  [
+    'target cells, but no target',
+    `${REPORT}Target cells,present|INR target,2.5`,
+    ['Na 140', 'Target cells present'],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
