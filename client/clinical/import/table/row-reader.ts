@@ -39,6 +39,8 @@ export interface TableHeader {
   readonly day?: TimeCell | undefined;
   /** The text of the single-cell row above the heading. */
   readonly caption?: string | undefined;
+  /** The conventions of the whole report, if this heading is that of one panel. */
+  readonly report?: TableLayout;
 }
 
 /** Returns the reason why an unparsed column is skipped. */
@@ -92,7 +94,7 @@ export class RowReader {
   #lastKind: { readonly text: string; readonly isOther: boolean } | undefined;
 
   constructor(
-    { line, columns, day, caption = '' }: TableHeader,
+    { line, columns, day, caption = '', report }: TableHeader,
     sample: readonly SourceRow[],
     options: TableImportOptions,
     hasMoreRows: boolean,
@@ -105,7 +107,12 @@ export class RowReader {
     const days = this.#timeIndexes.flatMap((index) => sample.map(({ fields }) => fields?.[index] ?? ''));
     this.#daysSince = options.daysSince ?? inferSpreadsheetEpoch(days, nowMs);
     const rows = sample.map(({ fields }) => this.#cellsOf(fields ?? []));
-    const withoutPanel = inferTableLayout(columns, rows, options);
+    const inferred = inferTableLayout(columns, rows, options);
+    const withoutPanel = {
+      ...inferred,
+      isLaboratory: inferred.isLaboratory || report?.isLaboratory === true,
+      mark: inferred.mark ?? report?.mark,
+    };
     const layout = withPanel(withoutPanel, rows);
     this.#layout = layout;
     this.#people = options.tablePeople ?? new TablePeople();
@@ -138,6 +145,10 @@ export class RowReader {
     this.#values = new ValueReader(layout, options, this.#warnings, line);
     this.#misread = new MisreadContext(withoutPanel, options, layout !== withoutPanel);
     this.#isShifted = options.source === undefined ? shiftedRowTest(layout, rows) : () => false;
+  }
+
+  get layout(): TableLayout {
+    return this.#layout;
   }
 
   *push(source: SourceRow): Generator<ParsedItem> {

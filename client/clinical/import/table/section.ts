@@ -27,6 +27,7 @@ export class TableSection {
   #sample: SectionRow[] = [];
   /** The first subheading, or its absence, completed by the row of units below it. */
   readonly #withUnits = new Map<TableHeader | undefined, TableHeader>();
+  #subheading: TableHeader | undefined;
   #subsection: TableSection | undefined;
   #misread: MisreadHeading | undefined;
   #rows: RowReader | undefined;
@@ -75,9 +76,11 @@ export class TableSection {
   *#read(row: SectionRow, rows: RowReader): Generator<ParsedItem> {
     const subheading = this.#withUnits.get(row.subheading) ?? row.subheading;
     this.#misread?.push(row, subheading !== undefined);
-    if (subheading !== this.#subsection?.header) {
+    if (subheading !== this.#subheading) {
+      this.#subheading = subheading;
       yield* this.#withEarlierForms(this.#subsection?.end());
-      this.#subsection = subheading && new TableSection(subheading, this.#options);
+      this.#subsection =
+        subheading && new TableSection({ ...subheading, report: rows.layout }, this.#options);
     }
     yield* this.#subsection
       ? this.#withEarlierForms(this.#subsection.push({ ...row, subheading: undefined }))

@@ -117,7 +117,7 @@ it.each<[string, string | Uint8Array, string[], object?]>([
   ],
   [
     'the reports of two patients',
-    `Patient:,Maria|Collected: ${DAY}|Test,Result|Na,140|Patient:,Jonas|Test,Result|Na,120`,
+    `Patient:,Maria|Collected: ${DAY}|Test,Result|Cl,140|Patient:,Jonas|Test,Result|Cl,120`,
     ['120', 'other-person'],
     { people: ['Jonas'] },
   ],
@@ -150,15 +150,15 @@ it('compares daily steps that are stamped at midnight with the hours of their da
   expect(steps.isCountedBy('hours.csv', `${DAY}T11:00:00Z`)).toBe(false);
 });
 
-const REPORT = `Collected: ${DAY}|Test,Result|Na,140|`;
+const REPORT = `Collected: ${DAY}|Test,Result|Cl,140|`;
 
 it.each<[string, string, string[]]>([
   [
     'a panel with other columns',
     `${REPORT}Test,Previous,Result|Hb,13,6|Test,Result|K,4`,
-    ['Na 140', 'Hb 6', 'K 4'],
+    ['Cl 140', 'Hb 6', 'K 4'],
   ],
-  ['a panel with more columns', `${REPORT}Test,Result,Unit,Flag|Hb,6,g/dL,LL`, ['Na 140', 'Hb 6 g/dL LL']],
+  ['a panel with more columns', `${REPORT}Test,Result,Unit,Flag|Hb,6,g/dL,LL`, ['Cl 140', 'Hb 6 g/dL LL']],
   [
     'every unit of a second heading row',
     `Date,Hb,Platelets,MCV|,g/dL,G/L,fL|${DAY},13,20,90`,
@@ -167,21 +167,21 @@ it.each<[string, string, string[]]>([
   [
     'a specimen in the title',
     `Specimen:,Urine|${REPORT}Collected: ${NEXT}|K,7`,
-    ['Na (Urine) 140', `K 7 ${NEXT}`],
+    ['Cl (Urine) 140', `K 7 ${NEXT}`],
   ],
-  ['a specimen above an empty line', `Urine||Date,Test,Result|${DAY},Na,20`, ['Na (Urine) 20']],
+  ['a specimen above an empty line', `Urine||Date,Test,Result|${DAY},Cl,20`, ['Cl (Urine) 20']],
   [
     'the specimen of one panel',
-    `${REPORT}Urine chemistry|Test,Result|Na,20|Test,Result|K,7`,
-    ['Na 140', 'Na (Urine chemistry) 20', 'K 7'],
+    `${REPORT}Urine chemistry|Test,Result|Cl,20|Test,Result|K,7`,
+    ['Cl 140', 'Cl (Urine chemistry) 20', 'K 7'],
   ],
   [
     'a report with another label',
     `${REPORT}Sample date: ${NEXT}||Test,Result|K,7`,
-    ['Na 140', `K 7 ${NEXT}`],
+    ['Cl 140', `K 7 ${NEXT}`],
   ],
-  ['nothing of a report without a date', `${REPORT}Collected: unknown|Test,Result|K,7`, ['Na 140']],
-  ['a report that gives its date twice', `Date: ${DAY}|${REPORT}`, ['Na 140']],
+  ['nothing of a report without a date', `${REPORT}Collected: unknown|Test,Result|K,7`, ['Cl 140']],
+  ['a report that gives its date twice', `Date: ${DAY}|${REPORT}`, ['Cl 140']],
   ['an INR beside the unit of another test', `Date,Hb,Unit,INR|${DAY},13,g/dL,7`, ['Hb 13 g/dL', 'INR 7']],
   [
     'a glucose with a critical status',
@@ -191,8 +191,9 @@ it.each<[string, string, string[]]>([
   [
     'target cells, but no target',
     `${REPORT}Target cells,present|INR target,2.5`,
-    ['Na 140', 'Target cells present'],
+    ['Cl 140', 'Target cells present'],
   ],
+  ['a panel of unknown tests', `${REPORT}Test,Result,Flag|Colour,red,A`, ['Cl 140', 'Colour red A']],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
