@@ -82,7 +82,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   {
     name: 'a report whose second panel has other columns',
     file: 'results.csv',
-    content: 'Collected: 2024-03-13\nTest,Result\nSodium,140\nTest,Unit,Result\nHb,g/dL,13\n',
+    content: 'Collected: 2024-03-13\nTest,Result,Unit\nSodium,140,mmol/L\nTest,Unit,Result\nHb,g/dL,13\n',
     show: ({ code, valueQuantity }) => (code?.text === 'Hb' ? String(valueQuantity?.value) : undefined),
     shown: ['13'],
   },
