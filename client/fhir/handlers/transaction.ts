@@ -64,7 +64,10 @@ export async function transact(
     for (const entry of entries.filter(isReadEntry)) await tryRead(context, entry, drafts, deleted);
 
   const prepared = await writer.prepare(drafts);
-  await writer.commit([prepared]);
+  await writer.commit([prepared]).catch((error: unknown) => {
+    writer.release(prepared);
+    throw error;
+  });
 
   const response: object[] = [];
   const answered = new Set<ResourceDraft>();

@@ -66,7 +66,7 @@ export class ResourceWriter {
    * The stored keys of the resources created so far. They keep identical entries of a batch from being
    * merged.
    */
-  readonly #created: string[] = [];
+  readonly #created = new Map<PlannedWrite, string>();
   /** Writes that were already on the ledger. */
   readonly #repeated = new Set<PlannedWrite>();
   /**
@@ -110,7 +110,7 @@ export class ResourceWriter {
       const newPatients = new Map(strangers.map((draft, i) => [draft, accounts[i] ?? `applicant-${i}`]));
       const graph = new WriteGraph(records, people, drafts, newPatients);
       await graph.resolve();
-      return await new WritePlanner(records, graph, this.#created).plan();
+      return await new WritePlanner(records, graph, this.#created.values()).plan();
     };
     const isErasure = ({ resource, patient }: PlannedWrite): boolean =>
       isMarkedDeleted(resource) && records.isOwnAccount(patient);
@@ -124,8 +124,8 @@ export class ResourceWriter {
         ? undefined
         : await records.repository.account.registration?.register(applicants, {});
     const { writes, results } = accounts === undefined ? trial : await planFor(accounts);
-    for (const [{ method }, { resource }] of results)
-      if (method === 'POST') this.#created.push(storedKey(resource));
+    for (const [{ method }, write] of results)
+      if (method === 'POST') this.#created.set(write, storedKey(write.resource));
 
     // If a transaction deletes a resource and creates an identical one, the resource is left in place.
     const recreated = new Set(
@@ -183,6 +183,11 @@ export class ResourceWriter {
     } finally {
       for (const { patient } of [...writes, ...erasures]) this.#records.reload(patient);
     }
+  }
+
+  /** Frees the ids of a refused transaction, so that its entries get the same ones when a batch runs them alone. */
+  release({ results }: PreparedWrite): void {
+    for (const [{ method }, write] of results) if (method === 'POST' && write) this.#created.delete(write);
   }
 
   get storedCount(): number {

@@ -344,6 +344,18 @@ describe('conditions and transactions', () => {
     expect(entryStatuses(await ward.transaction(...entries))).toEqual([200, 200, 200]);
   });
 
+  it('restores and doubles nothing when a linked batch is resent after an erasure', async () => {
+    const entries = [
+      postEntry(result(maria(), 'private'), ONE),
+      postEntry(result(maria(), 'other'), TWO),
+      postEntry(result(maria(), 'panel', { hasMember: [to(ONE), to(TWO)] })),
+    ];
+    await ward.batch(...entries);
+    const [stored] = responseResources(await ward.get('Observation?code:text=private'));
+    await eraseAsMaria(`Observation/${stored!.id}`);
+    expect(entryStatuses(await ward.batch(...entries))).toEqual([410, 200, 422]);
+  });
+
   it('deletes a Goal through its own status', () => {
     expect(markDeleted({ resourceType: 'Goal' })).toMatchObject({ lifecycleStatus: 'entered-in-error' });
   });
