@@ -1,4 +1,4 @@
-import { fromHex, scopeOfCategory, toHex } from '#crypto';
+import { fromHex, scopeOfCategory, toHex, utf8 } from '#crypto';
 import {
   ClientError,
   isLedgerRefusal,
@@ -8,6 +8,7 @@ import {
   type UploadRecord,
 } from '#client/sdk';
 import {
+  clinicalMonthOf,
   correctionOrigin,
   formsWithoutUnit,
   hasAlternateUnit,
@@ -26,7 +27,7 @@ import { requireAtomic } from './atomicity.ts';
 import { eraseResource } from './erase-resource.ts';
 import { isMarkedDeleted } from './meta-tags.ts';
 import { PatientDrafts } from './patient-drafts.ts';
-import type { ResourceDraft } from './resource-draft.ts';
+import { contentOf, type ResourceDraft } from './resource-draft.ts';
 import { retractCopies } from './retract-copies.ts';
 import { identityOf, WriteGraph } from './write-graph.ts';
 import { locate, storedKey, WritePlanner, type PlannedWrite } from './write-plan.ts';
@@ -300,7 +301,8 @@ export class ResourceWriter {
         const hit = write.current && newestVersion(write.current.kept).hit;
         const record = resourceRecord(write.resource, { author: toHex(keys.id), patient: person });
         const earlier = wasMisread && { earlierForms: formsWithoutUnit(write.resource) };
-        return [write, { ...record, ...earlier, isRelayed: true, ...(hit && { amends: hit }) }];
+        const unnamed = write.isUnnamed && { originals: [formWithoutId(write.resource, record.category)] };
+        return [write, { ...record, ...earlier, ...unnamed, isRelayed: true, ...(hit && { amends: hit }) }];
       }),
     );
     const scope = this.#records.repository.account.directory?.scopeOf(patient, this.#request);
@@ -327,7 +329,11 @@ export class ResourceWriter {
   }
 
   async #unanchored(patient: string, uploads: readonly UploadRecord[]): Promise<UploadRecord[]> {
-    const named = await this.#records.repository.account.unanchored(patient, uploads, {});
+    const nonceSource = (upload: UploadRecord): UploadRecord => {
+      const form = upload.amends && upload.originals?.[0];
+      return form ? { ...form, keywords: [] } : upload;
+    };
+    const named = await this.#records.repository.account.unanchored(patient, uploads.map(nonceSource), {});
     const fresh = new Map(named.map((record) => [record.resource, record]));
     const added = uploads.flatMap(({ amends, resource }) => (amends ? [] : (fresh.get(resource) ?? [])));
     // An update takes its content's nonce too, if that is free, so that it is recognised after an erasure.
@@ -335,7 +341,8 @@ export class ResourceWriter {
       .filter(({ amends }) => amends)
       .map((upload) => {
         const { nonce: _, ...unnamed } = upload;
-        return fresh.get(upload.resource) ?? unnamed;
+        const nonce = fresh.get(nonceSource(upload).resource)?.nonce;
+        return nonce ? Object.assign(unnamed, { nonce }) : unnamed;
       });
     return [...added, ...updates];
   }
@@ -388,6 +395,13 @@ export class ResourceWriter {
     }
   }
 }
+
+/** The form from which a conditional update takes its nonce. Once that record is erased, a repeat creates nothing. */
+const formWithoutId = (resource: Resource, category: string) => ({
+  resource: utf8(contentOf(resource)),
+  category,
+  month: clinicalMonthOf(resource),
+});
 
 /** A transaction that got no answer can still be committed later. */
 function mayBeStored(error: unknown): unknown {

@@ -44,6 +44,8 @@ export interface PlannedWrite {
   readonly isNeeded: boolean;
   /** Set if it repeats a version that somebody has changed since, so that the response differs from it. */
   readonly isRepeat?: true;
+  /** Whether it is a conditional update without an id, which would get another id after an erasure. */
+  readonly isUnnamed?: boolean;
 }
 
 export interface WritePlan {
@@ -262,7 +264,9 @@ export class WritePlanner {
     const replaced = stored && chart?.byKey.get(stored.key);
     const resource = this.#withIdentity(node, this.#contentFor(node, patient, chart), replaced);
     const current = locate({ patient, resource, current: replaced }, chart);
-    const planned = { patient, resource, place, current };
+    const isUnnamed =
+      draft?.method === 'PUT' && draft.id === undefined && resource.resourceType !== 'Patient';
+    const planned = { patient, resource, place, current, isUnnamed };
     // The timestamp makes the copy unique, so that it can be recreated after the patient has erased an
     // earlier copy.
     if (draft === undefined)

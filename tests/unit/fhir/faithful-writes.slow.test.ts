@@ -356,6 +356,14 @@ describe('conditions and transactions', () => {
     expect(entryStatuses(await ward.batch(...entries))).toEqual([410, 200, 422]);
   });
 
+  it('does not restore an erased resource from a resent conditional update', async () => {
+    const send = (text: string) =>
+      ward.put(result(maria(), text, numbered('erased')), 'Observation?identifier=urn:x|erased');
+    await send('one');
+    await eraseAsMaria(`Observation/${(await send('two')).body.id}`);
+    expect([(await send('one')).status, (await send('two')).status]).toEqual([410, 410]);
+  });
+
   it('deletes a Goal through its own status', () => {
     expect(markDeleted({ resourceType: 'Goal' })).toMatchObject({ lifecycleStatus: 'entered-in-error' });
   });
