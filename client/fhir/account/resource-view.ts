@@ -209,10 +209,15 @@ export const isRecordOwner = ({ key, patient }: ResourceView): boolean => key ==
 /** Whether the current version was written through a server, which stores it with its references resolved. */
 export const isMaintainedHere = ({ kept }: ResourceView): boolean => isWrittenHere(newestResource(kept));
 
-/** The ids under which clients have sent this Patient. */
-export const patientAliases = ({ kept }: ResourceView): string[] => [
-  ...new Set(kept.versions.flatMap(({ resource }) => aliasesOf(resource))),
-];
+/** The ids under which clients have sent this Patient. Those that came with an import belong to another server. */
+export function patientAliases({ kept }: ResourceView): string[] {
+  const versions = kept.versions.map(({ resource }) => resource);
+  const imported = versions.slice(0, 1).flatMap(aliasesOf);
+  const own = versions.flatMap((one) =>
+    aliasesOf(one).filter((id) => isWrittenHere(one) || !imported.includes(id)),
+  );
+  return [...new Set(own)];
+}
 
 /**
  * Removes duplicate copies of shared resources. The copy with the longest history is kept, because it is the

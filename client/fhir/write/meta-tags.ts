@@ -103,7 +103,7 @@ export const isWrittenHere = (resource: Resource): boolean =>
   isMarked(resource, 'resolved') && Object.keys(originOf(resource)).length === 0;
 
 export const aliasesOf = (resource: Resource): string[] =>
-  isWrittenHere(resource)
+  isMarked(resource, 'resolved')
     ? tagsOf(resource).flatMap(({ system, code }) => (system === ALIAS_SYSTEM ? (textOf(code) ?? []) : []))
     : [];
 

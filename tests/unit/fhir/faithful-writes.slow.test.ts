@@ -1,11 +1,16 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { createRecordContext, parseResource } from '#client/clinical';
+import { createRecordContext, parseResource, SERVER_TAG_SYSTEM } from '#client/clinical';
 import { canonicalJson, parseExactJson } from '../../../client/fhir/format/exact-json.ts';
 import { markDeleted } from '../../../client/fhir/write/meta-tags.ts';
 import { fc } from '../../seeded.ts';
 import { byTier } from '../../tier.ts';
-import { createTestRouter, responseResources, type TestResource } from './router-fixture.ts';
+import {
+  createTestRouter,
+  fhirUploadRecord,
+  responseResources,
+  type TestResource,
+} from './router-fixture.ts';
 import {
   createFhirClient,
   entryStatuses,
@@ -23,6 +28,7 @@ const [ONE, TWO] = [
   'urn:uuid:0f6b7a52-1d0c-4c47-9d0e-3a1f5c2b7e01',
   'urn:uuid:0f6b7a52-1d0c-4c47-9d0e-3a1f5c2b7e02',
 ];
+const RESOLVED = { system: SERVER_TAG_SYSTEM, code: 'resolved' };
 const numbered = (value: string) => ({ identifier: [{ system: 'urn:x', value }] });
 const visit = (patient: string, more = {}): SentResource => ({
   resourceType: 'Encounter',
@@ -362,6 +368,18 @@ describe('conditions and transactions', () => {
     await send('one');
     await eraseAsMaria(`Observation/${(await send('two')).body.id}`);
     expect([(await send('one')).status, (await send('two')).status]).toEqual([410, 410]);
+  });
+
+  it('keeps an alias of an imported Patient, but not the one that came with the file', async () => {
+    const tag = [RESOLVED, { system: 'urn:phr-mesh:fhir:alias', code: 'foreign' }];
+    const records = [
+      { ...fhirUploadRecord(person('Maria', { meta: { tag } })), origin: { file: 'export.json' } },
+    ];
+    await ward.maria.records.upload({ patient: ward.maria.keys.id, records });
+    await ward.put(person('Maria', { id: 'ours' }));
+    expect([(await ward.get('Patient/ours')).status, (await ward.get('Patient/foreign')).status]).toEqual([
+      200, 404,
+    ]);
   });
 
   it('deletes a Goal through its own status', () => {
