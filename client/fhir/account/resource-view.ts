@@ -32,6 +32,7 @@ import { mapReferences, splitVersion } from '../format/exact-json.ts';
 import {
   aliasesOf,
   clientAssignedId,
+  hasSource,
   isMarkedDeleted,
   isWrittenHere,
   withoutServerTags,
@@ -103,8 +104,7 @@ export function buildResourceViews(
   const isMaintained = (kept: StoredResource): boolean =>
     wasWrittenHere(kept) &&
     newestVersion(kept).hit?.corrects === undefined &&
-    (newestResource(kept).resourceType === 'Patient' ||
-      Object.keys(originOf(newestResource(kept))).length === 0) &&
+    (newestResource(kept).resourceType === 'Patient' || !hasSource(newestResource(kept))) &&
     (kept.versions.length > 1 || clientAssignedId(newestResource(kept)) !== undefined);
   const standing = all.filter((kept) => isMaintained(kept) || !context.isSuperseded(newestResource(kept)));
   const self = `Patient/${patient}`;

@@ -100,7 +100,11 @@ export const isSubsetted = (resource: Resource): boolean =>
  * record.
  */
 export const isWrittenHere = (resource: Resource): boolean =>
-  isMarked(resource, 'resolved') && Object.keys(originOf(resource)).length === 0;
+  isMarked(resource, 'resolved') && !hasSource(resource);
+
+/** Whether a resource is a version of an import. Any result can have an origin for its local codes. */
+export const hasSource = (resource: Resource): boolean =>
+  Object.keys(originOf(resource)).some((name) => name !== 'local');
 
 export const aliasesOf = (resource: Resource): string[] =>
   isMarked(resource, 'resolved')

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { createRecordContext, parseResource, SERVER_TAG_SYSTEM } from '#client/clinical';
+import { createRecordContext, parseResource, SERVER_TAG_SYSTEM, withOrigin } from '#client/clinical';
 import { canonicalJson, parseExactJson } from '../../../client/fhir/format/exact-json.ts';
-import { markDeleted } from '../../../client/fhir/write/meta-tags.ts';
+import { isWrittenHere, markDeleted } from '../../../client/fhir/write/meta-tags.ts';
 import { fc } from '../../seeded.ts';
 import { byTier } from '../../tier.ts';
 import {
@@ -380,6 +380,11 @@ describe('conditions and transactions', () => {
     expect([(await ward.get('Patient/ours')).status, (await ward.get('Patient/foreign')).status]).toEqual([
       200, 404,
     ]);
+  });
+
+  it('does not take a result with local codes for an import', () => {
+    const stored = { resourceType: 'Observation', meta: { tag: [RESOLVED] } };
+    expect(isWrittenHere(withOrigin(stored, { local: { codes: [], flags: [], limits: [] } }))).toBe(true);
   });
 
   it('deletes a Goal through its own status', () => {
