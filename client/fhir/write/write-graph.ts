@@ -2,6 +2,7 @@
 import {
   hasSeveralSubjects,
   isNeverPersonal,
+  isServerWrite,
   isShared,
   isSharedType,
   parseReference,
@@ -13,7 +14,14 @@ import {
 } from '#client/clinical';
 import { DECLARE_SYSTEM, singlePatient } from '../account/patient-matching.ts';
 import type { RecordSet } from '../account/record-set.ts';
-import { isRecordOwner, NO_PATIENT, withoutCopies, type ResourceView } from '../account/resource-view.ts';
+import {
+  isRecordOwner,
+  newestResource,
+  NO_PATIENT,
+  versionViews,
+  withoutCopies,
+  type ResourceView,
+} from '../account/resource-view.ts';
 import { fhirError, type FhirError } from '../fhir-error.ts';
 import { canonicalJson, listReferences, splitVersion } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';
@@ -22,7 +30,7 @@ import { isSupportedType } from '../search/parameters.ts';
 import { parseCondition, splitUrl } from '../search/query-parser.ts';
 import { conditionMatches, singleMatch, unstoredPredicate, withoutEqualShared } from './conditions.ts';
 import type { PatientDrafts } from './patient-drafts.ts';
-import { draftNames, type ResourceDraft } from './resource-draft.ts';
+import { contentOf, draftNames, type ResourceDraft } from './resource-draft.ts';
 import { mustStayInRecord } from './same-patient.ts';
 
 /** A resource that is written, or a stored one that is referred to. */
@@ -143,7 +151,8 @@ export class WriteGraph {
       return id === undefined ? undefined : (await records.people([id]))[0];
     }
     const store = isSharedType(type) || records.isVisible(NO_PATIENT) ? [NO_PATIENT] : [];
-    const [near] = await records.copies(key, [patient ?? [], store].flat());
+    const [near, original] = await records.copies(key, [patient ?? [], store].flat());
+    if (near && original && isOutdatedCopy(near, original)) return original;
     if (near !== undefined || !(isAnywhere || isSharedType(type) || type === 'Binary')) return near;
     const found = withoutCopies(await records.copies(key, await records.visibleHolders([TERMS.key(key)])));
     return found.length === 1 ? found[0] : undefined;
@@ -357,6 +366,15 @@ const emptyNode = (resource: Resource, place: string): WriteNode => ({
 /** A resource's identity, which is the same for all copies of a shared resource. */
 export const identityOf = ({ resource, patient, key }: ResourceView): string =>
   isShared(resource) ? key : `${patient} ${key}`;
+
+/** Whether a record's copy equals an earlier version in the shared store, as after a change while its patient was discharged. */
+export function isOutdatedCopy(copy: ResourceView, original: ResourceView): boolean {
+  if (original.patient !== NO_PATIENT || original.isDeleted || copy.isDeleted) return false;
+  if (!isShared(copy.resource) || !isServerWrite(newestResource(copy.kept))) return false;
+  const content = contentOf(copy.resource);
+  const isEqual = ({ resource }: ResourceView): boolean => contentOf(resource) === content;
+  return !isEqual(original) && versionViews(original).some(isEqual);
+}
 
 function ownerOf(view: ResourceView | undefined): string | undefined {
   if (view === undefined || view.patient === NO_PATIENT || isShared(view.resource)) return undefined;

@@ -29,7 +29,7 @@ import {
 } from './meta-tags.ts';
 import { contentOf, withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
 import { mustStayInRecord } from './same-patient.ts';
-import type { WriteGraph, WriteNode } from './write-graph.ts';
+import { isOutdatedCopy, type WriteGraph, type WriteNode } from './write-graph.ts';
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
@@ -270,7 +270,11 @@ export class WritePlanner {
     // The timestamp makes the copy unique, so that it can be recreated after the patient has erased an
     // earlier copy.
     if (draft === undefined)
-      return { ...planned, resource: withTime(resource), isNeeded: current === undefined };
+      return {
+        ...planned,
+        resource: withTime(resource),
+        isNeeded: current === undefined || (stored !== undefined && isOutdatedCopy(current, stored)),
+      };
     if (current === undefined || isPlaceholder(current)) return { ...planned, isNeeded: true };
     const isResent = stored === undefined && !this.#graph.deleted.has(current.key);
     // The ledger accepts each record only once, so a deleted resource is restored as a new version.

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
 import { createRecordContext, parseResource, SERVER_TAG_SYSTEM, withOrigin } from '#client/clinical';
+import { SharedStore } from '#client/fhir';
 import { canonicalJson, parseExactJson } from '../../../client/fhir/format/exact-json.ts';
 import { isWrittenHere, markDeleted } from '../../../client/fhir/write/meta-tags.ts';
 import { fc } from '../../seeded.ts';
@@ -385,6 +386,24 @@ describe('conditions and transactions', () => {
   it('does not take a result with local codes for an import', () => {
     const stored = { resourceType: 'Observation', meta: { tag: [RESOLVED] } };
     expect(isWrittenHere(withOrigin(stored, { local: { codes: [], flags: [], limits: [] } }))).toBe(true);
+  });
+
+  it('updates a copy that missed a change when a new entry refers to it', async () => {
+    const drug = { resourceType: 'Medication', id: 'changed', code: { text: '5 mg' } };
+    const use = (text: string) => result(ward.b, text, { focus: [to('Medication/changed')] });
+    await ward.transaction(putEntry(drug), postEntry(use('before')));
+    // Only the shared store changes while the patient is discharged.
+    const files = {
+      list: async () => ward.disk,
+      put: async (name: string, box: Uint8Array) => void ward.disk.set(name, box),
+      delete: async () => {},
+    };
+    await (await SharedStore.open(files, ward.alice.keys)).put({ ...drug, code: { text: '1 mg' } });
+    const next = await ward.start(ward.alice);
+    await next.create(use('after'));
+    const charts = createTestRouter(ward.alice);
+    expect((await createFhirClient(charts).get('Medication/changed')).body.code).toEqual({ text: '1 mg' });
+    await Promise.all([next.router.close(), charts.close()]);
   });
 
   it('deletes a Goal through its own status', () => {
