@@ -12,7 +12,7 @@ import type { Applicant } from '../registrar/registrar.ts';
 import { LEDGER_ID, type RecordSet } from '../account/record-set.ts';
 import { isPlaceholder, isRecordOwner, type ResourceView } from '../account/resource-view.ts';
 import { fhirError, type FhirError } from '../fhir-error.ts';
-import { canonicalJson } from '../format/exact-json.ts';
+import { canonicalJson, listReferences } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';
 import { conditionMatches, isByIdentifier, unstoredPredicate } from './conditions.ts';
 import { draftNames, withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
@@ -146,13 +146,7 @@ export class PatientDrafts {
       const meetsCondition = atDesk && condition && unstoredPredicate(condition)(atDesk.resource);
       if (meetsCondition || addsNothing(draft, atDesk ?? stored, this.#links))
         return { ...draft, existing: stored };
-      const advice = 'use PUT to change them, or If-None-Exist to keep them';
-      throw fhirError(
-        409,
-        'duplicate',
-        `${place}: this patient already exists with different details; ${advice}`,
-        place,
-      );
+      throw existsAlready(place);
     }
     // A patient-scoped caller may not add a number or alias, because the patient would then receive data that
     // is later sent for somebody else.
@@ -260,6 +254,33 @@ export class PatientDrafts {
     if (!records.isInstitution) this.#everybody = matcher;
     return matcher;
   }
+}
+
+/**
+ * Compares the links of a repeated Patient, once their targets are known. Earlier releases accepted any `urn:` link.
+ * @throws FhirError 409 if the stored Patient lacks one
+ */
+export function requireSameLinks(
+  results: ReadonlyMap<ResourceDraft, { readonly current: ResourceView | undefined }>,
+): void {
+  for (const { resource, existing, condition, place } of results.keys()) {
+    if (existing === undefined || condition !== undefined) continue;
+    const [sent, stored] = [listReferences(resource), listReferences(existing.resource)];
+    const isNewLink = (name: string): boolean =>
+      sent.has(name) && !stored.has(name) && !name.startsWith('urn:');
+    for (const [target, { current }] of results)
+      if (draftNames(target).some(isNewLink) && !stored.has(current?.key ?? '')) throw existsAlready(place);
+  }
+}
+
+function existsAlready(place: string): FhirError {
+  const advice = 'use PUT to change them, or If-None-Exist to keep them';
+  return fhirError(
+    409,
+    'duplicate',
+    `${place}: this patient already exists with different details; ${advice}`,
+    place,
+  );
 }
 
 const describedTwice = (place: string): FhirError =>

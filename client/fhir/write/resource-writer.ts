@@ -26,7 +26,7 @@ import { shouldReturnResource, type FhirRequest } from '../request-response.ts';
 import { requireAtomic } from './atomicity.ts';
 import { eraseResource } from './erase-resource.ts';
 import { isMarkedDeleted } from './meta-tags.ts';
-import { PatientDrafts } from './patient-drafts.ts';
+import { PatientDrafts, requireSameLinks } from './patient-drafts.ts';
 import { contentOf, type ResourceDraft } from './resource-draft.ts';
 import { retractCopies } from './retract-copies.ts';
 import { identityOf, WriteGraph } from './write-graph.ts';
@@ -116,6 +116,7 @@ export class ResourceWriter {
     const isErasure = ({ resource, patient }: PlannedWrite): boolean =>
       isMarkedDeleted(resource) && records.isOwnAccount(patient);
     const trial = await planFor([]);
+    requireSameLinks(trial.results);
     for (const [draft, { patient }] of trial.results) this.#check?.(draft, patient);
     if (this.#isAtomic) requireAtomic(trial.writes, isErasure);
     await this.#claim(trial.writes, trial.results.values());

@@ -349,6 +349,7 @@ describe('conditions and transactions', () => {
     ];
     await ward.transaction(...entries);
     expect(entryStatuses(await ward.transaction(...entries))).toEqual([200, 200, 200]);
+    expect((await ward.transaction(...entries.with(0, postEntry(doctor('1', 'New'))))).status).toBe(409);
   });
 
   it('restores and doubles nothing when a linked batch is resent after an erasure', async () => {
