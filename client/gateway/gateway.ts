@@ -452,7 +452,7 @@ export class Gateway {
       const hasMore = await lane.send(signal);
       if (hasMore) return true;
       lane.failures = 0;
-      lane.failure = null;
+      if (!lane.hasFailedToSegment) lane.failure = null;
     } catch (error) {
       if (signal.aborted) return false;
       this.#fail(error, lane);

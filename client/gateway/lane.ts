@@ -175,6 +175,10 @@ export class GatewayLane {
     return this.#flushPolicy.isDue(this.#monotonic());
   }
 
+  get hasFailedToSegment(): boolean {
+    return this.#flushPolicy.hasFailed;
+  }
+
   readonly onTaken = (readings: readonly FlaggedReading[], source: string): void => {
     const nowMs = this.#monotonic();
     this.#flushPolicy.addReadings(readings, nowMs);

@@ -80,6 +80,11 @@ export class FlushPolicy {
     this.#isUrgent = this.#readings > 0;
   }
 
+  /** Whether the last `flush` failed. */
+  get hasFailed(): boolean {
+    return this.#failedMs !== undefined;
+  }
+
   isDue(nowMs: number): boolean {
     const { segmentMs, quietMs } = this.#init;
     if (this.#failedMs !== undefined) return nowMs - this.#failedMs >= RETRY_MS;

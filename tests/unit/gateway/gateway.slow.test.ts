@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { SHORT_TAG_BYTES, utf8 } from '#crypto';
 import { decodeBlock } from '#consensus';
 import { decodeTransaction, type DecodedTransaction } from '#consensus/ledger';
@@ -37,6 +37,15 @@ describe('from a wearable to the doctor', () => {
     ];
     expect(await fixture.post(url, 'watch-1', readings)).toMatchObject({ status: 200, body: { next: 51 } });
     expect((await fixture.post(url, 'watch-1', pressure)).body.accepted).toBe(1);
+    const lane = gateway.lane('default')!;
+    const send = vi.spyOn(lane, 'send');
+    const full = vi.spyOn(lane.queue, 'intake').mockImplementation(() => {
+      throw new Error('database or disk is full');
+    });
+    gateway.segment();
+    await until(() => expect(send).toHaveResolvedWith(false));
+    expect(gateway.status().failure).not.toBeNull();
+    full.mockRestore();
     gateway.segment();
     await sent(gateway);
     const expected = [
