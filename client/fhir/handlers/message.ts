@@ -5,7 +5,6 @@
 import { hash, randomUUID } from 'node:crypto';
 import {
   at,
-  elementsOf,
   hasSeveralSubjects,
   isObject,
   objectsOf,
@@ -22,6 +21,7 @@ import { conditionMatches } from '../write/conditions.ts';
 import { PatientDrafts } from '../write/patient-drafts.ts';
 import { requireValidResource } from '../write/resource-draft.ts';
 import { parseEntries, parseWriteEntry, type BundleContext, type BundleEntry } from './bundle-entries.ts';
+import { mergeUpdate } from './merge-update.ts';
 import { runTransaction } from './transaction.ts';
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
@@ -174,10 +174,7 @@ function isPartial({ call, value }: BundleEntry): boolean {
   return call.method === 'PUT' && (call.query.size > 0 || (UUID.test(id) && (isVisit || type === 'Patient')));
 }
 
-/**
- * A message has only the data that its sender knows, so an update keeps other elements and extensions, and other
- * systems' identifiers.
- */
+/** Completes an entry from the resource that it updates. */
 async function asUpdate(
   { records }: BundleContext,
   entry: BundleEntry,
@@ -193,28 +190,9 @@ async function asUpdate(
   }
   if (type === 'Patient')
     match ??= await new PatientDrafts(records).byDeskNumber({ ...sent, resourceType: type }, entry.place);
-  const choices = [...(elementsOf(type) ?? [])].flatMap(([name, element]) =>
-    element.type === '[x]' ? name : [],
-  );
-  const elementOf = (name: string): string => choices.find((choice) => name.startsWith(choice)) ?? name;
-  const replaced = new Set(['id', 'text', ...Object.keys(sent).map(elementOf)]);
-  const kept = Object.entries(match?.resource ?? {}).filter(([name]) => !replaced.has(elementOf(name)));
-  const merged = (list: string, key: string): JsonObject => {
-    const own = objectsOf(sent[list]);
-    const others = objectsOf(match?.resource[list]).filter(
-      (other) => !own.some((one) => one[key] === other[key]),
-    );
-    return others.length === 0 ? {} : { [list]: [...own, ...others] };
-  };
   return {
     ...entry,
-    value: {
-      ...Object.fromEntries(kept),
-      ...sent,
-      ...(uuid !== undefined && { id }),
-      ...merged('identifier', 'system'),
-      ...merged('extension', 'url'),
-    },
+    value: { ...(match ? mergeUpdate(match.resource, sent) : sent), ...(uuid !== undefined && { id }) },
     fullUrls: typeof id === 'string' ? [...entry.fullUrls, `${type}/${id}`] : entry.fullUrls,
   };
 }

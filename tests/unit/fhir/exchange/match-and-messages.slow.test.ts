@@ -244,6 +244,41 @@ describe('messages', () => {
     expect(await ward.total(`Observation/$lastn?patient=${ward.a}&code=UNK`)).toBe(2);
   });
 
+  const stay = (value: string, more = {}): SentResource => ({
+    resourceType: 'Encounter',
+    identifier: [{ system: 'urn:visit', value }],
+    status: 'in-progress',
+    class: { code: 'IMP' },
+    subject: to(ward.a),
+    ...more,
+  });
+
+  it("keeps a visit's start, labels and contained doctor through a discharge", async () => {
+    const meta = { tag: [{ code: 'study' }], security: [{ code: 'PSY' }] };
+    const key = await ward.create(
+      stay('7', {
+        meta,
+        period: { start: '2026-01-01' },
+        contained: [{ resourceType: 'Practitioner', id: '1', name: [{ family: 'Berg' }] }],
+        participant: [{ individual: to('#1') }],
+      }),
+    );
+    await send(
+      header('d1', 'A03'),
+      stay('7', {
+        meta: { source: 'urn:desk' },
+        period: { end: '2026-01-05' },
+        contained: [{ resourceType: 'Location', id: '1', name: 'Lounge' }],
+        location: [{ location: to('#1') }],
+      }),
+    );
+    expect((await ward.get(key)).body).toMatchObject({
+      meta,
+      period: { start: '2026-01-01', end: '2026-01-05' },
+    });
+    expect(await ward.total(`${ward.a}/Encounter?participant.name=Berg&location.name=Lounge`)).toBe(1);
+  });
+
   it('stores nothing from a merge, or from a message about several patients or an unknown patient', async () => {
     const before = await ward.total('_history');
     for (const message of [

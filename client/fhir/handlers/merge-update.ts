@@ -1,0 +1,64 @@
+/** Applies a message's version of a resource, which has only the data that its sender knows. */
+import { hash } from 'node:crypto';
+import {
+  at,
+  elementsOf,
+  isObject,
+  objectsOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
+import { canonicalJson, listReferences, mapReferences } from '../format/exact-json.ts';
+
+/** Keeps the elements and extensions that were not sent, and other systems' identifiers, labels and tags. */
+export function mergeUpdate(current: Resource, sent: JsonObject): JsonObject {
+  const stored = withSeparateContained(current, sent);
+  const choices = [...(elementsOf(current.resourceType) ?? [])].flatMap(([name, { type }]) =>
+    type === '[x]' ? name : [],
+  );
+  const elementOf = (name: string): string => choices.find((choice) => name.startsWith(choice)) ?? name;
+  const replaced = new Set(['id', 'text', ...Object.keys(sent).map(elementOf)]);
+  const kept = Object.entries(stored).filter(([name]) => !replaced.has(elementOf(name)));
+  const { meta, period } = sent;
+  const [storedMeta = {}] = objectsOf(stored['meta']);
+  // The end is not kept, because a cancelled discharge sends only the start.
+  const start = textOf(at(stored, 'period', 'start'));
+  const merged: JsonObject = {
+    ...Object.fromEntries(kept),
+    ...mergeLists(stored, sent, { identifier: 'system', extension: 'url' }),
+    ...(isObject(meta) && { meta: mergeLists(storedMeta, meta, { security: 'system', tag: 'system' }) }),
+    ...(isObject(period) && start !== undefined && { period: { start, ...period } }),
+  };
+  const candidates = containedIn(stored);
+  const needed = listReferences(merged);
+  for (const name of needed) for (const next of listReferences(candidates.get(name))) needed.add(next);
+  const contained = [...needed].flatMap((name) => candidates.get(name) ?? []);
+  return mergeLists({ contained }, merged, { contained: 'id' });
+}
+
+/** @param keys for each list, the member by which a sent item replaces stored ones */
+function mergeLists(stored: JsonObject, sent: JsonObject, keys: Record<string, string>): JsonObject {
+  const merged: Record<string, unknown> = { ...sent };
+  for (const [list, key] of Object.entries(keys)) {
+    const own = objectsOf(sent[list]);
+    const others = objectsOf(stored[list]).filter((other) => !own.some((one) => one[key] === other[key]));
+    if (others.length > 0) merged[list] = [...own, ...others];
+  }
+  return merged;
+}
+
+const containedIn = ({ contained }: JsonObject): Map<string, JsonObject> =>
+  new Map(objectsOf(contained).map((one) => [`#${textOf(one['id'])}`, one]));
+
+/** Renames the contained resources whose ids the message uses too, since each message numbers its own. */
+function withSeparateContained(stored: JsonObject, sent: JsonObject): JsonObject {
+  const [earlier, taken] = [containedIn(stored), containedIn(sent)];
+  if (earlier.size === 0 || taken.size === 0) return stored;
+  const rename = (name: string): string =>
+    earlier.has(name) && taken.has(name)
+      ? `#${hash('sha256', canonicalJson(earlier.get(name))).slice(0, 16)}`
+      : name;
+  const contained = Array.from(earlier, ([name, one]) => ({ ...one, id: rename(name).slice(1) }));
+  return mapReferences({ ...stored, contained }, rename) as JsonObject;
+}
