@@ -7,6 +7,7 @@ import {
   at,
   hasSeveralSubjects,
   isObject,
+  isSharedType,
   objectsOf,
   subjectReferences,
   textOf,
@@ -182,7 +183,9 @@ async function asUpdate(
 ): Promise<BundleEntry> {
   const { type, condition, id: uuid } = parseWriteEntry(entry);
   const { id, ...sent } = objectsOf(entry.value)[0] ?? {};
-  let [match] = condition === undefined ? [] : await conditionMatches(records, condition);
+  // A clinical statement is replaced whole, because its earlier value or flag would contradict a correction.
+  const isMerged = type === 'Patient' || type === 'Encounter' || isSharedType(type);
+  let [match] = condition && isMerged ? await conditionMatches(records, condition) : [];
   if (uuid !== undefined) {
     match = await records.find(type, uuid);
     if (match === undefined || match.isDeleted) return entry;

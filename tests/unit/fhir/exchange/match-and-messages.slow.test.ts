@@ -279,6 +279,25 @@ describe('messages', () => {
     expect(await ward.total(`${ward.a}/Encounter?participant.name=Berg&location.name=Lounge`)).toBe(1);
   });
 
+  const sendAsPut = (resource: SentResource, url: string) => {
+    const entry = [{ resource: header('put') }, { resource, request: { method: 'PUT', url } }];
+    return ward.call('POST', '', { body: { resourceType: 'Bundle', type: 'message', entry } });
+  };
+
+  it('does not keep the flag of a result that a conditional update corrects', async () => {
+    const identifier = [{ system: 'urn:result', value: '1' }];
+    const key = await ward.create(
+      result(ward.a, 'Mg', { identifier, valueString: '3.9', interpretation: [{ text: 'HH' }] }),
+    );
+    await sendAsPut(
+      result(ward.a, 'Mg', { id: '1', identifier, valueString: '0.9' }),
+      'Observation?identifier=urn:result|1',
+    );
+    const { body } = await ward.get(key);
+    expect(body).toMatchObject({ valueString: '0.9' });
+    expect(body).not.toHaveProperty('interpretation');
+  });
+
   it('stores nothing from a merge, or from a message about several patients or an unknown patient', async () => {
     const before = await ward.total('_history');
     for (const message of [
