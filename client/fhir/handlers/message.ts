@@ -78,6 +78,9 @@ function patientReferences(entries: readonly unknown[]): JsonObject[] {
   return [...described, ...new Map(subjects.map((one) => [canonicalJson(one), one])).values()];
 }
 
+const messageId = (resources: readonly Resource[]): string =>
+  `message-${hash('sha256', canonicalJson(resources)).slice(0, 40)}`;
+
 /** Stores a message's resources as one transaction. @returns the response message */
 export async function processMessage(context: BundleContext, sent: readonly unknown[]): Promise<Resource> {
   const { records, request } = context;
@@ -105,12 +108,17 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
       'Bundle.entry',
     );
 
-  const id = `message-${hash('sha256', canonicalJson(sent.map(resourceOf))).slice(0, 40)}`;
   const sentId = textOf(header['id']) ?? /^urn:uuid:(.+)/.exec(textOf(at(sent[0], 'fullUrl')) ?? '')?.[1];
+  const resources = sent.map(resourceOf);
+  const id = messageId(
+    sentId === undefined ? resources : resources.with(0, { ...resourceOf(sent[0]), id: sentId }),
+  );
   const respond = (note: string): Resource => responseMessage(header, sentId ?? id, request.publicBase, note);
   // A replayed feed must not undo the corrections that followed this message.
-  if ((await records.find('MessageHeader', id)) !== undefined)
-    return respond('this message was processed before');
+  // Release 0.6.0 left out an id that was only in the header's fullUrl.
+  for (const known of new Set([id, messageId(resources)]))
+    if ((await records.find('MessageHeader', known)) !== undefined)
+      return respond('this message was processed before');
 
   const numbers = new PatientNumbers(records.repository.numberSystems);
   const requests = objectsOf(withMessagePatient(sent)).map((entry) => ({

@@ -298,6 +298,15 @@ describe('messages', () => {
     expect(body).not.toHaveProperty('interpretation');
   });
 
+  it('applies a transfer back whose header differs only in fullUrl', async () => {
+    const { id: _, ...bare } = header('', 'A02');
+    for (const display of ['Ward', 'ICU', 'Ward'])
+      await send(bare, stay('8', { location: [{ location: { display } }] }));
+    expect(responseResources(await ward.get('Encounter?identifier=urn:visit|8'))).toMatchObject([
+      { location: [{ location: { display: 'Ward' } }] },
+    ]);
+  });
+
   it('stores nothing from a merge, or from a message about several patients or an unknown patient', async () => {
     const before = await ward.total('_history');
     for (const message of [
