@@ -126,8 +126,10 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
     ...entry,
   }));
   const entries: BundleEntry[] = [];
-  for (const entry of parseEntries(context, requests).slice(1))
-    entries.push(isPartial(entry) ? await asUpdate(context, entry, event !== undefined) : entry);
+  for (const [i, entry] of parseEntries(context, requests).entries()) {
+    const mayChange = event !== undefined || at(sent[i], 'request') !== undefined;
+    if (i > 0) entries.push(isPartial(entry) ? await asUpdate(context, entry, mayChange) : entry);
+  }
   // Atomicity is not required, because a sender cannot split a large message and retries until it gets a
   // response.
   const answers = await runTransaction(context, entries, { isAtomic: false });
@@ -187,7 +189,7 @@ function isPartial({ call, value }: BundleEntry): boolean {
 async function asUpdate(
   { records }: BundleContext,
   entry: BundleEntry,
-  isAdt: boolean,
+  mayChange: boolean,
 ): Promise<BundleEntry> {
   const { type, condition, id: uuid } = parseWriteEntry(entry);
   const { id, ...sent } = objectsOf(entry.value)[0] ?? {};
@@ -197,7 +199,15 @@ async function asUpdate(
   if (uuid !== undefined) {
     match = await records.find(type, uuid);
     if (match === undefined || match.isDeleted) return entry;
-    if (!isAdt && type === 'Encounter') return { ...entry, value: match.resource };
+    if (!mayChange && type === 'Encounter') {
+      // The sent reference stays, so that another patient's visit is refused.
+      const reference = textOf(at(sent, 'subject', 'reference'));
+      const subject = {
+        ...objectsOf(match.resource['subject'])[0],
+        ...(reference !== undefined && { reference }),
+      };
+      return { ...entry, value: { ...match.resource, subject } };
+    }
   }
   if (type === 'Patient')
     match ??= await new PatientDrafts(records).byDeskNumber({ ...sent, resourceType: type }, entry.place);

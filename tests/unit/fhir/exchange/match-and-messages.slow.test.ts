@@ -307,6 +307,15 @@ describe('messages', () => {
     ]);
   });
 
+  it('checks the patient of a visit with a UUID, and follows its own request', async () => {
+    const id = '0d9f6c1e-3333-4222-8333-444455556666';
+    const visit = stay('', { id, identifier: [{ value: '9' }] });
+    await ward.put(visit);
+    expect((await send(header('w1'), { ...visit, subject: to(ward.b) })).status).toBeGreaterThan(399);
+    await sendAsPut({ ...visit, status: 'finished' }, `Encounter/${id}`);
+    expect((await ward.get(`Encounter/${id}`)).body.status).toBe('finished');
+  });
+
   it('stores nothing from a merge, or from a message about several patients or an unknown patient', async () => {
     const before = await ward.total('_history');
     for (const message of [
