@@ -1,4 +1,5 @@
 /** The entries of a batch or transaction, and of its response. */
+import { unescape } from 'node:querystring';
 import {
   isObject,
   isRestrictedBundle,
@@ -97,7 +98,7 @@ export function parseEntries({ records, request }: BundleContext, sent: readonly
     const call = {
       ...request,
       method,
-      path,
+      path: unescape(path.replace(/\/$/, '')),
       query: new URLSearchParams(query),
       body: new Uint8Array(),
       header,

@@ -172,6 +172,11 @@ describe('searches', () => {
     expect(await response.text()).toBe('hi');
   });
 
+  it.each(['Flag/?_id=none', 'Observation/%24lastn?_id=none'])('reads %s in a batch too', async (url) => {
+    const { body } = await ward.batch({ request: { method: 'GET', url } });
+    expect(body.entry?.[0]?.response.status).toBe('200');
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
