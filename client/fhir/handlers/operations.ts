@@ -1,6 +1,6 @@
 import { isNullCoding, isObject, isSelfReported, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { parseObjectBody, requireValidResource } from '../write/resource-draft.ts';
-import type { FhirRequest, FhirResponse } from '../request-response.ts';
+import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError, notFound, operationOutcome } from '../fhir-error.ts';
 import { patientSummaryBundle, searchBundle } from './response-bundles.ts';
 import { parseDateSpan, tokenValues } from '../search/element-values.ts';
@@ -144,19 +144,27 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
   parameters.delete('max');
   // Any other sort order would change which results count as the latest.
   parameters.set('_sort', '-date');
-  const { query, charts: selected } = await records.select(parseFhirSearch('Observation', parameters, false));
+  const { query, charts: selected } = await records.select(
+    parseFhirSearch('Observation', parameters, prefersLenient(request)),
+  );
   const { resource } = await discloseAmong(
     records,
     await records.searchable([...selected.keys()]),
     (charts) => {
       const { all, untilMs } = searchCharts({ charts, access }, { ...query, count: 0 });
-      const matches = groupByCode(all).flatMap((group) => newestOf(group, Number(max)));
+      const newest = groupByCode(all).flatMap((group) => newestOf(group, Number(max)));
+      const matches = query.summary === 'count' ? [] : newest;
       const included = includedBy(charts, matches, query);
       const whole = { ...query, count: matches.length, offset: 0 };
-      const found = { all: matches, matches, included, untilMs };
+      const found = { all: newest, matches, included, untilMs };
       const searched = restrictedUnless(coversIncludes(access, query, found), charts);
       const bundle = searchBundle(request, whole, found, searched);
-      return { sent: [...matches, ...included], named: query.patients ?? query.identified, resource: bundle };
+      return {
+        sent: [...matches, ...included],
+        counted: newest,
+        named: query.patients ?? query.identified,
+        resource: bundle,
+      };
     },
   );
   return { status: 200, resource };

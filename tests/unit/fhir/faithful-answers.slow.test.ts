@@ -177,6 +177,14 @@ describe('searches', () => {
     expect(body.entry?.[0]?.response.status).toBe('200');
   });
 
+  it('applies lenient handling and _summary=count to $lastn', async () => {
+    const lastn = `Observation/$lastn?patient=${ward.a}`;
+    const headers = { prefer: 'handling=lenient' };
+    expect((await ward.call('GET', `${lastn}&colour=red`, { headers })).status).toBe(200);
+    const { body } = await ward.get(`${lastn}&_summary=count`);
+    expect([body.total, body.entry]).toEqual([2, undefined]);
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
