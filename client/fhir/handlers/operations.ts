@@ -23,7 +23,10 @@ import { isRecordOwner, withoutCopies, type ResourceView } from '../account/reso
 export function operationParameters({ method, query, body }: FhirRequest): URLSearchParams {
   const parameters = new URLSearchParams(query);
   if (method !== 'POST' || body.length === 0) return parameters;
-  for (const one of objectsOf(parseObjectBody(body)['parameter'])) {
+  const { resourceType, parameter, ...others } = parseObjectBody(body);
+  if ((resourceType ?? parameter) === undefined && Object.keys(others).length > 0)
+    throw fhirError(400, 'structure', 'the body must be a Parameters resource');
+  for (const one of objectsOf(parameter)) {
     const value = Object.entries(one).find(([name]) => name.startsWith('value'))?.[1];
     const plain = isObject(value) ? value['reference'] : value;
     const text = typeof plain === 'number' || typeof plain === 'boolean' ? String(plain) : textOf(plain);

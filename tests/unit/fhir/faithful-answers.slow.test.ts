@@ -185,6 +185,11 @@ describe('searches', () => {
     expect([body.total, body.entry]).toEqual([2, undefined]);
   });
 
+  it('refuses parameters in plain JSON instead of exporting everybody', async () => {
+    const request = { headers: { prefer: 'respond-async' }, body: { patient: ward.a } };
+    expect((await ward.call('POST', 'Patient/$export', request)).text).toContain('Parameters resource');
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
