@@ -238,7 +238,7 @@ const deletionBundle = ({ key }: ResourceView): Resource => ({
 const elementsOf = (type: string, all: readonly string[]): string[] =>
   all.flatMap((element) => {
     const [first = '', second] = element.split('.');
-    return second === undefined ? first : first === type ? second : [];
+    return second === undefined || /^[a-z]/.test(first) ? first : first === type ? second : [];
   });
 
 async function fileOf(

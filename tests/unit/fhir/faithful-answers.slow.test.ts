@@ -190,6 +190,18 @@ describe('searches', () => {
     expect((await ward.call('POST', 'Patient/$export', request)).text).toContain('Parameters resource');
   });
 
+  it('exports only the element that a path in _elements starts with', async () => {
+    const { router, call, get } = await ward.start();
+    onTestFinished(() => router.close());
+    const address = `Patient/$export?patient=${ward.a}&_type=Patient&_elements=name.family`;
+    const { headers } = await call('GET', address, { headers: { prefer: 'respond-async' } });
+    const job = headers['content-location']!;
+    await until(async () => expect((await get(job)).status).toBe(200));
+    const { text } = await get(`${job}/0.ndjson`);
+    expect(text).toContain('Lind');
+    expect(text).not.toContain('birthDate');
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
