@@ -57,7 +57,8 @@ async function searchGroups(records: RecordSet, request: FhirRequest): Promise<F
   const ignored: string[] = [];
   for (const [name, text] of query) {
     if (IGNORED.has(name)) continue;
-    const parameter = GROUP_PARAMETERS.find((one) => one.name === name);
+    const modifier = /^name:(exact|contains)$/.exec(name)?.[1];
+    const parameter = GROUP_PARAMETERS.find((one) => one.name === (modifier ? 'name' : name));
     if (parameter === undefined && prefersLenient(request)) {
       ignored.push(name);
       continue;
@@ -69,7 +70,7 @@ async function searchGroups(records: RecordSet, request: FhirRequest): Promise<F
         `Group supports only the search parameters ${GROUP_PARAMETERS.map((one) => one.name).join(', ')}`,
         name,
       );
-    const tests = splitEscaped(text, ',').map((value) => createMatcher(parameter, undefined, value));
+    const tests = splitEscaped(text, ',').map((value) => createMatcher(parameter, modifier, value));
     groups = groups.filter((group) => tests.some((test) => matchesAnyValue(group, parameter, test)));
   }
   return searchset(

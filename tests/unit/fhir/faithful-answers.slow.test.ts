@@ -202,6 +202,10 @@ describe('searches', () => {
     expect(text).not.toContain('birthDate');
   });
 
+  it('searches Groups by a part of their name', async () => {
+    expect((await ward.get('Group?name:contains=ard')).status).toBe(200);
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
