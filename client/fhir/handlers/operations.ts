@@ -52,7 +52,8 @@ export function validateOperation({ body }: FhirRequest, type: string): FhirResp
     const fine = {
       severity: 'information',
       code: 'informational',
-      diagnostics: 'no structural errors were found',
+      diagnostics:
+        'no structural errors were found; meta, extensions and contained resources are not checked',
     } as const;
     return { status: 200, resource: operationOutcome([fine]) };
   } catch (error) {

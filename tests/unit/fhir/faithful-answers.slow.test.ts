@@ -206,6 +206,12 @@ describe('searches', () => {
     expect((await ward.get('Group?name:contains=ard')).status).toBe(200);
   });
 
+  it('says which parts $validate does not check', async () => {
+    const body = result(ward.a, 'K', { contained: [{ resourceType: 'Specimen', colour: 'red' }] });
+    const answer = await ward.call('POST', 'Observation/$validate', { body });
+    expect(JSON.stringify(answer.body)).toContain('contained resources are not checked');
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
