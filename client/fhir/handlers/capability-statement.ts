@@ -37,6 +37,8 @@ export function capabilityStatement(
 ): Resource {
   const date = new Date(startedMs).toISOString();
   const isRead = most.allows('*', 'r');
+  const takesMessages = most.allows('MessageHeader', 'c') && most.allows('MessageHeader', 'u');
+  const operation = [...(isRead ? [exportOf('')] : []), ...(takesMessages ? [PROCESS_MESSAGE] : [])];
   return {
     resourceType: 'CapabilityStatement',
     status: 'active',
@@ -64,17 +66,16 @@ export function capabilityStatement(
           { code: 'batch' },
           ...(isRead ? [{ code: 'history-system' }, { code: 'search-system' }] : []),
         ],
-        operation: [
-          ...(isRead ? [exportOf('')] : []),
-          {
-            name: 'process-message',
-            definition: 'http://hl7.org/fhir/OperationDefinition/MessageHeader-process-message',
-          },
-        ],
+        ...(operation.length > 0 && { operation }),
       },
     ],
   };
 }
+
+const PROCESS_MESSAGE = {
+  name: 'process-message',
+  definition: 'http://hl7.org/fhir/OperationDefinition/MessageHeader-process-message',
+};
 
 const SUBSCRIPTION = {
   type: 'Subscription',

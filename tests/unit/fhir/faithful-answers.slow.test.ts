@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { AccessScopes, FhirServer, parseRegisteredClients } from '#client/fhir';
+import { capabilityStatement } from '../../../client/fhir/handlers/capability-statement.ts';
 import { until } from '../../until.ts';
 import { createTestRouter, responseResources, type FhirTestResponse } from './router-fixture.ts';
 import { createFhirClient, openWard, postEntry, putEntry, result, to, type Ward } from './ward.ts';
@@ -210,6 +211,11 @@ describe('searches', () => {
     const body = result(ward.a, 'K', { contained: [{ resourceType: 'Specimen', colour: 'red' }] });
     const answer = await ward.call('POST', 'Observation/$validate', { body });
     expect(JSON.stringify(answer.body)).toContain('contained resources are not checked');
+  });
+
+  it('offers no messaging on a server that only creates', () => {
+    const init = { most: new AccessScopes('system/*.c'), startedMs: 0, version: '1', isSignedIn: true };
+    expect(JSON.stringify(capabilityStatement(base, init))).not.toContain('process-message');
   });
 
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
