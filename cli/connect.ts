@@ -7,6 +7,7 @@ import {
   isSecureOrigin,
   openVault,
   type ConnectionInit,
+  type NodeStatus,
   type PhrClient,
   type Unlock,
   type Vault,
@@ -121,7 +122,7 @@ export async function connectPerson(
  */
 async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promise<void> {
   const options = { signal: io.signal };
-  if (!(await warnIfStopped(client, io))) {
+  if ((await warnIfBehind(client, io)) !== 'stopped') {
     await client.outbox.flush(options);
     // Entries that fail stay queued and are counted below.
     await client.records.flushReports(options).catch(() => undefined);
@@ -131,14 +132,14 @@ async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promi
     io.err('Warning: this machine has unsent record entries or audit entries. Run "phr outbox send".\n');
 }
 
-/** Says how old the node's state is if the network has stopped, and returns whether it has. */
-export async function warnIfStopped(client: PhrClient, io: CliIo): Promise<boolean> {
+const BEHIND = { stopped: 'the network is not confirming changes', syncing: 'the node is catching up' };
+
+/** Says how old the node's state is if it may lack recent records, and returns the node's condition. */
+export async function warnIfBehind(client: PhrClient, io: CliIo): Promise<NodeStatus['condition']> {
   const { condition, timeMs } = await client.status({ signal: io.signal });
-  if (condition !== 'stopped') return false;
-  io.err(
-    `Warning: the network is not confirming changes. Records are as of ${new Date(timeMs).toISOString()}.\n`,
-  );
-  return true;
+  if (condition !== 'working')
+    io.err(`Warning: ${BEHIND[condition]}. Records are as of ${new Date(timeMs).toISOString()}.\n`);
+  return condition;
 }
 
 /** Like `connectPerson`, but does not send queued offline work. */

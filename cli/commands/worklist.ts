@@ -8,7 +8,7 @@ import {
   type CommandContext,
   type ExitCode,
 } from '../command.ts';
-import { asPerson, PERSON_OPTIONS, warnIfStopped } from '../connect.ts';
+import { asPerson, PERSON_OPTIONS, warnIfBehind } from '../connect.ts';
 
 export const worklistCommand: Command = {
   name: 'worklist',
@@ -21,7 +21,7 @@ Exit codes: 0 every patient was checked, 3 some could not be.`,
   options: { '--patient <id>': 'only this patient (default: all)', ...JSON_OPTION, ...PERSON_OPTIONS },
   run: asPerson(async (client, args) => {
     // With that option, signing in has already warned.
-    if (args.options.text('offline-dir') === undefined) await warnIfStopped(client, args.io);
+    if (args.options.text('offline-dir') === undefined) await warnIfBehind(client, args.io);
     return await printWorklist(client, args);
   }),
 };

@@ -123,6 +123,8 @@ it('phr worklist warns once that a disconnected node may be behind', async () =>
     );
   for (const words of ['worklist', 'worklist --offline-dir offline'])
     expect((await command(words)).err.match(/Records are as of/g)).toHaveLength(1);
+  status.condition = 'syncing';
+  expect((await command('worklist')).err).toContain('is catching up. Records are as of');
 });
 
 it('phr upload dates a document by its day, and says that a repeat changes nothing', async () => {
