@@ -11,7 +11,6 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
-import { stripControlCharacters } from '../terminal/text.ts';
 import { mergeCommand } from './merge.ts';
 
 const OPTIONS = { ...JSON_OPTION, ...PERSON_OPTIONS };
@@ -65,8 +64,9 @@ Exit codes: 0 every patient has a name; 3 some names are missing.`,
   ],
 };
 
+/** People write their own names, which must not begin a row or reorder one. */
 const textOf = (lines: readonly string[]): string =>
-  lines.map((line) => `${stripControlCharacters(line)}\n`).join('');
+  lines.map((line) => `${line.replaceAll(/[\p{Cc}\p{Bidi_Control}]/gu, ' ')}\n`).join('');
 
 async function list(client: PhrClient, args: CommandArgs): Promise<ExitCode> {
   const options = { signal: args.io.signal };

@@ -60,3 +60,11 @@ it('phr team merge exits with 3 until everything is copied and decided', async (
     out: expect.stringContaining('is finished'),
   });
 });
+
+it('prints a name with a line break in one row', async () => {
+  const entries = [
+    { patient: Uint8Array.of(1), family: 'Berg\n02', given: 'Erna', birthDate: '', number: '' },
+  ];
+  const client = { roster: { list: async () => ({ entries, missing: [] }) } };
+  expect((await run(client, 'patients', [], { team: '0'.repeat(64) })).out).toBe('01  Berg 02, Erna\n');
+});
