@@ -1,11 +1,13 @@
 import {
   closeSync,
   existsSync,
+  fstatSync,
   fsyncSync,
   ftruncateSync,
   openSync,
   renameSync,
   rmSync,
+  statSync,
   writeSync,
 } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -35,7 +37,10 @@ export async function writeFileAtomically<T>(
   requireUnusedPath(file);
   const part = partialFilePath(file);
   let end = keptBytes ?? 0;
-  const handle = openSync(part, end === 0 ? 'w' : 'r+', 0o600);
+  // Another command may still be writing to an existing partial file.
+  if (end === 0) rmSync(part, { force: true });
+  const handle = openSync(part, end === 0 ? 'wx' : 'r+', 0o600);
+  const isOwn = (): boolean => statSync(part, { throwIfNoEntry: false })?.ino === fstatSync(handle).ino;
   try {
     ftruncateSync(handle, end);
     const result = await work((bytes, position = end) => {
@@ -45,10 +50,11 @@ export async function writeFileAtomically<T>(
     });
     fsyncSync(handle);
     requireUnusedPath(file);
+    if (!isOwn()) throw new UsageError(`another command has replaced or removed ${basename(part)}`);
     renameSync(part, file);
     return result;
   } catch (error) {
-    if (keptBytes === undefined || end === 0) rmSync(part, { force: true });
+    if ((keptBytes === undefined || end === 0) && isOwn()) rmSync(part, { force: true });
     throw error;
   } finally {
     closeSync(handle);

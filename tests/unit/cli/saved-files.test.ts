@@ -129,3 +129,14 @@ it('does not overwrite a file that was saved during an export', async () => {
   await expect(writeFileAtomically(file, async () => writeFileSync(file, 'mine'))).rejects.toThrow('exists');
   expect(readFileSync(file, 'utf8')).toBe('mine');
 });
+
+it('never mixes two exports to one path', async () => {
+  const file = join(folder, 'twice');
+  const first = writeFileAtomically(file, async (write) => write(Buffer.from('Erna')));
+  const second = writeFileAtomically(file, async (write) => write(Buffer.from('Maria')));
+  expect(await Promise.allSettled([first, second])).toMatchObject([
+    { status: 'rejected' },
+    { status: 'fulfilled' },
+  ]);
+  expect(readFileSync(file, 'utf8')).toBe('Maria');
+});
