@@ -105,8 +105,10 @@ async function invite(args: CommandArgs): Promise<ExitCode> {
       const result = await studies.invite({ patient: fromHex(patient), study }, { signal: io.signal }).then(
         () => 'invited',
         (error: unknown) => {
-          const refusal =
-            error instanceof ClientError && error.code === 'not-found' ? error.code : ledgerRefusalOf(error);
+          // The unknown account may also be a manager's.
+          const isUnknown =
+            error instanceof ClientError && error.code === 'not-found' && error.facts['id'] === patient;
+          const refusal = isUnknown ? 'not-found' : ledgerRefusalOf(error);
           if (refusal === undefined || refusal.startsWith('sender-')) throw error;
           return refusal;
         },

@@ -268,6 +268,9 @@ describe('the export', () => {
     );
     expect(linesOf(String(read('one')))).toEqual(expected.resources);
 
+    writeFileSync(join(cwd, 'typo'), JSON.stringify({ ...JSON.parse(terms), managers: ['0'.repeat(64)] }));
+    expect((await run(`study invite --terms typo ${toHex(patient)}`)).err).toContain('0'.repeat(64));
+
     using invite = vi.spyOn(Studies.prototype, 'invite');
     invite.mockResolvedValueOnce({}).mockRejectedValueOnce(new Error('stopped'));
     const stopped = await run(`study invite --terms terms ${toHex(patient)} ${'0'.repeat(64)}`);
