@@ -56,8 +56,8 @@ export const NODE_ERROR_TEXTS: Readonly<
 /** Operating system errors, by their Node.js codes. */
 export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   EADDRINUSE: [
-    'The port is already in use, perhaps by this node.',
-    'Stop the process that is using the port, or change listen or api.port in the configuration.',
+    'The port is already in use, perhaps by this program.',
+    'Stop the process that is using the port, or change the port: with an option such as --port, or in a node’s configuration.',
   ],
   EADDRNOTAVAIL: [
     'This machine does not have the address.',
@@ -77,11 +77,11 @@ export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   ],
   ENOSPC: [
     'The disk is full.',
-    'Free some space, but do not delete anything in the data directory. Then start the node again.',
+    'Free some space, but do not delete anything in a data directory. Then run the command again.',
   ],
   EDQUOT: ['The disk quota is exceeded.', 'Raise the quota. Do not delete anything in the data directory.'],
   EIO: ['The disk failed.', 'Check the system log. Do not start the node from this disk again.'],
   EEXIST: ['A file exists where a directory is expected.', 'Correct the path, or move the file away.'],
   ENOTDIR: ['A file exists where a directory is expected.', 'Correct the path, or move the file away.'],
-  EMFILE: ['The process has too many open files.', 'Raise its limit (ulimit -n), and start the node again.'],
+  EMFILE: ['The process has too many open files.', 'Raise its limit (ulimit -n), and run the command again.'],
 };

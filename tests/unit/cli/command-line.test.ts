@@ -296,3 +296,11 @@ it('names the fault of a certificate', async () => {
   using _ = vi.spyOn(globalThis, 'fetch').mockRejectedValue(new TypeError('fetch failed', { cause }));
   expect(await firstContact()).toMatchObject({ message: expect.stringContaining(cause.code), exitCode: 4 });
 });
+
+it.each([
+  ['ENOSPC', 'run the command again'],
+  ['EMFILE', 'run the command again'],
+  ['EADDRINUSE', '--port'],
+])('the advice for %s also fits a command that runs no node', (code, advice) => {
+  expect(describeError(Object.assign(new Error(code), { code })).advice).toContain(advice);
+});
