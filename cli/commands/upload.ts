@@ -2,7 +2,7 @@ import assert from 'node:assert';
 import { accessSync, constants, statSync, type Stats } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { toHex } from '#crypto';
-import { FILE_BYTES_MAX, type FileProgress, type UploadedFile } from '#client/sdk';
+import { ClientError, FILE_BYTES_MAX, type FileProgress, type UploadedFile } from '#client/sdk';
 import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath, type TextCoverage } from '#client/clinical';
 import { localFile } from '../files/local-file.ts';
 import { TEXT_COVERAGE_NOTES } from './import/documents.ts';
@@ -57,6 +57,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
   const named = options.id('patient');
   const client = await connectPerson(args);
   const chart = client.chart({ patient: named ?? client.keys.id });
+  let exitCode: ExitCode = EXIT.ok;
   for (const name of positionals) {
     const path = resolve(io.cwd, name);
     const { size, mtime } = statReadable(path);
@@ -82,20 +83,27 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
       });
       assert(uploaded !== undefined);
       display.end();
-      if (uploaded.holders === null && details.length > 0)
+      // Stored parts keep their labels, even under a corrected title or day.
+      const ignored = details.filter((one) => one === 'label' || uploaded.holders === null);
+      if (uploaded.known === size && ignored.length > 0)
         io.err(
-          `Warning: ${basename(path)} was uploaded before, so --${details.join(', --')} changed nothing.\n`,
+          `Warning: ${basename(path)} was uploaded before, so --${ignored.join(', --')} changed nothing.\n`,
         );
       const ms = Math.round(performance.now() - begun);
       io.out(isJson ? jsonOf(name, size, uploaded, { ms, text }) : reportOf(name, size, uploaded, text));
     } catch (error) {
       display.end();
+      if (error instanceof ClientError && error.facts['isEnteredInError'] === true) {
+        io.err(`Warning: ${basename(path)}: ${String(error.facts['what'])}.\n`);
+        exitCode = EXIT.degraded;
+        continue;
+      }
       if (last !== undefined && last.phase !== 'reading')
         io.err(`${basename(path)}: not finished. ${resumeStore(last)}.\n`);
       throw error;
     }
   }
-  return EXIT.ok;
+  return exitCode;
 }
 
 /**

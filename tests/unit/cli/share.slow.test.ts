@@ -127,12 +127,23 @@ it('phr worklist warns once that a disconnected node may be behind', async () =>
   expect((await command('worklist')).err).toContain('is catching up. Records are as of');
 });
 
-it('phr upload dates a document by its day, and says that a repeat changes nothing', async () => {
-  const { maria, cwd, command } = await openTerminal();
+it('phr upload dates a document by its day, and changes it only once it is entered in error', async () => {
+  const { maria, alice, cwd, command } = await openTerminal();
   writeFileSync(join(cwd, 'letter.txt'), 'Dear colleague');
   await command('upload letter.txt --date 2020-11-22');
   const { entries } = await maria.chart().search({ text: 'letter' });
   expect.soft(entries).toMatchObject([{ resource: { context: { period: { start: '2020-11-22' } } } }]);
   const again = await command('upload letter.txt --date 2020-11-23 --label study-heart');
   expect(again.err).toContain('--date, --label changed nothing');
+
+  const chart = alice.chart({ patient: maria.keys.id });
+  await chart.update(entries[0].id, { ...entries[0].resource, status: 'entered-in-error' });
+  expect.soft(await command('upload letter.txt --date 2020-11-22')).toMatchObject({ code: 3, out: '' });
+  const corrected = { title: 'Referral', date: '2020-11-23', isFile: true };
+  const add = () => chart.addDocument(new File(['Dear colleague'], 'letter.txt'), corrected);
+  const { recordId } = await add();
+  expect((await chart.search({ text: 'referral' })).entries).toMatchObject([
+    { id: recordId, resource: { status: 'current', context: { period: { start: '2020-11-23' } } } },
+  ]);
+  expect(await add()).toMatchObject({ holders: null });
 });
