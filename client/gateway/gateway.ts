@@ -121,7 +121,6 @@ export class Gateway {
   readonly #file: QueueDatabase;
   readonly #clock: GatewayClock;
   readonly #intake: Intake;
-  readonly #stored: StoredReadings | undefined;
   readonly #lanes: Map<string, GatewayLane>;
   readonly #line: RoundRobin<GatewayLane>;
   readonly #router: IntakeRouter;
@@ -165,7 +164,6 @@ export class Gateway {
       ...(fetch === undefined ? {} : { fetch }),
     };
     const stored = institution && new StoredReadings(this.#file, institution.root);
-    this.#stored = stored;
     this.#laneOf = (enrolment) =>
       new GatewayLane({
         enrolment,
@@ -324,7 +322,6 @@ export class Gateway {
     try {
       this.#remember();
       this.#file.expireStored(this.#clock.earliest());
-      this.#stored?.expire(this.#clock.now());
     } catch (error) {
       this.#fail(error);
     }

@@ -39,11 +39,6 @@ export class StoredReadings {
     return this.#history.unknown(`${patient}/${source}`, readings);
   }
 
-  /** Forgets the days from which no reading is accepted any more. */
-  expire(nowMs: number): void {
-    this.#file.run('DELETE FROM app_history WHERE lane = ? AND expires < ?', OWNER, nowMs);
-  }
-
   /** Forgets everything, because a restart of the network may have lost any of it. */
   clear(): void {
     this.#file.transaction(() => this.#file.run('DELETE FROM app_history WHERE lane = ?', OWNER));

@@ -59,6 +59,7 @@ const SCHEMA = `
     box BLOB NOT NULL,
     PRIMARY KEY (lane, name)
   ) STRICT;
+  CREATE INDEX IF NOT EXISTS history_by_expiry ON app_history (expires);
   CREATE INDEX IF NOT EXISTS intake_by_lane ON intake (lane, seq);
   CREATE INDEX IF NOT EXISTS objects_by_state ON objects (lane, state, month, source, seq);
   CREATE INDEX IF NOT EXISTS objects_by_stream ON objects (stream, seq);
@@ -165,11 +166,12 @@ export class QueueDatabase extends SqliteFile {
     };
   }
 
-  /** Deletes the stored objects that are too old to be sent again. */
+  /** Deletes the stored objects, and the days of the apps' history, that are too old to be sent again. */
   expireStored(nowMs: number): void {
-    this.transaction(() =>
-      this.run("DELETE FROM objects WHERE state = 'anchored' AND due < ?", nowMs - KEPT_MS),
-    );
+    this.transaction(() => {
+      this.run("DELETE FROM objects WHERE state = 'anchored' AND due < ?", nowMs - KEPT_MS);
+      this.run('DELETE FROM app_history WHERE expires < ?', nowMs);
+    });
   }
 
   /** Deletes the oldest copies of objects that the ledger has. The last day's stay, because no backup may have them yet. */

@@ -35,11 +35,17 @@ it('forgets its copies of stored readings after two months, even if the device s
   onTestFinished(() => fixture.close());
   ({ gateway, url } = await fixture.gateway());
   await fixture.post(url, 'scale', [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '29463-7', value: 70 }]);
+  const entry = { type: 'sgv', sgv: 100, date: GATEWAY_NOW_MS };
+  await fixture.post(url, 'phone', JSON.stringify([entry]));
   await sent();
+  const days = () => gateway.file.count('SELECT count(*) AS n FROM app_history WHERE expires < 1e15');
+  gateway.compact();
+  expect(days()).toBe(1);
   for (const copies of [1, 0]) {
     fixture.pass(YEAR_MS / 10);
     gateway.compact();
-    expect(gateway.lane('default')?.queue.count('anchored')).toBe(copies);
+    expect(gateway.lane('default')?.queue.count('anchored')).toBe(2 * copies);
+    expect(days()).toBe(0);
   }
 });
 

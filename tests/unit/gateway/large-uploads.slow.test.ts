@@ -69,9 +69,9 @@ it('a stored reading is remembered for its own patient, until it is too old to b
   const samples = everySecond(HEART_RATE.code, 2, () => [60]);
   const stream = { source: 'app', code: HEART_RATE.code, day: '2026-03-13', flags: [] };
   stored.add('ann', [{ kind: 'segment', stream, samples: samples.slice(1), covers: [], amends: null }], NOW);
-  stored.expire(NOW + 31 * DAY_MS);
+  file.expireStored(NOW + 31 * DAY_MS);
   expect(stored.missing('ann', 'app', samples)).toEqual(samples.slice(0, 1));
   expect(stored.missing('ben', 'app', samples)).toEqual(samples);
-  stored.expire(NOW + 33 * DAY_MS);
+  file.expireStored(NOW + 33 * DAY_MS);
   expect(stored.missing('ann', 'app', samples)).toEqual(samples);
 });
