@@ -7,6 +7,8 @@ export const OFFSETS = 'http://hl7.org/fhir/5.0/StructureDefinition/extension-Sa
 /** Maximum grid slots per reading. Above this, listing each reading's offset takes less space. */
 const SLOTS_PER_READING_MAX = 8;
 const SLOTS_FREE = 64;
+/** FHIR's limit for a string. */
+const CHARACTERS_MAX = 1024 * 1024;
 const GAP = 'E';
 
 /** One-dimensional FHIR R4 SampledData. Nothing is resampled, so times and values round-trip exactly. */
@@ -40,7 +42,9 @@ export function encodeSamples(
     const data: (number | string)[] = Array.from({ length: slots }, () => GAP);
     for (const [i, time] of timesMs.entries())
       data[period === 0 ? 0 : (time - first) / period] = values[i] ?? GAP;
-    return { origin, period: period === 0 ? 1000 : period, dimensions: 1, data: data.join(' ') };
+    const text = data.join(' ');
+    if (text.length <= CHARACTERS_MAX)
+      return { origin, period: period === 0 ? 1000 : period, dimensions: 1, data: text };
   }
   const median = steps.toSorted((a, b) => a - b)[Math.floor(steps.length / 2)] ?? 0;
   return {

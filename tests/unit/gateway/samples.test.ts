@@ -75,6 +75,17 @@ describe('SampledData', () => {
     expect(decodeSamples(0, sampled).map(({ value }) => value)).toEqual(values);
   });
 
+  it('fits bursts with long gaps into FHIR strings', () => {
+    const times = Array.from({ length: 70_000 }, (_, i) => Math.floor(i / 1000) * 325_000 + i * 50);
+    const { data, extension } = encodeSamples(
+      HEART_RATE,
+      times,
+      times.map(() => 70),
+    );
+    expect(data.length).toBeLessThan(1e6);
+    expect(extension?.[0]?.valueCode).toBe(times.join(' '));
+  });
+
   it('puts per-second samples with gaps on a grid, and takes at most 0.4 MB per day', () => {
     const times = Array.from({ length: 86_400 }, (_, i) => START_MS + i * 1000).filter((_, i) => i % 100 > 3);
     const encoded = encodeSamples(
