@@ -26,18 +26,26 @@ export class AppRoutes {
     this.#router = router;
   }
 
-  /** @returns the answer, or undefined if the request is not for these routes @throws GatewayError */
-  async serve(request: IncomingMessage): Promise<unknown> {
+  /**
+   * @param onSource receives the address of the source that the secret belongs to
+   * @returns the answer, or undefined if the request is not for these routes @throws GatewayError
+   */
+  async serve(request: IncomingMessage, onSource: (address: string) => void): Promise<unknown> {
+    const route = (hashed: string): AppEndpoint => {
+      const endpoint = this.#router.routeApp(hashed);
+      onSource(endpoint.name);
+      return endpoint;
+    };
     const { method, headers, url = '' } = request;
     const [path = ''] = url.split('?');
     const secret = WEBHOOK.exec(path)?.[1];
     // A phone's camera opens a scanned address in the browser.
     if (secret !== undefined && method === 'GET') return 'Copy the address of this page into your app.';
     if (secret !== undefined && method === 'POST')
-      return (await this.#upload(request, this.#router.routeApp(hashedSecret(secret)))).answer;
+      return (await this.#upload(request, route(hashedSecret(secret)))).answer;
     const collection = NIGHTSCOUT.exec(path)?.[1];
     if (collection === undefined) return undefined;
-    const endpoint = this.#router.routeApp(String(headers['api-secret'] ?? ''));
+    const endpoint = route(String(headers['api-secret'] ?? ''));
     return await this.#serveNightscout(request, endpoint, collection);
   }
 

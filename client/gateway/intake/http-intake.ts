@@ -58,13 +58,13 @@ export class HttpIntake extends LocalServer {
 
   protected async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const router = this.#router;
-    const address = String(request.headers['phr-source'] ?? '');
+    let address = String(request.headers['phr-source'] ?? '');
     try {
       // Guards against DNS rebinding: a web page that resolves its own name to this machine sends another
       // host name.
       const isLocal = LOOPBACK_HOST.test(request.headers.host ?? '') && request.headers.origin === undefined;
       if (!this.#isPublic && !isLocal) throw new GatewayError('forged');
-      const toApp = await this.#apps.serve(request);
+      const toApp = await this.#apps.serve(request, (source) => (address = source));
       if (toApp !== undefined) return answer(response, 200, toApp);
       if (this.#isPublic && request.url === '/healthz') return answer(response, 200, { status: 'ok' });
       if (this.#isPublic) return answer(response, 404, { error: { code: 'not-found' } });

@@ -56,6 +56,14 @@ describe('a refused message', () => {
   });
   afterAll(() => fixture.close());
 
+  it("counts for an app's enrolment", async () => {
+    const lane = gateway.lane('default')!;
+    lane.sources.add('phone');
+    const before = lane.refusals['message-malformed'] ?? 0;
+    await fetch(`${url}/apps/${fixture.secrets.secretOf('phone')}`, { method: 'POST', body: '{' });
+    expect(lane.refusals['message-malformed']).toBe(before + 1);
+  });
+
   it('is not one whose bearer scheme is in lower case', async () => {
     const headers = { 'phr-source': 'watch', authorization: `bearer ${fixture.secrets.secretOf('watch')}` };
     expect((await fetch(`${url}/v1/status`, { headers })).status).toBe(200);
