@@ -86,7 +86,7 @@ async function runWearable(init: GatewayLoadInit, index: number, begun: number, 
   }
 }
 
-/** @returns the readings that the gateway has not confirmed */
+/** @returns the readings to send again */
 async function sendOnce(
   init: GatewayLoadInit,
   source: string,
@@ -115,6 +115,7 @@ async function sendOnce(
     }
     const { code, facts } = refusalSchema.parse(json).error;
     tally.refusals[code] = (tally.refusals[code] ?? 0) + 1;
+    if (code === 'forged') return [];
     const next = facts?.next;
     // An earlier response was lost, and the readings below `next` are stored.
     if (code !== 'replayed' || next === undefined) return kept;

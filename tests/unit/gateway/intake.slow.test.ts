@@ -8,6 +8,7 @@ import {
   GatewayError,
   MESSAGE_READINGS_MAX,
   readingsTopic,
+  runGatewayLoad,
   type Gateway,
 } from '#client/gateway';
 import {
@@ -62,6 +63,21 @@ describe('a refused message', () => {
     const before = lane.refusals['message-malformed'] ?? 0;
     await fetch(`${url}/apps/${fixture.secrets.secretOf('phone')}`, { method: 'POST', body: '{' });
     expect(lane.refusals['message-malformed']).toBe(before + 1);
+  });
+
+  it('is not repeated by the simulator if its secret is wrong', async () => {
+    const stop = new AbortController();
+    let attempts = 0;
+    const secretOf = (): string => {
+      if (++attempts > 1) stop.abort();
+      return 'wrong';
+    };
+    const load = { url, secretOf, wearables: 1, hz: 1, seconds: 1, seed: 1, startMs: GATEWAY_NOW_MS };
+    expect(await runGatewayLoad({ ...load, signal: stop.signal })).toMatchObject({
+      sent: 1,
+      accepted: 0,
+      refusals: { forged: 1 },
+    });
   });
 
   it('is not one whose bearer scheme is in lower case', async () => {
