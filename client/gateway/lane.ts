@@ -75,7 +75,7 @@ export class GatewayLane {
   readonly #onRestart: GatewayLaneInit['onRestart'];
   /** Follows the episodes as readings arrive, to tell when a segment is due. */
   readonly #screen = new UrgentScreen();
-  #limits: WriterLimits = { limits: {} };
+  #limits: WriterLimits;
   #remindedMs = Number.NEGATIVE_INFINITY;
   #isUnmerged = false;
 
@@ -87,6 +87,7 @@ export class GatewayLane {
     this.#fingerprint = new EnrolmentFingerprint(enrolment.directory);
     this.#monotonic = init.monotonic;
     this.#clock = clock;
+    this.#limits = { limits: {}, local: init.localCodes?.limits };
     this.#onRestart = init.onRestart;
     this.#flushPolicy = new FlushPolicy(init);
     const cipher = new DiskCipher(enrolment.keys.root);

@@ -82,6 +82,18 @@ it("applies the institution's limits, and a reader without those limits sees the
   expect(raised.map(({ resource }) => displayResource(resource).flags)).toEqual([['critical', 'high']]);
 });
 
+it("applies the institution's limits to a reading that arrives before the node's first answer", async () => {
+  await fixture.stopAll();
+  fixture.wire = () => Promise.reject(new TypeError('offline'));
+  const limits = [{ loinc: '8867-4', unit: '/min', low: 55 }];
+  ({ gateway, url } = await fixture.gateway({
+    localCodes: parseLocalCodes(JSON.stringify({ version: 1, limits })),
+  }));
+  await send(52);
+  gateway.segmentDue();
+  expect(gateway.status().messages).toBe(0);
+});
+
 it("keeps an alert through the day's compaction, and does not raise it again once it is acknowledged", async () => {
   await send(70);
   await flush();
