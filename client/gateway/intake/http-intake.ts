@@ -6,9 +6,9 @@ import { AppRoutes, decodeAppUpload, isAppUpload } from './app-routes.ts';
 import { DEVICE_MESSAGE_BYTES_MAX } from './device-reading.ts';
 import type { IntakeRouter } from './router.ts';
 
-const LOCAL_LIMITS = { connectionsMax: 512, requestTimeoutMs: 10_000 };
-/** A phone may send megabytes over a poor connection. */
+/** A phone may send megabytes over a poor connection, also through a local proxy. */
 const PUBLIC_LIMITS = { connectionsMax: 2_048, requestTimeoutMs: 120_000 };
+const LOCAL_LIMITS = { ...PUBLIC_LIMITS, connectionsMax: 512 };
 const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::[0-9]{1,5})?$/;
 
 /** The HTTP status of each refusal. Any other code gives 503, which means "retry later". */
