@@ -213,11 +213,11 @@ export {
   dealNewKey,
   emergencyServiceKeys,
   joinNetworkSeeds,
-  NETWORK_SHARE_BOX_BYTES,
   networkKeyIdOf,
   verifyNewKeyDeal,
 } from './network-key/dealing.ts';
 export {
+  NETWORK_SHARE_BOX_BYTES,
   answerUnlock,
   combineUnlockAnswers,
   isUnlockAnswerSigned,

@@ -172,7 +172,8 @@ async function bundleApp(outDir: string): Promise<Chunks> {
     worker: {
       format: 'es',
       plugins: () => [OMIT_ERROR_SENTENCES, recordChunks(ROOT, chunks)],
-      rollupOptions: { output },
+      // By default, a worker's scripts keep the annotations that only bundlers read.
+      rollupOptions: { output: { ...output, comments: { annotation: false } } },
     },
     build: {
       outDir,

@@ -2,9 +2,9 @@ import { nodesOf, type Genesis } from './genesis.ts';
 import { LedgerError } from './ledger-error.ts';
 import { LedgerState } from './ledger-state.ts';
 import { Overlay } from './overlay.ts';
-import { firstAdministrator, putPerson } from './rules/people/person.ts';
 import { append } from './rules/rule.ts';
 import { CONSORTIUM, readPerson, STATE } from './schema/index.ts';
+import { firstAdministrator, putPerson } from './rules/people/person-entry.ts';
 
 /**
  * The state before block 1: the institutions and their first administrators. These are active and count as registered,

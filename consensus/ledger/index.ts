@@ -145,12 +145,12 @@ export {
 } from './resharing.ts';
 export { anchoredIn, storedHashOf, type StoredRecord } from './receipt.ts';
 export { tallyOf, type Tally } from './tally.ts';
-export { READINGS } from './rules/changes.ts';
 export { jointActId } from './rules/joint-act.ts';
 export { identityKeyBytes } from './rules/network/identity.ts';
 export type { BlockContext, VerifiedTransactions } from './rules/rule.ts';
 export * from './schema/index.ts';
 export {
+  READINGS,
   decodeAnyTransaction,
   decodeTransaction,
   encodeTransaction,

@@ -222,3 +222,14 @@ export function verifyTransactionSignature(
     publicKey,
   );
 }
+
+/**
+ * Reads do not count as changes. Otherwise, whenever one clinician checked a patient, the others would be
+ * prompted to check again.
+ */
+export const READINGS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
+  'access.report',
+  'access.request',
+  'access.search',
+  'key.request',
+]);

@@ -4,7 +4,6 @@
  * randomness.
  */
 import type { Backend } from '../backend/backend.ts';
-import { BOX_OVERHEAD_BYTES } from '../box.ts';
 import { concatBytes, uint32, wipe } from '../bytes.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { lockCommitmentOf } from '../grant/share-box.ts';
@@ -17,9 +16,6 @@ import {
   type SubDealing,
   type SubDealingContext,
 } from '../sharing/sub-dealing.ts';
-
-/** Size of a dealer's box for one holder, which contains a sub-share and z. */
-export const NETWORK_SHARE_BOX_BYTES = BOX_OVERHEAD_BYTES + 64;
 
 interface NewKeyClaim extends SubDealingContext {
   readonly dealer: Uint8Array;

@@ -4,7 +4,7 @@
  */
 import { bytesToNumberLE } from '@noble/curves/utils.js';
 import type { Backend } from '../backend/backend.ts';
-import { openBox, sealBox } from '../box.ts';
+import { openBox, sealBox, BOX_OVERHEAD_BYTES } from '../box.ts';
 import { concatBytes, uint32, uint64 } from '../bytes.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { decode, encode } from '../encoding.ts';
@@ -210,3 +210,6 @@ export function isUnlockAnswerSigned(
     validatorKey,
   );
 }
+
+/** Size of a dealer's box for one holder, which contains a sub-share and z. */
+export const NETWORK_SHARE_BOX_BYTES = BOX_OVERHEAD_BYTES + 64;

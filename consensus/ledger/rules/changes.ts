@@ -19,23 +19,11 @@ import {
   STATE,
   type Get,
   type RecentChanges,
-  type TransactionKind,
 } from '../schema/index.ts';
-import type { Transaction } from '../transaction.ts';
+import { type Transaction, READINGS } from '../transaction.ts';
 import type { Outcome } from './rule.ts';
 import { survivorsOf } from '../duplicates.ts';
 import { linkEarlierDuplicate } from './care/merge.ts';
-
-/**
- * Reads do not count as changes. Otherwise, whenever one clinician checked a patient, the others would be
- * prompted to check again.
- */
-export const READINGS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
-  'access.report',
-  'access.request',
-  'access.search',
-  'key.request',
-]);
 
 /**
  * @param before the state before this transaction, so that somebody whose care it ends also sees the change

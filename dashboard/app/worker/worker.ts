@@ -47,8 +47,12 @@ const account = new AccountState(
     // Prefetch the script, so that it is available if the network fails later. Errors are reported by the
     // call that needs it.
     loadStaffHandlers().catch(() => undefined);
-    // A chart's first screen shows its last note.
-    import('./record/record-view.ts').catch(() => undefined);
+    // A chart's first screen shows its last note and smoking status, or its list of records.
+    void Promise.allSettled([
+      import('./record/record-view.ts'),
+      import('./entry/history.ts'),
+      import('./record/record-list.ts'),
+    ]);
     // A clinician's page may not be idle for minutes, and every chart that she opens gains from it.
     if (['doctor', 'staff'].includes(session.person.role)) void loadFastGroup();
   },

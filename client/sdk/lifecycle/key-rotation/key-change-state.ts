@@ -20,6 +20,7 @@ import {
   worksFor,
   type Get,
   type Person,
+  readRecoverySharing,
 } from '#consensus/ledger';
 import type { PhrClient } from '../phr-client.ts';
 import { uniqueIds } from '../../network/collections.ts';
@@ -167,4 +168,18 @@ function readBoxes(
   if (entries.length === 0) return 'none';
   if (entries.some((entry) => entry.height >= height)) return 'current';
   return isReader && entries.some((entry) => hasKeysOf(entry.height)) ? 'outdated' : 'locked';
+}
+
+/** See `Recoveries.isDeposited`. Use it with `followState`. */
+export function hasUsableDeposit(get: Get, person: Uint8Array): boolean {
+  const deposit = readRecoverySharing(get, person);
+  if (deposit?.endedHeight !== null) return false;
+  const [change, ...later] = readFormerKeys(get, person).filter(
+    ({ untilHeight }) => untilHeight >= deposit.height,
+  );
+  if (change === undefined) return true;
+  const isRestored = readKeyringEntries(get, person, person).some(
+    ({ height }) => height > change.untilHeight,
+  );
+  return later.length === 0 && readRecoveredHeight(get, person) === change.untilHeight && !isRestored;
 }

@@ -10,7 +10,6 @@ import {
   runningPeriods,
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
-import { hasUsableDeposit } from './recovery-deposit.ts';
 import type { PhrClient } from '../phr-client.ts';
 import { uniqueIds } from '../../network/collections.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
@@ -24,6 +23,7 @@ import {
   findOutdatedTeams,
   patientsInCharge,
   type KeyChange,
+  hasUsableDeposit,
 } from './key-change-state.ts';
 import { readKeyHolders } from '../../keys/keyring/key-holders.ts';
 

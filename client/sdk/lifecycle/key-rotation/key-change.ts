@@ -12,7 +12,7 @@ import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { isCardExposed } from '../../teamwork/teams/card-replacement.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
-import { findKeyChange, findOutdatedRecords, findOutdatedTeams, type KeyChange } from './key-change-state.ts';
+import { findOutdatedRecords, findOutdatedTeams, type KeyChange } from './key-change-state.ts';
 import { listKeyChangeTasks, type KeyChangeTask } from './key-change-tasks.ts';
 import { hasPresentBox } from '../../keys/keyring/key-holders.ts';
 
@@ -28,14 +28,13 @@ export interface Resealing {
   readonly remaining: readonly KeyChangeTask[];
 }
 
-/** Undefined for a person whose keys never changed. Reports one step `sealed` for each patient in this person's care. */
+/** Reports one step `sealed` for each patient in this person's care. */
 export async function finishKeyChange(
   client: PhrClient,
   keyrings: Keyrings,
+  change: KeyChange,
   { onProgress, ...options }: CallOptions,
-): Promise<Resealing | undefined> {
-  const change = await findKeyChange(client, options);
-  if (change === undefined) return undefined;
+): Promise<Resealing> {
   // Keep old credentials until the former keys are restored, because one of them may be the only way to get
   // those keys.
   if (change.hasPreviousKeys) await removeOldCredentials(client, options);
@@ -59,16 +58,6 @@ export async function finishKeyChange(
 
   const remaining = await listKeyChangeTasks(client, keyrings, change, options);
   return { height: change.height, isDepositWithdrawn, pending, remaining };
-}
-
-/**
- * Runs `rotation.resume` after a call that has already restored access. A failure is left for the next
- * sign-in to retry.
- */
-export async function resumeOrLeaveToSignIn(client: PhrClient, options: CallOptions): Promise<void> {
-  await client.rotation.resume(options).catch((error: unknown) => {
-    if (!(error instanceof ClientError)) throw error;
-  });
 }
 
 /** Removes the credentials that open former keys, and returns the others. */

@@ -10,15 +10,11 @@ import {
   type PersonKeys,
 } from '#crypto';
 import {
-  readFormerKeys,
-  readKeyringEntries,
   readRecoverable,
-  readRecoveredHeight,
   readRecovery,
   readRecoverySharing,
   stateKeys,
   type EmergencyShareBody,
-  type Get,
 } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
@@ -48,20 +44,6 @@ export async function createRecoveryDeposit(
       ? concatBytes(Uint8Array.of(ROOT_ENCODING.bare), keys.root)
       : concatBytes(Uint8Array.of(ROOT_ENCODING.wrapped), await wrapRoot({ root: keys.root, passphrase }));
   return await storeDeposit(connection, { ...rest, patient: keys.id, secret: { bytes } }, options);
-}
-
-/** See `Recoveries.isDeposited`. Use it with `followState`. */
-export function hasUsableDeposit(get: Get, person: Uint8Array): boolean {
-  const deposit = readRecoverySharing(get, person);
-  if (deposit?.endedHeight !== null) return false;
-  const [change, ...later] = readFormerKeys(get, person).filter(
-    ({ untilHeight }) => untilHeight >= deposit.height,
-  );
-  if (change === undefined) return true;
-  const isRestored = readKeyringEntries(get, person, person).some(
-    ({ height }) => height > change.untilHeight,
-  );
-  return later.length === 0 && readRecoveredHeight(get, person) === change.untilHeight && !isRestored;
 }
 
 /**

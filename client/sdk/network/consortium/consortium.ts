@@ -33,11 +33,12 @@ import {
 } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { assessDeparture, type DepartureImpact } from './departure-impact.ts';
+import type { DepartureImpact } from './departure-impact.ts';
 import { readOpenProposals, type OpenProposal } from './open-proposals.ts';
 import { readRoster, type RosterEntry } from './roster.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readListedEntries } from '../ledger/counted-list.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
 
 /** The proven membership of the consortium. */
 export interface ConsortiumView {
@@ -186,6 +187,7 @@ export class Consortium {
 
   /** Reports which grants and deposits would be lost if a member left now. Check it before proposing or voting. */
   async departure(institution: Uint8Array, options: CallOptions = {}): Promise<DepartureImpact> {
+    const { assessDeparture } = await import('./departure-impact.ts').catch(throwUnreachable);
     return await assessDeparture(this.#connection, institution, options);
   }
 

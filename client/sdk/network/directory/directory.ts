@@ -14,10 +14,11 @@ import {
 } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { readEventPage, type EventRange, type LedgerEventPage } from './event-pages.ts';
-import { readBlockEvents, type LedgerEventSummary } from './ledger-events.ts';
+import type { EventRange, LedgerEventPage } from './event-pages.ts';
+import type { LedgerEventSummary } from './ledger-events.ts';
 import { RemoteDirectoryLists, type DirectoryListSource, type ListPage } from './remote-lists.ts';
 import { LocalDirectoryLists } from './local-lists.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
 
 /** A registered person, with the event that added the person to the list. */
 export interface ListedPerson {
@@ -98,6 +99,7 @@ export class Directory {
    */
   async events(options: NewestOptions = {}): Promise<NewestItems<LedgerEventSummary>> {
     const { entries } = await this.#newest([directoryListKeys.blocks], decodeNonEmptyBlock, options);
+    const { readBlockEvents } = await import('./ledger-events.ts').catch(throwUnreachable);
     return await readBlockEvents(this.#connection, entries, options);
   }
 
@@ -105,6 +107,7 @@ export class Directory {
   async eventsIn(range: EventRange, options: CallOptions = {}): Promise<LedgerEventPage> {
     const limit = range.patient === undefined ? DIRECTORY_LINES_MAX : 1;
     const busy = await this.#newest([directoryListKeys.blocks], decodeNonEmptyBlock, { ...options, limit });
+    const { readEventPage } = await import('./event-pages.ts').catch(throwUnreachable);
     return await readEventPage(this.#connection, busy, range, options);
   }
 

@@ -13,13 +13,16 @@ import {
   runningPeriods,
   type Get,
   type SummaryCoverage,
+  isDepositOutdated,
+  RULES,
+  rulesAt,
 } from '#consensus/ledger';
 import { isCheckpointBehind } from '../checkpoint/thresholds.ts';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { EmergencyDependencies } from './compartment.ts';
-import { depositAudience } from './deposit/emergency-deposit.ts';
 import { summaryStateKeys } from '../../records/store/prefetch.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 
 /**
  * The readers of a summary: emergency doctors (under the network key or by deposit), or teams that have only
@@ -103,3 +106,20 @@ function lockedAudience(get: Get, patient: Uint8Array, timeMs: number): SummaryA
     prepare: () => Promise.resolve(0),
   };
 }
+
+/** Undefined unless the patient has a deposit that has not ended. */
+function depositAudience(get: Get, patient: Uint8Array, height: number): SummaryAudience | undefined {
+  const sharing = readSharing(get, patient);
+  if (sharing?.endedHeight !== null) return undefined;
+  const hasRenewals = rulesAt(get, height + 1) >= RULES.currentSummary;
+  const held = { sharing, hasRenewals, serial: readKitSerial(get, patient) };
+  return {
+    emergencyAccess: sharing.id,
+    isConfirmable: hasRenewals,
+    isOutdated: isDepositOutdated(get, sharing),
+    renew: async (parts, options) => (await loadDeposit()).renewDeposit(parts, held, options),
+    prepare: async (parts, options) => (await loadDeposit()).moveToNewestGeneration(parts, patient, options),
+  };
+}
+
+const loadDeposit = () => import('./deposit/emergency-deposit.ts').catch(throwUnreachable);

@@ -1,11 +1,10 @@
-import { encode, equalBytes, expectBytes, expectInteger, expectMap, toHex, type Backend } from '#crypto';
+import { equalBytes, expectBytes, expectInteger, expectMap, toHex, type Backend } from '#crypto';
 import type { Header } from '#consensus';
 import {
   chainIdOf,
   decodeGenesis,
   readAudit,
   readAuditCount,
-  stateKeys,
   verifyProof,
   type AuditLine,
   type Genesis,
@@ -14,32 +13,22 @@ import {
   type SetChange,
   type ValidatorHistory,
 } from '#consensus/ledger';
-import { auditActKeys, withAct, type DetailedAuditLine } from './audit-acts.ts';
-import {
-  grantCount,
-  grantSegmentKeys,
-  grantSegmentToCbor,
-  grantsOfSegment,
-  parseGrantSegment,
-  type GrantSegment,
-} from './audit-grants.ts';
-import { CborStreamReader, encodeCborPreamble, type AuditByteSource } from './cbor-stream.ts';
+import { withAct, type DetailedAuditLine } from './audit-acts.ts';
+import { grantCount, grantSegmentKeys, grantsOfSegment, parseGrantSegment } from './audit-grants.ts';
+import { CborStreamReader, type AuditByteSource } from './cbor-stream.ts';
 import {
   buildValidatorHistory,
   ClientError,
   parseSetChanges,
-  setChangesField,
-  STATE_KEYS_MAX,
   toProofError,
   type StateEvidence,
 } from '#node/api';
-
-/** Proof of one segment of a patient's audit list, under one certified head. */
-export interface AuditSegment extends StateEvidence {
-  /** Lines `first` to `first + count - 1`; the first segment also proves the length of the whole list. */
-  readonly first: number;
-  readonly count: number;
-}
+import {
+  type AuditSegment,
+  AUDIT_SEGMENT_LINES,
+  segmentActKeys,
+  auditSegmentKeys,
+} from './audit-segments.ts';
 
 /** The facts that an audit file proves to anybody who has the genesis. */
 export interface VerifiedAudit {
@@ -71,48 +60,6 @@ export const AUDIT_FILE_BYTES_MAX = 256 * 1024 * 1024;
 const SEGMENT_LINES_MAX = 512;
 /** The file's fields in canonical order. `changes` is present only if the membership has changed. */
 const FILE_FIELDS = ['format', 'grants', 'chainId', 'changes', 'patient', 'version', 'segments'] as const;
-
-/**
- * Maximum number of acts that a segment proves besides its lines. Verifiers of release 0.3.0 ignore these
- * extra proof keys.
- */
-const SEGMENT_ACTS_MAX = 63;
-/**
- * Number of audit lines proven per request. The remaining state keys are reserved for the line count and the
- * actions.
- */
-export const AUDIT_SEGMENT_LINES = STATE_KEYS_MAX - 1 - SEGMENT_ACTS_MAX;
-
-export const segmentActKeys = (lines: readonly AuditLine[]): Uint8Array[] =>
-  auditActKeys(lines).slice(0, SEGMENT_ACTS_MAX);
-
-/**
- * Encodes the start of an audit file. The file is self-contained canonical DAG-CBOR with the chain id, the
- * patient, the grant segments and the line segments. The preamble has everything except the line segments;
- * append `init.segments` of them from `encodeAuditSegment`.
- */
-export function encodeAuditPreamble(init: {
-  readonly chainId: Uint8Array;
-  readonly patient: Uint8Array;
-  readonly grants: readonly GrantSegment[];
-  readonly changes: readonly SetChange[];
-  readonly segments: number;
-}): Uint8Array {
-  const { chainId, patient, changes } = init;
-  const grants = init.grants.map(grantSegmentToCbor);
-  const members = {
-    format: 'phr-mesh-audit',
-    version: 2,
-    chainId,
-    patient,
-    grants,
-    ...setChangesField(changes),
-  };
-  return encodeCborPreamble(members, 'segments', init.segments);
-}
-
-export const encodeAuditSegment = ({ header, certificate, proof, first, count }: AuditSegment): Uint8Array =>
-  encode({ header, certificate, proof, first, count });
 
 /**
  * Verifies an exported audit offline: every head is certified by a quorum of its validators, every line is in the state, and
@@ -370,10 +317,4 @@ function verifySegmentProof(
   } catch (cause) {
     throw toProofError('segment', cause);
   }
-}
-
-/** The state keys that a segment proves, in request order. */
-export function auditSegmentKeys(patient: Uint8Array, first: number, count: number): Uint8Array[] {
-  const lines = Array.from({ length: count }, (_, i) => stateKeys.audit(patient, first + i));
-  return first === 0 ? [stateKeys.auditCount(patient), ...lines] : lines;
 }

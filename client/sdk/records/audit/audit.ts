@@ -4,6 +4,11 @@ import type { NewestItems } from '../../network/ledger/counted-list.ts';
 import { ClientError, refusalsSchema, type NodeRefusal } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
+import type { PartialAudit } from './audit-file.ts';
+import type { Keyrings } from '../../keys/keyring/keyring.ts';
+import { readRecipients, type DisclosureRecipient } from './recipients.ts';
+import { auditActKeys, withAct, type DetailedAuditLine } from './audit-acts.ts';
+import { collectGrants } from './audit-grants.ts';
 import {
   AUDIT_SEGMENT_LINES,
   auditSegmentKeys,
@@ -11,12 +16,7 @@ import {
   encodeAuditSegment,
   segmentActKeys,
   type AuditSegment,
-  type PartialAudit,
-} from './audit-file.ts';
-import type { Keyrings } from '../../keys/keyring/keyring.ts';
-import { readRecipients, type DisclosureRecipient } from './recipients.ts';
-import { auditActKeys, withAct, type DetailedAuditLine } from './audit-acts.ts';
-import { collectGrants } from './audit-grants.ts';
+} from './audit-segments.ts';
 
 /** A line of a patient's audit log, with its position. */
 export type NumberedAuditLine = DetailedAuditLine & { readonly position: number };

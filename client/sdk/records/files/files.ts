@@ -13,11 +13,12 @@ import {
   REFERENCE_INDEX,
   type FileManifest,
 } from './manifest.ts';
-import { FileUploadTask, type FileDependencies, type FileUpload, type UploadedFile } from './upload.ts';
+import type { FileDependencies, FileUpload, UploadedFile } from './upload.ts';
 import type { OpenedRecord } from '../store/open-record.ts';
 import type { Hit } from '../search/search.ts';
 import { retryOnRefusal } from '../../network/transport/retry.ts';
 import { chunks } from '../../network/collections.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 
 const ATTEMPTS_MAX = 3;
 
@@ -66,6 +67,7 @@ export class Files {
    * @throws ClientError `file-changed`, `input-invalid`; `no-access` for a writer who cannot read the record
    */
   async upload(init: FileUpload, options: CallOptions = {}): Promise<UploadedFile> {
+    const { FileUploadTask } = await import('./upload.ts').catch(throwUnreachable);
     // If the same file was uploaded from elsewhere in the meantime, the next attempt finds its parts and
     // skips them.
     const run = (): Promise<UploadedFile> => new FileUploadTask(this.#client, init, options).run();

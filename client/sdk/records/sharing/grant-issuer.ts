@@ -36,15 +36,7 @@ import type { Records } from '../store/records.ts';
 import { encodeCompleteLists } from './complete-lists.ts';
 import { encodeCoveringLetter, encodeField } from './covering-letter.ts';
 import { monthsUntil, TREATMENT, type RunningGrants } from './running-grants.ts';
-import {
-  compartmentsOfGeneration,
-  compartmentsUpTo,
-  COVERS_FALLBACK,
-  encodeGrantCoverage,
-  encodeRoundSize,
-  LACKS_KEYS,
-  type GrantCompartments,
-} from './grant-compartments.ts';
+import { compartmentsOfGeneration, compartmentsUpTo, type GrantCompartments } from './grant-compartments.ts';
 import { conditionSeed, openPatientCopy, sealPatientCopy } from './patient-copy.ts';
 import { expandScope, splitScope, WHOLE_HISTORY } from './scope.ts';
 import { ActGrants, type Place } from './act-grants.ts';
@@ -53,6 +45,7 @@ import { attemptAct } from '../../network/submission-key.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import { setMarks } from '../marks/marks.ts';
+import { COVERS_FALLBACK, encodeGrantCoverage, encodeRoundSize, LACKS_KEYS } from './grant-coverage.ts';
 
 /**
  * Maximum number of compartments in one running part of a share. A sealed condition has room for that many

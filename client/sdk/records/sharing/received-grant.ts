@@ -20,13 +20,13 @@ import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mayHaveFallenBack } from '../../keys/keyring/device-fallback.ts';
-import { COVERS_FALLBACK, LACKS_KEYS, parseGrantCoverage, parseRoundSize } from './grant-compartments.ts';
 import { tryEachKey } from '../../network/vault/former-keys.ts';
 import { compartmentText } from '../search/search-compartments.ts';
 import { searchMemoryFor } from '../search/search-memory.ts';
 import type { SearchedShare } from '../search/search.ts';
 import { hasLiveGrants } from './given-shares.ts';
 import { isWrittenSince } from '../../network/ledger/written-since.ts';
+import { COVERS_FALLBACK, LACKS_KEYS, parseGrantCoverage, parseRoundSize } from './grant-coverage.ts';
 
 /** One grant on the ledger with its decrypted terms. */
 export interface GrantPart {

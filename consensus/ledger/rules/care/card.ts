@@ -19,10 +19,11 @@ import { endEmergencyCare, requireOpenRecord, updateCare, useCardConsent } from 
 import { enrolmentPeriod, peopleOf, requireWorkingTeam } from './care.ts';
 import { endDeposit } from '../keys/deposit.ts';
 import { administratorOf, completeJointAct } from '../joint-act.ts';
-import { identify, putPerson } from '../people/person.ts';
+import { identify } from '../people/person.ts';
 import { may, objectors, standingOf } from '../rights.ts';
 import { refuse, require, requirePatient, type Outcome, type Rule, type Run } from '../rule.ts';
 import { linkDuplicate } from './merge.ts';
+import { putPerson } from '../people/person-entry.ts';
 
 /** A placeholder public key: a point of small order, under which no signature verifies. */
 const NO_KEY = new Uint8Array(32);

@@ -33,8 +33,9 @@ import { tallyOf } from '../../tally.ts';
 import { isOver, votesWith } from './ballot.ts';
 import { putEpoch, requireMoved, requireUnusedNodeKey } from './epoch.ts';
 import { requireKeyHolders } from '../keys/network-key.ts';
-import { decide, firstAdministrator } from '../people/person.ts';
+import { decide } from '../people/person.ts';
 import { allDistinct, refuse, require, type Outcome, type Rule, type Run } from '../rule.ts';
+import { firstAdministrator } from '../people/person-entry.ts';
 
 const OUTCOME: Outcome = { patient: null, audit: null };
 const NO_REASON = { reason: null };

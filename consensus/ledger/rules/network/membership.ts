@@ -24,9 +24,9 @@ import { isAgreed, isOver, openBallot, votesWith } from './ballot.ts';
 import { putEpoch, requireMoved, requireUnusedNodeKey } from './epoch.ts';
 import { voteOnUpdate } from './member-update.ts';
 import { requireKeyHolders } from '../keys/network-key.ts';
-import { firstAdministrator, putPerson } from '../people/person.ts';
 import { voteOnRules } from './rule-versions.ts';
 import { allDistinct, append, refuse, require, type Outcome, type Rule, type Run } from '../rule.ts';
+import { firstAdministrator, putPerson } from '../people/person-entry.ts';
 
 /**
  * Membership changes concern no patient and leave no audit line. The lists of proposals and institutions record them.

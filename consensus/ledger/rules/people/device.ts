@@ -4,9 +4,9 @@
 import { personIdOf, toHex, type PublicKeys } from '#crypto';
 import { readPerson, STATE, type Person } from '../../schema/index.ts';
 import { requireNewCare } from '../care/care-entry.ts';
-import { putPerson } from './person.ts';
 import { may, requireRight } from '../rights.ts';
 import { append, refuse, require, requirePatient, type Outcome, type Rule, type Run } from '../rule.ts';
+import { putPerson } from './person-entry.ts';
 
 const enrolOwnDevice: Rule<'device.enrol'> = (run, { body }) => enrol(run, run.sender, body.keys);
 

@@ -16,9 +16,9 @@ import {
 } from '../../schema/index.ts';
 import { endAllCare, requireConsentIfUnclaimed, updateCare } from '../care/care-entry.ts';
 import { administratorOf } from '../joint-act.ts';
-import { putPerson } from './person.ts';
 import { may, objectors, standingOf } from '../rights.ts';
 import { isInOffice, refuse, require, type Outcome, type Rule, type Run } from '../rule.ts';
+import { putPerson } from './person-entry.ts';
 
 /**
  * Replaces a person's keys but keeps the id, which is fixed at registration. A person who can still sign

@@ -9,9 +9,10 @@ import {
   STATE,
   type Person,
 } from '../../schema/index.ts';
-import { dropIdentifiers, identify, putPerson } from './person.ts';
+import { dropIdentifiers, identify } from './person.ts';
 import { requireRight } from '../rights.ts';
 import { append, refuse, require, requirePatient, type Outcome, type Rule, type Run } from '../rule.ts';
+import { putPerson } from './person-entry.ts';
 
 /**
  * The patient or a guardian asks to move to another member. A new request replaces the previous one, and

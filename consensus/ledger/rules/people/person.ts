@@ -1,4 +1,4 @@
-import { equalBytes, personIdOf, toHex, type PublicKeys } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { approvalsNeeded } from '../../approvals.ts';
 import { ADMINISTRATORS_MAX, SUSPENDED_ADMINISTRATORS_MAX } from '../../bounds.ts';
 import { isMemberAt } from '../../membership.ts';
@@ -29,28 +29,7 @@ import {
   type Rule,
   type Run,
 } from '../rule.ts';
-
-export function putPerson(state: Overlay, person: Person): void {
-  STATE.person.write(state, person.id, person);
-}
-
-/** Creates a founding administrator of an institution, who starts out active and registered. */
-export function firstAdministrator(home: Uint8Array, keys: PublicKeys, height: number): Person {
-  return {
-    id: personIdOf(keys),
-    role: 'administrator',
-    home,
-    keys,
-    profile: null,
-    owner: null,
-    status: 'active',
-    approvals: [],
-    registeredHeight: height,
-    decidedHeight: height,
-    reason: null,
-    pendingPosition: null,
-  };
-}
+import { putPerson } from './person-entry.ts';
 
 /** Anyone may apply, once; the applicant can do nothing until the home institution approves. */
 const register: Rule<'person.register'> = ({ state, sender, context, rules }, { body }) => {

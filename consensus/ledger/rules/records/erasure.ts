@@ -16,11 +16,12 @@ import {
   type RecordEntry,
 } from '../../schema/index.ts';
 import { endAllCare } from '../care/care-entry.ts';
-import { dropIdentifiers, putPerson } from '../people/person.ts';
+import { dropIdentifiers } from '../people/person.ts';
 import { requireNotErased } from './record.ts';
 import { isReaderOf, isReaderSince, may, objectors, requireRight } from '../rights.ts';
 import { allDistinct, includesId, refuse, require, requirePatient, type Rule, type Run } from '../rule.ts';
 import { silenceMarks } from '../sharing/withholding.ts';
+import { putPerson } from '../people/person-entry.ts';
 
 /**
  * Marks records as erased. Each entry stays as a tombstone, so that lanes, version chains and search proofs remain

@@ -9,10 +9,10 @@ import {
   readEntry,
   saveEntry,
 } from './entries.ts';
-import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 
 const actions = () => import('./clinical-actions.ts');
+const appointment = () => import('./edit-appointment.ts');
 const history = () => import('./history.ts');
 
 /** Calls for key information and appointments that are entered by hand, by any role that may write. */
@@ -39,7 +39,7 @@ export const entryCalls = {
   'entry.changeEntry': lazyCall(actions, (module) => module.changeEntry),
   'entry.answerCorrection': lazyCall(actions, (module) => module.answerCorrection),
   'entry.confirmMedication': lazyCall(actions, (module) => module.confirmMedication),
-  'entry.readAppointment': readAppointment,
-  'entry.saveAppointment': saveAppointment,
-  'entry.cancelAppointment': cancelAppointment,
+  'entry.readAppointment': lazyCall(appointment, (module) => module.readAppointment),
+  'entry.saveAppointment': lazyCall(appointment, (module) => module.saveAppointment),
+  'entry.cancelAppointment': lazyCall(appointment, (module) => module.cancelAppointment),
 };

@@ -3,9 +3,9 @@ import { listAuthorNames, listRemovedEntries } from './authorship.ts';
 import { outboxCalls } from './outbox.ts';
 import { allowingGaps } from './find-and-open.ts';
 import { getKeyHelpers } from './key-helpers.ts';
-import { getKeyInformation, listRecordsById } from './read-handlers.ts';
+import { getKeyInformation } from './read-handlers.ts';
 import { getLatestMeasurements } from './measurements/latest.ts';
-import { buildRecordList, newestRecordRows, type RecordListInput } from './record-list.ts';
+import type { RecordListInput } from './record-list.ts';
 import { assessObservations } from './measurements/add-observations.ts';
 import { loadSeriesPlots } from './measurements/series.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
@@ -14,6 +14,8 @@ import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 
+const lists = () => import('./record-list.ts');
+const buildRecordList = lazyCall(lists, (module) => module.buildRecordList);
 const views = () => import('./record-view.ts');
 
 /** Makes a handler that first checks that the signed-in person may read the chart. */
@@ -34,11 +36,11 @@ export const recordCalls = {
   'record.buildRecordList': async (context: WorkerContext, input: ChartRef & RecordListInput) =>
     buildRecordList(await requireReadAccess(context, input), input, context.part),
   /** The newest rows of the same list, shown while a long log is being read. */
-  'record.newestRecordRows': reading(newestRecordRows),
+  'record.newestRecordRows': reading(lazyCall(lists, (module) => module.newestRecordRows)),
   'record.listSharedCategories': reading(async ({ share }) => [
     ...new Set(share?.coverage.compartments.map(({ category }) => category)),
   ]),
-  'record.listRecordsById': reading(listRecordsById),
+  'record.listRecordsById': reading(lazyCall(lists, (module) => module.listRecordsById)),
   'record.loadSeriesPlots': reading((chart, input: Parameters<typeof loadSeriesPlots>[1]) =>
     loadSeriesPlots(allowingGaps(chart), input),
   ),

@@ -3,8 +3,6 @@ import { RECORD_VIEW_NAMES, type OpenedRecord } from '#client/sdk';
 import { lookUpPerson } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, type ChartAccess } from './chart-access.ts';
-import { allowingGaps, findHits, openHits, openVersions } from './find-and-open.ts';
-import { loadDisplayContext } from './display-context.ts';
 import {
   asStaleView,
   firstListsView,
@@ -13,31 +11,10 @@ import {
   type KeyInformationView,
 } from './key-information.ts';
 import { cachedRecordView } from '../cache/record-view-cache.ts';
-import { recordRows, type RecordListRow } from './record-list.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
 import { withheldEntries } from './withheld.ts';
 
 const KEY_INFORMATION_CACHE_KEY = { name: RECORD_VIEW_NAMES.keyInformation, program: import.meta.url };
-
-/** The rows of the records with these hex ids; an erased or unavailable record has none. */
-export async function listRecordsById(
-  chart: ChartAccess,
-  input: { ids: string[] },
-): Promise<RecordListRow[]> {
-  const { hits } = await findHits(chart, {});
-  const wanted = new Set(input.ids);
-  const records = await openHits(
-    allowingGaps(chart),
-    hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
-  );
-  await openVersions(
-    chart,
-    records.filter(({ origin }) => origin),
-  );
-  // The access history must name every record that was read, so do not group any of them under their report.
-  const entries = new Map(records.map((record) => [record, []]));
-  return recordRows(chart, records, await loadDisplayContext(chart, records), entries);
-}
 
 /**
  * Loads the patient's identity and key information, and updates the emergency summary to match. For the

@@ -332,3 +332,23 @@ function hasSamples(record: OpenedRecord): boolean {
   const resource = parseRecordResource(record);
   return [resource, ...objectsOf(resource?.['component'])].some((part) => at(part, 'valueSampledData'));
 }
+
+/** The rows of the records with these hex ids; an erased or unavailable record has none. */
+export async function listRecordsById(
+  chart: ChartAccess,
+  input: { ids: string[] },
+): Promise<RecordListRow[]> {
+  const { hits } = await findHits(chart, {});
+  const wanted = new Set(input.ids);
+  const records = await openHits(
+    allowingGaps(chart),
+    hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
+  );
+  await openVersions(
+    chart,
+    records.filter(({ origin }) => origin),
+  );
+  // The access history must name every record that was read, so do not group any of them under their report.
+  const entries = new Map(records.map((record) => [record, []]));
+  return recordRows(chart, records, await loadDisplayContext(chart, records), entries);
+}

@@ -67,6 +67,7 @@ export async function getNewCardUses(
       }),
     options,
   );
+  if (lines.length === 0) return { rows: [], hasMore: false };
   return {
     rows: await describeAuditEntries(chart, lines.toReversed()),
     hasMore: lines.length === cardUses.length && consentCount > lines.length,

@@ -1,7 +1,6 @@
 /** A form that is sent again after a reload takes effect once, although its resource gets a new id and time. */
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { saveAppointment } from '../../../../dashboard/app/worker/entry/appointments.ts';
 import { changeEntry } from '../../../../dashboard/app/worker/entry/clinical-actions.ts';
 import { markEnteredInError } from '../../../../dashboard/app/worker/entry/entries.ts';
 import { sendChatMessage } from '../../../../dashboard/app/worker/messaging/conversation.ts';
@@ -9,6 +8,7 @@ import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts'
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { drug, PART } from '../../sdk/treating/scene.ts';
 import { fakeWorkerContext } from './helpers.ts';
+import { saveAppointment } from '../../../../dashboard/app/worker/entry/edit-appointment.ts';
 
 it('every form gives the result of its first submission', async () => {
   using world = await World.open();

@@ -5,20 +5,14 @@
 import { emergencySecret, sharingIdOf } from '#crypto';
 import {
   holdsDeposit,
-  isDepositOutdated,
   readEmergency,
-  readKitSerial,
   readPerson,
   readRunningEmergencies,
-  readSharing,
   reshareThreshold,
-  RULES,
-  rulesAt,
   RUNNING_EMERGENCIES_MAX,
   stateKeys,
   type EmergencyShareBody,
   type EmergencySharing,
-  type Get,
 } from '#consensus/ledger';
 import { errorFor } from '#node/api';
 import type { Connection } from '../../../network/connection.ts';
@@ -27,26 +21,11 @@ import { readNewest } from '../../../network/ledger/counted-list.ts';
 import { storeDeposit } from '../../../keys/threshold/store-deposit.ts';
 import type { CallOptions } from '../../../network/transport/call-options.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyDependencies } from '../compartment.ts';
-import type { SummaryAudience, Renewal } from '../summary-audience.ts';
+import type { Renewal } from '../summary-audience.ts';
 
 export interface EmergencyDepositInit {
   readonly patient: Uint8Array;
   readonly threshold?: number;
-}
-
-/** Undefined unless the patient has a deposit that has not ended. */
-export function depositAudience(get: Get, patient: Uint8Array, height: number): SummaryAudience | undefined {
-  const sharing = readSharing(get, patient);
-  if (sharing?.endedHeight !== null) return undefined;
-  const hasRenewals = rulesAt(get, height + 1) >= RULES.currentSummary;
-  const held = { sharing, hasRenewals, serial: readKitSerial(get, patient) };
-  return {
-    emergencyAccess: sharing.id,
-    isConfirmable: hasRenewals,
-    isOutdated: isDepositOutdated(get, sharing),
-    renew: (parts, options) => renewDeposit(parts, held, options),
-    prepare: (parts, options) => moveToNewestGeneration(parts, patient, options),
-  };
 }
 
 interface HeldDeposit {
@@ -57,7 +36,7 @@ interface HeldDeposit {
   readonly serial: number;
 }
 
-async function renewDeposit(
+export async function renewDeposit(
   parts: EmergencyDependencies,
   held: HeldDeposit,
   options: CallOptions,
