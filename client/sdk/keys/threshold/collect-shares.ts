@@ -1,10 +1,8 @@
 /** Asks the holders of a shared secret until a threshold of them has answered correctly. */
 import { fromBase64Url, toHex } from '#crypto';
-import { stateKeys } from '#consensus/ledger';
 import { ClientError, conversionsSchema } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
-import { joinedHolders, shareHoldersOf, type HolderInstitution } from './verify-conversion.ts';
 
 /**
  * The maximum number of requests to the node. The request is repeated while a slow or lagging institution may
@@ -23,7 +21,7 @@ const TRANSIENT_REASONS = new Set([
 ]);
 
 /** The fields of a grant or deposit that are needed to request its shares. */
-interface ThresholdSharing {
+export interface ThresholdSharing {
   readonly threshold: number;
   /** The block since which these holders have their shares. */
   readonly sharesHeight: number;
@@ -102,17 +100,6 @@ export function assertThresholdMet(
   const codes = [...new Set(refusals.map(({ code }) => code))].toSorted().join(' ');
   const facts = { threshold, honest: honest.length, liars: lies.length, codes };
   throw new ClientError('not-enough-conversions', facts);
-}
-
-/** Reads the holders of the shares. `joined` lists those that are not in the genesis. */
-export async function readHolders(
-  { genesis, state }: Connection,
-  shared: ThresholdSharing,
-  options: CallOptions,
-): Promise<{ holders: HolderInstitution[]; joined: Uint8Array[] }> {
-  const joined = joinedHolders(genesis, shared);
-  const { get } = await state.read(joined.map(stateKeys.institution), options);
-  return { holders: shareHoldersOf(genesis, shared, get, state.changes), joined };
 }
 
 /**

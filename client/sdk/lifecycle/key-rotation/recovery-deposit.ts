@@ -25,8 +25,9 @@ import {
   type FalseRelease,
   type ReleaseInit,
 } from '../../keys/threshold/collect-releases.ts';
-import { askCurrentHolders, readHolders } from '../../keys/threshold/collect-shares.ts';
+import { askCurrentHolders } from '../../keys/threshold/collect-shares.ts';
 import { keysUnderId } from '../../network/vault/former-keys.ts';
+import { readHolders } from '../../keys/threshold/read-holders.ts';
 
 /** The first byte of the shared secret: whether the root is bare or wrapped under its owner's passphrase. */
 const ROOT_ENCODING = { bare: 0, wrapped: 1 } as const;

@@ -34,7 +34,7 @@ import {
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { DepartureImpact } from './departure-impact.ts';
-import { readOpenProposals, type OpenProposal } from './open-proposals.ts';
+import type { OpenProposal } from './open-proposals.ts';
 import { readRoster, type RosterEntry } from './roster.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readListedEntries } from '../ledger/counted-list.ts';
@@ -163,6 +163,7 @@ export class Consortium {
 
   /** Lists the proposals that are open for voting, with names, fingerprints and the votes still needed. */
   async openProposals(options: CallOptions = {}): Promise<OpenProposal[]> {
+    const { readOpenProposals } = await import('./open-proposals.ts').catch(throwUnreachable);
     return await readOpenProposals(this.#connection, await this.members(options), options);
   }
 

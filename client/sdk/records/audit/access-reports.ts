@@ -6,12 +6,13 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import { isTransientError } from '../../network/transport/retry.ts';
 import { SEARCH_WINDOW_MS, type Hit } from '../search/search.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
-import { encryptRecipient, type DisclosureRecipient } from './recipients.ts';
+import type { DisclosureRecipient } from './recipients.ts';
 import { ReportQueue } from './report-queue.ts';
 import { ReportSender, type AccessReport } from './report-sender.ts';
 import { chunks, uniqueIds } from '../../network/collections.ts';
 import { viewOf, type ProvenView } from '../../network/ledger/proven-view.ts';
 import { OpeningGroup } from './opening-group.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 
 /** The number of recent audit lines to remember. Forgetting one early only means that it is written again. */
 const REMEMBERED_MAX = 200_000;
@@ -111,6 +112,7 @@ export class AccessReports {
     const due = (isSearch ? [patient] : records).filter((id) => isExport || !this.#isRecent(nameOf(id)));
     if (this.#isOwn(patient) || due.length === 0) return;
     const nowMs = this.#connection.clock.now();
+    const { encryptRecipient } = await import('./recipients.ts').catch(throwUnreachable);
     const recipient = await encryptRecipient(this.#connection, this.#keyrings, disclosure, options);
     const action = isExport ? 'export' : isSearch ? 'search' : 'open';
     const reports = buildAccessReports(patient, isSearch ? [] : due, action).map((report) => ({

@@ -1,4 +1,4 @@
-import { equalBytes, expectBytes, expectInteger, expectMap, toHex, type Backend } from '#crypto';
+import { equalBytes, expectBytes, expectInteger, expectMap, toHex, type Backend, encode } from '#crypto';
 import type { Header } from '#consensus';
 import {
   chainIdOf,
@@ -14,14 +14,22 @@ import {
   type ValidatorHistory,
 } from '#consensus/ledger';
 import { withAct, type DetailedAuditLine } from './audit-acts.ts';
-import { grantCount, grantSegmentKeys, grantsOfSegment, parseGrantSegment } from './audit-grants.ts';
-import { CborStreamReader, type AuditByteSource } from './cbor-stream.ts';
+import {
+  grantCount,
+  grantSegmentKeys,
+  grantsOfSegment,
+  parseGrantSegment,
+  grantSegmentToCbor,
+  type GrantSegment,
+} from './audit-grants.ts';
+import { CborStreamReader, type AuditByteSource, encodeCborPreamble } from './cbor-stream.ts';
 import {
   buildValidatorHistory,
   ClientError,
   parseSetChanges,
   toProofError,
   type StateEvidence,
+  setChangesField,
 } from '#node/api';
 import {
   type AuditSegment,
@@ -318,3 +326,31 @@ function verifySegmentProof(
     throw toProofError('segment', cause);
   }
 }
+
+/**
+ * Encodes the start of an audit file. The file is self-contained canonical DAG-CBOR with the chain id, the
+ * patient, the grant segments and the line segments. The preamble has everything except the line segments;
+ * append `init.segments` of them from `encodeAuditSegment`.
+ */
+export function encodeAuditPreamble(init: {
+  readonly chainId: Uint8Array;
+  readonly patient: Uint8Array;
+  readonly grants: readonly GrantSegment[];
+  readonly changes: readonly SetChange[];
+  readonly segments: number;
+}): Uint8Array {
+  const { chainId, patient, changes } = init;
+  const grants = init.grants.map(grantSegmentToCbor);
+  const members = {
+    format: 'phr-mesh-audit',
+    version: 2,
+    chainId,
+    patient,
+    grants,
+    ...setChangesField(changes),
+  };
+  return encodeCborPreamble(members, 'segments', init.segments);
+}
+
+export const encodeAuditSegment = ({ header, certificate, proof, first, count }: AuditSegment): Uint8Array =>
+  encode({ header, certificate, proof, first, count });

@@ -6,17 +6,15 @@ import type { Connection } from '../../network/connection.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import type { PartialAudit } from './audit-file.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
-import { readRecipients, type DisclosureRecipient } from './recipients.ts';
+import type { DisclosureRecipient } from './recipients.ts';
 import { auditActKeys, withAct, type DetailedAuditLine } from './audit-acts.ts';
-import { collectGrants } from './audit-grants.ts';
 import {
   AUDIT_SEGMENT_LINES,
   auditSegmentKeys,
-  encodeAuditPreamble,
-  encodeAuditSegment,
   segmentActKeys,
   type AuditSegment,
 } from './audit-segments.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 
 /** A line of a patient's audit log, with its position. */
 export type NumberedAuditLine = DetailedAuditLine & { readonly position: number };
@@ -73,6 +71,7 @@ export class Audit {
     lines: readonly AuditLine[],
     options: CallOptions = {},
   ): Promise<(DisclosureRecipient | undefined)[]> {
+    const { readRecipients } = await import('./recipients.ts').catch(throwUnreachable);
     return await readRecipients(this.#connection, this.#keyrings, { patient, lines }, options);
   }
 
@@ -142,6 +141,10 @@ export class Audit {
   ): AsyncGenerator<Uint8Array> {
     const { begun, ...options } = init;
     const { chainId, state } = this.#connection;
+    const [{ encodeAuditPreamble, encodeAuditSegment }, { collectGrants }] = await Promise.all([
+      import('./audit-file.ts'),
+      import('./audit-grants.ts'),
+    ]).catch(throwUnreachable);
     let named = begun?.changes;
     for await (const { segment, total } of readAuditPages(this.#connection, patient, options, begun)) {
       if (segment.first === 0) {

@@ -1,5 +1,6 @@
 import { concatBytes, decode, encode, equalBytes } from '#crypto';
 import { ClientError } from '#node/api';
+import { encodeCborHead } from '../store/cbor-head.ts';
 
 /** The size limit for one value in the file: a segment with its proof, or the list of membership changes. */
 const VALUE_BYTES_MAX = 64 * 1024 * 1024;
@@ -12,14 +13,6 @@ export interface AuditByteSource {
   readonly size: number;
   /** Returns fewer bytes at the end of the source. */
   read(at: number, length: number): Uint8Array;
-}
-
-/**
- * Encodes the head of an array or map. In canonical CBOR it is the length as an integer, with another major
- * type (RFC 8949, 3).
- */
-export function encodeCborHead(major: number, length: number): Uint8Array {
-  return encode(length).map((byte, i) => (i === 0 ? byte | (major << 5) : byte));
 }
 
 /**

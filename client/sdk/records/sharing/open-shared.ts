@@ -21,7 +21,7 @@ import {
 } from '../store/open-record.ts';
 import { collectProxyAnswers, type ProxyAnswers } from '../../keys/threshold/collect-conversions.ts';
 import type { ConvertedAccess } from '../../keys/threshold/verify-conversion.ts';
-import { assertThresholdMet, readHolders } from '../../keys/threshold/collect-shares.ts';
+import { assertThresholdMet } from '../../keys/threshold/collect-shares.ts';
 import { encodeFalseConversion } from '../evidence/false-conversion.ts';
 import { fetchAccessProof } from '../evidence/access-proof.ts';
 import { encodeAccessReceipt } from '../evidence/access-receipt.ts';
@@ -32,6 +32,7 @@ import { viewOf, withoutView } from '../../network/ledger/proven-view.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import { chunks, memoize } from '../../network/collections.ts';
 import { compartmentText } from '../search/search-compartments.ts';
+import { readHolders } from '../../keys/threshold/read-holders.ts';
 
 /** Maximum concurrent access requests in one `openShared` call. */
 const ACCESSES_CONCURRENT = 3;

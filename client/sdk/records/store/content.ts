@@ -10,8 +10,8 @@ import {
 } from '#crypto';
 import type { Origin } from '#client/clinical';
 import { ClientError } from '#node/api';
-import { encodeCborHead } from '../audit/cbor-stream.ts';
 import { appendOrigin, splitOrigin } from './stored-origin.ts';
+import { encodeCborHead } from './cbor-head.ts';
 
 /** The decrypted body of a record. */
 export interface RecordContent {

@@ -24,10 +24,10 @@ import type { Submitted } from '../../network/ledger/submission.ts';
 import type { Records } from '../../records/store/records.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { readCardStatus } from './card-status.ts';
-import { passKeysToTeam } from './reception.ts';
 import type { RosterEntries } from './roster-entries.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
 import { finishBar } from './barred-shares.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 
 export interface CareTerms {
   readonly team: Uint8Array;
@@ -122,6 +122,7 @@ export class CarePeriods {
     );
     // Refuse, or the team would care for a patient whose record it cannot open.
     if (isUseless) throw errorFor('card-not-active');
+    const { passKeysToTeam } = await import('./reception.ts').catch(throwUnreachable);
     const body = { patient, kitSerial: 0, locked: [], ...(await this.#complete(init, undefined, checking)) };
     const submitted = await this.#connection.submission.submit(
       'care.open',

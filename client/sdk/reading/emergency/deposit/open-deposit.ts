@@ -29,13 +29,14 @@ import {
   type CollectedReleases,
   type ReleaseInit,
 } from '../../../keys/threshold/collect-releases.ts';
-import { askCurrentHolders, readHolders } from '../../../keys/threshold/collect-shares.ts';
+import { askCurrentHolders } from '../../../keys/threshold/collect-shares.ts';
 import { search, type Hit } from '../../../records/search/search.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from '../compartment.ts';
 import { hasOtherFormat } from '../summary-document.ts';
 import { readSummaryStatus } from '../summary-status.ts';
 import { uniqueBy } from '../../../network/collections.ts';
 import { hasEntriesElsewhere } from '../../../records/duplicates/uncopied-entries.ts';
+import { readHolders } from '../../../keys/threshold/read-holders.ts';
 
 interface OpenedBatch {
   readonly records: readonly OpenedRecord[];
