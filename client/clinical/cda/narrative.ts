@@ -50,10 +50,12 @@ const ORGANISATION = /^ClinicalDocument\/(?:author|custodian)\/.*Organization\/n
 const BODY = 'ClinicalDocument/component/nonXMLBody/text';
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 
+const isStatement = (name: string): boolean => name === 'observation' || name === 'substanceAdministration';
+
 /** A section that is being parsed. */
 interface Section {
   entries: number;
-  /** For each entry, whether its first observation or drug is negated. */
+  /** For each entry, whether its first observation or drug is negated, and no other affirms a substance. */
   readonly negated: boolean[];
   readonly substances: Set<string>;
   readonly isNull: boolean;
@@ -75,6 +77,8 @@ class NarrativeReader {
   #title = '';
   #made = '';
   #isRestricted = false;
+  /** Whether the outermost open observation or drug is negated. */
+  #isNegated = false;
   #person = '';
   #file = { contentType: '', data: '' };
   /** The open section text or entry, and its depth. */
@@ -121,21 +125,17 @@ class NarrativeReader {
     const section = this.#sections.at(-1);
     if (section === undefined) return;
     const entry = section.entries - 1;
-    if (name === 'observation' || name === 'substanceAdministration')
-      section.negated[entry] ??= said('negationInd') === 'true';
     // Ignore nested substances: a reaction may name the drug that treated it, and a drug may name its
     // solvent.
-    const isOwn =
-      this.#path.filter((one) => one === 'observation' || one === 'substanceAdministration').length === 1;
+    if (this.#path.filter(isStatement).length !== 1) return;
+    if (isStatement(name)) {
+      this.#isNegated = said('negationInd') === 'true';
+      section.negated[entry] ??= this.#isNegated;
+    }
     const isSubstance = name === 'code' && (parent === 'playingEntity' || parent === 'manufacturedMaterial');
-    if (
-      isSubstance &&
-      isOwn &&
-      section.negated[entry] !== true &&
-      said('nullFlavor') === '' &&
-      said('displayName') !== ''
-    )
-      section.substances.add(said('displayName'));
+    if (!isSubstance || this.#isNegated) return;
+    section.negated[entry] = false;
+    if (said('nullFlavor') === '' && said('displayName') !== '') section.substances.add(said('displayName'));
   }
 
   #openHeader(said: (attribute: string) => string): void {

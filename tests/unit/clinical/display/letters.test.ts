@@ -181,6 +181,27 @@ describe('the reader of markup', () => {
   });
 });
 
+describe('the coded entries of a CDA section', () => {
+  const allergy = (name: string, isNegated: boolean): string =>
+    `<observation negationInd="${isNegated}"><playingEntity><code displayName="${name}"/></playingEntity></observation>`;
+  const [denied, real] = [allergy('Latex', true), allergy('Penicillin', false)];
+  const entry = (content: string): string => `<entry><act>${content}</act></entry>`;
+  const redOf = (content: string): string => {
+    const data = base64(cda('', 'Allergies').replace('<text></text>', content));
+    return red({ ...letter(''), content: [{ attachment: { contentType: 'application/xml', data } }] });
+  };
+
+  it.each([denied + real, real + denied])('are negated one by one: %#', (both) => {
+    const shown = redOf(`<text>See below</text>${entry(both)}`);
+    expect(shown).toContain('Penicillin');
+    expect(shown).not.toContain('Latex');
+  });
+
+  it('stay negated beside an observation that names no substance', () => {
+    expect(redOf(`<text>Inga</text>${entry(`${denied}<observation/>`)}`)).toBe('');
+  });
+});
+
 describe('the banner', () => {
   it.each([
     [['Substance|Reaction|Status', 'Latex|Rash|Active', 'Egg||Completed'], 'Latex (Rash); Egg (Completed)'],
