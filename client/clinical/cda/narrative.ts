@@ -13,7 +13,10 @@ export interface CdaSection {
   readonly parents?: readonly { readonly code: string; readonly title: string }[];
   /** The section's text without its title, followed by the titles and texts of its subsections. */
   readonly text: string;
-  /** Whether the section is coded as having no information, or all its entries are negated. */
+  /**
+   * Whether the section is coded as having no information, or all its entries are negated. False if it has further
+   * rows or subsections, which those codes do not cover.
+   */
   readonly isCodedEmpty: boolean;
   /** The names of the allergens and drugs in its entries that are not negated. */
   readonly substances: readonly string[];
@@ -50,6 +53,7 @@ const ORGANISATION = /^ClinicalDocument\/(?:author|custodian)\/.*Organization\/n
 const BODY = 'ClinicalDocument/component/nonXMLBody/text';
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 
+const isRow = (name: string): boolean => name === 'item' || name === 'tr';
 const isStatement = (name: string): boolean => name === 'observation' || name === 'substanceAdministration';
 
 /** A section that is being parsed. */
@@ -60,6 +64,9 @@ interface Section {
   readonly substances: Set<string>;
   readonly isNull: boolean;
   hasText: boolean;
+  /** The outermost list items and table rows of its text, less one row of headings for each table. */
+  rows: number;
+  hasFilledSubsection: boolean;
   code: string;
   title: string;
   /** The position of the section's text in the document's output. */
@@ -93,7 +100,7 @@ class NarrativeReader {
     if (this.#path.push(name) > DEPTH_MAX) throw new RecordsError('too-large', { depthMax: DEPTH_MAX });
     const section = this.#sections.at(-1);
     this.#isRestricted ||= isRestrictingElement(name, said);
-    if (this.#block?.is === 'text') this.#lines.open(name, said);
+    if (this.#block?.is === 'text') this.#openInText(name, said);
     else if (this.#block !== undefined) this.#openInEntry(name, parent, said);
     else if (name === 'section') {
       this.#finish(section);
@@ -103,6 +110,8 @@ class NarrativeReader {
         substances: new Set(),
         isNull: said('nullFlavor') !== '',
         hasText: false,
+        rows: 0,
+        hasFilledSubsection: false,
         code: '',
         title: '',
         start: this.#lines.length,
@@ -119,6 +128,13 @@ class NarrativeReader {
       section.entries += 1;
       this.#block = { is: 'entry', depth: this.#path.length };
     } else this.#openHeader(said);
+  }
+
+  #openInText(name: string, said: (attribute: string) => string): void {
+    this.#lines.open(name, said);
+    const section = this.#sections.at(-1);
+    if (section && (isRow(name) || name === 'table') && !this.#path.slice(0, -1).some(isRow))
+      section.rows += isRow(name) ? 1 : -1;
   }
 
   #openInEntry(name: string, parent: string | undefined, said: (attribute: string) => string): void {
@@ -213,15 +229,20 @@ class NarrativeReader {
     const section = this.#sections.pop();
     const parents = this.#sections.map(({ code, title }) => ({ code, title }));
     this.#finish(section);
-    if (section !== undefined && this.#closedSections.length < SECTIONS_MAX)
+    if (section === undefined) return;
+    const { entries, isNull, negated, rows, hasText, hasFilledSubsection } = section;
+    const isDenied = entries === 0 ? isNull : negated.filter(Boolean).length === entries;
+    const isCodedEmpty = isDenied && rows <= Math.max(1, entries) && !hasFilledSubsection;
+    const parent = this.#sections.at(-1);
+    if (parent) parent.hasFilledSubsection ||= hasFilledSubsection || (hasText && !isCodedEmpty);
+    if (this.#closedSections.length < SECTIONS_MAX)
       this.#closedSections.push({
         code: section.code,
         title: section.title,
         ...(parents.length > 0 && { parents }),
         text: this.#lines.textFrom(section.start),
         substances: [...section.substances],
-        isCodedEmpty:
-          section.entries === 0 ? section.isNull : section.negated.filter(Boolean).length === section.entries,
+        isCodedEmpty,
       });
   }
 

@@ -197,6 +197,17 @@ describe('the coded entries of a CDA section', () => {
     expect(shown).not.toContain('Latex');
   });
 
+  it.each([
+    [`<text>${table('Substance|Reaction', 'No latex allergy|', 'Egg|Shock')}</text>`, '', true],
+    ['<text><list><item>No latex allergy</item><item>Egg</item></list></text>', '', true],
+    ['', '<component><section><title>Food</title><text>Egg</text></section></component>', true],
+    [`<text>${table('Ämne|Reaktion', 'Inga|')}</text>`, '', false],
+    ['<text><list><item>Inga<list><item>2019</item></list></item></list></text>', '', false],
+    ['', '<component><section nullFlavor="NI"><text>Inga</text></section></component>', false],
+  ])('deny no more rows than they are, and no subsection: %s%s', (text, subsection, isRed) => {
+    expect(redOf(text + entry(denied) + subsection) !== '').toBe(isRed);
+  });
+
   it('stay negated beside an observation that names no substance', () => {
     expect(redOf(`<text>Inga</text>${entry(`${denied}<observation/>`)}`)).toBe('');
   });
