@@ -1,7 +1,7 @@
 /** Reads the few CSS properties that change the meaning of a letter's text. */
 
 interface Style {
-  readonly isStruck?: true;
+  readonly isStruck?: boolean;
   readonly isRaised?: boolean;
   readonly isBlock?: boolean;
   readonly font?: string;
@@ -21,12 +21,16 @@ const RULES_PER_SELECTOR_MAX = 32;
 const SELECTOR_PARTS_MAX = 12;
 /** Elements that a browser supplies where the markup has none. */
 const IMPLIED = /^(?:html|body|tbody)$/;
+/** Matches the family in `font-family`, or after the size in `font`. */
+const FONT_FAMILY =
+  /(?<!-)font(?:-family\s*:(?!\s*inherit)|\s*:[^;"',]{0,60}\d(?:p[tx]|r?em|%)(?:\/[\w.%]+)?\s)([^;]+)/i;
 
 function parseStyle(declarations: string): Style {
   const align = /vertical-align\s*:\s*(\w+)/i.exec(declarations)?.[1];
   const display = /display\s*:\s*(\w+)/i.exec(declarations)?.[1];
-  const font = /(?<!-)font-family\s*:([^;]+)/i.exec(declarations)?.[1];
+  const font = FONT_FAMILY.exec(declarations)?.[1];
   return {
+    ...(/text-decoration(?:-line)?\s*:\s*(?:none|underline)/i.test(declarations) && { isStruck: false }),
     // Word writes `text-line-through: none` for text that is not struck out.
     ...(/line-through(?!\s*:\s*none)/i.test(declarations) && { isStruck: true }),
     ...(align !== undefined && { isRaised: /super/i.test(align) }),

@@ -123,6 +123,14 @@ describe('the reader of markup', () => {
     ],
     ['<table><tr><td>CRP</td><td title="normal <5">40</td><td>3</td></tr></table>', ['CRP | 40 | 3']],
     ['<table><tr><td rowspan=0>A<td>1<tr><td>2</table>', ['A | 1', '″ | 2']],
+    [
+      '<style>.a{text-decoration:line-through}.a.b{text-decoration:none}</style><p class=a><b class="a b">A</b><p class="a b">B',
+      ['[struck out: A]', 'B'],
+    ],
+    [
+      '<style>li{font-family:Symbol}</style><li><b style="font:bold 9pt/12pt Arial">5 mg</b></li>5 <b style="font:400 9pt Symbol"><i style="font-family:inherit">m</i></b>g',
+      ['5 mg', '5 µg'],
+    ],
   ])('reads %s', (html, lines) => expect(linesOf(html)).toEqual(lines));
 
   it('quotes the text after a large picture, and marks markup that it has not read', () => {
