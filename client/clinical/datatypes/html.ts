@@ -14,11 +14,14 @@ const LIST_ELEMENTS = new Map([
 const TAG_BODY = /(?<=<)[a-z][\w:.-]*(?:\s+[\w:-]+(?:=(?:"[^"]*"|'[^']*'|[^\s"'<>]+))?){1,32}\s*\/?>/gi;
 /** Matches CDATA, and a `<` that begins no tag, which would swallow the words up to the next one. */
 const LITERAL = /<!\[CDATA\[(.*?)(?:\]\]>|$)|<(?!!--|[!?][^<>]*>|\/?[a-z][\w:.-]*(?:[\s/][^<>]*)?>)/gis;
+/** Maps each stored character to the drawn one at its position. */
+const glyphs = (stored: string, drawn = stored): Record<string, string> =>
+  Object.fromEntries(Array.from(stored, (one, i) => [one, drawn.charAt(i)]));
 /** These fonts draw characters as others. Word processors write `µg` with the `m` of Symbol. */
 const SYMBOL_FONTS: readonly (readonly [RegExp, Readonly<Record<string, string>>])[] = [
   [
     /^\W*symbol\b/i,
-    { a: 'α', b: 'β', g: 'γ', m: 'µ', '£': '≤', '³': '≥', '´': '×', '®': '→', '\u00AD': '↑', '¯': '↓' },
+    { ...glyphs('abgdeklmD£³´®\u00AD¯¹»·', 'αβγδεκλµΔ≤≥×→↑↓≠≈·'), ...glyphs(' %()+,-./0123456789:<=>?°±') },
   ],
   [/^\W*wingdings(?! ?\d)/i, { o: '☐', '¨': '☐', þ: '☑', ý: '☒', x: '☒', ü: '✓', û: '✗' }],
 ];

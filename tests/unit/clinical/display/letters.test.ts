@@ -131,6 +131,10 @@ describe('the reader of markup', () => {
       '<style>li{font-family:Symbol}</style><li><b style="font:bold 9pt/12pt Arial">5 mg</b></li>5 <b style="font:400 9pt Symbol"><i style="font-family:inherit">m</i></b>g',
       ['5 mg', '5 µg'],
     ],
+    [
+      '<font face=Symbol>&#xF03C;&#xF035; &#xF02D;2 &#xF0B1; &#xF0B0; k/l D ¹ »</font>',
+      ['<5 -2 ± ° κ/λ Δ ≠ ≈'],
+    ],
   ])('reads %s', (html, lines) => expect(linesOf(html)).toEqual(lines));
 
   it('quotes the text after a large picture, and marks markup that it has not read', () => {
