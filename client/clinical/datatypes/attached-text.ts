@@ -36,8 +36,11 @@ export function fileText(contentType: string, bytes: Uint8Array): string {
     [named(start), true],
   ] as const) {
     try {
-      if (charset === undefined) continue;
-      const text = new TextDecoder(charset, { fatal }).decode(bytes);
+      if (charset === undefined || /ascii$/i.test(charset)) continue;
+      const decoder = new TextDecoder(charset, { fatal });
+      // A declaration that is legible in single bytes is not in UTF-16.
+      if (fatal && decoder.encoding.startsWith('utf-16')) continue;
+      const text = decoder.decode(bytes);
       // A label of UTF-8 is wrong if it decodes nothing beyond ASCII.
       if (fatal || !/^utf-?8$/i.test(charset) || marked !== undefined || /[\u0080-\uFFFC]/.test(text))
         return text;

@@ -176,6 +176,13 @@ describe('the reader of markup', () => {
     expect(fileText('text/plain; charset=utf-8', bytes)).toBe(text);
   });
 
+  it.each([
+    ['text/xml', Buffer.from('<?xml encoding="utf-16"?>50 µg', 'latin1')],
+    ['text/plain; charset=us-ascii', Buffer.from('50 µg')],
+  ])('ignores an impossible character set in %s', (type, bytes) => {
+    expect(fileText(type, bytes)).toContain('50 µg');
+  });
+
   it('keeps all of a long letter whose tags are never closed', () => {
     expect(linesOf('<font>word '.repeat(2000))).toEqual(['word '.repeat(2000).trim()]);
   });
