@@ -77,6 +77,14 @@ const raised = (digits: string): string =>
   digits.replaceAll(/\d/g, (digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'[Number(digit)] ?? '');
 const COMPARATORS: Readonly<Record<string, string>> = { '<': '< ', '<=': '≤ ', '>': '> ', '>=': '≥ ' };
 
+/** The UCUM code of a quantity's unit of time, or '' for any other unit. */
+function timeUnitOf(quantity: unknown): string {
+  const [code, unit] = [unitOf(quantity) ?? '', quantityUnitText(quantity)];
+  const isLocal = unit !== code && textOf(at(quantity, 'system'))?.includes('unitsofmeasure') === false;
+  // A unit of several words, such as "pack-years", says more than its code.
+  return PERIODS.has(code) && !isLocal && !/[ /-]/.test(unit) ? code : '';
+}
+
 /** Comparator, number and unit: `< 5 ng/L`, `3 days`. */
 export function quantityText(quantity: unknown): Phrase {
   if (!isObject(quantity)) return typeof quantity === 'number' ? decimalText(quantity) : '';
@@ -89,11 +97,9 @@ export function quantityText(quantity: unknown): Phrase {
       ? ''
       : `${/^[<>≤≥]/.test(written) ? '' : sign}${written} ${quantityUnitText(quantity)}`.trim();
   }
-  const code = unitOf(quantity) ?? '';
+  const code = timeUnitOf(quantity);
   const unit = quantityUnitText(quantity);
-  const isLocal = unit !== code && textOf(quantity['system'])?.includes('unitsofmeasure') === false;
-  // A unit of several words, such as "pack-years", says more than its code.
-  if (PERIODS.has(code) && !isLocal && Number.isInteger(number) && !/[ /-]/.test(unit))
+  if (code !== '' && Number.isInteger(number))
     return [sign, keyedPhrase(`length.${code}` as 'length.d', { count: number })];
   const between = unit === '' || unit.startsWith('/') ? '' : ' ';
   return `${sign}${decimalText(quantity['value'])}${between}${unit}`;
@@ -123,7 +129,7 @@ export function ratioText(ratio: JsonObject): Phrase {
   // A titre is written without digit grouping: 1:20480.
   if (isTitre) return [above, ':', textOf(below)?.replaceAll(/,(?=\d{3})/g, '') ?? below];
   const one = isObject(denominator) && decimalOf(denominator['value']) === 1;
-  const period = isObject(denominator) ? (unitOf(denominator) ?? '') : '';
+  const period = timeUnitOf(denominator);
   if (one && /^(min|h|d|wk|mo|a)$/.test(period)) return [above, ' ', keyedPhrase(`per.${period}` as 'per.d')];
   return [above, '/', one && unit !== '' ? unit : below];
 }
