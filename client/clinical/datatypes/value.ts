@@ -75,7 +75,14 @@ export function quantityUnitText(quantity: unknown): string {
 
 const raised = (digits: string): string =>
   digits.replaceAll(/\d/g, (digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'[Number(digit)] ?? '');
-const COMPARATORS: Readonly<Record<string, string>> = { '<': '< ', '<=': '≤ ', '>': '> ', '>=': '≥ ' };
+const COMPARATORS: Readonly<Record<string, string>> = {
+  '<': '< ',
+  '<=': '≤ ',
+  '>': '> ',
+  '>=': '≥ ',
+  '≤': '≤ ',
+  '≥': '≥ ',
+};
 
 /** The UCUM code of a quantity's unit of time, or '' for any other unit. */
 function timeUnitOf(quantity: unknown): string {
@@ -165,7 +172,7 @@ const READERS: Readonly<Record<string, Reader>> = {
   Money: ofObject(({ value, currency }) => `${decimalText(value)} ${textOf(currency) ?? ''}`.trim()),
   CodeableConcept: conceptName,
   Coding: conceptName,
-  Boolean: (value) => (typeof value === 'boolean' ? keyedPhrase(value ? 'yes' : 'no') : ''),
+  Boolean: (value) => (typeof value === 'boolean' ? keyedPhrase(value ? 'yes' : 'no') : plainPhrase(value)),
   Integer: decimalText,
   Decimal: decimalText,
   PositiveInt: decimalText,
