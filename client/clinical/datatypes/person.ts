@@ -66,7 +66,9 @@ export function addressOf(person: JsonObject, clock?: Clock): string {
 
 /** The institution's number for the patient, preferring identifiers of type MR or PI. */
 export function medicalRecordNumber(person: JsonObject): string | undefined {
-  const numbers = objectsOf(person['identifier']).filter(({ use }) => firstConceptCode(use) !== 'old');
+  const numbers = objectsOf(person['identifier']).filter(
+    ({ use, value }) => firstConceptCode(use) !== 'old' && nonEmptyText(value) !== undefined,
+  );
   const record = numbers.find(({ type }) => conceptCodes(type).some((code) => /^(MR|PI)$/.test(code)));
   return nonEmptyText((record ?? numbers[0])?.['value']);
 }
