@@ -42,11 +42,16 @@ export function currentName(person: JsonObject, clock: Clock): JsonObject | unde
   return names.toSorted((a, b) => rank(a) - rank(b)).find((name) => humanName(name) !== '');
 }
 
-const inUse = (elements: unknown, clock: Clock = { nowMs: Date.now() }): JsonObject[] =>
-  objectsOf(elements).filter(({ use, period }) => {
-    const [start, end] = [textOf(at(period, 'start')), textOf(at(period, 'end'))];
-    return use !== 'old' && (end === undefined || (isAhead(end, clock) && !isAhead(start, clock)));
-  });
+/** The contact details in use, followed by permanent ones that have not begun. */
+function inUse(elements: unknown, clock: Clock = { nowMs: Date.now() }): JsonObject[] {
+  const isFuture = (one: JsonObject): boolean => isAhead(textOf(at(one, 'period', 'start')), clock);
+  return objectsOf(elements)
+    .filter((one) => {
+      const end = textOf(at(one, 'period', 'end'));
+      return one['use'] !== 'old' && (end === undefined || (isAhead(end, clock) && !isFuture(one)));
+    })
+    .toSorted((a, b) => Number(isFuture(a)) - Number(isFuture(b)));
+}
 
 /** The current telephone numbers, or else the other ways to reach the person. */
 export function contactPointsOf(person: JsonObject, clock?: Clock): JsonObject[] {

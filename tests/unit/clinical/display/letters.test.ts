@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import {
+  addressOf,
   attachedLetter,
   buildKeyInformation,
   buildPatientBanner,
@@ -301,6 +302,11 @@ describe('the banner', () => {
     expect(red({ resourceType: 'AllergyIntolerance', code: { text: 'Norco allergy' } })).toBe(
       'Norco allergy',
     );
+  });
+
+  it('has the present address before a move', () => {
+    const address = [{ city: 'York', period: { start: '2025' } }, { city: 'Leeds' }];
+    expect(addressOf({ address }, contextOf())).toBe('Leeds');
   });
 
   it('keeps an allergen that heads an otherwise empty row', () => {
