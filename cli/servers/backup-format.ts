@@ -42,7 +42,12 @@ const manifestSchema = z.object({
 });
 export type ServerManifest = z.infer<typeof manifestSchema>;
 
-const noteSchema = z.object({ ...lineage, directory: z.string() });
+const noteSchema = z.object({
+  ...lineage,
+  directory: z.string(),
+  /** The identities of the data directories that held files at the last update, by part. */
+  filled: z.optional(z.record(z.string(), z.string())),
+});
 /** The server's own record of its backup. */
 export type BackupNote = z.infer<typeof noteSchema>;
 

@@ -41,6 +41,8 @@ const INTERVAL_MS = 20_000;
 const AGE_MS_MAX = 5 * MINUTE_MS;
 /** How long a start or a stop waits for the backup disk. */
 const DISK_TIMEOUT_MS = 10_000;
+/** The directories of data that may have a disk of their own. */
+const MOUNTABLE_PARTS = new Set(['shared', 'audit-queue']);
 
 export const SERVER_BACKUP_OPTION = {
   '--backup <directory>':
@@ -93,7 +95,7 @@ export class ServerBackup {
       io.err(jsonLine({ event: 'backup-incomplete', message }));
     }
     try {
-      await withTimeout(backup.#check(), DISK_TIMEOUT_MS);
+      await withTimeout(backup.#checkAtStart(), DISK_TIMEOUT_MS);
     } catch (error) {
       // A missing backup disk must not keep results from arriving; the first update reports it.
       if (!(error instanceof RestoreNeeded)) return backup;
@@ -210,12 +212,34 @@ export class ServerBackup {
     this.#isOnDataDisk = (await Promise.all(parts.map(([, path]) => isSameDisk(path, directory)))).includes(
       true,
     );
-    this.#keep({ atMs });
+    const filled: Record<string, string> = {};
+    for (const [name, path] of parts)
+      if (MOUNTABLE_PARTS.has(name) && files.some(({ part }) => part === name))
+        filled[name] = await identityOf(path);
+    this.#keep({ atMs, filled });
   }
 
   #keep(change: Partial<BackupNote>): void {
     writeNote(this.#server, { ...this.#note, ...change });
     this.#note = { ...this.#note, ...change };
+  }
+
+  /** A lost disk can leave an empty directory, which must be noticed before the server writes to it. */
+  async #checkAtStart(): Promise<void> {
+    for (const [name, path] of this.#parts) {
+      const before = this.#note.filled?.[name];
+      if (
+        before !== undefined &&
+        hasData(path) &&
+        (await isEmptyDirectory(path)) &&
+        before !== (await identityOf(path))
+      )
+        throw new RestoreNeeded(
+          `${path} has lost its files, unless its disk is only not mounted`,
+          this.#server,
+        );
+    }
+    await this.#check();
   }
 
   /** Checks that an update can destroy nothing. @returns whether the directory has no backup yet */
@@ -224,9 +248,7 @@ export class ServerBackup {
     for (const [name, path] of this.#parts)
       if (note.parts.includes(name) && !hasData(path)) throw new RestoreNeeded(`${path} is gone`, server);
     await requireMounted(directory);
-    const isEmpty = (await readdir(directory)).every(
-      (name) => name === 'lost+found' || name.endsWith('.new'),
-    );
+    const isEmpty = await isEmptyDirectory(directory);
     if (isEmpty && note.atMs !== null)
       throw new Error(
         `the backup in ${directory} is gone. Mount its disk. If the disk is new, delete ${noteFile(server)} and restart the server`,
@@ -271,6 +293,15 @@ export class ServerBackup {
     this.#damaged.clear();
     return files;
   }
+}
+
+const isEmptyDirectory = async (path: string): Promise<boolean> =>
+  (await readdir(path)).every((name) => name === 'lost+found' || name.endsWith('.new'));
+
+/** Tells a directory from another at the same path. The device number is left out, because a reboot can change it. */
+async function identityOf(path: string): Promise<string> {
+  const { ino, birthtimeMs } = await stat(path);
+  return `${ino} ${birthtimeMs}`;
 }
 
 /** The server may delete a file while it is being copied. */

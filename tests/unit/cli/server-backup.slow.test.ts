@@ -250,11 +250,13 @@ it("a gateway's backup brings back its apps and the readings that it had not wri
 });
 
 describe('the start of a backup', () => {
-  async function open(cwd: string, state: string): Promise<string> {
+  async function open(cwd: string, state: string, isUpdated = false): Promise<string> {
     let log = '';
     const io = { err: (text: string) => void (log += text), stateDir: join(cwd, state) } as CliIo;
     const options = new Options({ options: 'my fhir.json', index: 'index', backup: 'disk' }, cwd);
-    (await ServerBackup.open({ kind: 'fhir', options }, io))?.[Symbol.dispose]();
+    using opened = await ServerBackup.open({ kind: 'fhir', options }, io);
+    if (isUpdated) ServerBackup.start(opened, undefined);
+    await opened?.stop();
     return log;
   }
 
@@ -264,6 +266,21 @@ describe('the start of a backup', () => {
     mkdirSync(join(cwd, 'my fhir.state'));
     writeFileSync(join(cwd, 'my fhir.state', 'backup.json'), JSON.stringify(note));
     await expect(open(cwd, 'my fhir.state')).rejects.toThrow(`--options '${cwd}/my fhir.json' --yes`);
+  });
+
+  it('tells an empty directory in the place of its data from one that the server has emptied', async () => {
+    const cwd = scratchDirectory();
+    const shared = join(cwd, 'index', 'shared');
+    for (const path of [shared, join(cwd, 'disk')]) mkdirSync(path, { recursive: true });
+    writeFileSync(join(shared, 'a'), 'a');
+    await open(cwd, 'my fhir.state', true);
+    rmSync(join(shared, 'a'));
+    expect(await open(cwd, 'my fhir.state')).toBe('');
+    renameSync(shared, `${shared}-lost`);
+    mkdirSync(shared);
+    const outcome = await open(cwd, 'my fhir.state', true).catch(String);
+    expect(readdirSync(join(cwd, 'disk', 'files'))).toHaveLength(1);
+    expect(outcome).toContain('phr backup restore');
   });
 
   it('reports a journal that it will not copy', async () => {
