@@ -239,7 +239,7 @@ const isUnknown = (client: PhrClient, signal: AbortSignal): Promise<boolean> =>
 type UnlockedCredential = { unlock: Unlock } | { keys: PersonKeys; vault?: Vault };
 
 /** Reads the credential that the options name, before any network request. @throws UsageError */
-async function readCredential({
+export async function readCredential({
   options,
   io,
 }: CommandContext): Promise<(backend: Backend) => Promise<UnlockedCredential>> {

@@ -21,7 +21,7 @@ import {
   type CommandContext,
 } from '../command.ts';
 import { obtainPassphrase, PASSPHRASE_CHARACTERS_MIN } from '../passphrase.ts';
-import { connectAs, connectPerson, PERSON_OPTIONS } from '../connect.ts';
+import { connectAs, connectPerson, PERSON_OPTIONS, readCredential } from '../connect.ts';
 import { requireUnusedPath } from '../files/atomic-write.ts';
 import { readFirstLine, writeNewPrivateFile } from '../files/small-file.ts';
 
@@ -74,13 +74,16 @@ If the command is interrupted, run it again with the same options to resume it.`
     if (name === undefined && keystore === undefined)
       throw new UsageError('--new-account or --out is needed');
     const isResumed = existsSync(codeFile);
-    const client = isResumed
-      ? await reconnect({ options, io }, codeFile)
-      : await connectPerson({ options, io });
-    const passphrase = await obtainPassphrase(
-      { options, io },
-      { label: 'New passphrase', option: 'new-passphrase-file', isNew: true },
+    const askPassphrase = once(() =>
+      obtainPassphrase(
+        { options, io },
+        { label: 'New passphrase', option: 'new-passphrase-file', isNew: true },
+      ),
     );
+    const client = isResumed
+      ? await reconnect({ options, io }, codeFile, askPassphrase)
+      : await connectPerson({ options, io });
+    const passphrase = await askPassphrase();
     const recoveryCode = isResumed ? readFirstLine(codeFile) : newRecoveryCode(client.backend);
     if (isResumed)
       io.err(
@@ -116,21 +119,54 @@ If the command is interrupted, run it again with the same options to resume it.`
   },
 };
 
-/** Reconnects with the old credential if it still works, and otherwise with the new recovery code. */
-async function reconnect(args: CommandContext, codeFile: string): Promise<PhrClient> {
+/** Asks a question once, and then repeats its answer. */
+function once<A extends unknown[]>(ask: (...args: A) => Promise<string>): (...args: A) => Promise<string> {
+  let answer: Promise<string> | undefined;
+  return (...args) => (answer ??= ask(...args));
+}
+
+/**
+ * Reconnects with the old credential if it still works, and otherwise with the new recovery code. That code may
+ * be left over from somebody else's replacement, so it must be shown to belong to the same account.
+ */
+async function reconnect(
+  { options, io }: CommandContext,
+  codeFile: string,
+  newPassphrase: () => Promise<string>,
+): Promise<PhrClient> {
+  const args = { options, io: { ...io, ...(io.askSecret && { askSecret: once(io.askSecret) }) } };
+  const code = readFirstLine(codeFile);
+  const next = await connectAs(args, { 'recovery-code-file': codeFile });
+  const { former } = next.keys;
+  const requireFormer = (root: Uint8Array): void => {
+    if (former !== undefined && !former.some((keys) => equalBytes(keys.root, root)))
+      throw new UsageError('the code in --code-out belongs to another account: choose another file');
+  };
   try {
     const client = await connectPerson(args);
-    if (client.account.isRecoveryCode(readFirstLine(codeFile))) throw new UsageError(USED_CODE);
-    await client.signIn({ signal: args.io.signal });
+    if (client.account.isRecoveryCode(code)) throw new UsageError(USED_CODE);
+    await client.signIn({ signal: io.signal });
+    if (!equalBytes(client.keys.id, next.keys.id)) requireFormer(client.keys.root);
     return client;
   } catch (error) {
     const isReplaced =
       (error instanceof CryptoError && error.code === 'open-failed') ||
       (error instanceof ClientError && error.api?.code === 'unauthorized');
-    if (!isReplaced) throw error;
-    const client = await connectAs(args, { 'recovery-code-file': codeFile });
-    if (client.keys.former === undefined) throw error;
-    return client;
+    if (!isReplaced || former === undefined) throw error;
+    const old = await (await readCredential(args))(next.backend);
+    if ('keys' in old) requireFormer(old.keys.root);
+    else if (old.unlock.kind === 'recovery-code') requireFormer(rootFromRecoveryCode(old.unlock.code));
+    else {
+      // A removed passphrase looks like a mistyped one, but the new one was stored before the keys changed.
+      const account = options.text('new-account') ?? options.text('account');
+      const passphrase = await newPassphrase();
+      const named = await connectAs(
+        { options, io: { ...io, askSecret: async () => passphrase } },
+        { account },
+      );
+      if (!named.account.isRecoveryCode(code)) throw error;
+    }
+    return next;
   }
 }
 

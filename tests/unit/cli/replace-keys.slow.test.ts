@@ -1,8 +1,9 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { IS_LONG } from '../../tier.ts';
 import { FakeAccountNode } from '../sdk/support/account-node.ts';
 import { openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
 import { createNetworkKey } from '../sdk/support/network-key.ts';
@@ -80,5 +81,27 @@ describe('phr replace-keys', () => {
       { person: toHex(administrator!.keys.id), access: null },
     ]);
     expect([await opens('second'), await opens('third')]).toEqual([false, true]);
+  });
+
+  // The file "third" is left over from the administrator's replacement above.
+  it.each([
+    ['--recovery-code-file code', 'belongs to another account'],
+    ['--recovery-code-file letter', 'belongs to another account'],
+    ['--account maria --passphrase-file mistyped', 'incorrect'],
+  ])("does not resume somebody else's replacement with %s", async (credential, message) => {
+    writeFileSync(join(cwd, 'mistyped'), 'nine herons by the wier');
+    const { out, err } = await replace(`${credential} --code-out third --out taken`);
+    expect([out, err]).toEqual(['', expect.stringContaining(message)]);
+    expect(existsSync(join(cwd, 'taken'))).toBe(false);
+  });
+
+  it
+    .runIf(IS_LONG)
+    .each([
+      '--keystore keystore --passphrase-file passphrase --code-out third --out keystore-2',
+      '--account maria --passphrase-file former --code-out code',
+    ])('resumes its own replacement with %s', async (words) => {
+    writeFileSync(join(cwd, 'former'), 'a passphrase that was removed');
+    expect(await replace(words)).toMatchObject({ code: 0 });
   });
 });
