@@ -6,7 +6,7 @@ import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { phr } from './run-phr.ts';
 
 it.each([
-  ['--tls-cert empty --tls-key empty', 'an option of "phr gateway serve"'],
+  ['--backup copies', 'an option of "phr gateway serve"'],
   ['--mqtt broker.example', '--mqtt takes a URL'],
   ['--mqtt-password-file empty', 'needs --mqtt'],
   ['--mqtt mqtts://broker.example --mqtt-password-file empty', 'mqtts://<user>@<broker>'],
@@ -23,7 +23,6 @@ it.each([
 });
 
 it.each([
-  ['--public-url https://apps.example --mqtt mqtts://broker.example', 'an option of "phr gateway run"'],
   ['--public-url http://apps.example', '--public-url takes https://'],
   ['--public-url https://apps.example/gateway', 'without a path'],
   ['--public-url https://apps.example --host 0.0.0.0', '--host needs --tls-cert'],
@@ -34,4 +33,18 @@ it.each([
   });
   expect(err).toContain(message);
   expect(code).toBe(EXIT.usage);
+});
+
+it.each([
+  [
+    'run --tls-cert a --tls-key b',
+    /Warning: --tls-cert is ignored.*plain HTTP.*--passphrase-file is missing/s,
+  ],
+  [
+    'serve --public-url https://apps.example --mqtt mqtts://broker.example',
+    /Warning: --mqtt is ignored.*--node is missing/s,
+  ],
+])('phr gateway %s warns, and goes on', async (words, expected) => {
+  const { err } = await phr(`gateway ${words} --data .`.split(' '), { cwd: scratchDirectory() });
+  expect(err).toMatch(expected);
 });
