@@ -56,7 +56,9 @@ copy of a record counts as saved. See docs/PILOT.md.`,
     const timeMs = options.time('time') ?? 0;
     if (timeMs < 0) throw new UsageError('--time takes a time after 1970');
     if (/[T ][\d:.]+$/.test(options.requiredText('time')) && new Date(timeMs).getTimezoneOffset() !== 0)
-      throw new UsageError('--time needs Z or an offset, so that every institution gets the same file');
+      io.err(
+        `Warning: the time is read in this machine's zone. To get the same file, the other institutions must give --time ${new Date(timeMs).toISOString()}.\n`,
+      );
     const entries = positionals.map((file) => readJsonFile(resolve(io.cwd, file), institutionEntrySchema));
     const network = options.requiredText('network');
     requireCompatible(network, entries);

@@ -89,11 +89,16 @@ for entries that name no patient.`,
 async function importFiles(args: CommandArgs): Promise<ExitCode> {
   const { options, positionals, io } = args;
   if (options.flag('dry-run') && options.flag('undo'))
-    throw new UsageError('--dry-run cannot preview --undo');
+    io.err('Warning: a dry run ignores --undo, and previews an import.\n');
   const files = await listImportInputs(io.cwd, positionals);
   const answers = parseImportOptions(options);
   const patient = options.id('patient');
-  labelsOption(options);
+  try {
+    labelsOption(options);
+  } catch (error) {
+    if (!(error instanceof UsageError) || !(options.flag('dry-run') || options.flag('undo'))) throw error;
+    io.err(`Warning: ${error.message}.\n`);
+  }
   if (files.every(({ rest }) => rest?.documents.length === 0))
     throw new UsageError(
       'there is nothing to import: the files are empty, hidden or of a kind that is skipped',

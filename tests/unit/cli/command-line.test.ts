@@ -65,7 +65,6 @@ describe('arguments', () => {
       ['keys --passphrase-file pass --out pass --public new', '--out names a file that already exists'],
       ['keys --passphrase-file . --out new --public newer', '--passphrase-file is a folder'],
       ['genesis --network n --time nonsense --out new pass pass pass pass', '--time'],
-      ['import --dry-run --undo pass', 'cannot preview --undo'],
       ['import --dry-run /dev/null', 'is a pipe or a device'],
       ['gateway list --data pass', '--data is not a gateway directory'],
       [
@@ -81,11 +80,11 @@ describe('arguments', () => {
     expect(readdirSync(cwd)).toEqual(['pass']);
   });
 
-  it('refuses a genesis time that another machine would read differently', async () => {
+  it('warns of a genesis time that another machine would read differently', async () => {
     vi.stubEnv('TZ', 'Asia/Tokyo');
     const words = 'genesis --network n --time 2026-11-22T12:00 --out new a b c d'.split(' ');
     const { err } = await phr(words, { cwd: scratch() }).finally(() => vi.unstubAllEnvs());
-    expect(err).toContain('needs Z or an offset');
+    expect(err).toMatch(/^Warning: .*--time 2026-11-22T03:00:00.000Z/);
   });
 
   it('prints its version', async () => {

@@ -163,9 +163,10 @@ it('imports a file whose name leaves no room for a suffix', async () => {
   expect(await withFiles({ [`${'ن'.repeat(121)}.json`]: GOUT }).run()).toContain('outcome 0');
 });
 
-it('refuses a wrong label in a dry run too', async () => {
+it.each(['--label=A B', '--undo'])('warns of %s in a dry run', async (flag) => {
   const { cwd } = withFiles({ 'a.json': GOUT });
-  expect((await phr(['import', '--dry-run', '--label', 'A B', 'a.json'], { cwd })).code).toBe(2);
+  const { code, err } = await phr(['import', '--dry-run', flag, 'a.json'], { cwd });
+  expect([code, err]).toEqual([0, expect.stringMatching(/^Warning: .*--(?:label|undo)/)]);
 });
 
 it("fails in every mode for an unusable file beside a family's records", async () => {
