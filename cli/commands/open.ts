@@ -26,7 +26,7 @@ import { peakMemoryBytes } from '../terminal/peak-memory.ts';
 
 const RETRY_TIMEOUT_MS = 5 * MINUTE_MS;
 
-type ListedFile = AttachedFile & { readonly isEnteredInError?: true };
+type ListedFile = AttachedFile & { readonly isEnteredInError?: true; readonly isSuperseded?: true };
 
 export const openCommand: Command = {
   name: 'open',
@@ -71,6 +71,7 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   if (found === undefined) throw new UsageError('no such file in these months');
   if (current === undefined) io.err('Warning: this file belongs to an entry that has a newer version.\n');
   if (current?.isEnteredInError) io.err('Warning: this file is marked as entered in error.\n');
+  if (current?.isSuperseded) io.err('Warning: this file is marked as superseded.\n');
   const begun = performance.now();
   await withProgress(io, isJson, async ({ show }) => {
     const stored = await chart.openFile(found, callOptions);
@@ -88,7 +89,7 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
 }
 
 const formatFileRow = ({ file, title, size, month, ...marks }: ListedFile): string =>
-  `${file}  ${month.padEnd(7)}  ${String(size).padStart(12)}  ${marks.isEnteredInError ? 'Entered in error: ' : ''}${title}\n`;
+  `${file}  ${month.padEnd(7)}  ${String(size).padStart(12)}  ${marks.isEnteredInError ? 'Entered in error: ' : ''}${marks.isSuperseded ? 'Superseded: ' : ''}${title}\n`;
 
 async function currentFiles(
   chart: Chart,
@@ -105,10 +106,19 @@ async function currentFiles(
         options,
       ),
     );
-  const valid = await filesOf(entries.filter(({ resource }) => !isEnteredInError(resource)));
-  const wrong = await filesOf(entries.filter(({ resource }) => isEnteredInError(resource)));
+  const {
+    valid = [],
+    superseded = [],
+    wrong = [],
+  } = Object.groupBy(entries, ({ resource }) =>
+    isEnteredInError(resource) ? 'wrong' : resource['status'] === 'superseded' ? 'superseded' : 'valid',
+  );
   return {
-    files: [...valid, ...wrong.map((file) => ({ ...file, isEnteredInError: true as const }))],
+    files: [
+      ...(await filesOf(valid)),
+      ...(await filesOf(superseded)).map((file) => ({ ...file, isSuperseded: true as const })),
+      ...(await filesOf(wrong)).map((file) => ({ ...file, isEnteredInError: true as const })),
+    ],
     missing,
   };
 }

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -17,6 +17,9 @@ const run = (words: string, who = 'maria', signal?: AbortSignal) =>
     cwd,
     ...(signal && { signal }),
   });
+const month = (): string => new Date().toISOString().slice(0, 7);
+/** Searches one month, because a search of all months takes far longer. */
+const open = (...words: string[]) => run(['open', ...words, '--from', month(), '--to', month()].join(' '));
 
 beforeAll(async () => {
   clinic = await openClinic();
@@ -45,14 +48,22 @@ it('phr search shows the value that negates a finding, and shortens a long note'
 
 it('phr open says that a file was entered in error', async () => {
   save('letter.txt', 'About somebody else');
+  utimesSync(join(cwd, 'letter.txt'), new Date(), new Date());
   await run('upload letter.txt');
-  const { out } = await run('open');
+  const { out } = await open();
   expect(out).toMatch(/\d {2}letter.txt/);
   const chart = clinic.maria.chart();
-  for (const entry of (await chart.search({ type: 'DocumentReference' })).entries)
+  for (const entry of (await chart.search({ type: 'DocumentReference', months: [month()] })).entries)
     await chart.update(entry, { ...entry.resource, status: 'entered-in-error' });
-  expect((await run('open')).out).toContain('Entered in error: letter.txt');
-  expect((await run(`open ${out.slice(0, 64)} --out copy`)).err).toContain('entered in error');
+  expect((await open()).out).toContain('Entered in error: letter.txt');
+  expect((await open(out.slice(0, 64), '--out copy')).err).toContain('entered in error');
+});
+
+it('phr open says that a file was superseded', async () => {
+  const chart = clinic.maria.chart();
+  for (const entry of (await chart.search({ type: 'DocumentReference', months: [month()] })).entries)
+    await chart.update(entry, { ...entry.resource, status: 'superseded' });
+  expect((await open()).out).toContain('Superseded: letter.txt');
 });
 
 it('phr replace-keys writes no keystore for the left-over code of another account', async () => {
