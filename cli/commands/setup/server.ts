@@ -24,10 +24,9 @@ import { API_PORT_DEFAULT } from '../init.ts';
 import { PROMETHEUS_CONFIG, prometheusTargets, targetsFileName } from './prometheus.ts';
 import { promptForBackupDirectory } from './prompts.ts';
 import { currentProgram, writeServiceFiles } from './service-files.ts';
-import { NODE_UNIT, serverUnit } from './systemd-units.ts';
+import { NODE_UNIT, PRIVILEGED_PORT_MAX, serverUnit } from './systemd-units.ts';
 
 const UNITS_DIRECTORY = '/etc/systemd/system';
-const PRIVILEGED_PORT_MAX = 1023;
 const DEFAULTS = {
   fhir: { 'metrics-port': '7491', 'token-file': 'token', subscriptions: 'subscriptions.json' },
   gateway: { 'metrics-port': '7481', data: 'data' },
@@ -100,7 +99,7 @@ function requireIsolation(server: Server, user: string): void {
       );
     if (!existsSync(path)) throw new UsageError(`${path} does not exist`);
     if ((statSync(path).mode & 0o077) !== 0)
-      throw new UsageError(`other users can open ${path}: run "chmod go= ${path}"`);
+      throw new UsageError(`other users can open ${path}: run "chmod go= ${shellWord(path)}"`);
   }
 }
 
@@ -124,4 +123,7 @@ function requireUnattendedStart(server: Server, io: CommandContext['io']): void 
   }
   dataParts(server);
   (kind === 'fhir' ? readFhirOptions : listenerOptions)({ options, io, positionals: [] });
+  for (const path of settingsFiles(server))
+    if (!existsSync(path) && path !== options.path('token-file'))
+      io.err(`Warning: ${path} does not exist. Create it before you start the server.\n`);
 }

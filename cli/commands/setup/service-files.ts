@@ -5,14 +5,14 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
-import type { Config } from '#node/config';
+import { parseListenAddress, type Config } from '#node/config';
 import type { CliIo } from '../../command.ts';
 import { isWithin } from '../../files/disks.ts';
 import { matchOwner } from '../../files/owner.ts';
 import { namedFiles } from '../backup/key.ts';
 import { nginxSite } from './nginx-site.ts';
 import { PROMETHEUS_CONFIG, prometheusConfig } from './prometheus.ts';
-import { systemdUnits, type Program } from './systemd-units.ts';
+import { PRIVILEGED_PORT_MAX, systemdUnits, type Program } from './systemd-units.ts';
 
 export const NGINX_SITE = 'phr-nginx.conf';
 
@@ -32,13 +32,16 @@ export function serviceFiles(config: Config, options: ServiceOptions): Record<st
   const directories = isWithin(directory, dataDir) ? [directory] : [directory, dataDir];
   const files = [config.nodeKeyFile, config.genesisFile, ...namedFiles(config)];
   const { publicOrigin } = api;
+  const listeners = [api, monitor, ...config.listen.map(parseListenAddress)];
   return {
     ...systemdUnits({
       ...options,
       program: currentProgram(),
       directories,
       files,
-      isTls: api.tls !== undefined,
+      hasPrivilegedPort:
+        api.tls !== undefined ||
+        listeners.some((one) => one !== undefined && one.port <= PRIVILEGED_PORT_MAX),
     }),
     ...(publicOrigin !== undefined &&
       api.behindProxy && {

@@ -14,14 +14,13 @@ interface Service {
   readonly directories: readonly string[];
   /** The files that its settings name, which the sandbox must not hide. */
   readonly files: readonly string[];
+  readonly hasPrivilegedPort: boolean;
 }
 
 interface NodeService extends Service {
   readonly configFile: string;
   /** Where the backup disk is mounted. */
   readonly backupDirectory: string;
-  /** Whether the node listens on port 443. */
-  readonly isTls: boolean;
 }
 
 interface ServerService extends Service {
@@ -29,9 +28,9 @@ interface ServerService extends Service {
   readonly optionsFile: string;
   readonly stateDirectory: string;
   readonly backup: string;
-  readonly hasPrivilegedPort: boolean;
 }
 
+export const PRIVILEGED_PORT_MAX = 1023;
 export const NODE_UNIT = 'phr-node.service';
 
 /** The text of a node's units, by file name. */
@@ -60,7 +59,7 @@ After=network-online.target remote-fs.target
 ExecStart=${commandLine([node, ...HEAP_FLAGS, script, 'start', '--config', service.configFile])}
 ${sandbox(service, directories)}
 InaccessiblePaths=${hidden.map((path) => quoted(`-${path}`)).join(' ')}
-${capabilities(service.isTls)}
+${capabilities(service.hasPrivilegedPort)}
 Restart=on-failure
 RestartSec=10
 

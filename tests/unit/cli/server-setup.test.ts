@@ -80,7 +80,7 @@ it('a unit hides no file that the settings name', () => {
     directories: ['/var/lib/phr'],
     files: [join('/', 'home', 'acme', 'key.pem'), '/mnt/share/codes.json'],
     backupDirectory: '/mnt/share',
-    isTls: true,
+    hasPrivilegedPort: true,
   })['phr-node.service'];
   expect(unit).toContain('ProtectHome=read-only\n');
   expect(unit).toContain('InaccessiblePaths=-/mnt/share/continuous -/mnt/share/daily\n');
@@ -104,4 +104,17 @@ it("a server's key backup has the files that its options name, but nothing that 
   ]);
   writeFileSync(join(other, 'passphrase-file'), '');
   expect(await copyTo(other)).toMatchObject({ code: 2 });
+});
+
+it("warns of a missing file in the server's folder", async () => {
+  const file = write({ ...HL7_SERVER_OPTIONS, clients: 'absent.json' });
+  const { code, err } = await phr(['setup', '--fhir', file]);
+  expect([code, err]).toEqual([0, expect.stringContaining('absent.json does not exist')]);
+});
+
+it('quotes the folder in the advised chmod', async () => {
+  folder += ' 2';
+  const file = write(HL7_SERVER_OPTIONS);
+  chmodSync(folder, 0o750);
+  expect((await phr(['setup', '--fhir', file])).err).toContain(`go= '${folder}'`);
 });

@@ -184,7 +184,7 @@ describe('the service files', () => {
       directories: [directory],
       backupDirectory: '/mnt/our backups',
       user: 'phr',
-      isTls: false,
+      hasPrivilegedPort: false,
     };
     const { 'phr-node.service': unit, 'phr-backup.service': backup } = systemdUnits(init);
     expect(backup).toContain('ReadWritePaths="/srv/our node 100%%" "-/mnt/our backups"\n');
@@ -263,4 +263,10 @@ it('the advised commands work in a folder whose name has a space', async () => {
   cpSync(join(cwd, 'node'), join(cwd, 'our node'), { recursive: true });
   const { out } = await phr(['setup', '--config', 'our node/config.json'], { cwd });
   expect(out).toContain(`--config '${cwd}/our node/config.json'`);
+});
+
+it('the unit lets a node listen for other nodes on port 443', async () => {
+  await initConfig('--announce a.example --listen /ip4/0.0.0.0/tcp/443');
+  await phr(['setup', '--config', 'node/config.json'], { cwd });
+  expect(readFileSync(join(cwd, 'node', 'phr-node.service'), 'utf8')).toContain('AmbientCapabilities');
 });
