@@ -166,7 +166,7 @@ const needsMapping = (part: JsonObject, resource: JsonObject, context: RecordCon
   isFromFeed(containerOf(resource, context) ?? resource, part) &&
   !loincCodesOf(resource['code']).some(isBloodPressurePanel);
 
-const containerOf = (resource: JsonObject, context: RecordContext): JsonObject | undefined =>
+export const containerOf = (resource: JsonObject, context: RecordContext): JsonObject | undefined =>
   parentsOf(resource, context).find(({ contained }) => objectsOf(contained).includes(resource));
 
 function codeByName(

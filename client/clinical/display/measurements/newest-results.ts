@@ -11,11 +11,10 @@ import { isBlankObservation } from '../resources/rule.ts';
 import { otherSubject } from '../other-subject.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import type { ResourceDisplay } from '../types.ts';
-import { AHEAD_MS } from './series.ts';
+import { AHEAD_MS, hasDoubtedOwner } from './series.ts';
 import { parentsOf } from '../../meaning/result-parents.ts';
 import { isolateOf, testIdentity } from '../../meaning/test-identity.ts';
 import { hasRejectedSpecimen } from '../../meaning/specimen.ts';
-import { mayBeOtherPatient } from '../../identity/undone-merge.ts';
 import { isSelfReported } from '../../meaning/self-reported.ts';
 
 /** When a result was taken. A date without a time covers its whole day, and no date covers all time. */
@@ -44,7 +43,7 @@ export const isSettledResult = (
   !hasFailedPart &&
   !isBlankObservation(resource) &&
   !hasRejectedSpecimen(resource, context) &&
-  !mayBeOtherPatient(resource) &&
+  !hasDoubtedOwner(resource, context) &&
   !['registered', 'preliminary', 'partial'].includes(String(resource['status'])) &&
   resource['dataAbsentReason'] === undefined;
 

@@ -17,6 +17,7 @@ import {
   withLocalCodes,
   type Resource,
 } from '#client/clinical';
+import { OTHER_PATIENT_TAG } from '../../../../client/clinical/identity/undone-merge.ts';
 import { exportCharts } from '../research/dataset.ts';
 import {
   coded,
@@ -185,6 +186,43 @@ describe('a coded result', () => {
       expect(shown).toMatch(/Right.*Benign/);
     }
   });
+});
+
+describe('a view', () => {
+  const entry = (resourceType: string, members: object) => ({ resourceType, status: 'active', ...members });
+  const report = (members: object) =>
+    observation({ resourceType: 'DiagnosticReport', code: { text: 'Panel' } }, members);
+  const holding = (inner: object) => ({ contained: [{ ...inner, id: 'a' }], result: [{ reference: '#a' }] });
+  const potassium = result('2823-3', [6.9, 'mmol/L']);
+
+  it.each<[string, typeof trendLines, RegExp, ...object[]]>([
+    [
+      'a contained result',
+      latestValueLines,
+      /^Potassium: 6.9.*$/,
+      result('2823-3', [4, 'mmol/L'], EARLIER),
+      report(holding(potassium)),
+    ],
+    [
+      'a contained sign',
+      latestValueLines,
+      /^Heart rate: 150/,
+      report(holding(result('8867-4', [150, '/min'], VITAL))),
+    ],
+    [
+      'out the content of a void report',
+      latestValueLines,
+      /^$/,
+      report({ ...holding(potassium), status: 'entered-in-error' }),
+    ],
+    [
+      "a container's doubt about the patient",
+      latestValueLines,
+      /6.9.*another patient.*\nPotassium: 4/,
+      result('2823-3', [4, 'mmol/L'], EARLIER),
+      report({ ...holding(potassium), meta: { tag: [OTHER_PATIENT_TAG] } }),
+    ],
+  ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
 describe('a summary', () => {
