@@ -207,6 +207,20 @@ export function statedWords(name: Phrase): string[] {
   return [OTHER_SPECIMEN, TIMING].flatMap((pattern) => wordsIn(own, pattern));
 }
 
+const OTHER_MEASURES = new Map([
+  ['55283-6', 'Fetal heart rate'],
+  ['11727-5', 'Estimated fetal weight'],
+  ['56077-1', 'Weight before pregnancy'],
+]);
+const OTHER_MEASURE_NAME = /^(?:estimated )?fo?etal |\bpre[- ]?(?:current )?pregnancy/i;
+
+/** The name of a value that may have a vital sign's general code, but does not describe the patient at that time. */
+export const otherMeasureOf = ({ code }: JsonObject): string | undefined =>
+  [at(code, 'text'), ...objectsOf(at(code, 'coding')).map(({ display }) => display)]
+    .map(textOf)
+    .find((name) => OTHER_MEASURE_NAME.test(name ?? '')) ??
+  loincCodesOf(code).flatMap((one) => OTHER_MEASURES.get(one) ?? [])[0];
+
 /** @param part the Observation or report itself, or one of its components */
 export function testIdentity(part: JsonObject, resource: JsonObject, context: RecordContext): TestIdentity {
   const name = conceptName(part['code'], 'en');
@@ -227,6 +241,7 @@ export function testIdentity(part: JsonObject, resource: JsonObject, context: Re
   ).filter((one) => !isEmptyPhrase(one));
   const key =
     analyte?.name ??
+    (test?.sign && otherMeasureOf(part)) ??
     (loinc === undefined
       ? [part === resource ? '' : conceptName(resource['code'], 'en'), name]
       : [loinc, own]);

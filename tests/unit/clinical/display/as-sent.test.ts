@@ -193,6 +193,13 @@ describe('a view', () => {
   const report = (members: object) =>
     observation({ resourceType: 'DiagnosticReport', code: { text: 'Panel' } }, members);
   const holding = (inner: object) => ({ contained: [{ ...inner, id: 'a' }], result: [{ reference: '#a' }] });
+  const loincs = (...codes: string[]) => ({
+    coding: codes.map((one) => ({
+      system: 'http://loinc.org',
+      code: one.split('|')[0],
+      display: one.split('|')[1],
+    })),
+  });
   const potassium = result('2823-3', [6.9, 'mmol/L']);
 
   it.each<[string, typeof trendLines, RegExp, ...object[]]>([
@@ -221,6 +228,25 @@ describe('a view', () => {
       /6.9.*another patient.*\nPotassium: 4/,
       result('2823-3', [4, 'mmol/L'], EARLIER),
       report({ ...holding(potassium), meta: { tag: [OTHER_PATIENT_TAG] } }),
+    ],
+    [
+      'a fetal rate out of the trend',
+      trendLines,
+      /^$/,
+      result(loincs('8867-4', '55283-6'), [150, '/min'], VITAL),
+    ],
+    [
+      'a fetal pulse out of the trend',
+      trendLines,
+      /^$/,
+      result({ ...loincs('8867-4'), text: 'Fetal pulse' }, [150, '/min'], VITAL),
+    ],
+    [
+      'the weight beside that before pregnancy',
+      patientSummaryLines,
+      /pregnancy: 60 kg[^]*80 kg/,
+      result('29463-7', [80, 'kg'], VITAL, EARLIER),
+      result(loincs('29463-7', '56077-1'), [60, 'kg'], VITAL),
     ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
