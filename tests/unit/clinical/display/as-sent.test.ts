@@ -248,6 +248,26 @@ describe('a view', () => {
       result('29463-7', [80, 'kg'], VITAL, EARLIER),
       result(loincs('29463-7', '56077-1'), [60, 'kg'], VITAL),
     ],
+    [
+      'a narrower name after the general one',
+      resourceListLines,
+      /^Birth weight/,
+      result(loincs('29463-7|Body weight', '8339-4|Birth weight'), [3, 'kg'], VITAL),
+    ],
+    [
+      'the position of a pressure',
+      resourceListLines,
+      /mmHg \(standing\)/,
+      observation(VITAL, {
+        code: loincs('85354-9'),
+        component: [
+          {
+            code: loincs('8460-8|Systolic blood pressure--standing'),
+            valueQuantity: { value: 110, unit: 'mmHg' },
+          },
+        ],
+      }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
