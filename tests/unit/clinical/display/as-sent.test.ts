@@ -268,6 +268,12 @@ describe('a view', () => {
         ],
       }),
     ],
+    [
+      'a focus after a device',
+      resourceListLines,
+      /^Fetus: /,
+      result('8867-4', [150, '/min'], { focus: [{ reference: 'Device/1' }, { display: 'Fetus' }] }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
