@@ -274,6 +274,18 @@ describe('a view', () => {
       /^Fetus: /,
       result('8867-4', [150, '/min'], { focus: [{ reference: 'Device/1' }, { display: 'Fetus' }] }),
     ],
+    [
+      'a result in a narrative',
+      latestValueLines,
+      /MRSA/,
+      observation({ code: { text: 'Culture' }, text: { div: 'MRSA' } }),
+    ],
+    [
+      'a result in a note',
+      latestValueLines,
+      /MRSA/,
+      observation({ code: { text: 'Culture' }, note: [{ text: 'MRSA' }] }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
