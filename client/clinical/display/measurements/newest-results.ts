@@ -22,7 +22,7 @@ export interface DatedResult {
   readonly resource: Resource;
   readonly fromMs: number;
   readonly toMs: number;
-  /** Set if it is, or includes, a component that could not be measured. */
+  /** Set if it has no value, or a component that could not be measured. */
   readonly hasFailedPart?: true;
 }
 

@@ -286,6 +286,21 @@ describe('a view', () => {
       /MRSA/,
       observation({ code: { text: 'Culture' }, note: [{ text: 'MRSA' }] }),
     ],
+    [
+      'a bare flag in its report',
+      resourceListLines,
+      /Panel: .*critical/,
+      report(
+        holding(observation({ code: loincs('2823-3'), interpretation: [{ coding: [{ code: 'HH' }] }] })),
+      ),
+    ],
+    [
+      'a bare flag beside the last value',
+      latestValueLines,
+      /critical.*\nPotassium: 4/,
+      result('2823-3', [4, 'mmol/L'], EARLIER),
+      observation({ code: loincs('2823-3'), interpretation: [{ coding: [{ code: 'HH' }] }] }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
