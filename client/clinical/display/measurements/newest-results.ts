@@ -6,6 +6,7 @@ import { isFromMessage } from '../../codes/hl7-names.ts';
 import { isSusceptibility } from '../../laboratory/microbiology.ts';
 import { at, objectsOf, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
+import { isEmptyPhrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import { isBlankObservation } from '../resources/rule.ts';
 import { otherSubject } from '../other-subject.ts';
@@ -86,6 +87,12 @@ function unreplaced<T extends DatedResult>(sorted: readonly T[], context: Record
   return sorted.filter((one) => newest.some((other) => isBeside(one, other)));
 }
 
+const isEmptyReport = (resource: Resource, { value, parts }: ResourceDisplay): boolean =>
+  resource.resourceType === 'DiagnosticReport' &&
+  resource['presentedForm'] === undefined &&
+  isEmptyPhrase(value) &&
+  parts.length === 0;
+
 /**
  * The current results of each test, newest first. Results that are cancelled, void, implausible or about
  * somebody else are left out.
@@ -100,7 +107,8 @@ export function newestResults(
     .filter(({ display }) => display.standing === 'current' && display.isSafe && display.isBelieved)
     .map(({ resource, display }) => ({
       ...datedResult(resource, display.time?.start ?? display.time?.end),
-      ...(objectsOf(resource['component']).some((part) => 'dataAbsentReason' in part) && {
+      ...((isEmptyReport(resource, display) ||
+        objectsOf(resource['component']).some((part) => 'dataAbsentReason' in part)) && {
         hasFailedPart: true as const,
       }),
       display,

@@ -301,6 +301,13 @@ describe('a view', () => {
       result('2823-3', [4, 'mmol/L'], EARLIER),
       observation({ code: loincs('2823-3'), interpretation: [{ coding: [{ code: 'HH' }] }] }),
     ],
+    [
+      'a report beside a later, empty one',
+      patientSummaryLines,
+      /MRSA/,
+      report({ conclusion: 'MRSA', ...EARLIER }),
+      report({}),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
