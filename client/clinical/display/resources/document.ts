@@ -7,10 +7,10 @@ import { displayTimeAt, phrasesAt, referenceText } from '../../meaning/element.t
 import { commentText, narrativeText, normalizeLines, sectionTexts } from '../../datatypes/narrative.ts';
 import { OBSERVATION_TIME_MEMBERS, referencedResults } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
-import type { RecordContext } from '../../meaning/record-context.ts';
+import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 import { statusRuleOf } from '../../meaning/status.ts';
 import { attachedText } from '../../datatypes/attached-text.ts';
-import { reportDetails } from '../../meaning/specimen.ts';
+import { reportDetails, resultsOf } from '../../meaning/specimen.ts';
 import { joinTexts } from '../../wording/columns.ts';
 import { notSaidIn } from '../../datatypes/repetition.ts';
 
@@ -135,6 +135,7 @@ export const reportRule: DisplayRule = (report, context) => {
   const statement = conceptName(report['code'], language);
   const hasResults = results.some(({ name, value }) => !isEmptyPhrase(name) && !isEmptyPhrase(value));
   const isSilent = isEmptyPhrase(said) && isEmptyPhrase(forms) && !hasResults;
+  const isRetracted = results.length === 0 && resultsOf(report, context).some(isEnteredInError);
   // Some systems leave the status `registered` after adding the first finding.
   const isEarly = status.standing === 'planned' && !isSilent;
   return {
@@ -142,7 +143,7 @@ export const reportRule: DisplayRule = (report, context) => {
     ...(isEarly ? { standing: 'current' } : status),
     statement: isEmptyPhrase(statement) ? joinPhrases(conceptNames(report['category'], language)) : statement,
     qualifiers: [isEarly ? keyedPhrase('preliminary') : '', ...notSaidIn(statement, details)],
-    value: joinTexts([said, forms, isSilent ? narrativeText(report['text']) : ''], '; '),
+    value: joinTexts([said, forms, isSilent && !isRetracted ? narrativeText(report['text']) : ''], '; '),
     parts: results.filter(({ value }) => !isEmptyPhrase(value)),
     time: displayTimeAt(report, OBSERVATION_TIME_MEMBERS, language),
   };

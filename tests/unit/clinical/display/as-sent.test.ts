@@ -308,6 +308,12 @@ describe('a view', () => {
       report({ conclusion: 'MRSA', ...EARLIER }),
       report({}),
     ],
+    [
+      'a void value out of its report',
+      resourceListLines,
+      /^Panel, /,
+      report({ ...holding({ ...potassium, status: 'entered-in-error' }), text: { div: 'K 6.9' } }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
