@@ -314,6 +314,14 @@ describe('a view', () => {
       /^Panel, /,
       report({ ...holding({ ...potassium, status: 'entered-in-error' }), text: { div: 'K 6.9' } }),
     ],
+    [
+      'the urgent one of two untimed readings',
+      latestValueLines,
+      /41 °C/,
+      ...[41, 37].map((value) =>
+        result('8310-5', [value, 'Cel'], VITAL, { effectiveDateTime: '2026-11-20' }),
+      ),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
