@@ -16,7 +16,7 @@ import {
   type DisplayDraft,
   type DisplayRule,
 } from './rule.ts';
-import { displayTimeAt, firstPhraseAt, phrasesAt } from '../../meaning/element.ts';
+import { displayTimeAt, firstPhraseAt, phrasesAt, referenceText } from '../../meaning/element.ts';
 import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../../wording/english.ts';
 import { decimalText } from '../../datatypes/decimal.ts';
 import {
@@ -42,6 +42,10 @@ import { choiceText } from '../../datatypes/value.ts';
 const NEGATIVE = /^\s*((do not|don['’]t|not|no|nicht|keine?|ne pas|niet|geen) |dn(a|acp)?r\b)/i;
 
 const ACTION_DEPTH_MAX = 8;
+
+/** A target that the reader lacks is still mentioned, so that the line does not look complete. */
+const targetNames = (references: unknown, from: JsonObject, context: RecordContext): Phrase[] =>
+  objectsOf(references).map((one) => referenceText(one, from, context) || keyedPhrase('unnamed'));
 
 const whatOf = (order: JsonObject, context: RecordContext): Phrase =>
   firstPhraseAt(
@@ -245,9 +249,10 @@ export const procedureRule: DisplayRule = (procedure, context) => {
       ...rowsAt(procedure, ['focalDevice.manipulated', 'focalDevice.action'], context).map((row) =>
         joinPhrases(row, ' '),
       ),
-      ...conceptNames(procedure['complication'], language).map((one) =>
-        keyedPhrase('complication', { complication: one }),
-      ),
+      ...uniquePhrases([
+        ...conceptNames(procedure['complication'], language),
+        ...targetNames(procedure['complicationDetail'], procedure, context),
+      ]).map((one) => keyedPhrase('complication', { complication: one })),
       ...reasonPhrases(procedure, language),
     ],
     value: joinPhrases(conceptNames(procedure['followUp'], language)),

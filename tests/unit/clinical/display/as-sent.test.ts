@@ -322,6 +322,12 @@ describe('a view', () => {
         result('8310-5', [value, 'Cel'], VITAL, { effectiveDateTime: '2026-11-20' }),
       ),
     ],
+    [
+      'a complication by reference',
+      resourceListLines,
+      /complication: Perforation/,
+      entry('Procedure', { code: { text: 'Colonoscopy' }, complicationDetail: [{ display: 'Perforation' }] }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
