@@ -175,7 +175,7 @@ export const nutritionRule: DisplayRule = (order, context) => {
   );
   const excluded = [
     ...conceptNames(order['excludeFoodModifier'], context.language),
-    ...phrasesAt(order, 'allergyIntolerance', context),
+    ...targetNames(order['allergyIntolerance'], order, context),
   ];
   return {
     ...draft,

@@ -175,6 +175,8 @@ const listRule: DisplayRule = (list, context) => {
   const entries = objectsOf(list['entry']);
   const kept = uniquePhrases(entries.filter(({ deleted }) => deleted !== true).flatMap(describe));
   const removed = entries.filter(({ deleted }) => deleted === true).flatMap(describe);
+  if (kept.length > 0 && entries.some((one) => one['deleted'] !== true && describe(one).length === 0))
+    kept.push(keyedPhrase('unnamed'));
   // The narrative is shown only in place of the entries.
   const draft = genericRule(kept.length > 0 ? { ...list, text: undefined } : list, context);
   const removals = removed.length === 0 ? '' : [keyedPhrase('removed'), ': ', joinPhrases(removed)];

@@ -328,6 +328,20 @@ describe('a view', () => {
       /complication: Perforation/,
       entry('Procedure', { code: { text: 'Colonoscopy' }, complicationDetail: [{ display: 'Perforation' }] }),
     ],
+    [
+      "a diet's missing allergy",
+      resourceListLines,
+      /Do not give: unnamed/,
+      entry('NutritionOrder', { allergyIntolerance: [{ reference: 'AllergyIntolerance/9' }] }),
+    ],
+    [
+      "a list's missing entry",
+      resourceListLines,
+      /Aspirin, unnamed/,
+      entry('List', {
+        entry: [{ item: { display: 'Aspirin' } }, { item: { reference: 'MedicationStatement/9' } }],
+      }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
