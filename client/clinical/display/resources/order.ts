@@ -150,25 +150,28 @@ const NUTRITION_MEMBERS = {
     'type nutrient.modifier nutrient.amount texture.modifier texture.foodType fluidConsistencyType instruction',
   supplement: 'type productName quantity instruction',
   enteralFormula:
-    'baseFormulaType baseFormulaProductName additiveType additiveProductName caloricDensity routeofAdministration administration.quantity administration.rate[x] administrationInstruction',
+    'baseFormulaType baseFormulaProductName additiveType additiveProductName caloricDensity routeofAdministration administrationInstruction',
 };
 
 /** Displays a diet order, including excluded foods and the texture needed to prevent choking. */
 export const nutritionRule: DisplayRule = (order, context) => {
   const draft = orderRule(order, context);
   const { language } = context;
+  const timesOf = ({ schedule }: JsonObject): Phrase[] =>
+    objectsOf(schedule).flatMap((one) => timingPhrases(one, language));
   // Each diet, supplement and formula with its own amounts and schedule.
   const details = Object.entries(NUTRITION_MEMBERS).flatMap(([member, paths]) =>
     objectsOf(order[member]).map((one) => {
-      const schedules = [one, ...objectsOf(one['administration'])].flatMap(({ schedule }) =>
-        objectsOf(schedule),
-      );
       const maximum = joinPhrases(phrasesAt(one, 'maxVolumeToDeliver', context));
       return joinPhrases([
         ...rowsAt(one, paths.split(' '), context)
           .flat()
           .filter((part) => part !== draft.statement),
-        ...schedules.flatMap((schedule) => timingPhrases(schedule, language)),
+        ...timesOf(one),
+        ...objectsOf(one['administration']).flatMap((step) => [
+          ...rowsAt(step, ['quantity', 'rate[x]'], context).flat(),
+          ...timesOf(step),
+        ]),
         isEmptyPhrase(maximum) ? '' : keyedPhrase('at-most', { amount: maximum }),
       ]);
     }),

@@ -342,6 +342,19 @@ describe('a view', () => {
         entry: [{ item: { display: 'Aspirin' } }, { item: { reference: 'MedicationStatement/9' } }],
       }),
     ],
+    [
+      'each feeding rate with its time',
+      resourceListLines,
+      /60 mL\/h, from 2025, 80 mL\/h, from 2026/,
+      entry('NutritionOrder', {
+        enteralFormula: {
+          administration: [60, 80].map((value, i) => ({
+            rateQuantity: { value, unit: 'mL/h' },
+            schedule: { repeat: { boundsPeriod: { start: String(2025 + i) } } },
+          })),
+        },
+      }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
