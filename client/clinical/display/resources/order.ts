@@ -131,8 +131,22 @@ export const requestGroupRule: DisplayRule = (group, context) => {
         const names = ['title', 'description', 'textEquivalent', 'code', 'resource'].flatMap((path) =>
           phrasesAt(action, path, context, group),
         );
+        const conditions = objectsOf(action['condition']).map((one) =>
+          joinPhrases(
+            [
+              textOf(one['kind']),
+              firstPhraseAt(one, ['expression.description', 'expression.expression'], context),
+            ],
+            ': ',
+          ),
+        );
+        const details = [
+          ...uniquePhrases(names),
+          ...conditions,
+          choiceText(action, 'timing', context.language),
+        ];
         const type = firstConceptCode(action['type']);
-        const own = joinPhrases([type === 'create' ? '' : type, joinPhrases(uniquePhrases(names))], ': ');
+        const own = joinPhrases([type === 'create' ? '' : type, joinPhrases(details)], ': ');
         const inner = actionsOf(action, depth + 1);
         const choice = joinPhrases([textOf(action['selectionBehavior']), inner], ': ');
         return isEmptyPhrase(inner) ? own : joinPhrases([own, ['(', choice, ')']], ' ');

@@ -355,6 +355,19 @@ describe('a view', () => {
         },
       }),
     ],
+    [
+      "an action's condition",
+      resourceListLines,
+      /KCl, applicability: K below 3.5/,
+      entry('RequestGroup', {
+        action: [
+          {
+            title: 'KCl',
+            condition: [{ kind: 'applicability', expression: { description: 'K below 3.5' } }],
+          },
+        ],
+      }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
