@@ -72,7 +72,9 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
   const period = provision === consent['provision'] ? '' : fhirPeriodText(provision['period'], 'from-date');
   if (type === 'permit' && isEmptyPhrase(own) && !isEmptyPhrase(period))
     return [keyedPhrase('allows', { what: period }), ...inner];
-  return uniquePhrases([[own, period].some(isEmptyPhrase) ? own : [own, ' (', period, ')'], ...inner]);
+  if (provision === consent['provision'] || isEmptyPhrase(own)) return uniquePhrases([own, ...inner]);
+  const limits = joinPhrases([period, ...inner]);
+  return [isEmptyPhrase(limits) ? own : [own, ' (', limits, ')']];
 }
 
 /** Displays a consent: the patient's treatment wishes, or who may see which data. */

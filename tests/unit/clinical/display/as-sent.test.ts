@@ -368,6 +368,20 @@ describe('a view', () => {
         ],
       }),
     ],
+    [
+      'the exception of each refusal',
+      resourceListLines,
+      /X \(allows emergency\).*Y \(allows emergency\)/,
+      entry('Consent', {
+        provision: {
+          provision: ['X', 'Y'].map((display) => ({
+            type: 'deny',
+            actor: [{ reference: { display } }],
+            provision: [{ type: 'permit', purpose: [{ code: 'ETREAT', display: 'emergency' }] }],
+          })),
+        },
+      }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
