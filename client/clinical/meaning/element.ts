@@ -45,7 +45,8 @@ const NAMES = [
 
 /** The types that are ongoing until they end, and the others whose status changes what a mention of them means. */
 const ONGOING_TYPE = /Request$|^(?:NutritionOrder|RequestGroup|MedicationStatement|CarePlan|Goal|Task|Flag)$/;
-const STATED_TYPE = /^(?:AllergyIntolerance|Appointment|Condition|Immunization|Medication\w+|Procedure)$/;
+const STATED_TYPE =
+  /^(?:AllergyIntolerance|Appointment|Condition|Device|Immunization|Medication\w+|Procedure)$/;
 
 /**
  * Describes a reference by its own display text, or else by the name of its target. A target that is forbidden, ended or

@@ -382,6 +382,13 @@ describe('a view', () => {
         },
       }),
     ],
+    [
+      'the status of a used device',
+      emergencyViewLines,
+      /Pacemaker \(Inactive\)/,
+      entry('Device', { id: 'd', status: 'inactive', type: { text: 'Pacemaker' } }),
+      entry('DeviceUseStatement', { device: { reference: 'Device/d' } }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
