@@ -272,6 +272,7 @@ export const genericRule: DisplayRule = (resource, context) => {
     labels: [
       intent === undefined ? '' : keyedPhrase(intent),
       ...status.labels,
+      resource['active'] === false ? keyedPhrase('inactive') : '',
       labelOf(resource, members, name),
     ],
     statement: isEmptyPhrase(name) ? resourceTypeText(resource) : name,

@@ -389,6 +389,12 @@ describe('a view', () => {
       entry('Device', { id: 'd', status: 'inactive', type: { text: 'Pacemaker' } }),
       entry('DeviceUseStatement', { device: { reference: 'Device/d' } }),
     ],
+    [
+      'that a contact is inactive',
+      resourceListLines,
+      /^Inactive: /,
+      { resourceType: 'RelatedPerson', active: false, name: [{ text: 'Ann' }] },
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
