@@ -32,11 +32,12 @@ import { timingPhrases } from '../../datatypes/timing.ts';
 import { choiceText, notesPhrase } from '../../datatypes/value.ts';
 import { isDoNotPerform } from '../../meaning/status.ts';
 import { NOTIFICATION } from '../../fhir/communication.ts';
+import { parseReference } from '../../identity/reference.ts';
 import { isStated } from '../../identity/stated-details.ts';
 
 /** The type that a reference names. */
 const typeOf = (reference: unknown): string =>
-  /(?:^|\/)([A-Z][A-Za-z]+)\/[^/]+$/.exec(textOf(at(reference, 'reference')) ?? '')?.[1] ?? '';
+  parseReference(textOf(at(reference, 'reference')) ?? '').type ?? textOf(at(reference, 'type')) ?? '';
 
 /**
  * Shows the participants other than the patient, and any who declined, since a `booked` visit then does not

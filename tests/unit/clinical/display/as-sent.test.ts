@@ -395,6 +395,15 @@ describe('a view', () => {
       /^Inactive: /,
       { resourceType: 'RelatedPerson', active: false, name: [{ text: 'Ann' }] },
     ],
+    [
+      'a refusal by a versioned reference',
+      resourceListLines,
+      /^Declined: /,
+      entry('Appointment', {
+        status: 'booked',
+        participant: [{ status: 'declined', actor: { reference: 'Patient/1/_history/2' } }],
+      }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
