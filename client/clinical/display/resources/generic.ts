@@ -216,7 +216,7 @@ const TYPES: Readonly<Record<string, Members>> = {
     kind: 'order',
     label: 'task',
     names: 'description code',
-    details: 'reasonCode',
+    details: 'focus reasonCode',
     times: 'executionPeriod authoredOn',
   },
   SupplyDelivery: {

@@ -113,7 +113,7 @@ export const orderRule: DisplayRule = (order, context) => {
       [
         timing,
         textOf(order['patientInstruction']),
-        ...['quantity', 'quantity[x]'].flatMap((path) => phrasesAt(order, path, context)),
+        ...['quantity', 'quantity[x]', 'recipient'].flatMap((path) => phrasesAt(order, path, context)),
         ...conceptNames(order['orderDetail'], language),
       ],
       '; ',

@@ -404,6 +404,22 @@ describe('a view', () => {
         participant: [{ status: 'declined', actor: { reference: 'Patient/1/_history/2' } }],
       }),
     ],
+    [
+      "a task's focus",
+      resourceListLines,
+      /Abort: Chemotherapy/,
+      entry('Task', { code: { text: 'Abort' }, focus: { display: 'Chemotherapy' } }),
+    ],
+    [
+      'who must not be told',
+      resourceListLines,
+      /Husband/,
+      entry('CommunicationRequest', {
+        doNotPerform: true,
+        payload: [{ contentString: 'Diagnosis' }],
+        recipient: [{ display: 'Husband' }],
+      }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
