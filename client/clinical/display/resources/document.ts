@@ -5,7 +5,7 @@ import { conceptName, conceptNames, nonEmptyText } from '../../datatypes/codeabl
 import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt, phrasesAt, referenceText } from '../../meaning/element.ts';
 import { commentText, narrativeText, normalizeLines, sectionTexts } from '../../datatypes/narrative.ts';
-import { OBSERVATION_TIME_MEMBERS, referencedResults } from './observation.ts';
+import { OBSERVATION_TIME_MEMBERS, referencedResults, resultStatus } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 import { statusRuleOf } from '../../meaning/status.ts';
@@ -52,7 +52,7 @@ export const documentReferenceRule: DisplayRule = (reference, context) => {
     ...statusFields(reference),
     statement: isEmptyPhrase(title) ? keyedPhrase('document') : title,
     qualifiers: [
-      statusRuleOf({ status: reference['docStatus'] }).aside ?? '',
+      isEnteredInError(reference) ? '' : resultStatus({ status: reference['docStatus'] }, true),
       objectsOf(reference['relatesTo']).some(({ code }) => code === 'appends') ? keyedPhrase('addendum') : '',
       hasDocumentTag(reference, 'date-estimated') ? keyedPhrase('dateEstimated') : '',
     ],

@@ -420,6 +420,12 @@ describe('a view', () => {
         recipient: [{ display: 'Husband' }],
       }),
     ],
+    [
+      'that a document was cancelled',
+      resourceListLines,
+      /Cancelled/,
+      entry('DocumentReference', { status: 'current', docStatus: 'cancelled' }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
