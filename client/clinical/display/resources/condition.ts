@@ -1,4 +1,4 @@
-import { lookupOwn } from '../../resource.ts';
+import { lookupOwn, objectsOf } from '../../resource.ts';
 import {
   bodySitePhrase,
   conceptName,
@@ -54,8 +54,10 @@ export const conditionRule: DisplayRule = (condition, context) => {
       bodySitePhrase(condition['bodySite'], language),
       lateralityPhrase(condition['code'], language),
       severity,
-      ...(Array.isArray(condition['stage']) ? condition['stage'] : []).flatMap((stage: unknown) =>
-        conceptNames((stage as Record<string, unknown> | null)?.['summary'], language),
+      ...objectsOf(condition['stage']).flatMap(({ type, summary }, _, all) =>
+        conceptNames(summary, language).map((name) =>
+          all.length > 1 ? joinPhrases([conceptName(type, language), name], ': ') : name,
+        ),
       ),
       certainty === undefined ? '' : keyedPhrase(certainty[1]),
       verification.unknown,

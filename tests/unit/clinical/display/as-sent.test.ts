@@ -426,6 +426,16 @@ describe('a view', () => {
       /Cancelled/,
       entry('DocumentReference', { status: 'current', docStatus: 'cancelled' }),
     ],
+    [
+      'the type of each stage',
+      resourceListLines,
+      /Clinical: II/,
+      {
+        resourceType: 'Condition',
+        code: { text: 'Cancer' },
+        stage: [{ type: { text: 'Clinical' }, summary: { text: 'II' } }, { summary: { text: 'III' } }],
+      },
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
