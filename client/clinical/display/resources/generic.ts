@@ -279,6 +279,9 @@ export const genericRule: DisplayRule = (resource, context) => {
     qualifiers: [
       bodySitePhrase(type === 'DeviceUseStatement' ? undefined : resource['bodySite'], language),
       statusReasonPhrase(resource, language),
+      members.label === 'claim' && firstConceptCode(resource['use']).startsWith('pre')
+        ? firstConceptCode(resource['use'])
+        : '',
     ],
     value: joinPhrases([...details, narrative], rows.some((row) => row.length > 1) ? '; ' : ', '),
     time:

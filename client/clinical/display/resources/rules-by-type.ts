@@ -68,6 +68,22 @@ const appointmentRule: DisplayRule = (appointment, context) => {
     : { ...draft, value };
 };
 
+/** Labels the places where the patient has not been yet. */
+const encounterRule: DisplayRule = (encounter, context) => {
+  const places = objectsOf(encounter['location']);
+  const planned = places.filter(({ status }) => status === 'planned');
+  if (planned.length === 0 || encounter['status'] === 'planned') return genericRule(encounter, context);
+  const draft = genericRule(
+    { ...encounter, location: places.filter((one) => !planned.includes(one)) },
+    context,
+  );
+  const names = planned.flatMap((one) => phrasesAt(one, 'location', context, encounter));
+  return {
+    ...draft,
+    value: joinPhrases([draft.value, ...names.map((name) => [keyedPhrase('planned'), ': ', name])]),
+  };
+};
+
 /** Displays a communication. One without a topic is labelled as a message. */
 const communicationRule: DisplayRule = (communication, context) => {
   const draft = genericRule(communication, context);
@@ -250,6 +266,7 @@ const RULES: Readonly<Record<string, DisplayRule>> = {
   DeviceRequest: orderRule,
   DiagnosticReport: reportRule,
   DocumentReference: documentReferenceRule,
+  Encounter: encounterRule,
   FamilyMemberHistory: familyRule,
   Immunization: immunizationRule,
   ImmunizationRecommendation: recommendationRule,

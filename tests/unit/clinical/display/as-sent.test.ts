@@ -436,6 +436,18 @@ describe('a view', () => {
         stage: [{ type: { text: 'Clinical' }, summary: { text: 'II' } }, { summary: { text: 'III' } }],
       },
     ],
+    [
+      'that a bed is only planned',
+      resourceListLines,
+      /Planned: ICU/,
+      entry('Encounter', { location: [{ status: 'planned', location: { display: 'ICU' } }] }),
+    ],
+    [
+      'that a claim only asks for cover',
+      resourceListLines,
+      /preauthorization/,
+      entry('Claim', { use: 'preauthorization', type: { text: 'Surgery' } }),
+    ],
   ])('keeps %s', (_, view, expected, ...resources) => expect(text(view, ...resources)).toMatch(expected));
 });
 
