@@ -42,7 +42,11 @@ export function compositionLetter(composition: Resource): Letter | undefined {
     if (part === composition) return isMachineNarrative(div) ? [] : written;
     const title = textOf(part['title']);
     // A title with nothing below it would be read as "none".
-    if (written.length === 0 && part['section'] === undefined) return [];
+    if (
+      written.length === 0 &&
+      sectionsIn(part).every((one) => narrativeRows(divOf(one), 'whole').length === 0)
+    )
+      return [];
     return [
       ...(title ? [{ cells: [title], isHeading: false, style: 'title' as const }] : []),
       ...(extractSectionOf(composition)

@@ -4,6 +4,7 @@ import {
   attachedLetter,
   buildKeyInformation,
   buildPatientBanner,
+  compositionLetter,
   createRecordContext,
   ENGLISH_DISPLAY_MESSAGES,
   extractResource,
@@ -433,4 +434,9 @@ it('extracts her own medicines beside a newer letter that may be about another p
   const other = { ...letter('Iron', 'Medications', 2023), meta: { tag: [OTHER_PATIENT_TAG] } };
   const extracts = planExtracts(contextOf(letter('Warfarin', 'Medications'), other), () => false);
   expect(extracts.flatMap(({ parts }) => parts.map(({ text }) => text))).toEqual(['Iron', 'Warfarin']);
+});
+
+it('omits a heading whose subsections have no text, which would read as "none"', () => {
+  const section = [{ title: 'Allergies', section: [{ entry: [{ reference: 'AllergyIntolerance/1' }] }] }];
+  expect(compositionLetter({ resourceType: 'Composition', section })).toBeUndefined();
 });
