@@ -1,7 +1,6 @@
 import { DAY_MS } from '#base';
 import {
   DIASTOLIC,
-  mayBeOtherPatient,
   signScale,
   SYSTOLIC,
   type LabResultSeries,
@@ -153,7 +152,7 @@ export function labResultPlot(
       },
     ],
     doubted: 0,
-    hasOtherPatient: numbers.some(({ resource }) => mayBeOtherPatient(resource)),
+    hasOtherPatient: numbers.some((one) => one.mayBeOtherPatient),
   };
 }
 
