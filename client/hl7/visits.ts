@@ -78,6 +78,8 @@ export class Visits {
     const [stored, duplicate] = [numbers, priorIdentifiers]
       .flatMap((some) => this.#stored(some) ?? [])
       .toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b.expiresMs - a.expiresMs);
+    const isStay = stored !== undefined && isRunningStay(stored);
+    const isOtherVisit = stored !== undefined && isAboutOtherVisit(stored, sentPlace, event);
     if (isRepeat && [stored, duplicate].some((one) => one && !one.isReplayed)) return false;
     // A message replaces only the numbers of its own systems.
     const unsent = objectsOf(stored?.patient['identifier']).filter(
@@ -93,12 +95,6 @@ export class Visits {
       if (stored) this.#put({ ...stored, id, patient, isReplayed: isRepeat }, stored);
       return false;
     }
-    // An inpatient can have an outpatient visit elsewhere without leaving the ward.
-    const isStay = stored !== undefined && isRunning(stored) && stored.place.isInpatient === true;
-    const isOtherVisit =
-      stored?.place.visit && sentPlace.visit
-        ? stored.place.visit !== sentPlace.visit
-        : isStay && sentPlace.isInpatient === false && event !== 'A07';
     const continues = stored !== undefined && !isOtherVisit && (isRunning(stored) || event === 'A13');
     const place = continues ? updatedPlace(stored.place, sentPlace) : sentPlace;
     const arrives = MOVES.has(event) && isLive(place.ward);
@@ -163,11 +159,21 @@ function numbersAgree(stored: readonly JsonObject[], sent: readonly JsonObject[]
   );
 }
 
+/** An inpatient can have an outpatient visit elsewhere without leaving the ward. */
+function isAboutOtherVisit(stored: WardVisit, sent: Place, event: string): boolean {
+  const { visit, ward } = stored.place;
+  if (visit !== '' && sent.visit !== '') return visit !== sent.visit;
+  if (!isRunningStay(stored) || event === 'A07' || (event !== 'A04' && sent.ward === ward)) return false;
+  return sent.isInpatient === false;
+}
+
 /** An empty ward or class changes nothing. */
 const updatedPlace = (stored: Place, sent: Place): Place => ({
   ...(sent.ward === '' ? stored : sent),
   visit: sent.visit,
   isInpatient: sent.isInpatient ?? stored.isInpatient,
 });
+
+const isRunningStay = (visit: WardVisit): boolean => isRunning(visit) && visit.place.isInpatient === true;
 
 const isRunning = ({ hasEnded, expiresMs }: WardVisit): boolean => !hasEnded && expiresMs > Date.now();

@@ -308,6 +308,12 @@ it('expects results for 31 days after a discharge that came just before the dail
   expect(init.inbox.patients.wasInCare(['number 1'])).toBe(true);
 });
 
+it('ends a stay without a visit number that is discharged as an outpatient', () => {
+  receive(movement('A01', pid('Vic'), place('W4', { 19: '' })));
+  receive(movement('A03', pid('Vic'), place('W4', { 2: 'O', 19: '' })));
+  expect(init.inbox.visits.running()).toEqual([]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
