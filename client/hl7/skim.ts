@@ -32,7 +32,7 @@ export interface Place {
   /** The ward, room and bed. */
   readonly text: string;
   readonly visit: string;
-  /** Undefined if PV1-2 is empty or unknown. */
+  /** Undefined if PV1-2 does not say, as for obstetrics. */
   readonly isInpatient: boolean | undefined;
 }
 
@@ -132,11 +132,12 @@ export function placeOf(bytes: Uint8Array, settings: Hl7Settings): Place {
   try {
     const [, pv1] = decodeSegments(withPlainHeader(bytes, line, settings), settings.charset);
     const parts = [1, 2, 3].map((part) => (pv1?.field(3).at(part, 1) ?? '').slice(0, LABEL_LENGTH_MAX));
+    const kind = pv1?.at(2) ?? '';
     return {
       ward: parts[0] ?? '',
       text: parts.filter(Boolean).join(', '),
       visit: (pv1?.at(19) ?? '').slice(0, LABEL_LENGTH_MAX),
-      isInpatient: ['', 'U'].includes(pv1?.at(2) ?? '') ? undefined : pv1?.at(2) === 'I',
+      isInpatient: /^[IEOPR]/i.test(kind) ? /^I/i.test(kind) : undefined,
     };
   } catch {
     return { ward: '', text: '', visit: '', isInpatient: undefined };

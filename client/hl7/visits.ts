@@ -15,6 +15,7 @@ const KEPT_MS = { inpatient: 92 * DAY_MS, other: DAY_MS };
 
 /** Events after which the patient is at the place in PV1-3. */
 const MOVES = new Set(['A01', 'A02', 'A04', 'A06', 'A07', 'A12', 'A13', 'A17']);
+const ADMISSIONS = new Set(['A01', 'A06']);
 const ENDS = new Set(['A03', 'A11']);
 
 export interface WardVisit {
@@ -68,10 +69,11 @@ export class Visits {
   apply(
     message: PatientMessage,
     numbers: readonly JsonObject[],
-    sentPlace: Place,
+    stated: Place,
     { isLive, isRepeat }: { isLive: (ward: string) => boolean; isRepeat: boolean },
   ): boolean {
     const { event, recorded, priorIdentifiers } = message;
+    const sentPlace = ADMISSIONS.has(event) ? { ...stated, isInpatient: stated.isInpatient ?? true } : stated;
     const [number] = numbers;
     if (number === undefined) return false;
     const [nowMs, recordedMs] = [Date.now(), Date.parse(recorded)];
@@ -88,7 +90,11 @@ export class Visits {
     const [id, identifier] = [this.#idOf(number), [...numbers, ...unsent]];
     const sent = { ...stored?.patient, ...message.patient, identifier };
     const isOutdated = stored !== undefined && recordedMs < stored.recordedMs;
-    if (!MOVES.has(event) && !ENDS.has(event)) {
+    const isCurrent = stored !== undefined && isRunning(stored) && !isOtherVisit && !isOutdated;
+    // Some senders turn a visit into a stay with an update.
+    const isMove =
+      MOVES.has(event) || (event === 'A08' && isCurrent && !isStay && sentPlace.isInpatient === true);
+    if (!isMove && !ENDS.has(event)) {
       // Apply a correction or a merge. From a late message, only the numbers of a merge are used.
       const patient = isOutdated ? { ...stored.patient, identifier } : sent;
       if (duplicate) this.#delete(duplicate.id);
@@ -97,7 +103,7 @@ export class Visits {
     }
     const continues = stored !== undefined && !isOtherVisit && (isRunning(stored) || event === 'A13');
     const place = continues ? updatedPlace(stored.place, sentPlace) : sentPlace;
-    const arrives = MOVES.has(event) && isLive(place.ward);
+    const arrives = isMove && isLive(place.ward);
     if (isOutdated || (stored === undefined && !isLive(place.ward))) return false;
     if (isOtherVisit && (!arrives || (isStay && !place.isInpatient))) return false;
     const staysOnWard = arrives && stored?.hasEnded === false && stored.place.ward === place.ward;
@@ -164,7 +170,9 @@ function isAboutOtherVisit(stored: WardVisit, sent: Place, event: string): boole
   const { visit, ward } = stored.place;
   if (visit !== '' && sent.visit !== '') return visit !== sent.visit;
   if (!isRunningStay(stored) || event === 'A07' || (event !== 'A04' && sent.ward === ward)) return false;
-  return sent.isInpatient === false;
+  return sent.isInpatient === undefined
+    ? sent.ward !== '' && (event === 'A04' || ENDS.has(event))
+    : !sent.isInpatient;
 }
 
 /** An empty ward or class changes nothing. */

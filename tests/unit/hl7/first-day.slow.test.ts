@@ -314,6 +314,13 @@ it('ends a stay without a visit number that is discharged as an outpatient', () 
   expect(init.inbox.visits.running()).toEqual([]);
 });
 
+it.each(['A01:B A02:B', 'A01:', 'A01:IP', 'A04:E A08:I'])('keeps the stay that begins with %s', (steps) => {
+  for (const [event = '', kind = ''] of steps.split(' ').map((step) => step.split(':')))
+    receive(movement(event, pid('Vic'), place('W4', { 2: kind })));
+  vi.setSystemTime(Date.now() + 2 * DAY_MS);
+  expect(init.inbox.visits.running()).toHaveLength(1);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
