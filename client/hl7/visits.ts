@@ -82,14 +82,17 @@ export class Visits {
       .toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b.expiresMs - a.expiresMs);
     const isStay = stored !== undefined && isRunningStay(stored);
     const isOtherVisit = stored !== undefined && isAboutOtherVisit(stored, sentPlace, event);
-    if (isRepeat && [stored, duplicate].some((one) => one && !one.isReplayed)) return false;
+    // The events of an outpatient visit do not show whether a stay has ended.
+    const beginsStay =
+      isOtherVisit && !stored?.place.isInpatient && MOVES.has(event) && sentPlace.isInpatient === true;
+    if (isRepeat && !beginsStay && [stored, duplicate].some((one) => one && !one.isReplayed)) return false;
     // A message replaces only the numbers of its own systems.
     const unsent = objectsOf(stored?.patient['identifier']).filter(
       ({ system }) => ![...numbers, ...priorIdentifiers].some((one) => one['system'] === system),
     );
     const [id, identifier] = [this.#idOf(number), [...numbers, ...unsent]];
     const sent = { ...stored?.patient, ...message.patient, identifier };
-    const isOutdated = stored !== undefined && recordedMs < stored.recordedMs;
+    const isOutdated = stored !== undefined && !beginsStay && recordedMs < stored.recordedMs;
     const isCurrent = stored !== undefined && isRunning(stored) && !isOtherVisit && !isOutdated;
     // Some senders turn a visit into a stay with an update.
     const isMove =

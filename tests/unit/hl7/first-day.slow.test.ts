@@ -321,6 +321,17 @@ it.each(['A01:B A02:B', 'A01:', 'A01:IP', 'A04:E A08:I'])('keeps the stay that b
   expect(init.inbox.visits.running()).toHaveLength(1);
 });
 
+it.each(['late', 'repeated'])('lists a %s admission after the end of an emergency visit', (kind) => {
+  const emergency = place('W4', { 2: 'E', 19: 'V0' });
+  receive(movement('A04', pid('Vic'), emergency));
+  const admission = movement('A01', pid('Vic'), place('W5'));
+  if (kind === 'repeated') receive(admission);
+  receive(movement('A03', pid('Vic'), emergency));
+  start({ wards: new Map([['W5', 'Ward 4']]) });
+  receive(admission);
+  expect(init.inbox.visits.running()).toMatchObject([{ place: { ward: 'W5' } }]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
