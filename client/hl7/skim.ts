@@ -32,6 +32,8 @@ export interface Place {
   /** The ward, room and bed. */
   readonly text: string;
   readonly visit: string;
+  /** The visit's former number, from MRG-5. */
+  readonly priorVisit?: string | undefined;
   /** Undefined if PV1-2 does not say, as for obstetrics. */
   readonly isInpatient: boolean | undefined;
 }
@@ -128,15 +130,17 @@ export function skimPriorPatient(bytes: Uint8Array, settings: Hl7Settings): Json
 
 /** The place in the first PV1. */
 export function placeOf(bytes: Uint8Array, settings: Hl7Settings): Place {
-  const line = rawLines(bytes).find((one) => one.startsWith('PV1')) ?? '';
+  const all = rawLines(bytes);
+  const lines = ['PV1', 'MRG'].map((name) => all.find((one) => one.startsWith(name)) ?? name).join('\r');
   try {
-    const [, pv1] = decodeSegments(withPlainHeader(bytes, line, settings), settings.charset);
+    const [, pv1, mrg] = decodeSegments(withPlainHeader(bytes, lines, settings), settings.charset);
     const parts = [1, 2, 3].map((part) => (pv1?.field(3).at(part, 1) ?? '').slice(0, LABEL_LENGTH_MAX));
     const kind = pv1?.at(2) ?? '';
     return {
       ward: parts[0] ?? '',
       text: parts.filter(Boolean).join(', '),
       visit: (pv1?.at(19) ?? '').slice(0, LABEL_LENGTH_MAX),
+      priorVisit: mrg?.at(5).slice(0, LABEL_LENGTH_MAX) || undefined,
       isInpatient: /^[IEOPR]/i.test(kind) ? /^I/i.test(kind) : undefined,
     };
   } catch {

@@ -101,7 +101,9 @@ export class Visits {
       // Apply a correction or a merge. From a late message, only the numbers of a merge are used.
       const patient = isOutdated ? { ...stored.patient, identifier } : sent;
       if (duplicate) this.#delete(duplicate.id);
-      if (stored) this.#put({ ...stored, id, patient, isReplayed: isRepeat }, stored);
+      if (stored === undefined) return false;
+      const { visit } = stored.place.visit === sentPlace.priorVisit ? sentPlace : stored.place;
+      this.#put({ ...stored, id, patient, place: { ...stored.place, visit }, isReplayed: isRepeat }, stored);
       return false;
     }
     const continues = stored !== undefined && !isOtherVisit && (isRunning(stored) || event === 'A13');
@@ -171,7 +173,7 @@ function numbersAgree(stored: readonly JsonObject[], sent: readonly JsonObject[]
 /** An inpatient can have an outpatient visit elsewhere without leaving the ward. */
 function isAboutOtherVisit(stored: WardVisit, sent: Place, event: string): boolean {
   const { visit, ward } = stored.place;
-  if (visit !== '' && sent.visit !== '') return visit !== sent.visit;
+  if (visit !== '' && sent.visit !== '') return visit !== sent.visit && visit !== sent.priorVisit;
   if (!isRunningStay(stored) || event === 'A07' || (event !== 'A04' && sent.ward === ward)) return false;
   return sent.isInpatient === undefined
     ? sent.ward !== '' && (event === 'A04' || ENDS.has(event))

@@ -332,6 +332,13 @@ it.each(['late', 'repeated'])('lists a %s admission after the end of an emergenc
   expect(init.inbox.visits.running()).toMatchObject([{ place: { ward: 'W5' } }]);
 });
 
+it.each(['A07', 'A42', 'A50'])('ends a visit under the number that an %s gave it', (event) => {
+  receive(movement('A01', pid('Vic'), place('W4')));
+  receive(movement(event, pid('Vic'), segment('MRG', { 5: 'V1' }), place('W4', { 2: 'O', 19: 'V2' })));
+  receive(movement('A03', pid('Vic'), place('W4', { 2: 'O', 19: 'V2' })));
+  expect(init.inbox.visits.running()).toEqual([]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
