@@ -88,9 +88,7 @@ export class Intake {
       messages = parseMessage(bytes, settings);
       screenings = messages.map((message) => screenMessage(message, localCodes));
     } catch (error) {
-      const digest = `${networkTerm()} ${rawDigest(bytes)}`;
-      const part = { digest, control: digest, original: bytes, isUrgent: mayBeUrgent(bytes, settings) };
-      return { outcome: inbox.describe(id, [part], false), error: asHl7Error(error) };
+      return { outcome: this.#describeUnparsed(id, bytes), error: asHl7Error(error) };
     }
     if (messages.length === 0) {
       inbox.discard([id]);
@@ -120,6 +118,13 @@ export class Intake {
     return { outcome };
   }
 
+  #describeUnparsed(id: number, bytes: Uint8Array): keyof typeof REMARKS {
+    const { inbox, settings, networkTerm } = this.#init;
+    const digest = `${networkTerm()} ${rawDigest(bytes)}`;
+    const part = { digest, control: digest, original: bytes, isUrgent: mayBeUrgent(bytes, settings) };
+    return inbox.describe(id, [part], false);
+  }
+
   #save(bytes: Uint8Array): number {
     const { inbox, settings } = this.#init;
     this.#isSaving = false;
@@ -132,8 +137,9 @@ export class Intake {
         })
       : inbox.save(bytes);
     this.#isSaving = true;
-    if (isTooLarge) throw new Hl7Error('too-large', 'the message is larger than 4 MiB');
-    return id;
+    if (!isTooLarge) return id;
+    this.#describeUnparsed(id, bytes);
+    throw new Hl7Error('too-large', 'the message is larger than 4 MiB');
   }
 
   #answer(id: number, bytes: Uint8Array, origin: Origin): string | Hl7Error {

@@ -339,6 +339,12 @@ it.each(['A07', 'A42', 'A50'])('ends a visit under the number that an %s gave it
   expect(init.inbox.visits.running()).toEqual([]);
 });
 
+it('holds an oversized message once, however often its sender retries', () => {
+  const oversized = `${result(pid('Vic'))}\rNTE|1||${'x'.repeat(MESSAGE_BYTES_MAX)}`;
+  for (let i = 0; i < 2; i += 1) expect(receive(oversized)).toContain('MSA|AE');
+  expect(init.inbox.counts()).toMatchObject({ held: 1, urgent: 1 });
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
