@@ -377,7 +377,8 @@ function placementOf([{ entry, people, prior }, reason]: Outcome): Placement {
     Math.max(Math.round((nowMs - receivedMs) / 100), RETRY_MS.min),
     urgent ? RETRY_MS.urgentMax : RETRY_MS.max,
   );
-  const dueMs = reason === 'parked' ? nowMs : reason === 'unreadable' ? DUE_AT_RESTART : nowMs + delayMs;
+  const isUnreadable = reason === 'unreadable' || reason === 'too-large';
+  const dueMs = reason === 'parked' ? nowMs : isUnreadable ? DUE_AT_RESTART : nowMs + delayMs;
   const isLabelled = reason !== null && reason === entry.reason;
   return { id, reason, dueMs, labels: isLabelled ? [] : [...people, prior].flatMap(labelsOf) };
 }

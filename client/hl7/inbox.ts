@@ -171,7 +171,7 @@ export class Inbox {
     return this.#file.transaction(() => {
       const id = this.#insert(bytes, randomUUID(), '', placement?.isUrgent ?? false);
       if (placement === undefined) this.#file.run('INSERT INTO unparsed VALUES (?)', id);
-      else this.place([{ id, reason: placement.reason, dueMs: DUE_NEVER, labels: placement.labels }]);
+      else this.place([{ id, reason: placement.reason, dueMs: 0, labels: placement.labels }]);
       return id;
     });
   }

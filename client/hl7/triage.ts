@@ -74,6 +74,7 @@ export function triageAll(
 
 export function triage(reading: Reading, census: Census, init: Hl7FeedInit): Verdict {
   const { entry, message, people } = reading;
+  if (entry.reason === 'too-large') return { reason: 'too-large' };
   const [sent] = people;
   const sources = census.holders(reading.prior);
   if (message === undefined || sent === undefined) {

@@ -345,6 +345,12 @@ it('holds an oversized message once, however often its sender retries', () => {
   expect(init.inbox.counts()).toMatchObject({ held: 1, urgent: 1 });
 });
 
+it('knows whose erasure discards an oversized message', async () => {
+  const { patient } = await enrol('Zoe');
+  await deliver(`${result(pid('Zoe'))}\rNTE|1||${'x'.repeat(MESSAGE_BYTES_MAX)}`);
+  expect(init.inbox.patients.subjectOf(1)).toBe(toHex(patient));
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
