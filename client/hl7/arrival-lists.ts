@@ -8,6 +8,7 @@ import type { Arrival, ArrivalConfirmation } from '#client/sdk';
 import { codeOf, teamOfWard, type Hl7FeedInit } from './feed-init.ts';
 import type { Hl7Feed } from './feed.ts';
 import { FEED_ACCESS } from './filing.ts';
+import { OUTAGES } from './round.ts';
 import type { WardVisit } from './visits.ts';
 
 const SYNC_MS = 2_000;
@@ -157,7 +158,7 @@ export class ArrivalLists {
       // The server may not have seen the admission yet.
       if (settled.has(name) || visit === undefined || !team?.patients.has(patient)) continue;
       const refusal = await this.#feed.addNumbers(patient, visit.patient);
-      if (refusal === 'network') continue;
+      if (refusal !== undefined && OUTAGES.includes(refusal)) continue;
       settled.add(name);
       // Force a repost, because the desk waits for a newer list even if its content is unchanged.
       this.#posted.delete(team.id);

@@ -351,6 +351,16 @@ it('knows whose erasure discards an oversized message', async () => {
   expect(init.inbox.patients.subjectOf(1)).toBe(toHex(patient));
 });
 
+it('adds a confirmed number once the record can be read', async () => {
+  const [{ card, patient }, team] = [await enrolAtPractice('Abe'), hospital.ward];
+  await deliver(movement('A01', pid('Abe'), place('W4')));
+  await desk.carePeriods.admit({ card, team });
+  await desk.arrivals.confirm({ team, arrival: init.inbox.visits.running()[0]?.id ?? '', patient });
+  vi.spyOn(feed, 'addNumbers').mockResolvedValueOnce('record-incomplete');
+  for (let i = 0; i < 3; i += 1) await deliver();
+  expect(await arrivals()).toEqual([]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
