@@ -378,7 +378,9 @@ function placementOf([{ entry, people, prior }, reason]: Outcome): Placement {
     urgent ? RETRY_MS.urgentMax : RETRY_MS.max,
   );
   const isUnreadable = reason === 'unreadable' || reason === 'too-large';
-  const dueMs = reason === 'parked' ? nowMs : isUnreadable ? DUE_AT_RESTART : nowMs + delayMs;
+  // A released message that is parked again keeps its age.
+  const parkedMs = entry.reason === null ? receivedMs : nowMs;
+  const dueMs = reason === 'parked' ? parkedMs : isUnreadable ? DUE_AT_RESTART : nowMs + delayMs;
   const isLabelled = reason !== null && reason === entry.reason;
   return { id, reason, dueMs, labels: isLabelled ? [] : [...people, prior].flatMap(labelsOf) };
 }

@@ -361,6 +361,15 @@ it('adds a confirmed number once the record can be read', async () => {
   expect(await arrivals()).toEqual([]);
 });
 
+it('deletes a message on time although it was parked twice', async () => {
+  await deliver(result(pid('Vic'), '4'));
+  const parkedMs = Date.now();
+  vi.setSystemTime(parkedMs + 1000);
+  init.inbox.release(['number Vic']);
+  await feed.fileDue();
+  expect(init.inbox.expireParked(parkedMs + 1)).toHaveLength(1);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
