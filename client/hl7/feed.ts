@@ -12,7 +12,7 @@ import { ErasedPatients } from './erased-patients.ts';
 import { codeOf, type Hl7FeedInit } from './feed-init.ts';
 import { Filing, type Decision } from './filing.ts';
 import { Hold, type HoldReason } from './hold.ts';
-import { confirmationsOf, identitiesOf, labelsOf, numberLabels } from './identities.ts';
+import { confirmationsOf, identitiesOf, labelsOf, numberLabels, urgentLabelsOf } from './identities.ts';
 import { DUE_AT_RESTART, DUE_NEVER, type InboxEntry, type Placement } from './inbox.ts';
 import { asHl7Error, Intake } from './intake.ts';
 import {
@@ -222,7 +222,7 @@ export class Hl7Feed {
     this.#censusDueMs = performance.now() + CENSUS_MS[filing.records.isInstitution ? 'indexed' : 'unindexed'];
     const isDaily = Date.now() >= this.#inCareDueMs;
     await this.census.refresh(filing.records, (changed, everybody) => {
-      if (changed.length > 0) inbox.release(changed.flatMap(labelsOf));
+      if (changed.length > 0) inbox.release(changed.flatMap(urgentLabelsOf));
       if (changed.length > 0 || isDaily)
         inbox.patients.noteInCare((isDaily ? everybody() : changed).flatMap(numberLabels));
     });
@@ -382,5 +382,10 @@ function placementOf([{ entry, people, prior }, reason]: Outcome): Placement {
   const parkedMs = entry.reason === null ? receivedMs : nowMs;
   const dueMs = reason === 'parked' ? parkedMs : isUnreadable ? DUE_AT_RESTART : nowMs + delayMs;
   const isLabelled = reason !== null && reason === entry.reason;
-  return { id, reason, dueMs, labels: isLabelled ? [] : [...people, prior].flatMap(labelsOf) };
+  return {
+    id,
+    reason,
+    dueMs,
+    labels: isLabelled ? [] : [...people, prior].flatMap(urgent ? urgentLabelsOf : labelsOf),
+  };
 }

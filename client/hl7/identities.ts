@@ -34,6 +34,12 @@ export function labelsOf(patient: JsonObject): string[] {
   return [...numberLabels(patient), ...names.map((word) => `person ${birthDate} ${word}`)];
 }
 
+/** Adds the date of birth alone, which finds an initial or another script. It would select too many routine messages. */
+export function urgentLabelsOf(patient: JsonObject): string[] {
+  const birthDate = textOf(patient['birthDate']);
+  return [...labelsOf(patient), ...(birthDate === undefined ? [] : [`born ${birthDate}`])];
+}
+
 /** The words of a patient's given or family names, in lower case and without accents. */
 export const nameWords = (patient: JsonObject, part: 'given' | 'family'): string[] =>
   objectsOf(patient['name'])

@@ -370,6 +370,12 @@ it('deletes a message on time although it was parked twice', async () => {
   expect(init.inbox.expireParked(parkedMs + 1)).toHaveLength(1);
 });
 
+it('holds an earlier urgent result with an initial when a namesake without a number enters care', async () => {
+  expect(await deliver(result(pid('Ulf', { 5: 'Lind^U' })))).toEqual([]);
+  await desk.carePeriods.admit({ card: (await enrolAtPractice('Ulf')).card, team: hospital.ward });
+  expect(await deliver()).toEqual(['unknown-patient!']);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
