@@ -12,7 +12,14 @@ import { ErasedPatients } from './erased-patients.ts';
 import { codeOf, type Hl7FeedInit } from './feed-init.ts';
 import { Filing, type Decision } from './filing.ts';
 import { Hold, type HoldReason } from './hold.ts';
-import { confirmationsOf, identitiesOf, labelsOf, numberLabels, urgentLabelsOf } from './identities.ts';
+import {
+  careLabels,
+  confirmationsOf,
+  identitiesOf,
+  labelsOf,
+  numberLabels,
+  urgentLabelsOf,
+} from './identities.ts';
 import { DUE_AT_RESTART, DUE_NEVER, type InboxEntry, type Placement } from './inbox.ts';
 import { asHl7Error, Intake } from './intake.ts';
 import {
@@ -224,7 +231,7 @@ export class Hl7Feed {
     await this.census.refresh(filing.records, (changed, everybody) => {
       if (changed.length > 0) inbox.release(changed.flatMap(urgentLabelsOf));
       if (changed.length > 0 || isDaily)
-        inbox.patients.noteInCare((isDaily ? everybody() : changed).flatMap(numberLabels));
+        inbox.patients.noteInCare((isDaily ? everybody() : changed).flatMap(careLabels));
     });
     if (isDaily) this.#inCareDueMs = Date.now() + DAY_MS;
   }

@@ -40,6 +40,14 @@ export function urgentLabelsOf(patient: JsonObject): string[] {
   return [...labelsOf(patient), ...(birthDate === undefined ? [] : [`born ${birthDate}`])];
 }
 
+/** Labels that recognise a former patient: her numbers, or her full name with her date of birth. */
+export function careLabels(patient: JsonObject): string[] {
+  const [birthDate, [given]] = [textOf(patient['birthDate']), nameWords(patient, 'given')];
+  const families =
+    birthDate === undefined || given === undefined ? [] : nameWords(patient, 'family').slice(0, 4);
+  return [...numberLabels(patient), ...families.map((family) => `person ${birthDate} ${given} ${family}`)];
+}
+
 /** The words of a patient's given or family names, in lower case and without accents. */
 export const nameWords = (patient: JsonObject, part: 'given' | 'family'): string[] =>
   objectsOf(patient['name'])

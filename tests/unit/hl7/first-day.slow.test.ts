@@ -376,6 +376,14 @@ it('holds an earlier urgent result with an initial when a namesake without a num
   expect(await deliver()).toEqual(['unknown-patient!']);
 });
 
+it('pages for a late result of a patient who was in care without a number', async () => {
+  const { card, patient } = await enrolAtPractice('Tove');
+  await desk.carePeriods.admit({ card, team: hospital.ward });
+  await deliver();
+  await hospital.consultant.carePeriods.end(patient, hospital.ward);
+  expect(await deliver(result(pid('Tove')))).toEqual(['not-in-care!']);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
