@@ -121,14 +121,23 @@ export class Census {
     const birthDate = textOf(sent['birthDate']);
     const isKnownValue = identifiersOf(sent).some(({ value }) => this.#byNumber.has(value));
     if (this.numbers.of(sent).length === 0 && (birthDate === undefined || isKnownValue)) return true;
-    if (birthDate === undefined) return false;
+    return this.lookalikes(sent).length > 0;
+  }
+
+  /** The patients who may be this person by their details. */
+  lookalikes(sent: JsonObject): string[] {
+    const birthDate = textOf(sent['birthDate']);
+    if (birthDate === undefined) return [];
     // If the patient has another number in the same system, a duplicate registration is assumed only if the
     // family name matches too.
     const sharesFamily = (person: JsonObject): boolean =>
       nameWords(person, 'family').some((word) => nameWords(sent, 'family').includes(word));
-    return (this.#byBirthDate.get(birthDate) ?? []).some(
-      ({ person }) => mayBeSame(sent, person) && (!this.numbers.differ(sent, person) || sharesFamily(person)),
-    );
+    return (this.#byBirthDate.get(birthDate) ?? [])
+      .filter(
+        ({ person }) =>
+          mayBeSame(sent, person) && (!this.numbers.differ(sent, person) || sharesFamily(person)),
+      )
+      .map(({ id }) => id);
   }
 }
 

@@ -130,8 +130,9 @@ export class QueuePage implements StaffPage {
   /** Read with the user's own access, so that each patient who is shown gets an audit line. */
   async #candidates(sent: JsonObject, request: FhirRequest): Promise<NonNullable<HeldDetail['candidates']>> {
     const found: JsonObject[] = [];
-    for (const holder of this.#feed.census.holders(sent))
-      found.push(...objectsOf(await this.#readPatient(holder, request)));
+    const { census } = this.#feed;
+    for (const id of new Set([...census.holders(sent), ...census.lookalikes(sent)]))
+      found.push(...objectsOf(await this.#readPatient(id, request)));
     // A looser match would disclose patients for whom the message cannot be filed anyway.
     const given = textOf([at(sent, 'name', 'given')].flat()[0])?.match(/\p{L}+/u)?.[0];
     const birthdate = textOf(sent['birthDate']);

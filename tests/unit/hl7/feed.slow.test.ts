@@ -222,6 +222,11 @@ it('shows the queue as plain text and only after sign-in, and accepts a discarde
   expect(await deliver(sent)).toEqual(['details-differ']);
 });
 
+it('offers the namesake of a message in another script', async () => {
+  expect(await deliver(adt(1, 'A01', pid('إيف', { 3: 'Q9^^^WEST', 7: '19900101' })))).toEqual(['no-number']);
+  expect(JSON.stringify(await command('show', '1'))).toContain(account('Eve'));
+});
+
 it('stores an allergy, and reactivates a withdrawn one only for a new reaction', async () => {
   const search = `AllergyIntolerance?patient=${account('Ben')}`;
   const send = async (at: number, reaction: string): Promise<number> => {
