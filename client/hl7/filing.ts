@@ -42,8 +42,8 @@ export const FEED_ACCESS = new AccessScopes('system/*.cruds', undefined, {
 
 /** A staff member's manual choice of patient. */
 export interface Decision {
-  /** Whether the message overrides the record where they conflict. */
-  readonly overrule: boolean;
+  /** The conflicts in which the message overrides the record, or true for all. */
+  readonly overrule: boolean | readonly string[];
 }
 
 /** One round of filing. It caches records, so create a new instance for each round. */

@@ -114,7 +114,7 @@ export class QueuePage implements StaffPage {
     const patient = form.get('patient')?.trim() ?? '';
     if (!isDiscard && (await this.#readPatient(patient, visit.request)) === undefined)
       return this.#notice(visit, 422, 'Nothing was filed: no patient in your care has this account number.');
-    const decision = { overrule: form.get('overrule') === 'true' };
+    const decision = { overrule: form.get('overrule') === 'true' || form.getAll('overrule') };
     const outcome = await (isDiscard
       ? this.#feed.discard(entry.id)
       : this.#feed.fileFor(entry.id, patient, decision));

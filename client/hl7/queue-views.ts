@@ -50,8 +50,8 @@ const backLink = ({ url }: StaffVisit): string => `<p>${link(url, 'Back to held 
 const person = ({ name, details }: PersonSummary): string =>
   `<strong><bdi>${escapeMarkup(name)}</bdi></strong>, ${escapeMarkup(details)}`;
 const time = (iso: string): string => `${iso.slice(0, 16).replace('T', ' ')} UTC`;
-const checkbox = (name: string, label: string): string =>
-  `<p><label><input type="checkbox" name="${name}" value="true" required> ${label}</label></p>`;
+const checkbox = (name: string, label: string, value = 'true'): string =>
+  `<p><label><input type="checkbox" name="${name}" value="${value}" required> ${label}</label></p>`;
 
 export const noticeHtml = (text: string, isDone: boolean, visit: StaffVisit): string =>
   `<p role="${isDone ? 'status' : 'alert'}">${escapeMarkup(text)}</p>${backLink(visit)}`;
@@ -89,8 +89,11 @@ export function detailHtml(detail: HeldDetail, visit: StaffVisit, wasRefused: bo
   const { candidates, results, segments } = detail;
   const form = (fields: string, button: string): string =>
     `<form method="post">${visit.csrfField}${fields}<button>${button}</button></form>`;
-  const label = OVERRULE_LABELS[detail.reason];
-  const overrule = label === undefined ? '' : checkbox('overrule', label);
+  // Overruling one conflict can reveal another, and the next attempt must confirm both.
+  const conflicts = [detail.reason, ...(visit.form?.getAll('overrule') ?? [])];
+  const overrule = Object.entries(OVERRULE_LABELS)
+    .map(([reason, label]) => (conflicts.includes(reason) ? checkbox('overrule', label, reason) : ''))
+    .join('');
   const choices = (candidates ?? []).map(
     (one) =>
       `<p><label><input type="radio" name="patient" value="${escapeMarkup(one.id)}" required> ${person(one)}</label></p>`,

@@ -4,7 +4,7 @@
  */
 import { DAY_MS } from '#base';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { Hl7Conflict, isEqual, keyOf, type ChartDraft } from './chart-draft.ts';
+import { Hl7Conflict, isEqual, keyOf, type ChartDraft, type IsConfirmed } from './chart-draft.ts';
 import { compact, derivedId, withNotes } from './datatypes.ts';
 import { IsolateFinder } from './isolates.ts';
 import type { PatientMessage } from './message.ts';
@@ -69,7 +69,7 @@ export class OrderMerge {
   readonly #draft: ChartDraft;
   readonly #order: Order;
   readonly #revision: Revision;
-  readonly #isConfirmed: boolean;
+  readonly #isConfirmed: IsConfirmed;
   readonly #sites: readonly string[];
   readonly #id: string;
   readonly #stored: Resource | undefined;
@@ -80,15 +80,11 @@ export class OrderMerge {
   /** The results in each of the report's originals, newest first. They are read on demand. */
   #sent: JsonObject[][] | undefined;
 
-  /**
-   * @param isConfirmed whether staff have confirmed that this message is the newer one, in case the
-   * timestamps are inconclusive
-   */
   constructor(
     draft: ChartDraft,
     order: Order,
     { sent, digest, orders }: PatientMessage,
-    isConfirmed: boolean,
+    isConfirmed: IsConfirmed,
   ) {
     this.#draft = draft;
     this.#order = order;
@@ -216,7 +212,7 @@ export class OrderMerge {
     if (same.length > 0) return same;
     if (revises) return reports;
     // This is either a second specimen, or a late message whose site has been corrected.
-    if (!this.#isConfirmed && reports.some((one) => this.#isOvertakenBy(one)))
+    if (!this.#isConfirmed('order-unclear') && reports.some((one) => this.#isOvertakenBy(one)))
       throw new Hl7Conflict('order-unclear');
     return [];
   }
@@ -338,7 +334,12 @@ export class OrderMerge {
   #withIsolate(id: string, result: Result, isolates: IsolateFinder): Result {
     const link = isolates.linkOf(result);
     const known = this.#draft.get(`Observation/${id}`)?.['derivedFrom'];
-    if (link === 'unclear' && known === undefined && !isWithdrawn(result.status) && !this.#isConfirmed)
+    if (
+      link === 'unclear' &&
+      known === undefined &&
+      !isWithdrawn(result.status) &&
+      !this.#isConfirmed('isolate-unclear')
+    )
       throw new Hl7Conflict('isolate-unclear');
     const derivedFrom = typeof link === 'object' ? [compact(link)] : known;
     return { ...result, elements: { ...result.elements, ...(derivedFrom !== undefined && { derivedFrom }) } };
@@ -386,7 +387,7 @@ export class OrderMerge {
     const isRepeat = stored !== undefined && hasSameValue(next, stored);
     if (verdict === 'unclear' && isRepeat && isWithdrawn(result.status) === isWithdrawn(stored['status']))
       return;
-    if (verdict === 'unclear' && !this.#isConfirmed) throw new Hl7Conflict('order-unclear');
+    if (verdict === 'unclear' && !this.#isConfirmed('order-unclear')) throw new Hl7Conflict('order-unclear');
     this.#entries.set(reference, resultEntry(id, revision, result));
     if (!result.isStatusOnly)
       this.#attachments = [
@@ -475,7 +476,8 @@ export class OrderMerge {
       resourceType: 'DiagnosticReport',
       id: this.#id,
       ...stored,
-      ...((verdict === 'newer' || (verdict === 'unclear' && (this.#isConfirmed || isRestored))) && {
+      ...((verdict === 'newer' ||
+        (verdict === 'unclear' && (this.#isConfirmed('order-unclear') || isRestored))) && {
         extension: revisionExtension(this.#revision),
         ...elements,
         conclusion: withEarlierNotes(

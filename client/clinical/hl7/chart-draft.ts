@@ -36,6 +36,9 @@ export class Hl7Conflict extends CodedError<keyof typeof CONFLICT_TEXTS> {
   }
 }
 
+/** Whether staff have confirmed that a message overrides the record despite this conflict. */
+export type IsConfirmed = (conflict: Hl7Conflict['code']) => boolean;
+
 /** One patient's resources by `Type/id`, with the changes of one message on top. */
 export class ChartDraft {
   /** The key of the Patient. */

@@ -5,7 +5,7 @@
  */
 import { findingOf, reportsGrowth, testNameOf } from '../laboratory/microbiology.ts';
 import { textOf, type JsonObject } from '../resource.ts';
-import { Hl7Conflict } from './chart-draft.ts';
+import { Hl7Conflict, type IsConfirmed } from './chart-draft.ts';
 import { ADDENDUM, type Order, type Result } from './orders.ts';
 import { compareRevisions, isWithdrawn, stageOf, type Revision } from './revision.ts';
 import { storedTest, timeOf, type StoredResult } from './stored-report.ts';
@@ -35,7 +35,7 @@ export interface ReportUpdate {
   /** The stored report's results that have not been withdrawn. */
   readonly standing: readonly StoredResult[];
   readonly storedStatus: unknown;
-  readonly isConfirmed: boolean;
+  readonly isConfirmed: IsConfirmed;
 }
 
 const plainTexts = new WeakMap<JsonObject, string>();
@@ -131,7 +131,11 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
     const texts = standing.filter((one) => one.test === test && one.kind === result.kind);
     const isCurrent = texts.every((one) => verdictOn(one) !== 'older');
     const excerpt = result.kind === 'text' && order.skipsLines ? excerptOf(result, texts) : undefined;
-    if (isCurrent && !isConfirmed && (excerpt === 'overlapping' || mayBeAddendum(result, texts)))
+    if (
+      isCurrent &&
+      !isConfirmed('text-unclear') &&
+      (excerpt === 'overlapping' || mayBeAddendum(result, texts))
+    )
       throw new Hl7Conflict('text-unclear');
     const sent: Finding = {
       ...result,
@@ -148,7 +152,7 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
       if (own === undefined && (isKnown || (verdict === 'older' && replaces(stored, sent, rules))))
         overtaken.add(result);
       else if (verdict !== 'older' && replaces(sent, stored, rules)) {
-        if (verdict === 'unclear' && !isConfirmed) throw new Hl7Conflict('order-unclear');
+        if (verdict === 'unclear' && !isConfirmed('order-unclear')) throw new Hl7Conflict('order-unclear');
         replaced.add(other);
       }
     }
@@ -158,7 +162,7 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
     unlisted.filter((one) => !replaced.has(one)),
     replaced,
   );
-  if (sections.length > 0 && !isConfirmed) throw new Hl7Conflict('text-unclear');
+  if (sections.length > 0 && !isConfirmed('text-unclear')) throw new Hl7Conflict('text-unclear');
   return { replaced: new Set([...replaced, ...sections]), overtaken };
 }
 

@@ -227,6 +227,23 @@ it('offers the namesake of a message in another script', async () => {
   expect(JSON.stringify(await command('show', '1'))).toContain(account('Eve'));
 });
 
+it('asks on the page about each conflict of a message', async () => {
+  const order = { 3: 'TWO' };
+  await deliver(
+    potassium(9, 'F', '4', order),
+    message(potassium(10, 'P', '5', { ...order, 22: '' }), segment('SPM', { 21: 'RH^Haemolysed' })),
+  );
+  const [page, headers] = [`${url}/staff/hl7/2`, { authorization: `Bearer ${TOKEN}` }];
+  let answer = await fetch(page, { headers });
+  for (const status of [409, 200]) {
+    const body = new URLSearchParams({ patient: account('Ann') });
+    for (const [, value = ''] of (await answer.text()).matchAll(/name="overrule" value="(.+?)"/g))
+      body.append('overrule', value);
+    answer = await fetch(page, { method: 'POST', headers, body });
+    expect(answer.status).toBe(status);
+  }
+});
+
 it('stores an allergy, and reactivates a withdrawn one only for a new reaction', async () => {
   const search = `AllergyIntolerance?patient=${account('Ben')}`;
   const send = async (at: number, reaction: string): Promise<number> => {
