@@ -105,7 +105,7 @@ export function detailHtml(detail: HeldDetail, visit: StaffVisit, wasRefused: bo
   const byAccount =
     '<p><label>Account number<br><input name="patient" size="40" autocomplete="off" required></label></p>';
   const filing = `<h2>File it in a record</h2>
-<p>Check the patient’s identity first. If the record lacks this patient number, filing adds it, and other messages with that number follow. So do others with the same new family name. An ADT message also updates the patient’s details.</p>
+<p>Check the patient’s identity first. If the record has no patient number from this system, filing adds this one, and other messages with that number follow. So do others with the same new family name. An ADT message also updates the patient’s details.</p>
 ${choices.length === 0 ? `<p>${nobody}</p>` : form(choices.join('') + overrule, 'File for this patient')}
 <br><details><summary>Enter an account number instead</summary>${form(byAccount + overrule, 'File for this account')}</details>`;
   const advice = `<h2>What to do</h2>
