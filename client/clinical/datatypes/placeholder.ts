@@ -3,3 +3,6 @@ const PLACEHOLDER =
 
 /** Whether a text is what a system writes where it has no name, such as "Unknown" or "Null". */
 export const isPlaceholder = (text: string): boolean => PLACEHOLDER.test(text);
+
+/** The label of a summary's reference whose target is missing or has no name. It names nothing. */
+export const NOT_IN_SUMMARY = 'not included in this summary';

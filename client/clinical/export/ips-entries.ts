@@ -1,4 +1,5 @@
 import { createRecordContext, resourceSubject, type RecordContext } from '../meaning/record-context.ts';
+import { NOT_IN_SUMMARY } from '../datatypes/placeholder.ts';
 import { resourceName } from '../meaning/element.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
 import { renderPhrase } from '../wording/phrase.ts';
@@ -98,7 +99,7 @@ export function selfContained(
       const [unsure = []] = context.doubtsAbout(withOrigin(reference, originOf(resource))).unsureTargets;
       const names = (target ? [target] : unsure).map(nameOf).filter(Boolean);
       const display = target || names.length === 0 ? names[0] : `unclear: ${names.join(' or ')}`;
-      return { display: display ?? 'not included in this summary', ...rest };
+      return { display: display ?? NOT_IN_SUMMARY, ...rest };
     });
     return { fullUrl, resource: closed };
   });

@@ -15,7 +15,7 @@ import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } f
 import type { RecordContext } from './record-context.ts';
 import { codedStatus, INTENT_LABELS, isDoNotPerform, statusRuleOf } from './status.ts';
 import { isEnteredInError } from '../identity/versions.ts';
-import { isPlaceholder } from '../datatypes/placeholder.ts';
+import { isPlaceholder, NOT_IN_SUMMARY } from '../datatypes/placeholder.ts';
 import { choiceText, fhirPeriodText, quantityText, ratioText } from '../datatypes/value.ts';
 
 /** The clinical time at its original precision; never the time at which the network recorded it. */
@@ -55,7 +55,7 @@ const STATED_TYPE =
 export function referenceText(reference: unknown, from: JsonObject, context: RecordContext): Phrase {
   const display = (isObject(reference) && nonEmptyText(reference['display'])) || '';
   const found = context.resolve(reference, from);
-  if (found === undefined) return display;
+  if (found === undefined) return display === NOT_IN_SUMMARY ? '' : display;
   const name = display === '' || isPlaceholder(display) ? resourceName(found, context) || display : display;
   const labels = stateLabels(found);
   return isEmptyPhrase(name) || labels.length === 0 ? name : [name, ' (', joinPhrases(labels), ')'];

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 import {
+  createRecordContext,
   encodeSummary,
+  ENGLISH_DISPLAY_MESSAGES,
+  resourceListLines,
   HEART_RATE,
   limitsResource,
   measure,
@@ -331,4 +334,32 @@ it('keeps the warnings of a section that is shortened', () => {
     },
   }));
   expect(JSON.stringify(summaryOf(medicines).entry[0])).toMatch(/more in the coded.*interactions are not/);
+});
+
+/** The lines of a summary's coded entries. */
+function readBack(...resources: Resource[]): string {
+  const urls = new Map(
+    summaryOf(resources)
+      .entry.slice(1)
+      .map(({ fullUrl, resource }) => [fullUrl, resource]),
+  );
+  const context = createRecordContext([...urls.values()], { nowMs: Date.UTC(2026, 10, 22), urls });
+  return resourceListLines(context, ENGLISH_DISPLAY_MESSAGES).join('\n');
+}
+
+const sodium = {
+  resourceType: 'Observation',
+  id: 'na',
+  status: 'final',
+  category: [{ coding: [{ code: 'laboratory' }] }],
+  code: { text: 'Sodium' },
+  valueQuantity: { value: 110, unit: 'mmol/L' },
+};
+
+it('reads no specimen or medicine into a reference that a summary lacks', () => {
+  expect(readBack({ ...sodium, specimen: { reference: 'Specimen/s' } })).toContain('critical');
+  const medicationReference = { reference: 'Medication/m' };
+  expect(
+    readBack({ resourceType: 'MedicationStatement', status: 'active', medicationReference }),
+  ).not.toContain('not included');
 });

@@ -32,7 +32,7 @@ import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } f
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { isDoNotPerform, NICTIZ_CYCLICAL_SCHEDULE } from '../../meaning/status.ts';
 import { plainText } from '../../datatypes/narrative.ts';
-import { isPlaceholder } from '../../datatypes/placeholder.ts';
+import { isPlaceholder, NOT_IN_SUMMARY } from '../../datatypes/placeholder.ts';
 import { isSaidIn, notSaidIn } from '../../datatypes/repetition.ts';
 import { quantityText, quantityUnitText, ratioText } from '../../datatypes/value.ts';
 import { drugStanding, prescriptionStanding } from '../../meaning/standing.ts';
@@ -139,11 +139,12 @@ function drugOf(resource: JsonObject, context: RecordContext): Product {
     medication['contained'] === undefined && textOf(at(reference, 'reference'))?.startsWith('#')
       ? resource
       : medication;
+  const label = at(reference, 'display');
   return productOf(
     code === undefined ? medication : { ...medication, code },
     from,
     context,
-    at(reference, 'display'),
+    label === NOT_IN_SUMMARY ? undefined : label,
   );
 }
 
