@@ -1,6 +1,7 @@
 import { createRecordContext, resourceSubject, type RecordContext } from '../meaning/record-context.ts';
 import { NOT_IN_SUMMARY } from '../datatypes/placeholder.ts';
-import { resourceName } from '../meaning/element.ts';
+import { referenceText, resourceName } from '../meaning/element.ts';
+import { standingOf } from '../meaning/standing.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
 import { renderPhrase } from '../wording/phrase.ts';
 import { authorshipOf, withAuthorship } from '../identity/authorship.ts';
@@ -96,6 +97,11 @@ export function selfContained(
       const entry = target && entryOf.get(target);
       if (entry && included.has(entry)) return { ...reference, reference: entry.fullUrl };
       const { reference: _, ...rest } = reference;
+      // The name alone would assert an entry that was refuted or made in error.
+      if (target && ['excluded', 'void'].includes(standingOf(target, context.nowMs))) {
+        const label = renderPhrase(referenceText(reference, resource, context), ENGLISH_DISPLAY_MESSAGES);
+        if (label !== '') return { ...rest, display: label };
+      }
       const [unsure = []] = context.doubtsAbout(withOrigin(reference, originOf(resource))).unsureTargets;
       const names = (target ? [target] : unsure).map(nameOf).filter(Boolean);
       const display = target || names.length === 0 ? names[0] : `unclear: ${names.join(' or ')}`;

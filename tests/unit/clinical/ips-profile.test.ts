@@ -363,3 +363,17 @@ it('reads no specimen or medicine into a reference that a summary lacks', () => 
     readBack({ resourceType: 'MedicationStatement', status: 'active', medicationReference }),
   ).not.toContain('not included');
 });
+
+it.each([undefined, 'Embolism'])(
+  'says that an entry outside the summary was refuted (label: %s)',
+  (display) => {
+    const verificationStatus = { coding: [{ code: 'refuted' }] };
+    const resultingCondition = [{ reference: 'Condition/c', ...(display && { display }) }];
+    expect(
+      readBack(
+        { resourceType: 'AdverseEvent', event: { text: 'Fall' }, resultingCondition },
+        { resourceType: 'Condition', id: 'c', code: { text: 'Embolism' }, verificationStatus },
+      ),
+    ).toContain('Embolism (refuted)');
+  },
+);
