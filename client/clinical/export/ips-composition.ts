@@ -13,6 +13,7 @@ import { parentsOf } from '../meaning/result-parents.ts';
 import { keyInformationSectionFor } from '../meaning/sections.ts';
 import { specimenDetails } from '../meaning/specimen.ts';
 import { isolateOf, testIdentity } from '../meaning/test-identity.ts';
+import { effectiveOf } from '../measurement/interpret.ts';
 import { objectsOf, type Resource } from '../resource.ts';
 import { escapeMarkup } from '../escape-markup.ts';
 import type { Authored } from '../fhir/encode-resource.ts';
@@ -135,12 +136,12 @@ function sectionOf(section: SummarySection, all: readonly SummaryEntry[]) {
   };
 }
 
-/** The reports, panels and isolate without which a result could be read as that of another specimen or organism. */
+/** The reports, panels and isolate without which a result could be read as that of another day, specimen or organism. */
 function surroundingsOf(result: Resource, context: RecordContext): Resource[] {
   // The emergency summary must hold no more than the key information.
   if (result.resourceType !== 'Observation' || keyInformationSectionFor(result)) return [];
   const details = [...testIdentity(result, result, context).qualifiers, ...specimenDetails(result, context)];
-  if (details.length === 0) return [];
+  if (details.length === 0 && effectiveOf(result) !== undefined) return [];
   const around = [...parentsOf(result, context), ...objectsOf(isolateOf(result, context))];
   return around.filter((one) => !context.isSuperseded(one)) as Resource[];
 }

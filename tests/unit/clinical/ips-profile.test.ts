@@ -377,3 +377,14 @@ it.each([undefined, 'Embolism'])(
     ).toContain('Embolism (refuted)');
   },
 );
+
+it('keeps the report that gives a result its date', () => {
+  const report = { resourceType: 'DiagnosticReport', status: 'final', code: { text: 'Chemistry' } };
+  expect(
+    readBack(
+      sodium,
+      { ...report, id: 'a', effectiveDateTime: '2019-01-01', result: [{ reference: 'Observation/na' }] },
+      { ...report, id: 'b', effectiveDateTime: '2026-01-01', conclusion: 'Normal' },
+    ),
+  ).toContain('01-Jan-2019');
+});
