@@ -40,6 +40,8 @@ export function encodeSummary(
   const anyRecord = entries.map(({ resource }) => originOf(resource).record).find(Boolean);
   // The narrative repeats the entries, so it is withheld if any of them is.
   const hasWithheld = init.entries.some(({ resource }) => restricts(describe?.(resource).restriction));
+  // `R` would make an import withhold every entry, so the document states no level.
+  if (hasWithheld) delete composition.confidentiality;
   const descriptions: EntryDescription[] = [
     hasWithheld ? { restriction: 'other' } : {},
     ...entries.map(({ resource }) => (describe ?? describeByOrigin)(resource)),

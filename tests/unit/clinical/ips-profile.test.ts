@@ -388,3 +388,21 @@ it('keeps the report that gives a result its date', () => {
     ),
   ).toContain('01-Jan-2019');
 });
+
+it('states normal confidentiality only if nothing is withheld', () => {
+  const url = (): string => `urn:uuid:${crypto.randomUUID()}`;
+  const patient = { fullUrl: url(), resource: { resourceType: 'Patient' } };
+  const init = {
+    documentId: url(),
+    compositionId: url(),
+    author: patient.fullUrl,
+    patient,
+    timeMs: 0,
+    entries: [{ fullUrl: url(), resource: sodium }],
+  };
+  const summaries = [encodeSummary(init), encodeSummary(init, () => ({ restriction: 'other' }))];
+  expect(summaries.map((one) => new TextDecoder().decode(one).includes('"confidentiality"'))).toEqual([
+    true,
+    false,
+  ]);
+});
