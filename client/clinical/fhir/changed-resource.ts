@@ -3,6 +3,7 @@
  * or allergy is resolved or refuted.
  */
 import { hasPassed, isAhead } from '../datatypes/clock.ts';
+import { withoutConceptExtensions } from '../datatypes/codeable-concept.ts';
 import { durationMs } from '../datatypes/duration.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import {
@@ -11,6 +12,7 @@ import {
   isRenderedDosage,
   type ClinicalChange,
 } from '../identity/clinical-change.ts';
+import { CERTAINTY_URL } from '../meaning/standing.ts';
 import { BEFORE_CHANGE, withoutNarrative } from './outdated-narrative.ts';
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem/';
@@ -49,6 +51,7 @@ function changedMembers(before: Resource, { action, date, reason, dose }: Clinic
     };
   if (action === 'refute')
     return {
+      code: withoutConceptExtensions(before['code'], CERTAINTY_URL),
       verificationStatus: coded(verification, 'refuted'),
       clinicalStatus: coded(clinical, 'inactive'),
     };

@@ -1,9 +1,14 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { dayOn } from '../datatypes/clock.ts';
+import {
+  conceptExtensions,
+  LATERALITY_URL,
+  withoutConceptExtensions,
+} from '../datatypes/codeable-concept.ts';
 import { dosageText } from '../datatypes/dosage.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { COURSE_END_URL, isRenderedDosage } from '../identity/clinical-change.ts';
-import { allergyStanding, conditionStanding } from '../meaning/standing.ts';
+import { allergyStanding, CERTAINTY_URL, conditionStanding } from '../meaning/standing.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
 import { renderPhraseInline } from '../wording/phrase.ts';
 import { personReference } from './consent.ts';
@@ -87,7 +92,7 @@ export function keyInformationResource(
   const extension = hasNewEnd ? withCourseEnd(extensions, end) : extensions;
   const changes: JsonObject = {
     ...(before === undefined ? firstWords(entry, by) : { meta: updated(before, by) }),
-    ...(isChanged('name', 'isNone') ? named(entry) : {}),
+    ...(isChanged('name', 'isNone') ? named(entry, before) : {}),
     ...(isChanged('isOver') ? stated(entry, before) : {}),
     ...(isChanged('since') || hasNewEnd || isResumed ? begun({ ...entry, since }, end) : {}),
     extension: extension.length === 0 ? undefined : extension,
@@ -98,8 +103,15 @@ export function keyInformationResource(
   return pruned({
     ...after,
     ...((hasNewEnd || isResumed) && withoutLastEnd(after)),
+    ...(was?.isOver && !entry.isOver && withoutExclusion(entry, after)),
     ...(was && isChanged('name') && withoutSubstance(after, was.name)),
   }) as Resource;
+}
+
+/** Removes an extension that still rules out a reopened entry. */
+function withoutExclusion({ kind }: KeyInformationEntry, finding: JsonObject): JsonObject {
+  if (kind === 'drug' || findingStanding(kind, finding) !== 'excluded') return {};
+  return { code: withoutConceptExtensions(finding['code'], CERTAINTY_URL) };
 }
 
 /** Removes a corrected allergen from the reactions that repeat it. */
@@ -153,8 +165,11 @@ function firstWords(
   };
 }
 
-function named({ kind, name, isNone }: KeyInformationEntry): JsonObject {
-  const concept = isNone ? { coding: [{ system: IPS, ...NONE[kind] }] } : { text: name.trim() };
+function named({ kind, name, isNone }: KeyInformationEntry, before: JsonObject = {}): JsonObject {
+  const extension = [CERTAINTY_URL, LATERALITY_URL].flatMap((url) => conceptExtensions(before['code'], url));
+  const concept = isNone
+    ? { coding: [{ system: IPS, ...NONE[kind] }] }
+    : { text: name.trim(), ...(extension.length > 0 && { extension }) };
   return kind === 'drug'
     ? { medicationCodeableConcept: concept, medicationReference: undefined }
     : { code: concept };

@@ -75,9 +75,10 @@ const CONDITION_VERIFICATIONS = ['confirmed', 'unconfirmed', 'provisional', 'dif
 
 /** The certainty letters of German diagnoses. A means that the coded diagnosis was ruled out. */
 const LETTERS: Readonly<Record<string, string>> = { A: 'refuted', V: 'provisional', Z: 'after' };
+export const CERTAINTY_URL = /diagnosesicherheit/i;
 
 const letterOf = (condition: JsonObject): string => {
-  const [extension] = conceptExtensions(condition['code'], /diagnosesicherheit/i);
+  const [extension] = conceptExtensions(condition['code'], CERTAINTY_URL);
   return LETTERS[firstConceptCode(extension?.['valueCoding'] ?? extension?.['valueCode'])] ?? '';
 };
 

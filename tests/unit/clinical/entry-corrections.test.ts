@@ -180,3 +180,21 @@ it.each([
   const line = lineOf(changedResource(before, { action: 'dose', date: now, dose: '5 mg' }, now));
   expect(line.includes('for 7 days')).toBe(isKept);
 });
+
+it('keeps the certainty and side of a German diagnosis until they are changed', () => {
+  const letter = (name: string, code: string) => ({
+    url: `http://fhir.de/StructureDefinition/${name}`,
+    valueCoding: { code },
+  });
+  const diagnosis = (certainty: string): Resource => {
+    const extension = [letter('icd-10-gm-diagnosesicherheit', certainty), letter('seitenlokalisation', 'L')];
+    return { ...condition, code: { text: 'TVT', coding: [{ code: 'I80.28', extension }] } };
+  };
+  expect(corrected(diagnosis('A'), { name: 'Thrombosis' })).toBe('Ruled out: Thrombosis (left, refuted)');
+  expect(corrected(diagnosis('V'), { name: 'Thrombosis' })).toMatch(/^Suspected/);
+  expect(corrected(diagnosis('A'), { isOver: false })).toBe('TVT (left)');
+  expect(corrected(diagnosis('A'), { name: 'Thrombosis', isOver: false })).toBe('Thrombosis (left)');
+  expect(
+    lineOf(changedResource(diagnosis('V'), { action: 'refute', date: '2026-06-10' }, now)),
+  ).not.toContain('Suspected');
+});
