@@ -8,7 +8,13 @@ import {
 import { dosageText } from '../datatypes/dosage.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { COURSE_END_URL, isRenderedDosage } from '../identity/clinical-change.ts';
-import { allergyStanding, CERTAINTY_URL, conditionStanding } from '../meaning/standing.ts';
+import {
+  allergyStanding,
+  CERTAINTY_URL,
+  conditionStanding,
+  exposurePart,
+  isExposureRisk,
+} from '../meaning/standing.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
 import { renderPhraseInline } from '../wording/phrase.ts';
 import { personReference } from './consent.ts';
@@ -111,7 +117,12 @@ export function keyInformationResource(
 /** Removes an extension that still rules out a reopened entry. */
 function withoutExclusion({ kind }: KeyInformationEntry, finding: JsonObject): JsonObject {
   if (kind === 'drug' || findingStanding(kind, finding) !== 'excluded') return {};
-  return { code: withoutConceptExtensions(finding['code'], CERTAINTY_URL) };
+  if (kind === 'condition') return { code: withoutConceptExtensions(finding['code'], CERTAINTY_URL) };
+  const others = objectsOf(finding['extension']).filter((one) => !isExposureRisk(one));
+  return {
+    code: finding['code'] ?? exposurePart(finding, 'substance'),
+    extension: others.length === 0 ? undefined : others,
+  };
 }
 
 /** Removes a corrected allergen from the reactions that repeat it. */
@@ -245,7 +256,7 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
   return {
     kind,
     name:
-      nameIn(concept ?? reaction?.['substance']) ||
+      nameIn(concept ?? exposurePart(resource, 'substance') ?? reaction?.['substance']) ||
       (textOf(at(resource, 'medicationReference', 'display')) ?? ''),
     detail: kind === 'drug' ? formDosage(dosage) : manifestations.join(', '),
     severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',

@@ -45,10 +45,13 @@ export function standingOf(resource: Resource, nowMs: number): DisplayStatus {
   }
 }
 
+export const isExposureRisk = ({ url }: JsonObject): boolean =>
+  textOf(url)?.endsWith('/allergyintolerance-substanceExposureRisk') === true;
+
 /** A part of HL7's `substanceExposureRisk` extension, which replaces the code. */
 export const exposurePart = (allergy: JsonObject, part: 'substance' | 'exposureRisk'): unknown =>
   objectsOf(allergy['extension'])
-    .filter(({ url }) => textOf(url)?.endsWith('/allergyintolerance-substanceExposureRisk'))
+    .filter(isExposureRisk)
     .flatMap(({ extension }) => objectsOf(extension))
     .find(({ url }) => url === part)?.['valueCodeableConcept'];
 

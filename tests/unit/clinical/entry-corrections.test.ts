@@ -198,3 +198,14 @@ it('keeps the certainty and side of a German diagnosis until they are changed', 
     lineOf(changedResource(diagnosis('V'), { action: 'refute', date: '2026-06-10' }, now)),
   ).not.toContain('Suspected');
 });
+
+it('reopens an allergy that is stated as an exposure without risk', () => {
+  const url = 'http://hl7.org/fhir/StructureDefinition/allergyintolerance-substanceExposureRisk';
+  const extension = [
+    { url: 'substance', valueCodeableConcept: { text: 'Latex' } },
+    { url: 'exposureRisk', valueCodeableConcept: { coding: [{ code: 'no-known-reaction-risk' }] } },
+  ];
+  const before = { resourceType: 'AllergyIntolerance', extension: [{ url, extension }] };
+  expect(corrected(before, { isOver: false })).toBe('Allergy: Latex');
+  expect(toKeyInformationEntry(before)?.name).toBe('Latex');
+});
