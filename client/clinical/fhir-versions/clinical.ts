@@ -139,6 +139,8 @@ const siteLabel: Conversion = (value, { resourceType, bodySite }) => {
   return { bodySite: resourceType === 'Observation' ? sites[0] : sites };
 };
 
+const RANGES: Conversions = { referenceRange: each({ meaning: 'type' }) };
+
 const agent = (member: string): Conversion => eachWith((one) => objectsOf(one[member])[0] ?? one);
 
 export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
@@ -177,7 +179,17 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     comments: asNote,
     related,
     bodyStructure: siteLabel,
-    referenceRange: each({ meaning: 'type' }),
+    ...RANGES,
+    component: each(RANGES),
+  },
+  Specimen: {
+    collection: (value) => {
+      const { comment, ...collection } = objectsOf(value)[0] ?? {};
+      return comment === undefined ? undefined : { collection, ...asNote(comment) };
+    },
+  },
+  ImagingStudy: {
+    procedure: (value) => (conceptsOf(value).length === 0 ? undefined : { procedureCode: conceptsOf(value) }),
   },
   DiagnosticReport: { codedDiagnosis: 'conclusionCode', performer: agent('actor') },
   Procedure: {
