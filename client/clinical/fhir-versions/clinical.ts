@@ -126,6 +126,11 @@ const CONCEPT = eachWith((one) =>
   'concept' in one || isObject(one['reference']) ? (conceptsOf(one)[0] ?? {}) : one,
 );
 
+/** A reference without a label stays, because only the display can resolve it. */
+const MANIFESTATION = eachWith((one) =>
+  'concept' in one || isObject(one['reference']) ? (conceptsOf(one)[0] ?? one) : one,
+);
+
 /** A further item of a DSTU2 order. Its site goes into its name, because the order's site is that of the first item. */
 const itemDetail = ({ code, bodySite }: JsonObject): JsonObject[] =>
   objectsOf(code).map((one) =>
@@ -154,7 +159,7 @@ export const CLINICAL_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     lastOccurence: 'lastOccurrence',
     assertedDate: 'recordedDate',
     reporter: 'asserter',
-    reaction: each({ manifestation: CONCEPT, certainty: (code) => asNote(textOf(code) ?? []) }),
+    reaction: each({ manifestation: MANIFESTATION, certainty: (code) => asNote(textOf(code) ?? []) }),
   },
   Condition: {
     patient: 'subject',

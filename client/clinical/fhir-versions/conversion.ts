@@ -1,4 +1,5 @@
 /** The building blocks of the tables that convert elements of other FHIR versions to R4. */
+import { NOT_IN_SUMMARY } from '../datatypes/placeholder.ts';
 import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 
 /** Returns the R4 members that replace one member, or undefined to leave it as it is. */
@@ -124,7 +125,9 @@ export const conceptsOf = (value: unknown): JsonObject[] => {
   const { concepts, references } = splitCodeableReference(value);
   return [
     ...concepts,
-    ...references.flatMap(({ display }) => (display === undefined ? [] : { text: display })),
+    ...references.flatMap(({ display }) =>
+      display === undefined || display === NOT_IN_SUMMARY ? [] : { text: display },
+    ),
   ];
 };
 

@@ -8,7 +8,8 @@ import {
 } from '../../datatypes/codeable-concept.ts';
 import { absenceStatement } from '../../meaning/absence.ts';
 import { asOnset, asRecordedDate } from './condition.ts';
-import { displayTimeAt } from '../../meaning/element.ts';
+import { displayTimeAt, phrasesAt } from '../../meaning/element.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { plainText } from '../../datatypes/narrative.ts';
 import { isPlaceholder } from '../../datatypes/placeholder.ts';
@@ -23,7 +24,7 @@ const severityOf = (reaction: JsonObject): number => SEVERITY.indexOf(firstConce
 const DEADLY = /anaphyla|shock|schock|\bchoc\b|angio.?(o?)edem|quincke|stevens|lyell|epidermal necrolysis/i;
 
 /** The reactions, most severe first, in case the reader sees only the first. */
-export function allergyReactions(allergy: JsonObject, language: string): Phrase[] {
+export function allergyReactions(allergy: JsonObject, language: string, context?: RecordContext): Phrase[] {
   const reactions = objectsOf(allergy['reaction']);
   const substances = reactions.map(({ substance }) => conceptName(substance, language));
   const hasSeveral = notSaidIn('', substances).length > 1;
@@ -31,7 +32,10 @@ export function allergyReactions(allergy: JsonObject, language: string): Phrase[
     .map((reaction, i) => {
       const severity = severityOf(reaction);
       const description = plainText(reaction['description']);
-      const signs = conceptNames(reaction['manifestation'], language);
+      const signs = [
+        ...conceptNames(reaction['manifestation'], language),
+        ...(context ? phrasesAt(reaction, 'manifestation.reference', context, allergy) : []),
+      ];
       // If the codes have no display names, prefer the free text beside them.
       const names = signs.every((sign) => isBareCode(sign, reaction))
         ? joinPhrases([description, ...signs])
@@ -88,7 +92,8 @@ export function allergySubstance(allergy: JsonObject, language: string): Phrase 
     : joinPhrases([name, substances], ': ');
 }
 
-export const allergyRule: DisplayRule = (allergy, { language }) => {
+export const allergyRule: DisplayRule = (allergy, context) => {
+  const { language } = context;
   const absence = absenceStatement(allergy);
   const recorded = asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language));
   const { standing, verification, course, ending } = allergyStanding(allergy, language);
@@ -104,7 +109,7 @@ export const allergyRule: DisplayRule = (allergy, { language }) => {
       time: recorded,
     };
   const substance = allergySubstance(allergy, language);
-  const reactions = joinPhrases(allergyReactions(allergy, language), '; ');
+  const reactions = joinPhrases(allergyReactions(allergy, language, context), '; ');
   const onset = displayTimeAt(allergy, ['onset'], language);
   const lastTime = displayTimeAt(allergy, ['lastOccurrence'], language);
   return {

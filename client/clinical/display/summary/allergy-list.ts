@@ -87,7 +87,7 @@ export function shortAllergyPhrase(main: Item, context: RecordContext): Phrase {
     disputed,
   ]);
   const reactions = distinctPhrases(
-    current.map(({ resource }) => allergyReactions(resource, context.language)[0] ?? ''),
+    current.map(({ resource }) => allergyReactions(resource, context.language, context)[0] ?? ''),
   );
   const aside = joinPhrases([risk, joinPhrases(reactions, '; ')], ': ');
   const isUnnamed = comparable(name) === comparable(keyedPhrase('unnamed'));
