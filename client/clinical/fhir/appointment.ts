@@ -1,4 +1,5 @@
 import { MINUTE_MS } from '#base';
+import { conceptsOf, labelOf } from '../fhir-versions/conversion.ts';
 import { at, numberOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { BEFORE_CHANGE, unsaidNarrative } from './outdated-narrative.ts';
 
@@ -110,7 +111,8 @@ export function toAppointmentEntry(resource: Resource): AppointmentEntry | undef
   const participants = objectsOf(resource['participant']);
   const nameOf = (types: readonly string[]): string =>
     textOf(at(participants.find((one) => types.includes(actorTypeOf(one)))?.['actor'], 'display')) ?? '';
-  const [service] = objectsOf(resource['serviceType']);
+  const [service] = conceptsOf(resource['serviceType'] ?? resource['type']);
+  const instructions = conceptsOf(resource['patientInstruction']).flatMap((one) => labelOf(one) ?? []);
   return {
     what:
       textOf(resource['description']) ??
@@ -121,6 +123,6 @@ export function toAppointmentEntry(resource: Resource): AppointmentEntry | undef
     minutes: minutes > 0 ? minutes : (numberOf(resource['minutesDuration']) ?? MINUTES_USUAL),
     who: nameOf(PEOPLE),
     place: nameOf(PLACES),
-    note: textOf(resource['patientInstruction']) ?? '',
+    note: textOf(resource['patientInstruction']) ?? instructions.join('; '),
   };
 }

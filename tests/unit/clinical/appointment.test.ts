@@ -72,3 +72,13 @@ it('reads a length without an end, and a versioned reference', () => {
   const read = toAppointmentEntry({ resourceType: 'Appointment', minutesDuration: 90, participant });
   expect(read).toMatchObject({ minutes: 90, who: 'Dr Berg' });
 });
+
+it('shows the service and instructions of an R5 appointment in the form', () => {
+  const concepts = (...texts: string[]) => texts.map((text) => ({ concept: { text } }));
+  const stored = {
+    resourceType: 'Appointment',
+    serviceType: concepts('Colonoscopy'),
+    patientInstruction: concepts('Fast', 'Do not drive'),
+  };
+  expect(toAppointmentEntry(stored)).toMatchObject({ what: 'Colonoscopy', note: 'Fast; Do not drive' });
+});
