@@ -13,9 +13,13 @@ import {
   type Entry,
   type Listing,
 } from './entry.ts';
-import { DIRECTIVE_NAME, mentionsResuscitation } from '../../meaning/directive.ts';
+import { DIRECTIVE_NAME, isCoded, mentionsResuscitation } from '../../meaning/directive.ts';
 import { isRedCellAntibody, namesRedCellAntibody } from '../../meaning/red-cell-antibody.ts';
-import { PREGNANCY_MS, type KeyInformationSectionId } from '../../meaning/sections.ts';
+import {
+  keyInformationSectionFor,
+  PREGNANCY_MS,
+  type KeyInformationSectionId,
+} from '../../meaning/sections.ts';
 import type { ResourceDisplay } from '../types.ts';
 
 /** Sections whose undated entries could be mistaken for recent ones. */
@@ -66,6 +70,8 @@ export function buildFindingList(
   return { items, omitted };
 }
 
+/** LOINC codes that do not say what a directive is about. */
+const ANY_DIRECTIVE = ['42348-3', '75320-2', '93037-0', '100824-2'];
 const NO_ANSWER =
   /\bunknown\b|^(not (yet )?(asked|known|discussed|assessed|recorded|documented|on file)|unable to|no information)/;
 
@@ -78,9 +84,16 @@ function replaces({ resource, display }: Entry, earlier: Entry): boolean {
   );
   if (isNull || NO_ANSWER.test(comparable(display.value))) return false;
   // One name such as "Advance directive" covers a proxy, a living will and each refusal.
+  const { resourceType, code } = resource;
+  const isGeneral =
+    DIRECTIVE_NAME.test(comparable(display.statement)) ||
+    isCoded(code, ANY_DIRECTIVE) ||
+    keyInformationSectionFor({ resourceType, code }) === undefined;
   return (
-    !DIRECTIVE_NAME.test(comparable(display.statement)) ||
-    [resource, earlier.resource].every(mentionsResuscitation)
+    !isGeneral ||
+    [resource, earlier.resource].every((one) =>
+      mentionsResuscitation({ ...one, note: undefined, text: undefined }),
+    )
   );
 }
 
