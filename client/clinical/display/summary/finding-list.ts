@@ -1,6 +1,7 @@
 /** The lines of the sections that list entries one by one: directives, conditions, blood groups, procedures and so on. */
 import { yieldsTo } from '../../identity/authorship.ts';
-import { codingsOf } from '../../resource.ts';
+import { hasPassed, isAhead } from '../../datatypes/clock.ts';
+import { at, codingsOf, textOf } from '../../resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import {
   comparable,
@@ -54,7 +55,12 @@ export function buildFindingList(
     if (resource.resourceType === 'Observation' && section !== 'blood-group' && timeMs !== undefined) {
       const name = comparable([display.statement, display.qualifiers]);
       const others = newer.get(name) ?? [];
-      if (others.some((one) => timeMs < (entryTimeMs(one) ?? timeMs) && replaces(one, entry)))
+      if (
+        others.some(
+          (one) =>
+            timeMs < (entryTimeMs(one) ?? timeMs) && outlasts(one, entry, nowMs) && replaces(one, entry),
+        )
+      )
         return [omit(entry, 'earlier')];
       newer.set(name, [...others, entry]);
     }
@@ -68,6 +74,13 @@ export function buildFindingList(
     return { ...main, entries: isRepeatable ? [main] : same, text: findingPhrase(main, section) };
   });
   return { items, omitted };
+}
+
+/** False for a status that has not begun, or that only interrupted the earlier one, as for an operation. */
+function outlasts(later: Entry, earlier: Entry, nowMs: number): boolean {
+  const isOver = ({ resource }: Entry): boolean =>
+    hasPassed(textOf(at(resource, 'effectivePeriod', 'end')), { nowMs });
+  return !isAhead(later.display.time?.start ?? undefined, { nowMs }) && (!isOver(later) || isOver(earlier));
 }
 
 /** LOINC codes that do not say what a directive is about. */
