@@ -1,6 +1,7 @@
 /** The lines of the sections that list entries one by one: directives, conditions, blood groups, procedures and so on. */
 import { yieldsTo } from '../../identity/authorship.ts';
 import { hasPassed, isAhead } from '../../datatypes/clock.ts';
+import { fhirDateEndMs } from '../../datatypes/date.ts';
 import { at, codingsOf, textOf } from '../../resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import {
@@ -42,7 +43,8 @@ export function buildFindingList(
   const shown: Entry[] = [];
   const omitted = sorted.flatMap((entry) => {
     const { resource, display } = entry;
-    const timeMs = entryTimeMs(entry);
+    // The last moment that the entry's date can mean.
+    const timeMs = fhirDateEndMs(display.time?.start ?? display.time?.end ?? '');
     // A planned or proposed directive is still listed, with a label that shows its status.
     const isWish = section === 'directives' && ['planned', 'proposed'].includes(display.standing);
     if (display.standing !== 'current' && !isWish) return [omit(entry)];
