@@ -160,15 +160,17 @@ function sectionFor(
   );
 }
 
-const sectionOfPart = (
-  { code, title }: JsonObject,
-  parent: JsonObject = {},
-): KeyInformationSectionId | undefined =>
+/** The title of a List or a section, or else the name of its local code. */
+function headingOf({ code, title }: JsonObject): string | undefined {
+  const name = conceptCodes(code).some((one) => LOINC_CODE.test(one)) ? '' : conceptName(code, 'en');
+  return textOf(title) ?? (typeof name === 'string' && name !== '' ? name : undefined);
+}
+
+const sectionOfPart = (part: JsonObject, parent: JsonObject = {}): KeyInformationSectionId | undefined =>
   sectionFor(
-    conceptCodes(code),
-    textOf(title),
-    !('resourceType' in parent) &&
-      qualifiesSubsections(conceptCodes(parent['code']), textOf(parent['title'])),
+    conceptCodes(part['code']),
+    headingOf(part),
+    !('resourceType' in parent) && qualifiesSubsections(conceptCodes(parent['code']), headingOf(parent)),
   );
 
 const sectionOfCda = ({ code, title, parents = [] }: CdaSection): KeyInformationSectionId | undefined =>
@@ -304,13 +306,13 @@ export const cdasOf = (document: Resource, context: RecordContext): CdaNarrative
 /** The content of a List: its empty reason, and any entries that are missing from the record. */
 function listSections(list: Resource, context: RecordContext): DocumentSection[] {
   const section = sectionOfPart(list);
-  if (section === undefined) return [];
-  if (objectsOf(list['entry']).length === 0 && !isMedicationConfirmation(list)) {
+  if (section === undefined || isMedicationConfirmation(list)) return [];
+  if (objectsOf(list['entry']).length === 0) {
     // A generated text only repeats the empty reason.
     const isRepeat = list['emptyReason'] !== undefined && at(list, 'text', 'status') === 'generated';
     const notes = isNilKnown(list) ? objectsOf(list['note']).flatMap(({ text }) => textOf(text) ?? []) : [];
     const parts = sectionContent(isRepeat ? { ...list, text: undefined } : list, section, list, context);
-    const title = textOf(list['title']);
+    const title = headingOf(list);
     return [...parts, ...quoted(section, notes.join(ROW_BREAK), { title, kind: 'note' })];
   }
   const absence = isNilKnown(list) ? noneKnownIn(section) : undefined;
@@ -322,7 +324,7 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
       return name && label ? `${name} (${label})` : name;
     });
   return [
-    ...(absence === undefined ? [] : [underTitle(absence, textOf(list['title']))]),
+    ...(absence === undefined ? [] : [underTitle(absence, headingOf(list))]),
     ...listedEntries(
       section,
       objectsOf(list['entry']).map(({ item, deleted }) => (deleted === true ? undefined : item)),
@@ -348,7 +350,7 @@ const listedEntries = (
     const resource = context.resolve(reference, holder);
     if (resource === undefined || resource.resourceType === 'List') return [];
     const isInside = textOf(at(reference, 'reference'))?.startsWith('#') === true;
-    const title = textOf(holder['title']);
+    const title = headingOf(holder);
     return isInside || keyInformationSectionFor(resource) === undefined
       ? { kind: 'listed' as const, section, resource, ...(holder.resourceType === 'List' && { title }) }
       : [];
@@ -426,12 +428,10 @@ function compositionSections(
   if (depth > SECTION_DEPTH_MAX) return [];
   return objectsOf(parent['section']).flatMap((own): DocumentSection[] => {
     const section = sectionOfPart(own, parent) ?? inherited;
-    const above = textOf(parent['title']);
+    const above = headingOf(parent);
     const isNarrowed = inherited !== undefined && section === inherited && isNarrowTitle(above, inherited);
     const part =
-      isNarrowed || isOfPerson
-        ? { ...own, title: [above, textOf(own['title'])].filter(Boolean).join(', ') }
-        : own;
+      isNarrowed || isOfPerson ? { ...own, title: [above, headingOf(own)].filter(Boolean).join(', ') } : own;
     const heading =
       section === undefined && at(part, 'code', 'coding') !== undefined ? textOf(part['title']) : '';
     const notes = [...divOf(part).matchAll(SUMMARY_NOTE)].map(([, kind, text = '']): DocumentSection => {
@@ -442,7 +442,7 @@ function compositionSections(
         text: [heading, lines.join('\n')].filter(Boolean).join(': '),
       };
     });
-    const isNamed = isOfPerson || namesPerson(conceptCodes(own['code']), textOf(own['title']));
+    const isNamed = isOfPerson || namesPerson(conceptCodes(own['code']), headingOf(own));
     const parts = [
       ...(section === undefined ? [] : sectionContent(part, section, composition, context)),
       ...notes,
@@ -473,7 +473,7 @@ function sectionContent(
   composition: Resource,
   context: RecordContext,
 ): DocumentSection[] {
-  const title = textOf(part['title']);
+  const title = headingOf(part);
   const div = divOf(part).replaceAll(SUMMARY_NOTE, '');
   const references = objectsOf(part['entry']);
   const entries = references.flatMap((entry) => context.resolve(entry, composition) ?? []);
