@@ -307,12 +307,12 @@ export const cdasOf = (document: Resource, context: RecordContext): CdaNarrative
 function listSections(list: Resource, context: RecordContext): DocumentSection[] {
   const section = sectionOfPart(list);
   if (section === undefined || isMedicationConfirmation(list)) return [];
+  const title = headingOf(list);
   if (objectsOf(list['entry']).length === 0) {
     // A generated text only repeats the empty reason.
     const isRepeat = list['emptyReason'] !== undefined && at(list, 'text', 'status') === 'generated';
     const notes = isNilKnown(list) ? objectsOf(list['note']).flatMap(({ text }) => textOf(text) ?? []) : [];
     const parts = sectionContent(isRepeat ? { ...list, text: undefined } : list, section, list, context);
-    const title = headingOf(list);
     return [...parts, ...quoted(section, notes.join(ROW_BREAK), { title, kind: 'note' })];
   }
   const absence = isNilKnown(list) ? noneKnownIn(section) : undefined;
@@ -324,14 +324,14 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
       return name && label ? `${name} (${label})` : name;
     });
   return [
-    ...(absence === undefined ? [] : [underTitle(absence, headingOf(list))]),
+    ...(absence === undefined ? [] : [underTitle(absence, title)]),
     ...listedEntries(
       section,
       objectsOf(list['entry']).map(({ item, deleted }) => (deleted === true ? undefined : item)),
       list,
       context,
     ),
-    ...quoted(section, missing.filter((name) => name !== undefined).join(ROW_BREAK)),
+    ...quoted(section, missing.filter((name) => name !== undefined).join(ROW_BREAK), { title }),
     ...(missing.includes(undefined) ? [{ kind: 'unreadable' as const, section }] : []),
   ];
 }
