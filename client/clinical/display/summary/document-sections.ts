@@ -303,17 +303,21 @@ export const cdasOf = (document: Resource, context: RecordContext): CdaNarrative
     .map((one) => (one['data'] === undefined ? context.resolve(one['url'], document) : one))
     .flatMap((file) => (file === undefined ? [] : (readCda(file) ?? [])));
 
-/** The content of a List: its empty reason, and any entries that are missing from the record. */
+/** The content of a List: its empty reason, its notes, and any entries that are missing from the record. */
 function listSections(list: Resource, context: RecordContext): DocumentSection[] {
   const section = sectionOfPart(list);
   if (section === undefined || isMedicationConfirmation(list)) return [];
   const title = headingOf(list);
+  const noted = objectsOf(list['note']).flatMap(({ text }) => textOf(text) ?? []);
+  const notes =
+    list['emptyReason'] === undefined || isNilKnown(list)
+      ? quoted(section, noted.join(ROW_BREAK), { title, kind: 'note' })
+      : [];
   if (objectsOf(list['entry']).length === 0) {
     // A generated text only repeats the empty reason.
     const isRepeat = list['emptyReason'] !== undefined && at(list, 'text', 'status') === 'generated';
-    const notes = isNilKnown(list) ? objectsOf(list['note']).flatMap(({ text }) => textOf(text) ?? []) : [];
     const parts = sectionContent(isRepeat ? { ...list, text: undefined } : list, section, list, context);
-    return [...parts, ...quoted(section, notes.join(ROW_BREAK), { title, kind: 'note' })];
+    return [...parts, ...notes];
   }
   const absence = isNilKnown(list) ? noneKnownIn(section) : undefined;
   const missing = objectsOf(list['entry'])
@@ -332,6 +336,10 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
       context,
     ),
     ...quoted(section, missing.filter((name) => name !== undefined).join(ROW_BREAK), { title }),
+    ...(at(list, 'text', 'status') === 'additional'
+      ? quoted(section, rowsText(narrativeRows(divOf(list))), { title })
+      : []),
+    ...notes,
     ...(missing.includes(undefined) ? [{ kind: 'unreadable' as const, section }] : []),
   ];
 }
