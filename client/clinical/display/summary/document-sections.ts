@@ -26,7 +26,7 @@ import {
 } from '../../meaning/absence.ts';
 import { DIRECTIVE_CODES, DIRECTIVE_NAME } from '../../meaning/directive.ts';
 import { comparable } from './entry.ts';
-import { ROW_BREAK } from './quote-rows.ts';
+import { hasStatus, ROW_BREAK } from './quote-rows.ts';
 import {
   ALLERGY_NAME,
   keyInformationSectionFor,
@@ -56,7 +56,7 @@ export type DocumentSection = {
   | { readonly kind: 'unreadable' }
   | { readonly kind: 'not-shared' }
   | { readonly kind: 'other-person' }
-  | { readonly kind: 'listed'; readonly resource: Resource }
+  | { readonly kind: 'listed'; readonly resource: Resource; readonly flag?: string }
   | { readonly kind: 'absence'; readonly absence: AbsenceStatement; readonly asOf?: Phrase }
 );
 
@@ -323,15 +323,14 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
   const missing = objectsOf(list['entry'])
     .filter(({ item, deleted }) => deleted !== true && context.resolve(item, list) === undefined)
     .map(({ item, flag }) => {
-      const [name, state] = [textOf(at(item, 'display')), conceptName(flag, context.language)];
-      const label = typeof state === 'string' ? state : firstConceptCode(flag);
+      const [name, label] = [textOf(at(item, 'display')), flagText(flag, context)];
       return name && label ? `${name} (${label})` : name;
     });
   return [
     ...(absence === undefined ? [] : [underTitle(absence, title)]),
     ...listedEntries(
       section,
-      objectsOf(list['entry']).map(({ item, deleted }) => (deleted === true ? undefined : item)),
+      objectsOf(list['entry']).filter(({ deleted }) => deleted !== true),
       list,
       context,
     ),
@@ -344,23 +343,30 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
   ];
 }
 
+function flagText(flag: unknown, { language }: RecordContext): string {
+  const name = conceptName(flag, language);
+  return typeof name === 'string' ? name : firstConceptCode(flag);
+}
+
 /**
- * Entries that the section would otherwise miss: entries contained in their list or document, and entries of
- * another type.
+ * Entries that the section would otherwise miss: entries contained in their list or document, entries of
+ * another type, and current entries that the list flags as ended or paused.
  */
 const listedEntries = (
   section: KeyInformationSectionId,
-  references: readonly unknown[],
+  entries: readonly JsonObject[],
   holder: Resource,
   context: RecordContext,
 ): DocumentSection[] =>
-  references.flatMap((reference) => {
+  entries.flatMap(({ item: reference, flag: state }) => {
     const resource = context.resolve(reference, holder);
     if (resource === undefined || resource.resourceType === 'List') return [];
     const isInside = textOf(at(reference, 'reference'))?.startsWith('#') === true;
     const title = headingOf(holder);
-    return isInside || keyInformationSectionFor(resource) === undefined
-      ? { kind: 'listed' as const, section, resource, ...(holder.resourceType === 'List' && { title }) }
+    const flag = flagText(state, context);
+    const isDisputed = hasStatus(flag) && displayResource(resource, context).standing === 'current';
+    return isInside || isDisputed || keyInformationSectionFor(resource) === undefined
+      ? { kind: 'listed' as const, section, resource, ...(holder.resourceType === 'List' && { title, flag }) }
       : [];
   });
 
@@ -493,7 +499,12 @@ function sectionContent(
   if (none !== undefined && (written.length === 0 || dated !== null))
     return [{ ...underTitle(none, title), ...(dated && { asOf: dated[1] ?? '' }) }];
   const rows = isWhole && (isOwnSummary(composition) || isMachineNarrative(div)) ? [] : written;
-  const listed = listedEntries(section, references, composition, context).map((one) => ({ ...one, title }));
+  const listed = listedEntries(
+    section,
+    references.map((item) => ({ item })),
+    composition,
+    context,
+  ).map((one) => ({ ...one, title }));
   if (rows.length === 0) return isWhole ? listed : [{ kind: 'unreadable', section }, ...listed];
   const names = new Set(
     entries

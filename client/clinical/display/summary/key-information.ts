@@ -397,7 +397,7 @@ function collectDocument(
           source,
           title,
           kind: 'text',
-          text: contentPhrase(inner.display),
+          text: joinPhrases([contentPhrase(inner.display), part.flag ? `(${part.flag})` : ''], ' '),
         });
     }
   }

@@ -131,7 +131,7 @@ export function isOneDate(text: string): boolean {
   );
 }
 
-const hasStatus = (text: string): boolean => OVER.test(text) || UNLISTABLE.test(text);
+export const hasStatus = (text: string): boolean => OVER.test(text) || UNLISTABLE.test(text);
 
 function isRoutine({ column, value }: Field): boolean {
   if ((column === 'reaction' || column === 'severity') && /^n\/a$/i.test(value)) return true;
