@@ -480,6 +480,20 @@ function isShownAsItIs(entry: Resource, context: RecordContext): boolean {
   return about === null && isSafe && (standing === 'current' || absenceStatement(entry) !== undefined);
 }
 
+/** Whether a List is not read by itself, and has an item that no other record shows. */
+function isUnreadList(list: Resource, context: RecordContext): boolean {
+  const isRecord = (resource: Resource | undefined): boolean =>
+    resource !== undefined && context.resources.includes(resource);
+  return (
+    list.resourceType === 'List' &&
+    !isMedicationConfirmation(list) &&
+    (!isRecord(list) || sectionOfPart(list) === undefined) &&
+    objectsOf(list['entry']).some(
+      ({ item, deleted }) => deleted !== true && !isRecord(context.resolve(item, list)),
+    )
+  );
+}
+
 /** The content of one section, without the sections inside it. */
 function sectionContent(
   part: JsonObject,
@@ -491,7 +505,7 @@ function sectionContent(
   const div = divOf(part).replaceAll(SUMMARY_NOTE, '');
   const references = objectsOf(part['entry']);
   const entries = references.flatMap((entry) => context.resolve(entry, composition) ?? []);
-  const isWhole = entries.length === references.length;
+  const isWhole = entries.length === references.length && !entries.some((one) => isUnreadList(one, context));
   // Ignore text that only repeats the title, which converters use to fill the required narrative.
   const written = narrativeRows(div).filter(({ cells }) => comparable(cells) !== comparable(title ?? ''));
   const none = isNilKnown(part) ? noneKnownIn(section) : undefined;
