@@ -25,7 +25,8 @@ import {
   type AbsenceStatement,
 } from '../../meaning/absence.ts';
 import { DIRECTIVE_CODES, DIRECTIVE_NAME } from '../../meaning/directive.ts';
-import { comparable } from './entry.ts';
+import { comparable, contentPhrase } from './entry.ts';
+import { isHeadingCell } from './quote-columns.ts';
 import { hasStatus, ROW_BREAK } from './quote-rows.ts';
 import {
   ALLERGY_NAME,
@@ -527,10 +528,19 @@ function sectionContent(
         comparable(conceptName(one['code'] ?? one['medicationCodeableConcept'], context.language)),
       ),
   );
+  // Without column headings, any cell that the entries do not repeat may be another allergen.
+  const isGrid =
+    section === 'allergies' &&
+    !rows.some(({ cells, isHeading }) => cells.length > 1 && (isHeading || cells.every(isHeadingCell)));
+  const said = isGrid ? comparable(entries.map((one) => contentPhrase(displayResource(one, context)))) : '';
+  const isNews = (cell: string): boolean =>
+    isGrid && /\p{L}/u.test(cell) && !names.has(cell) && !said.includes(cell);
   // A row stays if the next one continues it.
   const unnamed = rows.filter(
     ({ cells }, i) =>
-      !cells.some((cell) => names.has(comparable(cell))) || rows[i + 1]?.cells.includes(CELL.above),
+      !cells.some((cell) => names.has(comparable(cell))) ||
+      cells.map(comparable).some(isNews) ||
+      rows[i + 1]?.cells.includes(CELL.above),
   );
   const rest = unnamed.every(({ isHeading }) => isHeading) && entries.length > 0 ? '' : rowsText(unnamed);
   const isEmpty =
