@@ -90,6 +90,7 @@ const SECTION_TITLES: readonly (readonly [RegExp, KeyInformationSectionId])[] = 
   [/^(?!.*(alcohol|tobacco|smoking|recreational|illicit|illegal|street|abuse)).*\bdrugs\b/i, 'drugs'],
   [/probl[eè]m|diagn[oó]s(is|es|e|en)\b/i, 'conditions'],
   [DIRECTIVE_NAME, 'directives'],
+  [/advanced directive|^(code|resuscitation) status/i, 'directives'],
   [PREGNANT, 'pregnancy'],
 ];
 /** Sections that document templates include even when they are empty. */
