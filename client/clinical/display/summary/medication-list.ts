@@ -32,7 +32,12 @@ import {
 } from './entry.ts';
 import { substancesIn } from '../../meaning/same-drug.ts';
 import { briefNotePhrase } from './medicine-line.ts';
-import { medicationEntry, type MedicationEntry, type MedicationState } from './medication-state.ts';
+import {
+  medicationEntry,
+  statedPeriod,
+  type MedicationEntry,
+  type MedicationState,
+} from './medication-state.ts';
 import type { MedicationSectionId, OmissionReason } from '../../meaning/sections.ts';
 import { isForeignTo, mayBeOtherPatient } from '../../identity/undone-merge.ts';
 
@@ -182,6 +187,11 @@ const conceptOf = ({ resource }: Entry, context: RecordContext): unknown =>
 const isBefore = (a: MedicationEntry, b: Pick<MedicationEntry, 'decided'>): boolean =>
   (fhirDateEndMs(a.decided ?? '') ?? Infinity) < (fhirDateStartMs(b.decided) ?? -Infinity);
 
+/** Whether a stop says when the use began, but not when it ended. */
+const hasOnlyStart = ({ resource, written, endedOn }: MedicationEntry): boolean =>
+  at(resource, 'effectivePeriod', 'start') !== undefined &&
+  (written ?? endedOn ?? at(resource, 'effectivePeriod', 'end')) === undefined;
+
 /**
  * Whether a stop or a pause may apply to an open entry. It is assumed to apply unless dates or references
  * show otherwise.
@@ -191,6 +201,10 @@ function contradicts(stop: MedicationEntry, open: MedicationEntry, linksOf: Link
   if (linksOf(stop.resource, BASES).includes(open.resource)) return true;
   const isRenewal = linksOf(open.resource, ['priorPrescription']).includes(stop.resource);
   if (!isRenewal && isBefore(open, { decided: stop.endedOn })) return true;
+  if (hasOnlyStart(stop) && open.resource.resourceType === 'MedicationStatement') {
+    const { start } = statedPeriod(open.resource);
+    if (start ? !isBefore(stop, { decided: start }) : isBefore(open, { decided: stop.closed })) return true;
+  }
   // A change of dose or a renewal closes the old prescription and writes the new one at the same time.
   const stopsAnother = linksOf(stop.resource, ['priorPrescription', 'basedOn']).length > 0;
   return stopsAnother ? isBefore(open, stop) : !isBefore(stop, open);
@@ -241,6 +255,7 @@ export function findRepeatedStops(
       contentPhrase(entry.display),
       conceptOf(entry, context),
       entry.isEndDated,
+      hasOnlyStart(entry),
       entry.endedOn === undefined,
       context.sourceOf(entry.resource),
       performerOf(entry.resource, context),
