@@ -350,13 +350,15 @@ function openItem(drug: readonly MedicationEntry[], reader: ListReader): DrugIte
   );
   const isDisputed = stops.length > 0 && (state === 'taken' || state === 'paused');
   const open = state === 'supply' ? having('supply') : having('taken', 'paused', 'planned');
+  const namesOpenEntry = (stop: Entry): boolean =>
+    linksOf(stop.resource, BASES).some((basis) => open.some(({ resource }) => resource === basis));
   // An earlier stop is history, but its reason may still matter: "stopped after a bleed".
   const entries = [
     ...new Set([
       main,
       ...open,
       ...stops,
-      ...having('stopped').filter((stop) => hasReason(stop) || isForeign(stop)),
+      ...having('stopped').filter((stop) => hasReason(stop) || isForeign(stop) || namesOpenEntry(stop)),
     ]),
   ];
   const doses = having('taken')
