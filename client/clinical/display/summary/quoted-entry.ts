@@ -13,7 +13,7 @@ const RELATIVE = /\b(?:family|mother|father|sister|brother)/i;
 const DENIAL = /^\W*(?:no|not|none|nil|null|nkd?a|denie[sd]|this part has no text)\b/i;
 /** A caption within a list, such as "Resolved concerns", and the label of one item. */
 const CAPTION =
-  /:$|^(?:\w+ )?(?:concerns|problems|conditions|diagnoses|medications|medicines|allergies)$|^(?:in)?active$/i;
+  /:$|^(?:\w+ )?(?:concerns|problems|conditions|diagnoses|medications|medicines|allergies)$|^(?:in)?active$|^[a-z ]+ these medic(?:ation|ine)s\b[a-z ]*$|^medic(?:ation|ine)s [a-z ]+$/i;
 /** These words are captions if a list begins with one. Otherwise they may be the status of the row above. */
 const STATUS_CAPTION =
   /^(?:stop(?:ped)?|discontinued?|ceased|resolved|continued?|current|new|start(?:ed)?|(?:un)?changed)$/i;

@@ -374,6 +374,8 @@ describe('the entry that a quoted row proposes', () => {
     ['drug', table('Medication|Stop', 'Iron|03/04/2024 10:00'), { isOver: true }],
     ['drug', table('Diagnosis|Medication', 'Anaemia|Iron'), { name: 'Iron', note: 'Anaemia' }],
     ['condition', table('Diagnosis|Medication', 'Anaemia|Iron'), { name: 'Anaemia' }],
+    ['drug', 'STOP taking these medications<br/>Iron', { isOver: true }],
+    ['drug', 'Stopped medications<br/>Zinc<br/>Medications to continue<br/>Iron', { isOver: false }],
     ['drug', table('Medication|Stop', 'Iron|06/30/15'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/03/2024'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/13/24'), { isOver: true }],
