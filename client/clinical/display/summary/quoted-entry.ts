@@ -10,7 +10,8 @@ import type { QuotedList } from './quoted-lists.ts';
 const NOT_OVER =
   /^active\b|(?<!not |longer )\b(?:current|present|continued?)\b|past medical|^complete \w|(?:past|previous) (?:\w+ )*reaction|\b(?:not(?: yet)?|partly|partially) (?:resolved|complete|stop)/i;
 const RELATIVE = /\b(?:family|mother|father|sister|brother)/i;
-const DENIAL = /^\W*(?:no|not|none|nil|null|nkd?a|denie[sd]|this part has no text)\b/i;
+const DENIAL =
+  /^\W*(?:no(?!-(?!known)\w+(?: |$))|not|none|nil|null|nkd?a|denie[sd]|this part has no text)\b/i;
 /** A caption within a list, such as "Resolved concerns", and the label of one item. */
 const CAPTION =
   /:$|^(?:\w+ )?(?:concerns|problems|conditions|diagnoses|medications|medicines|allergies)$|^(?:in)?active$|^[a-z ]+ these medic(?:ation|ine)s\b[a-z ]*$|^medic(?:ation|ine)s [a-z ]+$/i;

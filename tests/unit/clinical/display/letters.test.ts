@@ -376,6 +376,7 @@ describe('the entry that a quoted row proposes', () => {
     ['condition', table('Diagnosis|Medication', 'Anaemia|Iron'), { name: 'Anaemia' }],
     ['drug', 'STOP taking these medications<br/>Iron', { isOver: true }],
     ['drug', 'Stopped medications<br/>Zinc<br/>Medications to continue<br/>Iron', { isOver: false }],
+    ['drug', 'No-Spa 40 mg', { name: 'No-Spa 40 mg' }],
     ['drug', table('Medication|Stop', 'Iron|06/30/15'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/03/2024'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/13/24'), { isOver: true }],
