@@ -35,7 +35,7 @@ const CODE = /^\[?(?:rxnorm|snomed(?:.?ct)?|unii|icd-?\d+(?:-cm)?)?[\s:-]*\d*\]?
 const INLINE_CODE =
   /(?<=\S) ?(?:\/ (?:rxnorm|snomed(?:.?ct)?)[ :]+\d+|[[(](?:(?:rxnorm|snomed(?:.?ct)?)[ :]+\d+|\d+-snomed.?ct)[\])])/gi;
 const DATE_WORD =
-  /^(?:onset|[ap]m|t|z|utc|[ecmp][sd]t|st|nd|rd|th|mon|tue|wed|thu|fri|sat|sun|jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?|(?:sep(?:t|tem)?|octo?|nov(?:em)?|dec(?:em)?)(?:ber)?)$/i;
+  /^(?:onset|[ap]m|tz?|z|utc|[ecmp][sd]t|st|nd|rd|th|mon|tue|wed|thu|fri|sat|sun|jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?|(?:sep(?:t|tem)?|octo?|nov(?:em)?|dec(?:em)?)(?:ber)?)$/i;
 const PLAIN_TYPE =
   /^(?:drug|medication|(?:drug |food )?allergy(?: to substance)?|propensity to adverse reactions(?: to drug)?)(?: \(disorder\))?$/i;
 const GRADED = /^([^(),/]+) \( ?(mild|moderate|severe) ?\)$/i;
@@ -120,7 +120,7 @@ export function fieldText({ heading, column, value }: Field): string {
 
 /** Whether a text is one date. A period is not, because its end says that the entry is over. */
 export function isOneDate(text: string): boolean {
-  const day = text.replace(/\d\d?:\d\d(?::\d\d)?(?:[+-]\d\d:?\d\d)?/, '');
+  const day = text.replace(/\d\d?:\d\d(?::\d\d(?:\.\d+)?)?(?:[+-]\d\d:?\d\d)?/, '');
   const numbers = day.match(/\d+/g) ?? [];
   return (
     numbers.length > 0 &&

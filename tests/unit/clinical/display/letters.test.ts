@@ -377,6 +377,7 @@ describe('the entry that a quoted row proposes', () => {
     ['drug', 'STOP taking these medications<br/>Iron', { isOver: true }],
     ['drug', 'Stopped medications<br/>Zinc<br/>Medications to continue<br/>Iron', { isOver: false }],
     ['drug', 'No-Spa 40 mg', { name: 'No-Spa 40 mg' }],
+    ['drug', table('Medication|Stop', 'Iron|2020-03-04T10:00:00.000Z'), { until: '2020-03-04' }],
     ['drug', table('Medication|Stop', 'Iron|06/30/15'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/03/2024'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/13/24'), { isOver: true }],
