@@ -1,6 +1,6 @@
 /** The lines of the sections that list entries one by one: directives, conditions, blood groups, procedures and so on. */
 import { yieldsTo } from '../../identity/authorship.ts';
-import { hasPassed, isAhead } from '../../datatypes/clock.ts';
+import { hasPassed, isAhead, type Clock } from '../../datatypes/clock.ts';
 import { fhirDateEndMs } from '../../datatypes/date.ts';
 import { at, codingsOf, textOf } from '../../resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
@@ -36,8 +36,9 @@ const BLOOD_GROUP_WORDS =
 export function buildFindingList(
   section: KeyInformationSectionId,
   entries: readonly Entry[],
-  nowMs: number,
+  clock: Clock,
 ): Listing {
+  const { nowMs } = clock;
   const sorted = entries.toSorted(newestFirst);
   const newer = new Map<string, Entry[]>();
   const shown: Entry[] = [];
@@ -60,7 +61,7 @@ export function buildFindingList(
       if (
         others.some(
           (one) =>
-            timeMs < (entryTimeMs(one) ?? timeMs) && outlasts(one, entry, nowMs) && replaces(one, entry),
+            timeMs < (entryTimeMs(one) ?? timeMs) && outlasts(one, entry, clock) && replaces(one, entry),
         )
       )
         return [omit(entry, 'earlier')];
@@ -79,10 +80,10 @@ export function buildFindingList(
 }
 
 /** False for a status that has not begun, or that only interrupted the earlier one, as for an operation. */
-function outlasts(later: Entry, earlier: Entry, nowMs: number): boolean {
+function outlasts(later: Entry, earlier: Entry, clock: Clock): boolean {
   const isOver = ({ resource }: Entry): boolean =>
-    hasPassed(textOf(at(resource, 'effectivePeriod', 'end')), { nowMs });
-  return !isAhead(later.display.time?.start ?? undefined, { nowMs }) && (!isOver(later) || isOver(earlier));
+    hasPassed(textOf(at(resource, 'effectivePeriod', 'end')), clock);
+  return !isAhead(later.display.time?.start, clock) && (!isOver(later) || isOver(earlier));
 }
 
 /** LOINC codes that do not say what a directive is about. */

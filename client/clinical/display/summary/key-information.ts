@@ -181,7 +181,7 @@ function buildGroupsWithout(left: ReadonlySet<Resource>, context: RecordContext)
     const { entries } = materials[section];
     if (section === 'allergies') return buildAllergyList(entries, sourcesOf);
     if (!MEDICATION_SECTIONS.some((one) => one === section))
-      return buildFindingList(section, entries, context.nowMs);
+      return buildFindingList(section, entries, context);
     const items = medication.items.filter((item) => item.section === section);
     return { items, omitted: section === 'drugs' ? medication.omitted : [] };
   };
