@@ -196,6 +196,7 @@ export function applyAllergy(
     verificationStatus: undefined,
     ...(endsIntolerance && { type: undefined }),
     ...elements,
+    reaction: mergeReactions(objectsOf(base?.['reaction']), objectsOf(elements['reaction'])),
     note: withNotes(base?.['note'], comments),
     extension: [...objectsOf(base?.['extension']).filter(({ url }) => url !== SENT_URL), sent],
   });
@@ -204,6 +205,19 @@ export function applyAllergy(
   const judged = compact({ ...next, extension: stored?.['extension'], note: stored?.['note'] });
   const undoes = edit !== undefined && judgeArrival(judged, edit) !== 'replaces';
   draft.put(undoes ? versionOf({ id: secondId(next), meta: labelsOf(next) }) : next);
+}
+
+const hasSigns = ({ manifestation }: JsonObject): boolean => !isEqual(manifestation, [UNKNOWN_REACTION]);
+
+/** Only signs replace the stored signs, and only a grade replaces their grade. */
+function mergeReactions(stored: JsonObject[], sent: JsonObject[]): JsonObject[] {
+  if (sent.length === 0) return stored;
+  const covers = (whole: JsonObject, part: JsonObject): boolean =>
+    Object.keys(part).every(
+      (name) => isEqual(whole[name], part[name]) || (name === 'manifestation' && !hasSigns(part)),
+    );
+  const kept = sent.some(hasSigns) ? [] : stored.filter(hasSigns);
+  return [...new Set([...kept, ...sent.map((one) => stored.find((known) => covers(known, one)) ?? one)])];
 }
 
 const secondId = ({ id }: Resource): string => derivedId(id, 'beside');

@@ -390,6 +390,10 @@ describe('an allergy update', () => {
     expect(filed(iam(1, before), iam(2, after)).timeline[0]).toBe('Allergy: Penicillin');
   });
 
+  it.each<Fields>([{ 4: 'SV' }, { 5: 'Shock' }])('keeps the reaction if it has only %j', (part) => {
+    expect(allergies(filed(iam(1, { 4: 'SV', 5: 'Shock' }), iam(2, part)))).toContain('Shock, severe');
+  });
+
   it('reads an allergy from IAR segments and from a result', () => {
     expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
