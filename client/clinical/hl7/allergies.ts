@@ -16,7 +16,7 @@ import {
   withNotes,
 } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
-import { HL7_SYSTEM, isOriginal, originalBytes } from '../codes/hl7-names.ts';
+import { HL7_SYSTEM, isOriginal, originalBytes, originalText } from '../codes/hl7-names.ts';
 import { decodeSegments, type Field, type Segment } from './segments.ts';
 import { senderOf } from './sender.ts';
 
@@ -88,7 +88,8 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
           type: iam?.at(9) === 'IN' ? 'intolerance' : undefined,
           clinicalStatus: standing.length === 0 ? statusConcept('clinical', 'inactive') : undefined,
           verificationStatus: isDoubted ? statusConcept('verification', 'unconfirmed') : undefined,
-          // These two only take back an earlier statement, and are not stored.
+          // These three only decide what happens to earlier statements, and are not stored.
+          numbers: all.filter(({ name }) => name === 'IAM').map((one) => ({ value: one.at(7) })),
           isAllergy: iam?.at(9) === 'AL' || undefined,
           isConfirmed: iam?.at(17) === 'C' || undefined,
           note: [...new Set(comments)].map((text) => ({ text })),
@@ -104,16 +105,50 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
   return allergies;
 }
 
-/** The keys of the allergies that a stored message lists. */
-export function allergyKeysOf(document: Resource): string[] {
+function readStored<T>(document: Resource, read: (segments: Segment[], facility: string) => T[]): T[] {
   if (!isOriginal(document)) return [];
   try {
     const segments = decodeSegments(originalBytes(document));
-    return Object.keys(readAllergies(segments, senderOf(segments[0]).facility));
+    return read(segments, senderOf(segments[0]).facility);
   } catch (error) {
     if (error instanceof Hl7Error) return [];
     throw error;
   }
+}
+
+/** The keys of the allergies that a stored message lists. */
+export const allergyKeysOf = (document: Resource): string[] =>
+  readStored(document, (segments, facility) => Object.keys(readAllergies(segments, facility)));
+
+/**
+ * Whether the sender has added the allergen under a further IAM-7, and not ended that entry. Some senders renumber their
+ * entries, so a removal with an unknown number ends them all.
+ */
+function hasOtherEntry(
+  draft: ChartDraft,
+  key: string,
+  numbers: readonly string[],
+  isRemoval: boolean,
+): boolean {
+  if (numbers.length === 0) return false;
+  const history = draft
+    .stored('DocumentReference')
+    .filter((one) => isOriginal(one) && /^IAM/m.test(originalText(one)))
+    .toSorted((a, b) => Date.parse(String(a['date'])) - Date.parse(String(b['date'])))
+    .flatMap((original) =>
+      readStored(original, (segments, facility) =>
+        segments.filter((one) => one.name === 'IAM' && allergenKey(one.field(3), facility) === key),
+      ),
+    );
+  const isStanding = new Map<string, boolean>();
+  for (const iam of history) {
+    const number = iam.at(7);
+    if (isStanding.has(number)) isStanding.set(number, !isEnded(iam));
+    else if (isEnded(iam)) isStanding.clear();
+    else if (number !== '' && iam.at(6) === 'A') isStanding.set(number, true);
+  }
+  if (isRemoval && !numbers.some((number) => isStanding.has(number))) return false;
+  return [...isStanding].some(([number, stands]) => stands && !numbers.includes(number));
 }
 
 const allergenKey = (field: Field, facility: string): string =>
@@ -162,7 +197,7 @@ function reactionOf(al1: Segment): JsonObject {
 export function applyAllergy(
   draft: ChartDraft,
   key: string,
-  { note: comments, isAllergy, isConfirmed, ...elements }: JsonObject,
+  { note: comments, numbers, isAllergy, isConfirmed, ...elements }: JsonObject,
   recorded: string,
 ): void {
   const id = draft.idOf('AllergyIntolerance', key);
@@ -186,6 +221,9 @@ export function applyAllergy(
     if (note.length > objectsOf(stored['note']).length) draft.put({ ...stored, note });
     return;
   }
+  const own = objectsOf(numbers).map(({ value }) => String(value));
+  const isPartial = stored !== undefined && hasOtherEntry(draft, key, own, isRemoval);
+  if (isPartial && isRemoval) return;
   const versionOf = (base: JsonObject | undefined): Resource => ({
     resourceType: 'AllergyIntolerance',
     id,
@@ -196,7 +234,7 @@ export function applyAllergy(
     verificationStatus: undefined,
     ...(endsIntolerance && { type: undefined }),
     ...elements,
-    reaction: mergeReactions(objectsOf(base?.['reaction']), objectsOf(elements['reaction'])),
+    reaction: mergeReactions(objectsOf(base?.['reaction']), objectsOf(elements['reaction']), isPartial),
     note: withNotes(base?.['note'], comments),
     extension: [...objectsOf(base?.['extension']).filter(({ url }) => url !== SENT_URL), sent],
   });
@@ -210,13 +248,13 @@ export function applyAllergy(
 const hasSigns = ({ manifestation }: JsonObject): boolean => !isEqual(manifestation, [UNKNOWN_REACTION]);
 
 /** Only signs replace the stored signs, and only a grade replaces their grade. */
-function mergeReactions(stored: JsonObject[], sent: JsonObject[]): JsonObject[] {
+function mergeReactions(stored: JsonObject[], sent: JsonObject[], isPartial: boolean): JsonObject[] {
   if (sent.length === 0) return stored;
   const covers = (whole: JsonObject, part: JsonObject): boolean =>
     Object.keys(part).every(
       (name) => isEqual(whole[name], part[name]) || (name === 'manifestation' && !hasSigns(part)),
     );
-  const kept = sent.some(hasSigns) ? [] : stored.filter(hasSigns);
+  const kept = sent.some(hasSigns) && !isPartial ? [] : stored.filter(hasSigns);
   return [...new Set([...kept, ...sent.map((one) => stored.find((known) => covers(known, one)) ?? one)])];
 }
 

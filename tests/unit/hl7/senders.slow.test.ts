@@ -394,6 +394,14 @@ describe('an allergy update', () => {
     expect(allergies(filed(iam(1, { 4: 'SV', 5: 'Shock' }), iam(2, part)))).toContain('Shock, severe');
   });
 
+  it('ends an allergy only with the last of its numbered entries', () => {
+    const chart = filed(iam(1, { 5: 'Shock', 7: '1' }), iam(2, { 5: 'Rash', 7: '2' }));
+    expect(chart.timeline[0]).toMatch(/Shock.*Rash/);
+    expect(chart.file([iam(3, { 6: 'D', 7: '2' })]).timeline[0]).toMatch(/^Allergy.*Shock/);
+    expect(chart.file([iam(4, { 6: 'D', 7: '1' })]).timeline[0]).toMatch(/^Inactive/);
+    expect(filed(iam(1, { 7: '2' }), iam(2, { 6: 'D', 7: '1' })).timeline[0]).toMatch(/^Inactive/);
+  });
+
   it('reads an allergy from IAR segments and from a result', () => {
     expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
