@@ -216,7 +216,8 @@ export function applyAllergy(
     isConfirmed === true && at(stored, 'verificationStatus', 'coding', 'code') === 'unconfirmed';
   const isNews =
     isRemoval || before === ENDED || elements['reaction'] !== undefined || endsIntolerance || endsDoubt;
-  if (stored !== undefined && (before === sent.valueString || !isNews)) {
+  const isRepeat = before === sent.valueString && !(endsIntolerance && edit === undefined);
+  if (stored !== undefined && (isRepeat || !isNews)) {
     const note = withNotes(stored['note'], comments);
     if (note.length > objectsOf(stored['note']).length) draft.put({ ...stored, note });
     return;

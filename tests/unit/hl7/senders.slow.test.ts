@@ -402,6 +402,11 @@ describe('an allergy update', () => {
     expect(filed(iam(1, { 7: '2' }), iam(2, { 6: 'D', 7: '1' })).timeline[0]).toMatch(/^Inactive/);
   });
 
+  it('ends an intolerance after a message that did not name the kind', () => {
+    const sent = ['IN', '', 'AL'].map((kind, i) => iam(i, { 5: 'Rash', 9: kind }));
+    expect(filed(...sent).timeline[0]).toMatch(/^Allergy/);
+  });
+
   it('reads an allergy from IAR segments and from a result', () => {
     expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
