@@ -151,6 +151,7 @@ export const commentOf = (nte: Segment): string =>
 export const withNotes = (stored: unknown, sent: unknown): JsonObject[] => [
   ...objectsOf(stored),
   ...objectsOf(sent).filter(
-    ({ text }) => !objectsOf(stored).some((one) => textOf(one['text'])?.includes(String(text))),
+    ({ text }) =>
+      !objectsOf(stored).some((one) => `\n${textOf(one['text'])}\n`.includes(`\n${String(text)}\n`)),
   ),
 ];

@@ -407,6 +407,11 @@ describe('an allergy update', () => {
     expect(filed(...sent).timeline[0]).toMatch(/^Allergy/);
   });
 
+  it('adds a comment that an earlier one denied', () => {
+    const notes = ['NOT TESTED', 'TESTED', 'TESTED'].map((text, i) => message(iam(i, {}), `NTE|||${text}`));
+    expect(filed(...notes).ofType('AllergyIntolerance')[0]?.['note']).toHaveLength(2);
+  });
+
   it('reads an allergy from IAR segments and from a result', () => {
     expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
