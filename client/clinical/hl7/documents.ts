@@ -57,7 +57,7 @@ export interface SentDocument {
   readonly docStatus: string | undefined;
   /** The document's content; empty if the message is only a notification. */
   readonly content: readonly JsonObject[];
-  /** Whether the message has only empty OBX segments, or links beside a change of status. Neither replaces a text. */
+  /** Whether the message has only empty OBX segments, or changes a status without a text or file. Neither replaces a text. */
   readonly isNotice: boolean;
   /** Further elements of the DocumentReference. */
   readonly elements: JsonObject;
@@ -114,12 +114,9 @@ export function readDocument(
     hasAvailability: txa.at(19) !== '',
     docStatus: lookupOwn(COMPLETIONS, txa.at(17)),
     content: content.map((attachment) => ({ attachment })),
-    isNotice: orders
-      .flatMap(({ results }) => results)
-      .every(
-        ({ obx, notes }) =>
-          obx.raw(5) + notes.join('') === '' || (obx.at(2) === 'RP' && /^T0[134]$/.test(event)),
-      ),
+    isNotice:
+      (/^T0[134]$/.test(event) && !hasBody({ content: [{ attachment: content[0] }] })) ||
+      orders.flatMap(({ results }) => results).every(({ obx, notes }) => obx.raw(5) + notes.join('') === ''),
     elements: compact({
       masterIdentifier: number && { system: localSystem('document', facility), value: number },
       type: {

@@ -473,6 +473,11 @@ describe('a document', () => {
       message(mdm(2, 'T03', {}), 'OBX||RP|URL||D1^ARCHIVE'),
       ['Discharge summary: Do not drive.'],
     ],
+    [
+      'signed with a name',
+      message(mdm(2, 'T04', {}), 'OBX||CE|SIG||^Dr Berg'),
+      ['Discharge summary: Do not drive.'],
+    ],
     ['edited', mdm(2, 'T08', {}, 'May drive.'), ['Discharge summary: May drive.']],
     [
       'replaced',
