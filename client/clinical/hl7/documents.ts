@@ -57,6 +57,8 @@ export interface SentDocument {
   readonly docStatus: string | undefined;
   /** The document's content; empty if the message is only a notification. */
   readonly content: readonly JsonObject[];
+  /** An addendum's content without our marks, from which its stored id may derive. */
+  readonly unmarked: readonly JsonObject[];
   /** Whether the message has only empty OBX segments, or changes a status without a text or file. Neither replaces a text. */
   readonly isNotice: boolean;
   /** Further elements of the DocumentReference. */
@@ -100,7 +102,9 @@ export function readDocument(
     results: one.results.filter(({ obx }) => !isDeleted(obx)),
   }));
   // A cancelled addendum may be identified by its text.
-  const content = readContent(isCancelled ? orders : standing, context);
+  const read = (mark: string): JsonObject[] =>
+    readContent(isCancelled ? orders : standing, context, mark).map((attachment) => ({ attachment }));
+  const content = read(' (cancelled)');
   const authors = txa.repetitions(txa.raw(9) === '' ? 5 : 9).slice(0, 8);
   return {
     key: number ? [facility, txa.field(12).components.filter(Boolean)] : undefined,
@@ -113,9 +117,10 @@ export function readDocument(
     status: isCancelled ? 'entered-in-error' : txa.at(19) === 'OB' ? 'superseded' : 'current',
     hasAvailability: txa.at(19) !== '',
     docStatus: lookupOwn(COMPLETIONS, txa.at(17)),
-    content: content.map((attachment) => ({ attachment })),
+    content,
+    unmarked: relation === 'appends' ? read('') : [],
     isNotice:
-      (/^T0[134]$/.test(event) && !hasBody({ content: [{ attachment: content[0] }] })) ||
+      (/^T0[134]$/.test(event) && !hasBody({ content })) ||
       orders.flatMap(({ results }) => results).every(({ obx, notes }) => obx.raw(5) + notes.join('') === ''),
     elements: compact({
       masterIdentifier: number && { system: localSystem('document', facility), value: number },
@@ -139,7 +144,11 @@ export function readDocument(
 }
 
 /** Reads the attached files, and joins all other content into one text. */
-function readContent(orders: readonly OrderGroup[], context: SenderContext): JsonObject[] {
+function readContent(
+  orders: readonly OrderGroup[],
+  context: SenderContext,
+  cancelledMark: string,
+): JsonObject[] {
   const groups = orders.flatMap(({ results }) => groupResults(results, new Set(), context));
   const hasSections = new Set(groups.map(({ lines }) => lines[0].at(3, 2))).size > 1;
   const files: JsonObject[] = [];
@@ -155,7 +164,8 @@ function readContent(orders: readonly OrderGroup[], context: SenderContext): Jso
       value['valueQuantity'] === undefined ? findingOf(value) : quantityText(value['valueQuantity']);
     const flags = obx.text(8) && ` (${obx.text(8)})`;
     const name = kind === 'value' ? conceptText(obx.field(3)) : hasSections ? obx.at(3, 2) : '';
-    return [`${name && `${name}: `}${text}${flags}`, ...notes];
+    const mark = name !== '' && text !== '' && obx.at(11) === 'X' ? cancelledMark : '';
+    return [`${name && `${name}: `}${text}${flags}${mark}`, ...notes];
   });
   // Notes on an order and links to images do not count as document content.
   const hasText = groups.some(({ kind, lines }) => kind === 'text' && lines.some((obx) => obx.raw(5) !== ''));
@@ -197,7 +207,7 @@ export function applyDocument(
   // the parent.
   const isInPlace = relation === 'appends' && isEqual(document.parentKey ?? key, key);
   const parentKey = isInPlace ? key : document.parentKey;
-  const id = idOf(isInPlace ? [key, content] : (key ?? message.digest));
+  const id = idOf(isInPlace ? [key, document.unmarked] : (key ?? message.digest));
   const reference = `DocumentReference/${id}`;
   const others = draft.stored('DocumentReference');
   const named = parentKey === undefined ? reference : `DocumentReference/${idOf(parentKey)}`;

@@ -541,6 +541,10 @@ describe('a document', () => {
     expect(timeline.filter((line) => !line.startsWith('Entered in error'))).toEqual([]);
   });
 
+  it('marks a cancelled value', () => {
+    expect(filed(message(first, obx({ 11: 'X' }))).timeline[0]).toContain('4.1 mmol/L (cancelled)');
+  });
+
   it('is replaced when TXA-13 leaves out its namespace', () => {
     const chart = filed(
       mdm(1, 'T02', { 12: 'D1^EHR' }, 'Do not drive.'),
