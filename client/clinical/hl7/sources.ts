@@ -66,6 +66,8 @@ export function findHl7Sources(versions: readonly Resource[], others: readonly R
   ];
 }
 
+export const namesResult = (original: Resource, result: Resource): boolean => names(original, 'OBX', result);
+
 export const namesAllergy = (original: Resource, allergy: Resource): boolean =>
   names(original, 'AL1', allergy) || names(original, 'IAM', allergy);
 

@@ -545,6 +545,13 @@ describe('a document', () => {
     expect(filed(message(first, obx({ 11: 'X' }))).timeline[0]).toContain('4.1 mmol/L (cancelled)');
   });
 
+  it('withdraws only its own results from a shared report', () => {
+    const pulse = obx({ 3: '8867-4^Pulse^LN', 5: '70', 6: '/min', 14: hour(1) });
+    const letter = message(first, obx({ 8: 'HH', 14: hour(1) }));
+    const chart = filed(letter, adt(1, 'A01', pid(), pulse), mdm(2, 'T11', {}));
+    expect(chart.ofType('Observation').map(({ status }) => status)).toEqual(['entered-in-error', 'final']);
+  });
+
   it('is replaced when TXA-13 leaves out its namespace', () => {
     const chart = filed(
       mdm(1, 'T02', { 12: 'D1^EHR' }, 'Do not drive.'),
