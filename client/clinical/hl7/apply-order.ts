@@ -5,7 +5,7 @@
 import { DAY_MS } from '#base';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { Hl7Conflict, isEqual, keyOf, type ChartDraft, type IsConfirmed } from './chart-draft.ts';
-import { compact, derivedId, withNotes } from './datatypes.ts';
+import { compact, derivedId, instant, withNotes } from './datatypes.ts';
 import { IsolateFinder } from './isolates.ts';
 import type { PatientMessage } from './message.ts';
 import { withoutImpliedLoinc } from '../meaning/feed-result.ts';
@@ -21,7 +21,7 @@ import {
   type Revision,
 } from './revision.ts';
 import { PADDING } from './segments.ts';
-import { sentOrders } from './sent-orders.ts';
+import { refersTo, sentOrders } from './sent-orders.ts';
 import {
   COLLECTION_SHIFT_MS_MAX,
   hasNumber,
@@ -45,12 +45,23 @@ const isRevised = (status: unknown): boolean => status === 'corrected' || status
 const sitesOf = (results: readonly JsonObject[]): string[] =>
   results.flatMap(({ bodySite }) => textOf(at(bodySite, 'text'))?.toLowerCase() ?? []);
 
+const isFromResultMessage = (draft: ChartDraft, report: Resource): boolean =>
+  draft
+    .stored('DocumentReference')
+    .some(
+      (one) =>
+        /^(?:ORU|OUL) /.test(String(one['description'])) && refersTo(at(one, 'context', 'related'), report),
+    );
+
 /** Selects the orders that change or withdraw a stored number or flagged result of the same test and time. */
 export function findCorrections(draft: ChartDraft, orders: readonly Order[]): Order[] {
   const reports = orders.length === 0 ? [] : draft.stored('DiagnosticReport');
   return orders.filter(({ key, collected, block, results: [result] }) => {
     if (result === undefined || block !== undefined) return false;
     const { test, subId, status, elements } = result;
+    // An unmarked value may be a second one of that day, or a quotation of the laboratory's report.
+    const isMarked = status === 'corrected' || isWithdrawn(status);
+    if (!isMarked && !instant(textOf(elements['effectiveDateTime']) ?? collected)) return false;
     const isChanged = (stored: Resource | undefined): boolean =>
       stored !== undefined &&
       (stored['valueQuantity'] ?? stored['interpretation']) !== undefined &&
@@ -60,6 +71,7 @@ export function findCorrections(draft: ChartDraft, orders: readonly Order[]): Or
       .filter(
         (report) => hasOrderKey(report, key) && !(Math.abs(timeOf(report) - Date.parse(collected ?? '')) > 0),
       )
+      .filter((report) => isMarked || !isFromResultMessage(draft, report))
       .map((report) => `Observation/${resultId(report['id'], test, subId)}`)
       .some((reference) => isChanged(draft.get(reference)));
   });

@@ -552,6 +552,15 @@ describe('a document', () => {
     expect(chart.ofType('Observation').map(({ status }) => status)).toEqual(['entered-in-error', 'final']);
   });
 
+  it('corrects no result by quoting it, or by another value of the same day', () => {
+    const day = { 14: '20260203' };
+    for (const chart of [
+      filed(oru(CRITICAL), message(mdm(10, 'T02', {}), obr(), obx({ 5: '7' }))),
+      filed(message(first, obx({ ...day, 5: '7.4', 8: 'HH' })), adt(5, 'A08', pid(), obx(day))),
+    ])
+      expect(chart.ofType('Observation')).toMatchObject([{ valueQuantity: { value: 7.4 } }]);
+  });
+
   it('is replaced when TXA-13 leaves out its namespace', () => {
     const chart = filed(
       mdm(1, 'T02', { 12: 'D1^EHR' }, 'Do not drive.'),
