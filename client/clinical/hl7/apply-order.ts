@@ -82,6 +82,8 @@ export class OrderMerge {
   readonly #order: Order;
   readonly #revision: Revision;
   readonly #isConfirmed: IsConfirmed;
+  /** Whether the results come from an admission or a document, without their order's notes. */
+  readonly #isIncidental: boolean;
   readonly #sites: readonly string[];
   readonly #id: string;
   readonly #stored: Resource | undefined;
@@ -95,13 +97,14 @@ export class OrderMerge {
   constructor(
     draft: ChartDraft,
     order: Order,
-    { sent, digest, orders }: PatientMessage,
+    { type, sent, digest, orders }: PatientMessage,
     isConfirmed: IsConfirmed,
   ) {
     this.#draft = draft;
     this.#order = order;
     this.#sites =
       order.category === 'vital-signs' ? [] : sitesOf(order.results.map(({ elements }) => elements));
+    this.#isIncidental = type === 'ADT' || type === 'MDM';
     this.#isConfirmed = isConfirmed;
     this.#revision = { status: order.status, sent, issued: order.issued };
     const occasion = order.collected === undefined ? order.isNumbered || digest : Date.parse(order.collected);
@@ -495,8 +498,9 @@ export class OrderMerge {
         conclusion: withEarlierNotes(
           elements['conclusion'],
           stored?.['conclusion'],
-          (results.length > 0 || (elements['conclusion'] === undefined && !isWithdrawn(status))) &&
-            results.every(({ kind, isStatusOnly }) => kind === 'addendum' || isStatusOnly),
+          this.#isIncidental ||
+            ((results.length > 0 || (elements['conclusion'] === undefined && !isWithdrawn(status))) &&
+              results.every(({ kind, isStatusOnly }) => kind === 'addendum' || isStatusOnly)),
         ),
         category: stored?.['category'] ?? elements['category'],
         identifier:

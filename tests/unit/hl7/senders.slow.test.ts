@@ -561,6 +561,11 @@ describe('a document', () => {
       expect(chart.ofType('Observation')).toMatchObject([{ valueQuantity: { value: 7.4 } }]);
   });
 
+  it('keeps the comment of a report that it quotes', () => {
+    const chart = filed(oru('NTE|||Haemolysed', CRITICAL), message(mdm(10, 'T02', {}), obr(), CRITICAL));
+    expect(chart.ofType('DiagnosticReport')).toMatchObject([{ conclusion: 'Haemolysed' }]);
+  });
+
   it('is replaced when TXA-13 leaves out its namespace', () => {
     const chart = filed(
       mdm(1, 'T02', { 12: 'D1^EHR' }, 'Do not drive.'),
