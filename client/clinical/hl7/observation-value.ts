@@ -127,7 +127,7 @@ export function readFlags(
   const coded = (code: string): JsonObject => ({
     coding: [{ system: `${TERMINOLOGY}/v3-ObservationInterpretation`, code }],
   });
-  return [...flags].map(([code, flag]) => {
+  const read = [...flags].map(([code, flag]): JsonObject => {
     const text = conceptText(flag);
     const own = habits?.flags.find((one) => one.flag === flag.at(1))?.means;
     if (own !== undefined) return coded(own);
@@ -141,4 +141,6 @@ export function readFlags(
       problems.add('OBX-8 has an unknown flag, which may mean "critical": add it to the local codes');
     return { text };
   });
+  const alternate = [...flags.values()].find((flag) => /^(?:HH|LL|AA)$/.test(flag.at(4)));
+  return alternate === undefined || read.some(isCritical) ? read : [...read, coded(alternate.at(4))];
 }

@@ -48,6 +48,7 @@ describe('a critical result', () => {
     ['a flag whose text alone is critical', oru(obx({ 3: 'X^Test', 8: 'H^Critical high' })), []],
     ['the flag CH in an admission', adt(9, 'A01', pid(), obx({ 8: 'CH' })), []],
     ['the flag Critical in an admission', adt(9, 'A01', pid(), obx({ 8: 'Critical' })), []],
+    ['a flag in the alternate code', oru(obx({ 3: 'X^Test', 8: 'H^High^L^HH^^HL70078' })), []],
     ['two flags without codes', oru(obx({ 3: 'X^Test', 8: '^Critical~^High' })), []],
     [
       'a cancelled line before it',
