@@ -9,7 +9,7 @@ import {
   mayBeOrganism,
   testNameOf,
 } from '../laboratory/microbiology.ts';
-import { at, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { keyOf, type ChartDraft } from './chart-draft.ts';
 import { orderKey, type Order, type Result } from './orders.ts';
 import { isWithdrawn } from './revision.ts';
@@ -206,7 +206,7 @@ export class IsolateFinder {
    * The results of the parent culture order. If several orders have its number, the closest in time are used.
    */
   #cultureResults(): StoredResult[] {
-    const { parentNumbers, parentFiller, collected, parent } = this.#order;
+    const { parentNumbers, parentFiller, collected, parent, elements } = this.#order;
     const distance = (report: Resource): number =>
       Math.abs(timeOf(report) - Date.parse(collected ?? '')) || 0;
     const cultures = (reports: readonly Resource[]): { report: Resource; results: StoredResult[] }[] =>
@@ -228,11 +228,17 @@ export class IsolateFinder {
         ? numbered
         : cultures(beside.filter((one) => parent !== undefined || distance(one) === 0));
     const named = found.filter(({ report }) => hasNumber(report, parentFiller));
-    // Senders misspell OBR-29, so a culture with another number still counts if it has the panel's time.
+    // Senders misspell OBR-29, so a culture with another number still counts if it has the panel's time, and its
+    // message or filler number.
+    const fillerOf = ({ identifier }: JsonObject): unknown =>
+      objectsOf(identifier).find(({ system }) => system === parentFiller[0]?.['system'])?.['value'];
+    const mayBeMeant = (report: Resource): boolean =>
+      distance(report) === 0 &&
+      (beside.includes(report) || [undefined, fillerOf(elements)].includes(fillerOf(report)));
     const possible =
       named.length > 0
         ? named
-        : found.filter(({ report }) => parentFiller.length === 0 || distance(report) === 0);
+        : found.filter(({ report }) => parentFiller.length === 0 || mayBeMeant(report));
     const closest = Math.min(...possible.map(({ report }) => distance(report)));
     return possible.filter(({ report }) => distance(report) === closest).flatMap(({ results }) => results);
   }

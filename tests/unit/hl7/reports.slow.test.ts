@@ -187,6 +187,12 @@ describe('a susceptibility', () => {
   const both = [organism(KLEBSIELLA, '1'), organism(COLI, '2')];
   const expected = [`Mero (${COLI}): S`, `Mero (${KLEBSIELLA}): R`];
 
+  it('waits for its culture although another has the same placer number and time', () => {
+    const other = report(9, { ...CULTURE, 2: 'P' }, organism(COLI, '1'));
+    const early = report(10, { 3: 'S1', 4: 'MIC', 26: 'ORG^1', 29: 'P^B7' }, drug('Mero', 'R'));
+    expect(() => filed(other, early)).toThrow('which organism');
+  });
+
   it('takes no isolate from another culture than the one in OBR-29', () => {
     const blood = report(9, { ...CULTURE, 2: 'P', 3: 'B7', 7: hour(2) }, organism(KLEBSIELLA, '1'));
     const urine = (parent: string): string =>
