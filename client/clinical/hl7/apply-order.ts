@@ -356,7 +356,10 @@ export class OrderMerge {
       !this.#isConfirmed('isolate-unclear')
     )
       throw new Hl7Conflict('isolate-unclear');
-    const derivedFrom = typeof link === 'object' ? [compact(link)] : known;
+    // A message with one of two strains cannot tell its number.
+    const display = textOf(at(known, 'display'))?.replace(/ #\d+$/, '');
+    const isKnown = isEqual(link, { reference: at(known, 'reference'), display });
+    const derivedFrom = typeof link === 'object' && !isKnown ? [compact(link)] : known;
     return { ...result, elements: { ...result.elements, ...(derivedFrom !== undefined && { derivedFrom }) } };
   }
 

@@ -193,6 +193,12 @@ describe('a susceptibility', () => {
     expect(() => filed(other, early)).toThrow('which organism');
   });
 
+  it('keeps the number of a strain that is sent again alone', () => {
+    const strain = (n: string): string => message(organism(COLI, n), `OBX||ST|Mero|${n}|R||||||F`);
+    const chart = filed(report(9, CULTURE, strain('1'), strain('2')), report(10, CULTURE, strain('2')));
+    expect(chart.latest.join()).toContain(`${COLI} #2`);
+  });
+
   it('takes no isolate from another culture than the one in OBR-29', () => {
     const blood = report(9, { ...CULTURE, 2: 'P', 3: 'B7', 7: hour(2) }, organism(KLEBSIELLA, '1'));
     const urine = (parent: string): string =>
