@@ -70,8 +70,13 @@ function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boo
   if (stored === undefined) return;
   const { name, birthDate, telecom, deceased, ...plain } = elements;
   const next: Record<string, unknown> = { ...plain };
-  const isKnown = (spelling: string, i: number): boolean =>
-    `${spellings(stored['name'])[i]} `.startsWith(`${spelling.trim()} `);
+  const isKnown = (spelling: string, i: number): boolean => {
+    const words = spellings(stored['name'])[i]?.trim().split(' ') ?? [];
+    return spelling
+      .trim()
+      .split(' ')
+      .every((word, n) => word === words[n] || (/^\p{Lu}\.?$/u.test(word) && word[0] === words[n]?.[0]));
+  };
   if (!spellings(name).every(isKnown) && !isRetiredName(stored, objectsOf(name)[0])) {
     const retired = retiredNames(stored).filter((one) => !objectsOf(name).some((sent) => isEqual(sent, one)));
     next['name'] = [...objectsOf(name), ...retired];
@@ -92,9 +97,10 @@ function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boo
     next['telecom'] = [...typed, ...others];
   }
   const hasDied = Boolean(stored['deceasedDateTime'] ?? stored['deceasedBoolean']);
-  if (typeof deceased === 'string')
-    Object.assign(next, { deceasedBoolean: null, deceasedDateTime: deceased });
-  else if (deceased !== undefined && Boolean(deceased) !== hasDied) {
+  if (typeof deceased === 'string') {
+    if (!textOf(stored['deceasedDateTime'])?.startsWith(deceased))
+      Object.assign(next, { deceasedBoolean: null, deceasedDateTime: deceased });
+  } else if (deceased !== undefined && Boolean(deceased) !== hasDied) {
     if (hasDied && !isConfirmed) throw new Hl7Conflict('death-contradicted');
     Object.assign(next, { deceasedBoolean: deceased, deceasedDateTime: null });
   }

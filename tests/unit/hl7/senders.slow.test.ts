@@ -451,6 +451,12 @@ describe('a routine event', () => {
     expect(chart.file([sent]).written).toBe(0);
   });
 
+  it('does not shorten a name or a time of death', () => {
+    const full = adt(1, 'A08', pid('Ann', { 5: 'Lind^Ann^Marie', 29: hour(1) }));
+    const short = adt(2, 'A08', pid('Ann', { 5: 'Lind^A^M.', 29: '2026' }));
+    expect(filed(full, short).ofType('Patient')).toEqual(filed(full).ofType('Patient'));
+  });
+
   it('reports a routine event that moves or deletes something', () => {
     expect(filed(adt(1, 'A45')).problems).toEqual([expect.stringContaining('A45 is kept but not applied')]);
   });
