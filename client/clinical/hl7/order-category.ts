@@ -61,8 +61,12 @@ export function orderCategory(group: OrderGroup, context: SenderContext): OrderC
   if (measured.some(isDeviceCode) && specimenOf(group) === '') return 'vital-signs';
   if (group.spm !== undefined) return 'laboratory';
   const name = conceptText(obr.field(4)).slice(0, 256);
+  // CT also stands for "count". A scan may quote a concentration, but only beside its text.
+  const isCount =
+    measured.some((obx) => /\/(?:[munµμ]?l|mcl|mm3|cumm)\b/i.test(obx.raw(6))) &&
+    measured.every((obx) => obx.raw(6) !== '' || obx.at(2) === 'NM');
   const isImaging =
-    (IMAGING_NAME.test(name) && !LABORATORY_SECTIONS.has(section)) ||
+    (IMAGING_NAME.test(name) && !LABORATORY_SECTIONS.has(section) && !isCount) ||
     IMAGING_WORD.test(`${name} ${section}`) ||
     /^(?:RIS|PACS|RAD|RADIOLOGY)$/i.test(context.application);
   // An ultrasound-guided biopsy is reported by pathology, so it does not count as imaging.

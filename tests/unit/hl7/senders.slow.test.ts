@@ -164,6 +164,11 @@ describe('an observation value', () => {
     expect(chart.alerts).toBe(alerts);
   });
 
+  it('is a laboratory result if it is a count named CT', () => {
+    const chart = filed(message(msh(), pid(), obr({ 4: '^CD4 CT' }), obx({ 3: 'CD4', 6: '/uL' })));
+    expect(chart.ofType('Observation').map(categoryOf)).toEqual(['laboratory']);
+  });
+
   it('repeated values are not merged into one number, and a value from another day shows its date', () => {
     const chart = filed(
       oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),
