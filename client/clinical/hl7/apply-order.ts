@@ -175,7 +175,7 @@ export class OrderMerge {
    * @param orders all orders of the message. A report that one of them names by its time belongs to that one.
    */
   #findReport(orders: readonly Order[]): Resource | undefined {
-    const { key, nextKey, collected, isNumbered, results, status, elements } = this.#order;
+    const { key, nextKey, container, collected, isNumbered, results, status, elements } = this.#order;
     const collectedMs = Date.parse(collected ?? '');
     const all = this.#draft.stored('DiagnosticReport');
     const mayBeSame = (report: Resource): boolean => !(Math.abs(timeOf(report) - collectedMs) > 0);
@@ -186,6 +186,18 @@ export class OrderMerge {
       all.filter((one) => hasOrderKey(one, key)),
       revises,
     );
+    if (reports.length === 0 && container !== undefined && (revises || isWithdrawn(status))) {
+      const [found, ...more] = all.filter(
+        (one) =>
+          storedTest(one) === storedTest(elements) &&
+          mayBeSame(one) &&
+          sentOrders(one, this.#draft.stored('DocumentReference'))
+            .flat()
+            .some(({ order }) => order.container === container),
+      );
+      if (more.length > 0) throw new Hl7Conflict('result-ambiguous');
+      return found;
+    }
     if (reports.length === 0 && !isNumbered && isWithdrawn(status)) {
       // A cancellation may have only the placer's number, while the results had the filler's too.
       const [placed, ...more] = all.filter(

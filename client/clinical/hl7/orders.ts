@@ -97,6 +97,8 @@ export interface Order {
   readonly source: readonly unknown[];
   /** The key that the next repetition of this test under the same order number would get. */
   readonly nextKey: string;
+  /** The sender and container of an order without a number. Its key has the message's first container instead. */
+  readonly container: string | undefined;
   readonly isNumbered: boolean;
   readonly status: ResultStatus;
   readonly collected: string | undefined;
@@ -215,6 +217,7 @@ function readOrder(
   const filler = obr.at(3) === '' ? orc?.field(3) : obr.field(3);
   const placer = obr.at(2) || (orc?.at(2) ?? '');
   const number = (filler?.at(1) ?? '') || (placer === '' ? group.sample : '');
+  const tube = group.specimens[0]?.find(({ name }) => name === 'SAC')?.at(3);
   const stated = statedStatus(group, context);
   const category = orderCategory(group, context);
   // A device describes its components in segments without a value, and sometimes only those segments have a
@@ -255,6 +258,8 @@ function readOrder(
     // OBR-26 tells apart the susceptibility panels of two organisms in one culture.
     key: orderKey(source, testOf(obr, 4), obr.at(26, 2)),
     source,
+    container:
+      tube && group.sample && !filler?.at(1) && !placer ? derivedId(application, facility, tube) : undefined,
     isNumbered: number !== '',
     status: stated ?? standing.toSorted((a, b) => stageOf(a) - stageOf(b))[0] ?? 'unknown',
     collected,

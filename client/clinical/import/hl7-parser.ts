@@ -163,7 +163,10 @@ class FileCharts {
         this.#sources.set(key, { line, recorded, subject, before });
     }
     for (const [key, resource] of draft.changes) chart.set(key, resource);
-    const forms = isNew && original ? storedFormsOf(original).concat(erasureMarkerOf(original) ?? []) : [];
+    const forms =
+      isNew && original
+        ? storedFormsOf(original, message.orders).concat(erasureMarkerOf(original) ?? [])
+        : [];
     for (const key of [...draft.changes.keys(), ...marked])
       if (key !== subject) this.#originals.set(key, forms);
     if (unconverted.length > 0)

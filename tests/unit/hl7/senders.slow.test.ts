@@ -169,6 +169,16 @@ describe('an observation value', () => {
     expect(chart.ofType('Observation').map(categoryOf)).toEqual(['laboratory']);
   });
 
+  it('is corrected by a message about its container alone', () => {
+    const tube = (n: string, result: string): string => message(`SAC|||${n}`, obr({ 3: '', 4: n }), result);
+    const head = message(msh({ 9: 'OUL^R21' }), pid());
+    const chart = filed(
+      message(head, tube('S1', obx({ 3: 'X' })), tube('S2', CRITICAL)),
+      message(head, tube('S2', obx({ 11: 'C' }))),
+    );
+    expect(chart.ofType('Observation').map(({ status }) => status)).toEqual(['final', 'corrected']);
+  });
+
   it('repeated values are not merged into one number, and a value from another day shows its date', () => {
     const chart = filed(
       oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),

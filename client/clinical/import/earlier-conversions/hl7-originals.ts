@@ -5,12 +5,13 @@ import { HL7_ORIGINAL_SYSTEM, isOriginal, originalText } from '../../codes/hl7-n
 import { CONVERSION } from '../../hl7/apply-message.ts';
 import { DAMAGED_FILE_PROBLEM } from '../../hl7/attachments.ts';
 import { keyOf } from '../../hl7/chart-draft.ts';
-import { compact } from '../../hl7/datatypes.ts';
+import { compact, derivedId } from '../../hl7/datatypes.ts';
+import type { Order } from '../../hl7/orders.ts';
 import type { StoredForm } from '../../identity/origin.ts';
 import { at, objectsOf, type Resource } from '../../resource.ts';
 
 /** An original as each release imports it. Release 0.3.0 did not mark it, and both 0.3.0 and 0.4.0 knew fewer vital signs. */
-export function storedFormsOf(original: Resource): StoredForm[] {
+export function storedFormsOf(original: Resource, orders: readonly Order[]): StoredForm[] {
   const extension = objectsOf(original['extension']).filter(({ url }) => url !== CONVERSION.url);
   const categories = earlierCategoriesOf(original).map((code) => [
     { coding: [{ system: HL7_ORIGINAL_SYSTEM, code }] },
@@ -18,6 +19,7 @@ export function storedFormsOf(original: Resource): StoredForm[] {
   return [original, compact({ ...original, extension })]
     .flatMap((form): Resource[] => [form, ...categories.map((category) => ({ ...form, category }))])
     .flatMap((form) => [form, ...withoutFlaggedResults(form)])
+    .flatMap((form) => [form, ...withOwnReports(form, orders)])
     .flatMap((form) => [form, ...withoutWithdrawal(form)])
     .flatMap((form) => descriptionsOf(form).map((description) => formOf({ ...form, description })));
 }
@@ -48,6 +50,17 @@ const formOf = (resource: Resource): StoredForm => ({
   category: categoryOf(resource),
   month: clinicalMonthOf(resource),
 });
+
+/** Releases up to 0.6.0 found no report by its container, and made a new one. */
+function withOwnReports(original: Resource, orders: readonly Order[]): Resource[] {
+  if (orders.every(({ container }) => container === undefined)) return [];
+  const [context] = objectsOf(original['context']);
+  const ids = orders.map(({ key, collected }) =>
+    derivedId(at(original, 'subject', 'reference'), key, collected === undefined || Date.parse(collected)),
+  );
+  const related = [...new Set(ids)].map((id) => ({ reference: `DiagnosticReport/${id}` }));
+  return [{ ...original, context: { ...context, related } }];
+}
 
 /** Releases up to 0.6.0 missed some withdrawals in ADT and MDM messages. */
 const withoutWithdrawal = (original: Resource): Resource[] =>

@@ -235,6 +235,25 @@ export const FIXTURES: readonly ReimportCase[] = [
     file: 'admission.hl7',
     content: resultMessage(['OBX|1|NM|2345-7^Glucose^LN||31|mg/dL||CL|||F']).replace('ORU^R01', 'ADT^A08'),
   },
+  {
+    name: 'an HL7 correction for a second container',
+    file: 'tubes.hl7',
+    content: [['1F', '2F'], ['2C']]
+      .map((tubes, i) =>
+        resultMessage([], `M${i}`)
+          .replace('ORU^R01', 'OUL^R21')
+          .replace(
+            /OBR.*/s,
+            tubes
+              .map(
+                ([n, status]) =>
+                  `SAC|||S${n}\rOBR|1|||T${n}|||202404120800\rOBX|1|NM|T${n}||${i}||||||${status}\r`,
+              )
+              .join(''),
+          ),
+      )
+      .join(''),
+  },
   ...readdirSync(HL7_FIXTURES)
     .filter((file) => file.endsWith('.hl7'))
     .map((file) => ({ name: file, file, content: readFileSync(new URL(file, HL7_FIXTURES)) })),
