@@ -20,6 +20,7 @@ export function storedFormsOf(original: Resource, orders: readonly Order[]): Sto
     .flatMap((form): Resource[] => [form, ...categories.map((category) => ({ ...form, category }))])
     .flatMap((form) => [form, ...withoutFlaggedResults(form)])
     .flatMap((form) => [form, ...withOwnReports(form, orders)])
+    .flatMap((form) => [form, ...withMergedSpecimens(form, orders)])
     .flatMap((form) => [form, ...withoutWithdrawal(form)])
     .flatMap((form) => descriptionsOf(form).map((description) => formOf({ ...form, description })));
 }
@@ -60,6 +61,17 @@ function withOwnReports(original: Resource, orders: readonly Order[]): Resource[
   );
   const related = [...new Set(ids)].map((id) => ({ reference: `DiagnosticReport/${id}` }));
   return [{ ...original, context: { ...context, related } }];
+}
+
+/** Releases up to 0.6.0 could merge neighbouring specimens of one order into a stored report. */
+function withMergedSpecimens(original: Resource, orders: readonly Order[]): Resource[] {
+  if (!orders.some((a) => orders.some((b) => a.key === b.key && a.collected !== b.collected))) return [];
+  const [context] = objectsOf(original['context']);
+  const related = objectsOf(context?.['related']);
+  return [...related.keys()]
+    .slice(-5)
+    .flatMap((from) => related.slice(from).map((_, i) => related.toSpliced(from, i + 1)))
+    .map((some) => ({ ...original, context: { ...context, related: some } }));
 }
 
 /** Releases up to 0.6.0 missed some withdrawals in ADT and MDM messages. */

@@ -254,6 +254,23 @@ export const FIXTURES: readonly ReimportCase[] = [
       )
       .join(''),
   },
+  {
+    name: 'a second timed HL7 specimen beside the final first one',
+    file: 'timed.hl7',
+    content: [['08P'], ['08F', '09F']]
+      .map((specimens, i) =>
+        resultMessage([], `M${i}`).replace(
+          /OBR.*/s,
+          specimens
+            .map(
+              (one) =>
+                `OBR|1||A1|GLU|||20240412${one.slice(0, 2)}00\rOBX|1|NM|GLU||${one[1]}|mmol/L|||||${one[2]}\r`,
+            )
+            .join(''),
+        ),
+      )
+      .join(''),
+  },
   ...readdirSync(HL7_FIXTURES)
     .filter((file) => file.endsWith('.hl7'))
     .map((file) => ({ name: file, file, content: readFileSync(new URL(file, HL7_FIXTURES)) })),
