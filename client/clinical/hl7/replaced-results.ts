@@ -3,7 +3,7 @@
  * an addendum is appended to it, and an organism replaces "no growth". A numeric result is replaced only
  * explicitly.
  */
-import { findingOf, reportsGrowth, testNameOf } from '../laboratory/microbiology.ts';
+import { findingOf, isPlaceholder, reportsGrowth, testNameOf } from '../laboratory/microbiology.ts';
 import { textOf, type JsonObject } from '../resource.ts';
 import { Hl7Conflict, type IsConfirmed } from './chart-draft.ts';
 import { ADDENDUM, type Order, type Result } from './orders.ts';
@@ -185,9 +185,11 @@ function replaces(
   const isNoGrowth = !hasOrganism && order.category !== 'imaging' && NO_GROWTH.test(plain(earlier.elements));
   // Each bottle of a culture has its own sub-id, and only a final report settles a bottle's result.
   const isOtherBottle = isSameTest && earlier.hasSubId && later.hasSubId;
+  const announces = (text: string): boolean =>
+    PENDING.test(text) && ((isSameTest && !isOtherBottle) || hasOrganism || isPlaceholder(text));
   const isPending =
     isDraft(earlier.status) &&
-    (isNoGrowth || PENDING.test(`${testNameOf(earlier.elements)} ${plain(earlier.elements)}`)) &&
+    (isNoGrowth || [testNameOf(earlier.elements), plain(earlier.elements)].some(announces)) &&
     // An organism with "sensitivities to follow" is a finding, which only the culture's outcome replaces.
     (!hasOrganism || (!isOtherBottle && isOutcomeOf(later, earlier)));
   const isContradicted = isNoGrowth && later.hasOrganism && !isWithdrawn(later.status);

@@ -129,6 +129,14 @@ export function reportsGrowth(result: JsonObject): boolean {
   return GROUP.test(affirmed) || SPECIES.test(affirmed);
 }
 
+/** Whether a text only announces a result, unlike "Reactive, confirmation pending". */
+export const isPlaceholder = (text: string): boolean =>
+  !/[\p{L}\d+]/u.test(
+    text
+      .replaceAll(PROGRESS_WORD, '')
+      .replaceAll(/\b(?:to|in|is|and|interim|status|studies|test\w*|sensitivit\w+|susceptibilit\w+)\b/gi, ''),
+  );
+
 /** Whether a finding affirms any word. One that runs into a digit is the number of an isolate. */
 const hasName = (finding: string): boolean =>
   /\p{L}{3}(?![\p{L}\d]|-\d)/u.test(

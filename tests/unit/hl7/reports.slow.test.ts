@@ -612,3 +612,19 @@ it.each(['B', 'R'])('ends a pre-admission with a visit of the class %s', (code) 
   const chart = filed(adt(1, 'A05').replace('|I|', '|P|'), adt(2, 'A01').replace('|I|', `|${code}|`));
   expect(chart.ofType('Encounter')).toMatchObject([{ class: { code } }]);
 });
+
+it.each([
+  ['HIV screen', 'Reactive, confirmation pending', true],
+  ['Preliminary HIV screen', 'Reactive', true],
+  ['Gram stain', 'Yeast seen, culture to follow', true],
+  ['Comment', 'Identification and sensitivities to follow.', false],
+  ['Preliminary report', 'Too young to read', false],
+])('decides whether %s "%s" outlasts the final result of another test', (test, value, isKept) => {
+  const sent = [report(9, CULTURE, text(value, { 3: test, 11: 'P' })), report(12, CULTURE, text('Negative'))];
+  for (const messages of [sent, sent.toReversed()])
+    expect(
+      filed(...messages)
+        .timeline.join()
+        .includes(value),
+    ).toBe(isKept);
+});
