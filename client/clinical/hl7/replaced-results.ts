@@ -3,7 +3,13 @@
  * an addendum is appended to it, and an organism replaces "no growth". A numeric result is replaced only
  * explicitly.
  */
-import { findingOf, isPlaceholder, reportsGrowth, testNameOf } from '../laboratory/microbiology.ts';
+import {
+  findingOf,
+  isOrganism,
+  isPlaceholder,
+  reportsGrowth,
+  testNameOf,
+} from '../laboratory/microbiology.ts';
 import { textOf, type JsonObject } from '../resource.ts';
 import { Hl7Conflict, type IsConfirmed } from './chart-draft.ts';
 import { ADDENDUM, type Order, type Result } from './orders.ts';
@@ -192,7 +198,9 @@ function replaces(
     (isNoGrowth || [testNameOf(earlier.elements), plain(earlier.elements)].some(announces)) &&
     // An organism with "sensitivities to follow" is a finding, which only the culture's outcome replaces.
     (!hasOrganism || (!isOtherBottle && isOutcomeOf(later, earlier)));
-  const isContradicted = isNoGrowth && later.hasOrganism && !isWithdrawn(later.status);
+  // A stain or a comment may name an organism that did not grow.
+  const hasGrown = later.hasOrganism && (isSameTest || isDraft(earlier.status) || isOrganism(later.elements));
+  const isContradicted = isNoGrowth && hasGrown && !isWithdrawn(later.status);
   if (isContradicted && !isOtherBottle && !isOtherCulture(later, earlier, order)) return true;
   const isFinished = isDraft(earlier.status) && later.isComplete;
   if (!isSameTest)

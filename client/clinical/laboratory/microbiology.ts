@@ -125,7 +125,7 @@ export function reportsGrowth(result: JsonObject): boolean {
   const finding = findingOf(result).replaceAll(/\s+/g, ' ').trim();
   if (namesOrganism(finding)) return true;
   if (finding.length > ORGANISM_LENGTH_MAX || !isOrganism(result)) return false;
-  const affirmed = affirmedIn(finding).replaceAll(/\w+ (?:stain|culture)/gi, '');
+  const affirmed = affirmedIn(finding).replaceAll(/\w+ (?:stain|culture|screen)|(?<!positive) for .*/gi, '');
   return GROUP.test(affirmed) || SPECIES.test(affirmed);
 }
 

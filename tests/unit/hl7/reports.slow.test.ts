@@ -628,3 +628,12 @@ it.each([
         .includes(value),
     ).toBe(isKept);
 });
+
+it.each([
+  ['Gram stain', 'Gram-positive cocci'],
+  ['Comment', 'Screened for MRSA'],
+  ['Extended culture', 'Held for fungus'],
+])('keeps a final "no growth" after %s: %s', (test, value) => {
+  const chart = filed(report(9, CULTURE, text('No growth')), report(12, CULTURE, text(value, { 3: test })));
+  expect(chart.timeline.join()).toContain('No growth');
+});
