@@ -24,6 +24,8 @@ import { isForeignTo } from './undone-merge.ts';
 const COMPARED_MAX = 64;
 /** Fields that identify a resource's topic and time, which an update rarely changes. */
 const TOPIC = /^(?:code|vaccineCode|medicationCodeableConcept|substance|type|title|birthDate)$/;
+/** The topic of a relative's history, a device order or a goal. */
+const OTHER_TOPIC = /^(?:relationship|codeCodeableConcept|description)$/;
 const TIME = /^(?:effective|onset|performed|occurrence|authoredOn|recordedDate|date$)/;
 const LIST_TYPE = /^(?:AllergyIntolerance|Condition|Medication(?:Request|Statement))$/;
 
@@ -307,6 +309,8 @@ function replaces(newer: Resource, older: Resource): boolean {
   if (JSON.stringify(newer) === JSON.stringify(older)) return true;
   const topic = topicOf(newer);
   if (topic !== topicOf(older) || differInDrug(newer, older)) return false;
+  if (topic === undefined && differ(membersOf(newer, OTHER_TOPIC), membersOf(older, OTHER_TOPIC)))
+    return false;
   const isCorrection = ['corrected', 'amended'].includes(textOf(newer['status']) ?? '');
   if (versionOf(newer) > versionOf(older) && versionOf(older) > 0) return true;
   if (topic === undefined) return false;

@@ -185,3 +185,17 @@ it.each([
   );
   expect(findVersions(versions).superseded.size).toBe(replaced);
 });
+
+it.each([
+  ['FamilyMemberHistory', 'relationship'],
+  ['DeviceRequest', 'codeCodeableConcept'],
+  ['Goal', 'description'],
+])('keeps a %s whose id comes again with another %s', (resourceType, member) => {
+  const all = ['a', 'b', 'b'].map((text, i) => ({
+    resourceType,
+    id: '1',
+    meta: { versionId: String(i + 1) },
+    [member]: { text },
+  }));
+  expect([...findVersions(all).superseded]).toEqual([all[1]]);
+});
