@@ -47,7 +47,9 @@ function shareGivenName(a: JsonObject, b: JsonObject): boolean | undefined {
   const [ours, theirs] = [givenWords(a, b), givenWords(b, a)];
   const leads = (names: string[][], words: string[]): boolean =>
     names.some(([first = '']) => words.includes(first));
-  return shareWord(ours.flat(), theirs.flat()) && (leads(ours, theirs.flat()) || leads(theirs, ours.flat()));
+  const scripts = new Set(ours.flat().map((word) => isLatin([word])));
+  if (!theirs.flat().some((word) => scripts.has(isLatin([word])))) return undefined;
+  return leads(ours, theirs.flat()) || leads(theirs, ours.flat());
 }
 
 const isLatin = (words: readonly string[]): boolean => words.some((word) => /\p{Script=Latin}/u.test(word));

@@ -118,6 +118,9 @@ it.each([
   [{ given: ['Ann', 'Marie'] }, { given: ['Eva', 'Marie'] }, true],
   [{ given: ['Ann', 'Marie'] }, { given: ['Marie'] }, false],
   [{ text: 'Ann Lind' }, { text: 'Eva Lind' }, true],
+  [{ given: ['Maria'], text: 'ماريا' }, { given: ['سارة'] }, true],
+  [{ given: ['Maria'], text: 'ماريا' }, { given: ['ماريا'] }, false],
+  [{ given: ['Maria'] }, { given: ['ماريا'] }, false],
   [{ text: 'Ann Lind' }, { text: 'Mrs Ann Berg' }, false],
 ])('compares the first names of %j and %j', (own, name, isUnsure) => {
   const known = { resourceType: 'Patient', birthDate: '2020-02-02', name: [own] };
