@@ -17,7 +17,7 @@ import {
 } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { HL7_SYSTEM, isOriginal, originalBytes, originalText } from '../codes/hl7-names.ts';
-import { decodeSegments, type Field, type Segment } from './segments.ts';
+import { decodeStored, type Field, type Segment } from './segments.ts';
 import { senderOf } from './sender.ts';
 
 /** The extension that holds a digest of the sender's last version of an allergy. */
@@ -108,7 +108,7 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
 function readStored<T>(document: Resource, read: (segments: Segment[], facility: string) => T[]): T[] {
   if (!isOriginal(document)) return [];
   try {
-    const segments = decodeSegments(originalBytes(document));
+    const segments = decodeStored(originalBytes(document));
     return read(segments, senderOf(segments[0]).facility);
   } catch (error) {
     if (error instanceof Hl7Error) return [];

@@ -11,7 +11,7 @@ import { commentOf } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { groupOrders, testOf, type OrderGroup } from './order-groups.ts';
-import { decodeSegments, isUtf8, type Segment } from './segments.ts';
+import { decodeStored, type Segment } from './segments.ts';
 import { namesAllergy } from './sources.ts';
 import { storedTest } from './stored-report.ts';
 
@@ -74,9 +74,7 @@ export function labelRestricted(draft: ChartDraft): void {
 
 function segmentsOf(original: Resource): [Segment, ...Segment[]] | undefined {
   try {
-    const bytes = originalBytes(original);
-    // An imported file may have been saved as Unicode, whatever MSH-18 says.
-    return decodeSegments(bytes, isUtf8(bytes) ? 'utf-8' : undefined);
+    return decodeStored(originalBytes(original));
   } catch (error) {
     if (error instanceof Hl7Error) return undefined;
     throw error;

@@ -31,6 +31,7 @@ const CHARSETS: Readonly<Record<string, string>> = {
   'KS X 1001': 'euc-kr',
   'BIG-5': 'big5',
 };
+const ONE_BYTE_CHARSET = /8859|1252|latin/i;
 const TWO_BYTE_CHARSET = /^(?:BIG|GB)/i;
 
 interface Syntax {
@@ -216,8 +217,7 @@ export function decodeSegments(
   const name = charset ?? peekHeader(message)?.at(18) ?? '';
   const declared = { context, decode: decoderFor(name, problems) };
   // Accented text in a single-byte character set is practically never valid UTF-8.
-  const isMislabelled =
-    /8859|1252|latin/i.test(name) && message.some((byte) => byte > 0x7f) && isUtf8(message);
+  const isMislabelled = ONE_BYTE_CHARSET.test(name) && message.some((byte) => byte > 0x7f) && isUtf8(message);
   const syntax = isMislabelled
     ? { context, decode: decoderFor('', problems), decodeAsDeclared: declared.decode }
     : declared;
@@ -228,6 +228,13 @@ export function decodeSegments(
     throw new Hl7Error('segment-sequence', 'there is a second MSH segment: send one message at a time');
   // The sender's name is part of stored ids, so the header is always read as declared.
   return [new Segment(first, declared), ...rest];
+}
+
+/** Decodes a stored original. An imported file may have been saved as Unicode, whatever MSH-18 says. */
+export function decodeStored(message: Uint8Array): [Segment, ...Segment[]] {
+  // `decodeSegments` detects this itself for these sets, and keeps the sender's name that ids derive from.
+  const isDetected = ONE_BYTE_CHARSET.test(peekHeader(message)?.at(18) ?? '');
+  return decodeSegments(message, !isDetected && isUtf8(message) ? 'utf-8' : undefined);
 }
 
 /**
@@ -288,7 +295,7 @@ function furtherText(lines: readonly Uint8Array[], index: number, syntax: Syntax
   return further;
 }
 
-export function isUtf8(bytes: Uint8Array): boolean {
+function isUtf8(bytes: Uint8Array): boolean {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(bytes);
     return true;

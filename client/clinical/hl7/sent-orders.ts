@@ -5,7 +5,7 @@ import { Hl7Error } from './hl7-error.ts';
 import { isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { groupOrders, type OrderGroup } from './order-groups.ts';
 import { readOrders, type Order } from './orders.ts';
-import { decodeSegments } from './segments.ts';
+import { decodeStored } from './segments.ts';
 import { senderOf } from './sender.ts';
 import { hasOrderKey, storedTest } from './stored-report.ts';
 
@@ -32,7 +32,7 @@ export const sentOrders = (report: Resource, resources: readonly Resource[]): Se
 
 function ordersOf(original: Resource, report: Resource): SentOrder[] {
   try {
-    const segments = decodeSegments(originalBytes(original));
+    const segments = decodeStored(originalBytes(original));
     const [msh] = segments;
     const groups = groupOrders(segments, msh.at(9, 2) || msh.at(9).slice(-3));
     const settings = { zone: 0, localCodes: undefined, habits: undefined, problems: new Set<string>() };

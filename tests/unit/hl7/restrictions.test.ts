@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import {
   at,
+  createRecordContext,
   findHl7Sources,
   openRecords,
   textOf,
@@ -8,6 +9,7 @@ import {
   withOrigin,
   type ImportItem,
 } from '#client/clinical';
+import { alsoSent } from '#client/clinical/hl7';
 import { adt, message, msh, obr, obx, pid, segment, type Fields } from './messages.ts';
 
 async function recordsOf(...messages: string[]) {
@@ -129,4 +131,11 @@ it.each([
   const all = records.map(({ resource }) => resource);
   const allergies = all.filter(({ resourceType }) => resourceType === 'AllergyIntolerance');
   expect(allergies.map((one) => findHl7Sources([one], all).length)).toEqual([1, 1]);
+});
+
+it.each(['KS X 1001', 'GB 18030-2000'])('rereads a file in %s that was saved as Unicode', async (charset) => {
+  const records = await recordsOf(`\uFEFF${msh({ 18: charset })}`, pid(), obr({ 13: 'fièvre' }), obx());
+  const resources = records.map(({ resource }) => resource);
+  const report = resources.find(({ resourceType }) => resourceType === 'DiagnosticReport')!;
+  expect(alsoSent(report, createRecordContext(resources, { nowMs: 0 }))).toMatchObject([{ text: 'fièvre' }]);
 });
