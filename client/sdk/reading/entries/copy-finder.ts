@@ -2,12 +2,15 @@
  * Finds the attachments, originals and extracts of some records, and determines which of them other entries still
  * need.
  */
+import { DAY_MS } from '#base';
 import { equalBytes, fromHex, toHex } from '#crypto';
 import {
+  at,
   createRecordContext,
   findHl7Sources,
   HL7_ID_PREFIX,
   HL7_SOURCE_KEYWORDS,
+  isFromMessage,
   isGloballyUnique,
   isObject,
   parseReference,
@@ -36,6 +39,9 @@ const ATTACHING_TYPES = [
   'Consent',
   'Patient',
 ].map((type) => `type:${type}`);
+
+/** Maximum time between the months of an isolate and its susceptibilities. Mycobacteria take many weeks. */
+const PANEL_DELAY_MS_MAX = 92 * DAY_MS;
 
 interface Attachment {
   readonly url: string;
@@ -107,13 +113,40 @@ export class CopyFinder {
     if (converted.length === 0) return [];
     const others = await this.#openOthers(HL7_SOURCE_KEYWORDS, versions);
     const hits = new Map(others.map((record) => [parseRecordResource(record), record.hit]));
-    const sources = findHl7Sources(
-      converted,
-      [...hits.keys()].filter((one) => one !== undefined),
-    );
-    return sources.flatMap(({ resource, isShared }) =>
-      copiesOf([hits.get(resource) ?? []].flat(), 'original', isShared || !isWholeEntry),
-    );
+    const stored = [...hits.keys()].filter((one) => one !== undefined);
+    const own = findHl7Sources(converted, stored);
+    const sole = new Set(own.flatMap(({ resource, isShared }) => (isShared ? [] : [resource])));
+    const tested = await this.susceptibilities(versions);
+    const naming = tested.flatMap((record) => parseRecordResource(record) ?? []);
+    const sources = tested.length === 0 ? own : findHl7Sources([...converted, ...naming], stored);
+    return [
+      ...sources.flatMap(({ resource }) =>
+        copiesOf([hits.get(resource) ?? []].flat(), 'original', !sole.has(resource) || !isWholeEntry),
+      ),
+      ...copiesOf(
+        tested.map(({ hit }) => hit),
+        'original',
+        true,
+      ),
+    ];
+  }
+
+  /** The other HL7 results that repeat the name of an isolate among these records. */
+  async susceptibilities(records: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
+    const isolates = records.filter(mayBeIsolate);
+    if (isolates.length === 0) return [];
+    const ids = new Set(records.map(({ hit }) => toHex(hit.recordId)));
+    const keys = new Set(isolates.map((one) => `Observation/${textOf(parseRecordResource(one)?.['id'])}`));
+    const months = [...new Set(isolates.map(({ hit }) => Date.parse(hit.compartment.period)))];
+    const isNear = ({ compartment }: Hit): boolean =>
+      !months.every((ms) => Math.abs(Date.parse(compartment.period) - ms) > PANEL_DELAY_MS_MAX);
+    const hits = await this.find({
+      categories: ['laboratory'],
+      keywords: ['type:Observation'],
+      isByPeople: true,
+    });
+    const near = await this.open(hits.filter((hit) => isNear(hit) && !ids.has(toHex(hit.recordId))));
+    return near.filter((one) => keys.has(isolateOf(one) ?? ''));
   }
 
   async extracts(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {
@@ -195,6 +228,18 @@ export class CopyFinder {
     const ids = new Set(context.candidatesFor(url, parseRecordResource(record)).map(({ data }) => data));
     return [...this.#binaries.keys()].filter(({ recordId }) => ids.has(toHex(recordId)));
   }
+}
+
+function mayBeIsolate(record: OpenedRecord): boolean {
+  const resource = parseRecordResource(record);
+  const value = resource?.['valueString'] ?? resource?.['valueCodeableConcept'];
+  return record.hit.compartment.category === 'laboratory' && isFromMessage(resource) && value !== undefined;
+}
+
+/** The key of the isolate whose name an HL7 susceptibility repeats. */
+export function isolateOf(record: OpenedRecord): string | undefined {
+  const resource = parseRecordResource(record);
+  return isFromMessage(resource) ? textOf(at(resource, 'derivedFrom', 'reference')) : undefined;
 }
 
 /** The attachments of a record whose contents may be in other records. */

@@ -7,7 +7,6 @@ import {
   findVersions,
   isDirective,
   isDocument,
-  isFromMessage,
   isGloballyUnique,
   isListEntry,
   isSameFile,
@@ -20,9 +19,10 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
+import { uniqueBy } from '../../network/collections.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import type { FoundCopy } from '../../reading/entries/entry-copies.ts';
-import { attachmentsOf, CopyFinder } from '../../reading/entries/copy-finder.ts';
+import { attachmentsOf, CopyFinder, isolateOf } from '../../reading/entries/copy-finder.ts';
 import { buildDisplayContext, currentRecords, parseRecordResource } from '../../records/store/versions.ts';
 import { readKeyRecords } from '../../reading/checkpoint/checked-reading.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -66,12 +66,6 @@ const referencesAt = (record: OpenedRecord, ...members: string[]): string[] =>
 const resultsOf = (record: OpenedRecord): string[] => referencesAt(record, 'result', 'hasMember');
 const drugsOf = (record: OpenedRecord): string[] => referencesAt(record, 'medicationReference');
 const filesOf = (record: OpenedRecord): string[] => attachmentsOf(record).map(({ url }) => url);
-
-/** An HL7 susceptibility repeats the name of its isolate. */
-const isolateOf = (record: OpenedRecord): string | undefined =>
-  isFromMessage(resourceOf(record)) ? referencesAt(record, 'derivedFrom')[0] : undefined;
-const mayBeIsolate = (resource: Resource): boolean =>
-  isFromMessage(resource) && ('valueString' in resource || 'valueCodeableConcept' in resource);
 
 /** Returns a function that finds an entry's files, results, susceptibilities and Medication among these records. */
 export function partFinder(among: readonly OpenedRecord[]): (entry: OpenedRecord) => OpenedRecord[] {
@@ -261,9 +255,10 @@ export class RelatedRecords {
     entries: readonly OpenedRecord[],
     takesPart: Reach['takesPart'] = () => true,
   ): Promise<OpenedRecord[]> {
-    const reports = entries.filter((one) => resultsOf(one).length > 0 || mayBeIsolate(resourceOf(one)));
+    const reports = entries.filter((one) => resultsOf(one).length > 0);
     const results = reports.length === 0 ? [] : await this.#candidates('Observation', reports);
-    const partsOf = partFinder([...results, ...ofType('Binary', this.#unstored)]);
+    const tested = [...(await this.finder.susceptibilities(entries)), ...this.#unstored.filter(isolateOf)];
+    const partsOf = partFinder(uniqueBy([...results, ...tested, ...ofType('Binary', this.#unstored)], idOf));
     return entries.flatMap((entry) => partsOf(entry).filter((part, _, all) => takesPart(entry, part, all)));
   }
 

@@ -1,7 +1,9 @@
 import { zipSync } from 'fflate';
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
+import type { Chart } from '#client/sdk';
 import { releasedClient } from '../../../support/released-programs.ts';
+import { msh, obr, type Fields } from '../../hl7/messages.ts';
 import { letter, RESTRICTED_CODE } from './letters.ts';
 import { bundle, everyWord, found, message, openScene, SODIUM } from './scene.ts';
 
@@ -209,4 +211,39 @@ it('withholds the susceptibilities that name a withheld organism', async () => {
   await own.import(message(2, 'OBX|1|ST|zqlater|2|S||||||F'));
   expect(await everyWord(own)).toContain('zqlater');
   expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
+});
+
+describe('a susceptibility panel from the month after its culture', () => {
+  const order = (day: string, fields: Fields, result: string): string =>
+    [
+      msh({ 7: day, 10: day }),
+      'PID|1||77^^^NORTH^MR||Example^pat||19610412|F',
+      obr({ 7: day, 25: 'F', ...fields }),
+      `OBX|1|ST|${result}||||||F\r`,
+    ].join('\r');
+  const culture = order('20250130', { 4: 'C^Culture' }, 'O^Organism|1|Neisseria zqname');
+  const panel = order('20250202', { 4: 'MIC^Panel', 26: 'O^1^Neisseria zqname' }, 'Cipro||R');
+  async function importIsolate(own: Chart) {
+    await own.import(new File([culture, panel], 'lab.hl7'), UTC);
+    const { entries } = await own.search();
+    return entries.find(({ resource }) => JSON.stringify(resource).includes('"valueString":"Neisseria'))!;
+  }
+
+  it('leaves shares and returns with its organism', async () => {
+    using scene = await openScene();
+    const isolate = await importIsolate(scene.own);
+    await scene.own.withhold(isolate);
+    expect(await everyWord((await scene.share()).shared)).toBe('');
+    await scene.own.stopWithholding(isolate);
+    const { shared } = await scene.share();
+    expect((await shared.search({ type: 'Observation' })).entries).toHaveLength(2);
+  });
+
+  it('counts as a copy when its organism is erased', async () => {
+    using scene = await openScene();
+    const isolate = await importIsolate(scene.own);
+    expect.soft((await scene.own.erase(isolate, { dryRun: true })).kept).toHaveLength(3);
+    await scene.own.erase(isolate, { includeShared: true });
+    expect(await everyWord(scene.own)).toBe('');
+  });
 });
