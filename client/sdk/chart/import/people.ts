@@ -19,7 +19,7 @@ import {
  * Export formats of devices and apps. These files name no patient and are assumed to be about the chart's
  * owner.
  */
-const OWNER_ONLY_FORMATS: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'json', 'apple-health', 'ecg']);
+const OWNER_ONLY_FORMATS: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'apple-health', 'ecg']);
 const ACCOUNT_ID = /^[0-9a-f]{64}$/;
 
 /** Opens a file for one pass. */
@@ -104,6 +104,9 @@ async function* itemsIn(open: () => Promise<OpenedFile>): AsyncGenerator<ImportI
     const { format, items } = await open();
     for await (const item of items) {
       if (OWNER_ONLY_FORMATS.has(format)) break;
+      // FHIR with sorted keys can pass for an app's JSON. Only its records have an origin.
+      if (format === 'json' && item.kind !== 'record') continue;
+      if (format === 'json' && item.kind === 'record' && item.origin === undefined) break;
       yield item;
     }
   } catch (error) {

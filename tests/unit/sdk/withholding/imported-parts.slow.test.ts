@@ -247,3 +247,16 @@ describe('a susceptibility panel from the month after its culture', () => {
     expect(await everyWord(scene.own)).toBe('');
   });
 });
+
+it("leaves out another patient's letter in a Bundle with sorted keys", async () => {
+  using scene = await openScene();
+  const entry = ['a', 'b'].map((id) => ({
+    resource: {
+      content: [{ attachment: { contentType: 'image/png', data: 'A'.repeat(2 ** 16) } }],
+      resourceType: 'DocumentReference',
+      subject: { reference: `Patient/${id}` },
+    },
+  }));
+  const file = new File([JSON.stringify({ entry, resourceType: 'Bundle' })], 'a.json');
+  await expect(scene.own.import(file)).rejects.toMatchObject({ code: 'somebody-else' });
+});
