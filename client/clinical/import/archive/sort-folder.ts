@@ -1,8 +1,6 @@
 /** Classifies each file in a folder or an archive: it is read as records, kept as a document, or skipped. */
-import { concatBytes, fromHex, sha256, toHex } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
 import { DOCUMENT_BYTES_MAX as CDA_BYTES_MAX } from '../cda/cda-parser.ts';
-import { readCdaRestriction } from '../cda/restriction.ts';
 import { detectFormat } from '../detect-format.ts';
 import { isDicom, readDicomStudy, type DicomStudy } from '../documents/dicom.ts';
 import {
@@ -19,8 +17,8 @@ import type { RejectCode } from '../import-item.ts';
 import type { ImportLimit } from '../limits.ts';
 import { peekOnly } from '../../streams/peek.ts';
 import type { SeekableFile } from '../../streams/seekable-file.ts';
-import { readFixedBlocks } from '../../streams/text-decoding.ts';
 import { parseCsv } from '../table/csv-parser.ts';
+import { keysOf, pathKey, restrictedFiles } from './restricted-files.ts';
 
 /** FHIR's limit for an attachment. */
 const DOCUMENT_BYTES_MAX = 2 ** 31 - 1;
@@ -72,7 +70,8 @@ export async function sortFolder<File extends FolderFile>(
   // The innermost disc comes first.
   const discs = rootsOf(/^((?:.*\/)?)DICOMDIR$/i).toSorted((a, b) => b.length - a.length);
   const { described, indexes } = await xdmEntries(files);
-  const restricted = await restrictedFiles(files, described);
+  const readable = files.filter(({ name, isSupported }) => isSupported && !UNREAD_DATA.test(name));
+  const restricted = await restrictedFiles(readable, described);
   const attachments = await exportedFiles(files);
   const [data, documents, skipped]: [File[], ImportDocument[], SkippedFile[]] = [[], [], []];
   const groups = new Map<string, { files: [File, ...File[]]; studies: DicomStudy[] }>();
@@ -162,52 +161,6 @@ async function isTable(head: Uint8Array): Promise<boolean> {
     if (item.kind === 'record') return true;
     else hasValues ||= !['no-value', 'no-rows', 'bad-time'].includes(item.code);
   return hasValues;
-}
-
-/** File systems change the case of names, and macOS decomposes their accents. */
-const pathKey = (path: string): string => path.normalize().toLowerCase();
-
-/** Unlike `decodeURIComponent`, accepts a stray percent sign. */
-const percentDecode = (uri: string): string =>
-  uri.replaceAll(/(?:%[\da-f]{2})+/gi, (run) =>
-    new TextDecoder().decode(fromHex(run.replaceAll('%', '').toLowerCase())),
-  );
-
-/** The `pathKey` of each file that an address in the file `holder` may mean. */
-function keysOf(address: string, holder: string): string[] {
-  const uri = address.replaceAll('\\', '/').replace(/^\.\//, '');
-  return [uri, percentDecode(uri)]
-    .flatMap((path) => [path, path.replace(/^.*\//, '')])
-    .map((path) => pathKey(folderOf(holder) + path));
-}
-
-/** The files that XDM metadata restricts, the bodies of restricted CDA documents, and the copies of both. */
-async function restrictedFiles(
-  all: readonly FolderFile[],
-  described: ReadonlyMap<string, XdmEntry>,
-): Promise<Set<FolderFile>> {
-  const files = all.filter(({ name, isSupported }) => isSupported && !UNREAD_DATA.test(name));
-  const keys = new Set([...described.keys()].filter((key) => described.get(key)?.isRestricted));
-  for (const { name, open } of files) {
-    const body = /\.xml$/i.test(name) ? (await readCdaRestriction(open()))?.body : undefined;
-    if (body !== undefined) for (const key of keysOf(body, name)) keys.add(key);
-  }
-  const restricted = new Set(files.filter(({ name }) => keys.has(pathKey(name))));
-  for (const alike of Map.groupBy(files, ({ size }) => size).values()) {
-    if (new Set(alike.map((file) => restricted.has(file))).size === 1) continue;
-    const digests: string[] = [];
-    for (const file of alike) digests.push(await digestOf(file));
-    for (const copies of Map.groupBy(alike, (_, i) => digests[i]).values())
-      if (copies.some((file) => restricted.has(file))) for (const file of copies) restricted.add(file);
-  }
-  return restricted;
-}
-
-async function digestOf({ open }: FolderFile): Promise<string> {
-  let digest: Uint8Array = new Uint8Array(0);
-  for await (const block of readFixedBlocks(open(), { bytesRead: 0 }))
-    digest = sha256(concatBytes(digest, block));
-  return toHex(digest);
 }
 
 /** The metadata files of XDM packages, and their entries by `pathKey`. */

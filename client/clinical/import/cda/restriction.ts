@@ -6,13 +6,19 @@ import { readChunks, type SeekableFile } from '../../streams/seekable-file.ts';
 import { decodeTextStream } from '../../streams/text-decoding.ts';
 
 const ERRORS_MAX = 1_000;
+const MEDIA = /(?:nonXMLBody|observationMedia)$/;
 
-/** Undefined unless the file is a restricted CDA document. `body` is the address of its text, if that is another file. */
+/**
+ * Undefined unless the file is a restricted CDA document. `addresses` name the files that hold its body or its pictures.
+ * @param isRestricted whether its package restricts it
+ */
 export async function readCdaRestriction(
   source: ByteSource,
-): Promise<{ body: string | undefined } | undefined> {
+  isRestricted = false,
+): Promise<{ addresses: string[] } | undefined> {
   const parser = new SaxesParser();
-  const found: { root?: string; isRestricted?: true; isWrapper?: true; body?: string } = {};
+  const found: { root?: string; isRestricted: boolean; isInMedia?: boolean } = { isRestricted };
+  const addresses: string[] = [];
   let errors = 0;
   parser.on('error', () => void (errors += 1));
   parser.on('opentag', (tag) => {
@@ -20,15 +26,16 @@ export async function readCdaRestriction(
     const said = (attribute: string): string => tag.attributes[attribute] ?? '';
     found.root ??= name;
     if (isRestrictingElement(name, said)) found.isRestricted = true;
-    else if (name === 'nonXMLBody') found.isWrapper = true;
-    else if (name === 'reference' && found.isWrapper) found.body ??= said('value');
+    else if (MEDIA.test(name)) found.isInMedia = true;
+    else if (name === 'reference' && found.isInMedia) addresses.push(said('value'));
   });
+  parser.on('closetag', ({ name }) => void (found.isInMedia &&= !MEDIA.test(name)));
   for await (const text of decodeTextStream(source, { bytesRead: 0 })) {
     if (found.root !== undefined || text.trimStart().startsWith('<')) parser.write(text);
     if (found.root !== 'ClinicalDocument') return undefined;
     if (errors > ERRORS_MAX) break;
   }
-  return found.isRestricted && { body: found.body };
+  return found.isRestricted ? { addresses } : undefined;
 }
 
 export const isRestrictedCdaFile = async (file: SeekableFile): Promise<boolean> =>

@@ -179,6 +179,34 @@ describe('importing a whole archive', () => {
     expect(await readPdf(bytesFile(zipSync({ 'a.pdf': pdfFile(['x']) }, { level: 0 })))).toBeUndefined();
   });
 
+  const naming = (url: string, code = 'R') =>
+    strToU8(
+      JSON.stringify({
+        resourceType: 'DocumentReference',
+        securityLabel: [{ coding: [{ code }] }],
+        content: [{ attachment: { url } }],
+      }),
+    );
+
+  it.each([
+    ['a.json', naming('x/a.pdf'), ['x/a.pdf']],
+    ['a.json', naming('x/a.pdf', 'N'), []],
+    ['y/a.ndjson.gz', gzipSync(naming('../x/a.pdf')), ['x/a.pdf']],
+    ['a.json', naming('https://example.org/b.pdf?v=1'), ['y/b.pdf']],
+    ['y/a.cda', restrictedCda('<reference value="../x/a.pdf"/>'), ['x/a.pdf']],
+    [
+      'y/a.xml',
+      strToU8(
+        '<ClinicalDocument><confidentialityCode code="R"/><observationMedia><value><reference value="b.pdf"/></value></observationMedia></ClinicalDocument>',
+      ),
+      ['y/b.pdf'],
+    ],
+  ])('restricts the attachments of a restricted entry in %s (%#)', async (name, bytes, expected) => {
+    const loose = ['x/a.pdf', 'y/a.pdf', 'y/b.pdf'].map((path) => [path, pdfFile([path])]);
+    const { documents } = await open({ [name]: bytes, ...Object.fromEntries(loose) });
+    expect(documents.filter(({ files }) => files[0]!.isRestricted).map((one) => one.name)).toEqual(expected);
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
