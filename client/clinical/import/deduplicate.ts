@@ -17,7 +17,7 @@ export async function* deduplicate(
   { checkpoint, signal }: ImportOptions,
 ): AsyncGenerator<ImportItem> {
   if (checkpoint && checkpoint.format !== format) throw new RecordsError('checkpoint-mismatch');
-  const seen = new DigestSet();
+  const [seen, restricted] = [new DigestSet(), new DigestSet()];
   let items = 0;
   let [high, low] = [0, 0];
   for await (const one of parsed) {
@@ -27,7 +27,9 @@ export async function* deduplicate(
     const server =
       one.kind === 'record' ? (soleNameOf(one.resource, one.origin) ?? one.origin?.server) : undefined;
     const identity = server === undefined ? digest : digest64(`${server} ${digestHex(digest)}`);
-    const isNew = one.kind !== 'record' || seen.add(...identity);
+    // A repeat is not stored twice, but its restriction must reach the first copy.
+    const restricts = one.kind === 'record' && one.restriction !== undefined && restricted.add(...identity);
+    const isNew = one.kind !== 'record' || seen.add(...identity) || restricts;
     items += 1;
     [high, low] = [Math.imul(high ^ digest[0], 2_654_435_761), Math.imul(low ^ digest[1], 1_597_334_677) + 1];
     const fingerprint = digestHex([high, low]);

@@ -165,6 +165,17 @@ describe('a restriction by the source', () => {
     expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
   });
 
+  it('reaches a copy beside its zipped package', async () => {
+    using scene = await openScene();
+    const copy = utf8(await letter(2020, { Course: 'zqcourse' }).text());
+    const files = [
+      { path: 'a.xml', file: new File([Uint8Array.from(copy)], 'a.xml') },
+      { path: 'b.zip', file: portal({ 'a.xml': copy, 'zqopen.png': picture(1) }, 'a.xml') },
+    ];
+    await scene.own.import({ files });
+    expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
+  });
+
   it('is read from an uploaded CDA file', async () => {
     using scene = await openScene();
     await scene.own.addDocument(letter(2020, {}, { header: RESTRICTED_CODE }), { title: 'zqsealed' });
