@@ -176,6 +176,14 @@ describe('a restriction by the source', () => {
     expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
   });
 
+  it('costs no document of an import that was begun in the order of its files', async () => {
+    using scene = await openScene();
+    const resume = await scene.own.import(portal({ 'zqopen.png': picture(1) }, 'zqsealed.png'));
+    const file = portal({ 'zqopen.png': picture(1), 'zqsealed.png': picture(2) }, 'zqsealed.png');
+    await scene.own.import(file, { resume });
+    expect(await everyWord(scene.own)).toBe('zqopen zqsealed');
+  });
+
   it('is read from an uploaded CDA file', async () => {
     using scene = await openScene();
     await scene.own.addDocument(letter(2020, {}, { header: RESTRICTED_CODE }), { title: 'zqsealed' });
