@@ -53,6 +53,7 @@ const CASES: [string, unknown, string[]][] = [
   ['a quoted number', android('weight', { kilograms: '81.4' }), ['29463-7 81.4']],
   ['metres', android('height', { meters: 1.8 }), ['8302-2 180']],
   ['breaths', android('respiratory_rate', { rate: 31 }), ['9279-1 31']],
+  ['an interval that repeats its average', android('heart_rate', { avg: 80, min: 35, max: 170, bpm: 80 }), ['8867-4 35', '8867-4 170']],
   ['an interval', android('oxygen_saturation', { avg: 94, min: 82, max: 98 }), ['2708-6 82', '2708-6 98']],
   ["the test button's invented values", { ...android('heart_rate', { bpm: 72 }), test: true }, []],
 ];

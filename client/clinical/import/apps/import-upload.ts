@@ -5,6 +5,7 @@
 import { at, codingsOf, objectsOf } from '../../resource.ts';
 import { measure, measureBloodPressure } from '../../fhir/measure.ts';
 import { vitalSignOf } from '../../codes/vital-sign-codes.ts';
+import { withForm } from '../earlier-conversions/misread-context.ts';
 import { WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
 import { observationItem } from '../observation-item.ts';
 import { readAppEntry, type AppReading, type AppUpload } from './app-upload.ts';
@@ -57,7 +58,12 @@ export async function* importAppUpload(
             codingsOf(resource['code'])[0]?.code === read[0]?.code &&
             (read[0]?.comparator === undefined || at(resource, 'valueQuantity', 'comparator') !== undefined),
         );
-        yield* same.length > 0 ? same : read.map((reading) => readingItem(reading, line, subject, about));
+        // Of an interval with two extremes, the table reader takes only the average.
+        yield* same.length >= read.length
+          ? same
+          : read.map((reading) =>
+              same.reduce<ParsedItem>(withForm, readingItem(reading, line, subject, about)),
+            );
       } else if (earlier.length > 0 && !NOT_MEASURED.includes(read)) yield* earlier;
       else warnings.add(read, line, about);
     }

@@ -139,6 +139,14 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: [71],
   },
   {
+    name: 'an Android pulse interval',
+    file: 'upload.json',
+    content:
+      '{"app_version":"1","timestamp":"2024-04-12T11:00:00Z","heart_rate":[{"time":"2024-04-12T10:15:00Z","avg":80,"min":35,"max":170,"bpm":80}]}',
+    show: quantity,
+    shown: [35, 170],
+  },
+  {
     name: 'an ECG with decimal commas',
     file: 'ecg.csv',
     content:
