@@ -70,6 +70,7 @@ it.each(CASES)('the gateway and the importer agree on %s', async (_, json, expec
 it.each<[object, string[]]>([
   [{ sgv: 12 }, []],
   ...[13, 37, 38, 39].map((sgv): [object, string[]] => [{ sgv }, ['<2.2']]),
+  [{ sgv: 45, isValid: false }, []],
   [{ sgv: 40 }, ['2.2']],
   [{ sgv: 40, device: 'loop://iPhone', condition: 'belowRange' }, ['<2.2']],
   [{ sgv: 399 }, ['22.1']],

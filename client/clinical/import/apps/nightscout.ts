@@ -18,8 +18,9 @@ const isEntry = ({ type, date, sgv }: JsonObject): boolean =>
 
 /** `sgv` is a sensor's value, `mbg` a meter's, and `cal` a calibration curve. */
 function readEntry(entry: JsonObject, nowMs: number): AppEntry {
-  const { type = 'sgv', date, dateString } = entry;
-  if (type !== 'sgv' && type !== 'mbg') return 'not-a-reading';
+  const { type = 'sgv', date, dateString, isValid } = entry;
+  // API version 3 deletes an entry by marking it, and version 1 still lists it.
+  if (isValid === false || (type !== 'sgv' && type !== 'mbg')) return 'not-a-reading';
   const time = parseAppTime(date, nowMs) ?? parseAppTime(dateString, nowMs);
   const value = toNumber(entry[type]);
   const code = NIGHTSCOUT.codeOf(value, UNIT, type);
