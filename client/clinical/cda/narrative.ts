@@ -2,7 +2,11 @@ import { SaxesParser } from 'saxes';
 import { RecordsError } from '../records-error.ts';
 import { isRestrictingElement } from './confidentiality.ts';
 import { NarrativeLines, type Layout, type NarrativeRow } from '../datatypes/narrative-lines.ts';
-import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
+import {
+  isLateDeclaration,
+  stripInvalidXmlCharacters,
+  stripInvalidXmlReferences,
+} from '../streams/xml-characters.ts';
 
 /** A section of a CDA document. */
 export interface CdaSection {
@@ -297,7 +301,7 @@ export function extractCdaNarrative(document: string, layout: Layout = 'quoted')
   const reader = new NarrativeReader(layout);
   const localOf = (name: string): string => name.slice(name.indexOf(':') + 1);
   parser.on('error', (error) => {
-    throw error;
+    if (!isLateDeclaration(error)) throw error;
   });
   parser.on('opentag', ({ name, attributes }) =>
     reader.open(localOf(name), (attribute) => attributes[attribute] ?? ''),

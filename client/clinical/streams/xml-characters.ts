@@ -14,3 +14,7 @@ export function stripInvalidXmlCharacters(text: string): string {
 /** @param text must not end in the middle of a character reference */
 export const stripInvalidXmlReferences = (text: string): string =>
   text.includes('&#') ? text.replaceAll(FORBIDDEN_REFERENCE, '') : text;
+
+/** Whether a saxes error is only about a blank line or a comment before the XML declaration. */
+export const isLateDeclaration = ({ message }: Error): boolean =>
+  message.includes('declaration must be at the start');

@@ -207,6 +207,14 @@ describe('importing a whole archive', () => {
     expect(documents.filter(({ files }) => files[0]!.isRestricted).map((one) => one.name)).toEqual(expected);
   });
 
+  it.each(['<ClinicalDocument/>', '<Patient xmlns="http://hl7.org/fhir"/>'])(
+    'reads %s after a blank line',
+    async (root) => {
+      const { items } = await open({ 'a.xml': strToU8(`\n<?xml version="1.0"?>${root}`) });
+      expect((await items.next()).value).toMatchObject({ kind: 'record' });
+    },
+  );
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
