@@ -1,10 +1,11 @@
 /**
  * Recognises the readings that earlier releases stored under the wrong day. They ignored the date beside an empty
  * timestamp, and could give such a row the day of the row above. They also gave all reports in a file the date of the
- * first.
+ * first, and could prefer the date of a birth or an order to that of the measurement.
  */
 import { digest64, DigestSet } from '../../identity/digest-set.ts';
 import { WarningCounter, type ParsedItem } from '../import-item.ts';
+import { namesOtherEvent } from '../table/column-names.ts';
 import type { TableLayout, ValueColumn } from '../table/layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import type { TimeCell } from '../table/parse-time.ts';
@@ -36,8 +37,9 @@ export class MisdatedRows {
   /** Must be called for every row, in order. */
   push(row: TableRow, hasValue: boolean, isInLaterReport: boolean): void {
     const time = this.#reader.read(row, hasValue);
-    const { date } = this.#reader.group;
-    if (date ? isBlankCell(row.peek(date)) : isInLaterReport) this.#times.set(row, time);
+    const { date, clock } = this.#reader.group;
+    const isOtherEvent = [date, clock].some((column) => namesOtherEvent(column?.text ?? ''));
+    if (isOtherEvent || (date ? isBlankCell(row.peek(date)) : isInLaterReport)) this.#times.set(row, time);
   }
 
   /** Adds the forms in which a row's readings may be stored. */

@@ -247,5 +247,14 @@ const SUMMARIES =
   /(?:^| )(?:avg|average|mean|median|min|minimum|max|maximum|lowest|highest|resting|nightly|durchschnitt|mittelwert|mittlere|ruhe|ruhepuls|moyenne|promedio|media|medio|gemiddelde|srednia|srednie|medel|snitt)(?: |$)/;
 export const isAggregateHeading = (words: string): boolean => SUMMARIES.test(words);
 
+export const namesBirth = (text: string): boolean => /birth|\bdob\b|\bborn\b|geburt|naissance/i.test(text);
+
+/** Whether a remark in a time's heading, as in "Date (ordered)", names another event than the measurement. */
+export const namesOtherEvent = (text: string): boolean =>
+  namesBirth(text) ||
+  /\([^)]*\b(?:order|request|receiv|report|print|export|admi[st]|discharg|regist|auftrag|eingang)/i.test(
+    text,
+  );
+
 /** Whether a time column says when the row was entered or reported, which may be long after the measurement. */
 export const isEntryTime = (words: string): boolean => /creat|updated|csv|result|report|befund/.test(words);

@@ -8,7 +8,7 @@ import { parseFhirJson } from '../fhir/json-parser.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { readAllBytes, type ByteCounter, type ByteSource } from '../../streams/byte-reader.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
-import { isFillerWord, isVitalRole } from './column-names.ts';
+import { isFillerWord, isVitalRole, namesOtherEvent } from './column-names.ts';
 import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
 import { isUnreadable, readParts, type TablePart } from './table-parts.ts';
 import { COLUMNS_MAX, type TableImportOptions } from './table-reader.ts';
@@ -49,6 +49,8 @@ function headingOf(path: readonly string[], hasOwnTime: boolean): string {
   const isPlanned = parents.some((parent) => normalizeHeading(parent).split(' ').some(isPlannedWord));
   const standsAlone =
     ((role === 'time' || role === 'unit') && isOfMeasure) || (role === 'time' && !hasOwnTime && !isPlanned);
+  const remarked = `${name} (${parents.join(' ')})`;
+  if (standsAlone && namesOtherEvent(remarked)) return remarked;
   return standsAlone ? name : [...parents, name].join('.');
 }
 

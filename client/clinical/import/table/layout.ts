@@ -3,7 +3,14 @@ import { analyteByName } from '../../laboratory/analytes.ts';
 import { convertUnit, knownUnit } from '../../codes/units.ts';
 import { RESPIRATION, type VitalSign } from '../../codes/vital-sign-codes.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
-import { columnRoleFor, isVitalRole, type ColumnRole } from './column-names.ts';
+import {
+  columnRoleFor,
+  isEntryTime,
+  isVitalRole,
+  namesBirth,
+  namesOtherEvent,
+  type ColumnRole,
+} from './column-names.ts';
 import type { DeviceTableFormat } from './device-formats.ts';
 import { deviceFormatOf, tableContext, type ImportColumn, type TableHints } from './header-row.ts';
 import { isBloodSpecimen, isConcentration } from './laboratory-result.ts';
@@ -67,10 +74,12 @@ export interface TableLayout {
   readonly namesDaysOnce: boolean;
 }
 
+/** @param isOtherEvent whether a time's heading names something other than the measurement */
 export function inferTableLayout(
   headings: readonly ImportColumn[],
   rows: SampleRows,
   hints: TableHints & { readonly source?: 'workbook' | 'json' },
+  isOtherEvent = namesOtherEvent,
 ): TableLayout {
   const format = deviceFormatOf(headings, hints);
   const columns = headings.map((column) => byCells(column, headings, rows));
@@ -91,12 +100,18 @@ export function inferTableLayout(
   const described = columns
     .filter(({ role }) => role === 'time')
     .map((column) => describeTimeColumn(column, rows));
+  const own = described.filter(({ column }) => !isOtherEvent(column.text));
+  const usable = described.filter((one) => own.includes(one) || !namesBirth(one.column.text));
+  const hasOwnDate = own.some(({ column, hasDate }) => hasDate && !isEntryTime(column.words));
+  const spare = hasOwnDate ? usable.find((one) => one.hasDate && !own.includes(one)) : undefined;
   const groups = timeGroups(
     columns,
     measured,
-    described,
+    hasOwnDate ? own : usable,
     rows,
     format === undefined && hints.source !== 'json',
+  ).map((group): TimeGroup =>
+    spare && !group.fallback?.date ? { ...group, fallback: { date: spare.column } } : group,
   );
   const dates = groups.flatMap(
     ({ date, heading }) => heading ?? described.find(({ column }) => column === date)?.times ?? [],

@@ -1,6 +1,7 @@
 import { GLUCOSE } from '../../codes/vital-sign-codes.ts';
 import { WarningCounter, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
+import { namesOtherEvent } from './column-names.ts';
 import { hasTime, type ImportColumn } from './header-row.ts';
 import { isUsualResult } from './laboratory-result.ts';
 import { inferTableLayout, withPanel, type TableLayout, type ValueColumn } from './layout.ts';
@@ -123,11 +124,17 @@ export class RowReader {
     for (const cells of rows) this.#people.add(personIn(cells, this.#personColumns));
     for (const { person = '' } of layout.values) this.#people.add(person);
     this.#times = layout.groups.map((group) => new RowTimeReader(group, layout, nowMs, day));
-    this.#misdated = layout.groups.map((group) =>
-      group.fallback?.date || !hasTime(columns)
-        ? new MisdatedRows(group, withoutPanel, options, nowMs, day)
-        : undefined,
-    );
+    const earlier = columns.some(({ role, text }) => role === 'time' && namesOtherEvent(text))
+      ? inferTableLayout(columns, rows, options, () => false)
+      : undefined;
+    this.#misdated = layout.groups.map((group) => {
+      const old = earlier?.groups.find(({ values }) =>
+        values.some(({ index }) => index === group.values[0]?.index),
+      );
+      return old || group.fallback?.date || !hasTime(columns)
+        ? new MisdatedRows(old ?? group, earlier ?? withoutPanel, options, nowMs, day)
+        : undefined;
+    });
     this.#groups = layout.groups.flatMap(({ values }, time) => {
       const own = layout.values.filter((column) => values.some(({ index }) => index === column.index));
       return [...Map.groupBy(own, ({ person }) => person)].map(([person, group]) => ({

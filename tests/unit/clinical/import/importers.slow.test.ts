@@ -457,6 +457,9 @@ describe('misleading tables', () => {
     ['checks of a meter', `Date,Type,Glucose (mg/dL)\n${D},Control,45\n${D},QC,44`, ['not-a-reading', 'not-a-reading']],
     ['a section for each number', `MRN,Date,Pulse\n1,${D},60\n\nMRN,Date,Pulse\n2,${D},70`, ['other-person', 'Heart rate 70'], { people: ['2'] }],
     ['compact and Japanese times', 'Date,Pulse\n20240313T080000Z,60\n2024/03/13 午後0:15,61', ['Heart rate 60 2024-03-13T08:00:00Z', 'Heart rate 61 2024-03-13T12:15:00Z']],
+    ['a date of birth', `Date (birth),Pulse,Date\n1960-01-20,60,${D}`, ['Heart rate 60']],
+    ['only a date of birth', `Date (birth),Pulse\n1960-01-20,60`, ['bad-time']],
+    ['the date of an order', `Date (ordered),Collected,Test,Result\n2024-01-20,${D},Urea,5\n2024-04-02,,Urea,6`, ['Urea 5', 'Urea 6 2024-04-02']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {

@@ -66,6 +66,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['<'],
   },
   {
+    name: 'a list with a birth date before the visit',
+    file: 'visits.json',
+    content: '[{"birth":{"date":"1960-01-20"},"visit":{"date":"2024-03-13"},"pulse":60}]',
+    show: ({ effectiveDateTime }) => effectiveDateTime,
+    shown: ['2024-03-13'],
+  },
+  {
     name: 'a table with notes before their values',
     file: 'diary.csv',
     content: `Date,Note,Pulse,Note,Pulse\n${TIME},resting,61,running,140\n`,
