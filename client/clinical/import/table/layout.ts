@@ -1,7 +1,7 @@
 /** Infers the conventions of a table from its headings and first rows: units, decimal mark, order of dates, times. */
 import { analyteByName } from '../../laboratory/analytes.ts';
 import { convertUnit, knownUnit } from '../../codes/units.ts';
-import { RESPIRATION, type VitalSign } from '../../codes/vital-sign-codes.ts';
+import { HEART_RATE, RESPIRATION, type VitalSign } from '../../codes/vital-sign-codes.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
 import {
   columnRoleFor,
@@ -192,6 +192,12 @@ const BREATHS_MAX = 60;
 function byCells(column: ImportColumn, columns: readonly ImportColumn[], rows: SampleRows): ImportColumn {
   if (column.role === undefined && tellsSpecimensApart(column, columns, rows))
     return { ...column, role: 'specimen' };
+  const next = columns[column.index + 1];
+  if (column.role === HEART_RATE && column.words === 'hr' && next && /^min(?:ute)?s?$/.test(next.words)) {
+    const hours = sampleCells(rows, column.index).map(Number);
+    if (hours.length > 0 && hours.every((hour) => hour <= 24))
+      return { ...column, role: undefined, qualified: { role: HEART_RATE, qualifier: next.text } };
+  }
   if (column.words !== 'rr' && column.words !== 'name') return column;
   const cells = sampleCells(rows, column.index);
   // "RR" is a blood pressure in German and a respiratory rate in English.
