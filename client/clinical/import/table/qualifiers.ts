@@ -109,6 +109,9 @@ export function contextQualifier(
   const neighbour = homonymQualifier(words, headings);
   if (neighbour !== undefined) return neighbour;
   if (role === GLUCOSE) return SUGAR.test(words) && isFoodDiary(context) ? beside(NUTRIENT) : undefined;
+  // Beside a saturation, "Oxygen" is the oxygen that was given.
+  if (/^(?:o2|oxygen|sauerstoff)$/.test(words))
+    return beside(/^(?:s[pa] ?o2|(?:o2 |oxygen )?sat(?:s|uration)?)$/);
   if (OF_THE_BODY.test(words)) return undefined;
   if (role === WEIGHT)
     return beside(LIFTING) ?? headings.slice(0, index).find((other) => WEIGHED.test(other));

@@ -462,6 +462,7 @@ describe('misleading tables', () => {
     ['the date of an order', `Date (ordered),Collected,Test,Result\n2024-01-20,${D},Urea,5\n2024-04-02,,Urea,6`, ['Urea 5', 'Urea 6 2024-04-02']],
     ['hours and minutes', `Date,Hr,Min,Steps\n${D},21,30,`, ['column-qualified', 'column-summary']],
     ['a pulse beside minutes', `Date,HR,Min\n${D},121,30`, ['Heart rate 121', 'column-summary']],
+    ['oxygen that was given', `Date,O2 (%),SpO2\n${D},40,95`, ['Oxygen saturation 95', 'column-qualified']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
