@@ -62,6 +62,9 @@ export const tableContext = (columns: readonly ColumnHeading[], hints: TableHint
 const has = (columns: readonly ImportColumn[], ...roles: readonly ColumnRole[]): boolean =>
   columns.some(({ role }) => role !== undefined && roles.includes(role));
 
+/** Symbols for a change, a share of the highest pulse, or the time spent below a saturation. Normalising drops them. */
+const DERIVED = /(?:\+ ?\/? ?-|±)(?! ?\d)|∆|%(?= ?HR\b)|(?<=O[2₂] ?\(?)[<≤]=? ?\d+/i;
+
 /** Interprets the columns of a heading row from their text, their neighbours and the user's answers. */
 export function parseHeaderRow(row: readonly string[], hints: TableHints): ImportColumn[] {
   const headings = row.map((text, index): ImportColumn => ({ ...parseHeading(text), index }));
@@ -77,7 +80,7 @@ export function parseHeaderRow(row: readonly string[], hints: TableHints): Impor
     const qualifier =
       role === qualified?.sign
         ? qualified.qualifier
-        : contextQualifier(role, normalizeHeading(name), index, context);
+        : (DERIVED.exec(column.text)?.[0] ?? contextQualifier(role, normalizeHeading(name), index, context));
     return qualifier === undefined ? column : { ...column, role: undefined, qualified: { role, qualifier } };
   });
   return withUnnamedTime(withAnswers(withoutDayColumn(inContext), hints));
