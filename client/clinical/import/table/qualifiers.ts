@@ -4,7 +4,7 @@
  * unqualified but whose context changes its meaning.
  */
 import { HEART_RATE, HEIGHT, GLUCOSE, TEMPERATURE, WEIGHT } from '../../codes/vital-sign-codes.ts';
-import type { VitalRole } from './column-names.ts';
+import { phraseRole, type VitalRole } from './column-names.ts';
 
 const wordSet = (words: string): ReadonlySet<string> => new Set(words.trim().split(/\s+/));
 
@@ -109,6 +109,8 @@ export function contextQualifier(
   const neighbour = homonymQualifier(words, headings);
   if (neighbour !== undefined) return neighbour;
   if (role === GLUCOSE) return SUGAR.test(words) && isFoodDiary(context) ? beside(NUTRIENT) : undefined;
+  if (/^(?:(?:upp|low)er value|(?:ob|unt)erer wert|massima|minima)$/.test(words))
+    return headings.find((other) => phraseRole(other) === 'test' || other.startsWith('param'));
   // Beside a saturation, "Oxygen" is the oxygen that was given.
   if (/^(?:o2|oxygen|sauerstoff)$/.test(words))
     return beside(/^(?:s[pa] ?o2|(?:o2 |oxygen )?sat(?:s|uration)?)$/);
