@@ -1,6 +1,7 @@
 /** Turns the value cells of a row into Observations or rejections. */
 import { analyteByName } from '../../laboratory/analytes.ts';
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
+import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { lookupOwn } from '../../resource.ts';
 import {
   measure,
@@ -298,8 +299,10 @@ export class ValueReader {
   /** Whether a row has the name of a vital sign but another meaning, as the saturation of iron or of venous blood has. */
   #isLookalike({ row, column }: ValueCell, { role, words }: ColumnHeading): boolean {
     const { context, rowNames } = this.#layout;
+    const specimen = row.peek(this.#companion(column, 'specimen'));
     return (
-      (role === OXYGEN_SATURATION && /ven[oö]/i.test(row.peek(this.#companion(column, 'specimen')))) ||
+      (role === OXYGEN_SATURATION && /ven[oö]/i.test(specimen)) ||
+      (/^(?:weight|gewicht|poids|peso|temp\w*)$/.test(words) && isOtherSpecimen(specimen)) ||
       [context.headings, rowNames].some((names) => homonymQualifier(words, names) !== undefined)
     );
   }
