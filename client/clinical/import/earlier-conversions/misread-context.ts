@@ -44,6 +44,7 @@ export class MisreadContext {
     const has = (wanted: string): boolean => layout.columns.some(({ role }) => role === wanted);
     this.#affectsEveryRow =
       hasPanel ||
+      layout.values.some(({ isIrregular }) => isIrregular) ||
       (has('unit') && has('laboratory')) ||
       mayNameSpecimen(options.part ?? '') ||
       repeated.some((same) => CONTEXT_RULES.precede(same, layout));
@@ -57,12 +58,16 @@ export class MisreadContext {
   ): ParsedItem[] {
     if (!this.#affectsEveryRow && !mayNameSpecimen(row.caption) && !row.cells.some(mayBeMisread))
       return values.flatMap(({ items }) => items);
+    const apart = columns.map((column) => {
+      const { rest: _, ...whole } = column;
+      return column.isIrregular ? whole : column;
+    });
     const earlier = [
-      ...this.#values.read(new TableRow(row.line, row.cells, row.caption), columns, effective, person),
+      ...this.#values.read(new TableRow(row.line, row.cells, row.caption), apart, effective, person),
     ];
     return values.flatMap((value) => {
       const stored = earlier
-        .filter((one) => one.columns.some((column) => value.columns.includes(column)))
+        .filter((one) => one.columns.some(({ index }) => value.columns.some((own) => own.index === index)))
         .flatMap(({ items }) => items);
       return value.items.map((item) => stored.reduce(withForm, item));
     });

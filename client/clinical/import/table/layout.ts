@@ -42,6 +42,8 @@ export interface ValueColumn extends ImportColumn {
   readonly assumedUnit?: string | undefined;
   /** The column that holds the remainder in the smaller unit, such as pounds next to stones. */
   readonly rest?: ImportColumn;
+  /** Set if a cell of the two columns is no plain number in its range. Releases up to 0.6.0 then read them apart. */
+  readonly isIrregular?: boolean;
 }
 
 /** The meaning of each column of a table, and the conventions of its cells. */
@@ -298,17 +300,19 @@ function withUnit(
 function joinParts(values: readonly ValueColumn[], rows: SampleRows): readonly ValueColumn[] {
   return values.flatMap((column, i) => {
     const [before, next] = [values[i - 1], values[i + 1]];
-    if (before && isRestOf(before, column, rows)) return [];
-    return next && isRestOf(column, next, rows) ? { ...column, rest: next } : column;
+    if (before && withRestIn(before, column, rows)) return [];
+    return (next && withRestIn(column, next, rows)) ?? column;
   });
 }
 
-function isRestOf(column: ValueColumn, next: ValueColumn, rows: SampleRows): boolean {
+function withRestIn(column: ValueColumn, next: ValueColumn, rows: SampleRows): ValueColumn | undefined {
   const [part, count] = minorUnit(column.unit ?? column.assumedUnit ?? '') ?? [];
   if (count === undefined || (next.unit ?? next.assumedUnit) !== part || next.role !== column.role)
-    return false;
+    return undefined;
   const [wholes = [], rests = []] = [column, next].map(({ index }) => sampleCells(rows, index).map(Number));
-  return wholes.every(Number.isInteger) && rests.every((rest) => rest < count);
+  const isIrregular = !wholes.every(Number.isInteger) || !rests.every((rest) => rest < count);
+  const small = sampleCells(rows, next.index).filter((cell) => Number.parseFloat(cell) < count);
+  return !isIrregular || 2 * small.length > rests.length ? { ...column, rest: next, isIrregular } : undefined;
 }
 
 function decimalMarkOf(columns: readonly ImportColumn[], rows: SampleRows): DecimalMark | undefined {

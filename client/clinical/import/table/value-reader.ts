@@ -649,6 +649,11 @@ function withRest(
   const [part, count] = minorUnit(column.unit ?? column.assumedUnit ?? '') ?? [];
   if (column.rest === undefined || part === undefined || count === undefined || quantity === undefined)
     return quantity;
-  const rest = row.take(column.rest);
-  return { value: quantity.value * count + (isBlankCell(rest) ? 0 : Number(rest)), unit: part };
+  if (quantity.unit !== undefined && minorUnit(ucumOf(quantity.unit))?.[0] !== part) return quantity;
+  const text = row.take(column.rest);
+  const rest = isBlankCell(text)
+    ? 0
+    : Number(text.replace(',', '.').replace(/ ?(?:lbs?|oz|in|cm|g|")$/i, ''));
+  const isRest = rest === 0 || (rest <= count && Number.isInteger(quantity.value));
+  return isRest ? { value: quantity.value * count + rest, unit: part } : undefined;
 }

@@ -73,6 +73,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['2024-03-13'],
   },
   {
+    name: 'a table with half pounds beside stones',
+    file: 'results.csv',
+    content: `Date;Weight (st);Weight (lb)\n${TIME};12;4,5\n`,
+    show: ({ valueQuantity }) => (valueQuantity?.value > 70 ? Math.round(valueQuantity.value) : undefined),
+    shown: [78],
+  },
+  {
     name: 'a table with notes before their values',
     file: 'diary.csv',
     content: `Date,Note,Pulse,Note,Pulse\n${TIME},resting,61,running,140\n`,
