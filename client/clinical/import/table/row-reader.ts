@@ -31,7 +31,7 @@ import { hasValue, ValueReader } from './value-reader.ts';
 const NO = /^(?:0|no|false|nein|non|nee|off)$/i;
 const METER_CHECK = /^(?:qc|(?:quality )?control(?: test)?)$/i;
 const NOT_MEASURED =
-  /^(?:cancell?ed(?: by .*| ?[-:(].*)?|deleted|entered.in.error|storniert|control solution|kontrolllösung)$/i;
+  /^(?:cancell?ed(?: by .*| ?[-:(].*)?|deleted|(?:entered.)?in.error|rejected|invalid|storniert|control solution|kontrolllösung)$/i;
 
 export interface TableHeader {
   readonly line: number;
@@ -282,6 +282,7 @@ export class RowReader {
     if (format?.events && !format.events.readings.includes(event.toLowerCase())) return at.event;
     if (!isBlankCell(control) && !NO.test(control)) return at.control;
     return columns.find((column) => {
+      if (/^(?:is ?)?deleted$/.test(column.words)) return /^(?:1|true|y|yes|x)$/i.test(row.peek(column));
       if (column.role === 'status')
         return this.#ownStatuses.length === 0 && NOT_MEASURED.test(row.peek(column));
       return column.role === 'kind' && column !== at.name && this.#isOtherKind(row.peek(column));
