@@ -468,6 +468,7 @@ describe('misleading tables', () => {
     ['the weight of a specimen', `Date,Test,Result,Unit,Specimen\n${D},Weight,1200,g,Stool\n${D},Temperature,33,C,Urine\n${D},Body weight,80,kg,Urine`, ['Body weight 80', 'measure-unknown', 'measure-unknown']],
     ['irregular stones and pounds', `Date;Weight (st);Weight (lb)\n${D};12;4,5\n${D};away;\n${D};12;6\n${D};12;172`, ['Body weight 78.244683825', 'bad-value', 'Body weight 78.92507238', 'bad-value']],
     ['withdrawn rows', `Date,Pulse,isDeleted,Status\n${D},60,true,\n${D},61,false,\n${D},62,,In Error\n${D},63,,Rejected`, ['not-a-reading', 'Heart rate 61', 'not-a-reading', 'not-a-reading']],
+    ['a row of averages', `Date,Type,Pulse\n${D},Average,60`, ['not-a-reading']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
