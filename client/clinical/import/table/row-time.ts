@@ -121,7 +121,10 @@ export class RowTimeReader {
         (this.#layout.namesDaysOnce &&
           !words.some((cell) => isAggregateHeading(cell) || /^(?:total|sum)/.test(cell)))
       );
-    return current.isHeading || this.#layout.isNewestFirst || minutes >= (current.minutes ?? 0);
+    if (current.isHeading || this.#layout.isNewestFirst || minutes >= (current.minutes ?? 0)) return true;
+    // The day may have ended, so it cannot date the later rows either.
+    this.#current = undefined;
+    return false;
   }
 
   /**

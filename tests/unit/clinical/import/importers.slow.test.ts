@@ -469,6 +469,7 @@ describe('misleading tables', () => {
     ['irregular stones and pounds', `Date;Weight (st);Weight (lb)\n${D};12;4,5\n${D};away;\n${D};12;6\n${D};12;172`, ['Body weight 78.244683825', 'bad-value', 'Body weight 78.92507238', 'bad-value']],
     ['withdrawn rows', `Date,Pulse,isDeleted,Status\n${D},60,true,\n${D},61,false,\n${D},62,,In Error\n${D},63,,Rejected`, ['not-a-reading', 'Heart rate 61', 'not-a-reading', 'not-a-reading']],
     ['a row of averages', `Date,Type,Pulse\n${D},Average,60`, ['not-a-reading']],
+    ['a missing date', `Date,Time,Pulse\n${D},20:00,60\n,07:00,61\n,21:00,62`, ['Heart rate 60 2024-03-13T20:00:00Z', 'bad-time', 'bad-time']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
