@@ -151,7 +151,7 @@ function dateWithoutWeekday(text: string): WrittenDate | undefined {
   );
   if (month === undefined || otherMonths.length > 0) return undefined;
   if (first.length === 4) return { date: [Number(first), month, Number(second)] };
-  return { date: [yearOf(Number(second)), month, Number(first)] };
+  return second.length === 1 ? undefined : { date: [yearOf(Number(second)), month, Number(first)] };
 }
 
 /** Matches a time that precedes the date, as in `10:48:26PM Mar 13, 2026`. */

@@ -470,6 +470,7 @@ describe('misleading tables', () => {
     ['withdrawn rows', `Date,Pulse,isDeleted,Status\n${D},60,true,\n${D},61,false,\n${D},62,,In Error\n${D},63,,Rejected`, ['not-a-reading', 'Heart rate 61', 'not-a-reading', 'not-a-reading']],
     ['a row of averages', `Date,Type,Pulse\n${D},Average,60`, ['not-a-reading']],
     ['a missing date', `Date,Time,Pulse\n${D},20:00,60\n,07:00,61\n,21:00,62`, ['Heart rate 60 2024-03-13T20:00:00Z', 'bad-time', 'bad-time']],
+    ['a numbered reading without a year', `Date,Pulse\nMar 13 (2),60\n${D},61`, ['bad-time', 'Heart rate 61']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
