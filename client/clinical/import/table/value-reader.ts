@@ -15,6 +15,7 @@ import {
   GLUCOSE,
   LOINC,
   OXYGEN_SATURATION,
+  RESPIRATION,
   STEPS,
   SYSTOLIC,
   TEMPERATURE,
@@ -261,7 +262,8 @@ export class ValueReader {
     // The cell stays unused, and is therefore reported.
     if (EARLIER_RESULT.test(column.name)) return;
     const name = this.#nameOf(row.take(at.name) || row.take(at.panel));
-    const { role } = name;
+    const isBreaths = name.words === 'rr' && /^[1-5]?\d$/.test(row.peek(column));
+    const role = isBreaths && name.role === 'pressure' ? RESPIRATION : name.role;
     const unitColumn = this.#companion(column, 'unit');
     const unit = name.writtenUnit ?? (row.peek(unitColumn) || column.writtenUnit) ?? '';
     if (!isResultCell(row.peek(column)) || this.#isOtherGlucose(cell, role))
