@@ -160,7 +160,7 @@ export function inferTableLayout(
 export function withPanel(layout: TableLayout, rows: SampleRows): TableLayout {
   const { columns, at, values } = layout;
   const { name: first } = at;
-  if (first?.role !== 'test') return layout;
+  if (first?.role !== 'test') return withNamingKind(layout, rows);
   const analytesIn = ({ index }: ImportColumn): number =>
     [...new Set(sampleCells(rows, index))].filter((cell) => analyteByName(cell) !== undefined).length;
   const inner = columns.find(
@@ -179,6 +179,20 @@ export function withPanel(layout: TableLayout, rows: SampleRows): TableLayout {
     at: { ...at, name, panel },
     isLaboratory: true,
   };
+}
+
+const isMeasure = (cell: string): boolean =>
+  analyteByName(cell) !== undefined || isVitalRole(parseHeading(cell).role);
+
+/** Of several columns such as "Type" and "Parameter", takes the first whose cells name a measure. */
+function withNamingKind(layout: TableLayout, rows: SampleRows): TableLayout {
+  const { columns, at } = layout;
+  const kinds = columns.filter(({ role }) => role === 'kind');
+  if (at.name === undefined || kinds.length < 2) return layout;
+  const name = kinds.find(({ index }) => [...new Set(sampleCells(rows, index))].some(isMeasure));
+  if (name === undefined || name === at.name) return layout;
+  const isLaboratory = layout.isLaboratory || isLaboratoryTable(name, columns, rows);
+  return { ...layout, at: { ...at, name, panel: at.name }, isLaboratory };
 }
 
 /**
@@ -214,8 +228,6 @@ function byCells(column: ImportColumn, columns: readonly ImportColumn[], rows: S
     return { ...column, role: RESPIRATION };
   // "Name" may mean a person's name or a test's name.
   const hasValue = columns.some(({ role }) => role === 'value');
-  const isMeasure = (cell: string): boolean =>
-    analyteByName(cell) !== undefined || isVitalRole(parseHeading(cell).role);
   const namesValues =
     hasValue && !columns.some(({ role }) => role === 'test') && [...new Set(cells)].some(isMeasure);
   return column.role === 'person' && namesValues ? { ...column, role: 'test' } : column;

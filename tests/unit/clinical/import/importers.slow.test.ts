@@ -472,6 +472,7 @@ describe('misleading tables', () => {
     ['a missing date', `Date,Time,Pulse\n${D},20:00,60\n,07:00,61\n,21:00,62`, ['Heart rate 60 2024-03-13T20:00:00Z', 'bad-time', 'bad-time']],
     ['a numbered reading without a year', `Date,Pulse\nMar 13 (2),60\n${D},61`, ['bad-time', 'Heart rate 61']],
     ['breaths in a row', `Date,Parameter,Value\n${D},RR,18\n${D},RR,120/80`, ['Respiratory rate 18', 'Blood pressure 120/80']],
+    ['types before parameters', `Date,Type,Parameter,Value,Unit,Range\n${D},Lab,Potassium,7,mmol/L,3-5\n${D},Vital,Pulse,70,bpm,\n${D},Goal,Pulse,60,bpm,`, ['Potassium 7', 'Heart rate 70', 'not-a-reading']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {

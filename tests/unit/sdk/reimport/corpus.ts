@@ -80,6 +80,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: [78],
   },
   {
+    name: 'a table with a type before its parameters',
+    file: 'results.csv',
+    content: `Date,Type,Parameter,Value,Unit,Range\n${TIME},Lab,Potassium,7,mmol/L,3-5\n`,
+    show: ({ code, valueQuantity }) => valueQuantity && code.text,
+    shown: ['Potassium'],
+  },
+  {
     name: 'a table with notes before their values',
     file: 'diary.csv',
     content: `Date,Note,Pulse,Note,Pulse\n${TIME},resting,61,running,140\n`,
