@@ -1,7 +1,8 @@
 /**
  * Recognises the values to which releases up to 0.6.0 gave the wrong context. They took any mention of a specimen for the
  * specimen, and gave a value the repeated column after it even if each stood before its value. They gave a row's only
- * unit to every test, and dropped the critical flag of a glucose and a comparator in its own column.
+ * unit to every test, and dropped the critical flag of a glucose and a comparator in its own column. They gave a flag
+ * under "Status" to every date of its row.
  */
 import { equalBytes } from '#crypto';
 import { namesBlood } from '../../laboratory/analytes.ts';
@@ -18,6 +19,7 @@ const MENTION =
 
 export const EARLIER_CONTEXT_RULES: ContextRules = {
   precede: () => false,
+  isFlag: () => false,
   isComparator: () => false,
   isCriticalFlag: () => false,
   isForeignUnit: () => false,
@@ -44,6 +46,7 @@ export class MisreadContext {
     const has = (wanted: string): boolean => layout.columns.some(({ role }) => role === wanted);
     this.#affectsEveryRow =
       hasPanel ||
+      (has('status') && layout.values.some(({ date }) => date)) ||
       layout.values.some(({ isIrregular }) => isIrregular) ||
       (has('unit') && has('laboratory')) ||
       mayNameSpecimen(options.part ?? '') ||

@@ -4,7 +4,7 @@ import { isNamedAsBloodTest, isOtherSpecimen, titlesOtherSpecimen } from '../../
 import type { RowNote } from '../observation-item.ts';
 import type { ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
-import { isBloodSpecimen, isUsualResult } from './laboratory-result.ts';
+import { interpretation, isBloodSpecimen, isUsualResult } from './laboratory-result.ts';
 import { fitsSign, type TableLayout, type ValueColumn } from './layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import type { TableRow } from './table-row.ts';
@@ -35,6 +35,8 @@ export interface ContextRules {
   isCriticalFlag(flag: string): boolean;
   /** Whether a cell is a comparator that stands apart from its number. */
   isComparator(cell: string): boolean;
+  /** Whether a status is a flag, which cannot describe all the dates of its row. */
+  isFlag(status: string): boolean;
 }
 
 const SPECIMEN_HEADING =
@@ -67,6 +69,7 @@ export const CONTEXT_RULES: ContextRules = {
     ) &&
     analyteByName(test) !== undefined &&
     !isUsualResult(test, unit),
+  isFlag: (status) => interpretation(status)[0]?.coding !== undefined,
   isComparator: (cell) => /^(?:[<>]=?|[≤≥])$/.test(cell),
   isCriticalFlag: (flag) => /^(?:HH|LL|AA)$|^(?:crit|panic)/i.test(flag),
 };

@@ -45,6 +45,7 @@ import {
   parseQuantityCell,
   type CellQuantity,
 } from '../../datatypes/parse-value.ts';
+import { toFhirDateTime } from './parse-time.ts';
 import { contextQualifier, homonymQualifier, isPlaceWord, isPlannedWord } from './qualifiers.ts';
 import {
   CONTEXT_RULES,
@@ -332,6 +333,8 @@ export class ValueReader {
     const { row, column } = cell;
     const said = (role: ColumnRole): string => {
       const companion = this.#companion(column, role);
+      if (role === 'status' && this.#rules.isFlag(row.peek(companion)) && this.#hasLaterResult(cell))
+        return '';
       const text = row.take(companion);
       if (companion && text === LIST_CELL)
         this.#warnings.add('column-unknown', this.#headerLine, { column: companion.text });
@@ -359,6 +362,21 @@ export class ValueReader {
     const codedName = mayGuess ? name : '';
     const asText = laboratoryResult(cells, mark, codedName, WITHOUT_EXPONENTS);
     return this.#result(cell, laboratoryResult(cells, mark, codedName), context.notes, earlier, asText);
+  }
+
+  /** Whether a row with a column for each date has a later result under the same status column. */
+  #hasLaterResult({ row, column }: ValueCell): boolean {
+    const { values, order } = this.#layout;
+    const timeOf = ({ date }: ValueColumn): number => {
+      const time = date && toFhirDateTime(date, { zone: 0, order }, this.#options.nowMs ?? Date.now());
+      return time && 'iso' in time ? time.localMs : Number.NaN;
+    };
+    return values.some(
+      (other) =>
+        isResultCell(row.peek(other)) &&
+        this.#companion(other, 'status') === this.#companion(column, 'status') &&
+        timeOf(other) > timeOf(column),
+    );
   }
 
   /** Takes a result's cell, with the comparator from a column such as "Operator". */

@@ -87,6 +87,14 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['Potassium'],
   },
   {
+    name: 'a table with one status for several dates',
+    file: 'results.csv',
+    content: `Test,Unit,2024-03-13,${TIME},Status\nPotassium,mmol/L,4,7,High\n`,
+    show: ({ valueQuantity, interpretation = [] }) =>
+      valueQuantity && `${valueQuantity.value} ${interpretation.length}`,
+    shown: ['4 0', '7 1'],
+  },
+  {
     name: 'a table with notes before their values',
     file: 'diary.csv',
     content: `Date,Note,Pulse,Note,Pulse\n${TIME},resting,61,running,140\n`,
