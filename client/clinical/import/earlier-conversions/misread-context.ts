@@ -2,7 +2,7 @@
  * Recognises the values to which releases up to 0.6.0 gave the wrong context. They took any mention of a specimen for the
  * specimen, and gave a value the repeated column after it even if each stood before its value. They gave a row's only
  * unit to every test, and dropped the critical flag of a glucose and a comparator in its own column. They gave a flag
- * under "Status" to every date of its row.
+ * under "Status" to every date of its row, and did not read a list of flags.
  */
 import { equalBytes } from '#crypto';
 import { namesBlood } from '../../laboratory/analytes.ts';
@@ -11,7 +11,7 @@ import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import type { TableLayout, ValueColumn } from '../table/layout.ts';
 import { CONTEXT_RULES, type ContextRules } from '../table/row-context.ts';
 import type { TableImportOptions } from '../table/table-reader.ts';
-import { TableRow } from '../table/table-row.ts';
+import { LIST_CELL, TableRow } from '../table/table-row.ts';
 import { ValueReader, type ReadValue } from '../table/value-reader.ts';
 
 const MENTION =
@@ -20,6 +20,7 @@ const MENTION =
 export const EARLIER_CONTEXT_RULES: ContextRules = {
   precede: () => false,
   isFlag: () => false,
+  flagIn: (cell) => (cell.startsWith(LIST_CELL) ? LIST_CELL : cell),
   isComparator: () => false,
   isCriticalFlag: () => false,
   isForeignUnit: () => false,
@@ -29,7 +30,10 @@ export const EARLIER_CONTEXT_RULES: ContextRules = {
 
 const mayNameSpecimen = (text: string): boolean => text.search(OTHER_SPECIMEN) >= 0;
 const mayBeMisread = (cell: string): boolean =>
-  mayNameSpecimen(cell) || CONTEXT_RULES.isCriticalFlag(cell) || CONTEXT_RULES.isComparator(cell);
+  mayNameSpecimen(cell) ||
+  cell.startsWith(LIST_CELL) ||
+  CONTEXT_RULES.isCriticalFlag(cell) ||
+  CONTEXT_RULES.isComparator(cell);
 
 export class MisreadContext {
   readonly #values: ValueReader;

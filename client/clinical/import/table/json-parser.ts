@@ -31,9 +31,17 @@ function* cellsOf(
     // having one.
     else if (typeof value === 'number') yield [path, String(value).replace(/\.\d{3}$/, '$&0')];
     else if (typeof value === 'boolean') yield [path, String(value)];
+    else if (
+      isTextList(value) &&
+      parseHeading(path.filter((one) => !saysNothing(one)).join('.')).role === 'flag'
+    )
+      yield [path, `${LIST_CELL} ${value.join('\0')}`];
     else yield [path, value === null || (Array.isArray(value) && value.length === 0) ? '' : LIST_CELL];
   }
 }
+
+const isTextList = (value: unknown): value is string[] =>
+  Array.isArray(value) && value.length > 0 && value.every((one) => typeof one === 'string');
 
 const saysNothing = (name: string): boolean =>
   normalizeHeading(name)

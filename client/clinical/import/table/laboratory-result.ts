@@ -196,8 +196,8 @@ export function laboratoryResult(
       : undefined;
   const knownStatus = lookupOwn(STATUSES, normalizeHeading(status));
   // Portals often label their flag column "Status".
-  const flags = [cells.flag, numeric?.flag, knownStatus ? '' : status].flatMap((flag) =>
-    flag ? interpretation(flag) : [],
+  const flags = [...(cells.flag?.split('\0') ?? []), numeric?.flag, knownStatus ? '' : status].flatMap(
+    (flag) => (flag ? interpretation(flag) : []),
   );
   const range = referenceRange(cells, numeric?.quantity.unit, mark, numbers);
   const notes = [note, isCoded ? '' : loinc, isBlood ? specimen : ''].filter((text) => text !== '');

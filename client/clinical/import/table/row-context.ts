@@ -7,7 +7,7 @@ import type { ImportColumn } from './header-row.ts';
 import { interpretation, isBloodSpecimen, isUsualResult } from './laboratory-result.ts';
 import { fitsSign, type TableLayout, type ValueColumn } from './layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
-import type { TableRow } from './table-row.ts';
+import { LIST_CELL, type TableRow } from './table-row.ts';
 
 export interface RowContext {
   /** `Heading: cell` for each cell that has no field in the record. Comments are added without a heading. */
@@ -35,6 +35,8 @@ export interface ContextRules {
   isCriticalFlag(flag: string): boolean;
   /** Whether a cell is a comparator that stands apart from its number. */
   isComparator(cell: string): boolean;
+  /** The text of a flag cell, which may hold a JSON list. */
+  flagIn(cell: string): string;
   /** Whether a status is a flag, which cannot describe all the dates of its row. */
   isFlag(status: string): boolean;
 }
@@ -70,6 +72,7 @@ export const CONTEXT_RULES: ContextRules = {
     analyteByName(test) !== undefined &&
     !isUsualResult(test, unit),
   isFlag: (status) => interpretation(status)[0]?.coding !== undefined,
+  flagIn: (cell) => cell.replace(`${LIST_CELL} `, ''),
   isComparator: (cell) => /^(?:[<>]=?|[≤≥])$/.test(cell),
   isCriticalFlag: (flag) => /^(?:HH|LL|AA)$|^(?:crit|panic)/i.test(flag),
 };

@@ -73,5 +73,5 @@ export class TableRow {
   }
 }
 
-/** Stands for a JSON list or object, which does not fit into a cell. */
+/** Stands for a JSON list or object, which does not fit into a cell. The flags of a list follow it, separated by NUL. */
 export const LIST_CELL = '[list]';

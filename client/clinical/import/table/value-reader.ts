@@ -335,7 +335,7 @@ export class ValueReader {
       const companion = this.#companion(column, role);
       if (role === 'status' && this.#rules.isFlag(row.peek(companion)) && this.#hasLaterResult(cell))
         return '';
-      const text = row.take(companion);
+      const text = role === 'flag' ? this.#rules.flagIn(row.take(companion)) : row.take(companion);
       if (companion && text === LIST_CELL)
         this.#warnings.add('column-unknown', this.#headerLine, { column: companion.text });
       return isBlankCell(text) ? '' : text;

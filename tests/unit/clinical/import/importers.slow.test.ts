@@ -486,7 +486,7 @@ describe('misleading tables', () => {
 });
 
 it('reports the lists in a JSON result', async () => {
-  const rows = [{ date: '2024-03-13', analyte: 'Culture', result: ['E. coli'], flags: ['A'] }];
+  const rows = [{ date: '2024-03-13', analyte: 'Culture', result: ['E. coli'], flags: [{ code: 'A' }] }];
   const { items } = await openRecords([utf8(JSON.stringify(rows))], { subject, name: 'a.json' });
   expect(await all(items)).toMatchObject([{ code: 'bad-value' }, { about: { column: 'flags' } }]);
 });

@@ -95,6 +95,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['4 0', '7 1'],
   },
   {
+    name: 'a result with a list of flags',
+    file: 'results.json',
+    content: `[{"date":"${TIME}","analyte":"Troponin","result":900,"unit":"ng/L","flags":["HH","A"]}]`,
+    show: ({ interpretation }) => interpretation?.[0].text,
+    shown: ['HH'],
+  },
+  {
     name: 'a table with notes before their values',
     file: 'diary.csv',
     content: `Date,Note,Pulse,Note,Pulse\n${TIME},resting,61,running,140\n`,
