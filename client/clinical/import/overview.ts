@@ -14,6 +14,8 @@ import { previewResource, quantityUnit } from './record-preview.ts';
 const KINDS_MAX = 200;
 const LEFT_OUT_MAX = 200;
 const DOCUMENTS_MAX = 200;
+/** Remarks about records that are stored. */
+const ABOUT_STORED: ReadonlySet<RejectCode> = new Set(['document-alone', 'hl7-problem', 'alert-limits']);
 
 /** All records of one kind in a file. */
 export interface ImportKindSummary {
@@ -89,7 +91,7 @@ export class ImportOverviewBuilder {
   add(item: ImportItem): void {
     if (item.kind === 'duplicate') this.#duplicates += 1;
     else if (item.kind === 'reject') {
-      if (item.code !== 'document-alone') this.#leftOutCount += item.about?.count ?? 1;
+      if (!ABOUT_STORED.has(item.code)) this.#leftOutCount += item.about?.count ?? 1;
       this.people.addSkipped(item);
       // Questions come at the end of a table, so each reason is listed at least once.
       if (this.#leftOut.length < LEFT_OUT_MAX || !this.#leftOut.some(({ code }) => code === item.code))

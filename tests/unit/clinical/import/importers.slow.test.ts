@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { ImportOverviewBuilder } from '../../../../client/clinical/import/overview.ts';
 import {
   importAppleHealth,
   importBundle,
@@ -483,6 +484,13 @@ describe('misleading tables', () => {
     });
     expect(shown).toEqual(expected);
   });
+});
+
+it('does not count a stored message as left out', () => {
+  const overview = new ImportOverviewBuilder(subject);
+  const checkpoint = { format: 'hl7', items: 1, fingerprint: '' } as const;
+  overview.add({ kind: 'reject', line: 1, code: 'hl7-problem', checkpoint, bytesRead: 0 });
+  expect(overview.view('hl7').leftOutCount).toBe(0);
 });
 
 it('reports the lists in a JSON result', async () => {
