@@ -119,3 +119,11 @@ it('warns that a limit on the blood pressure panel applies to neither pressure',
     expect.stringContaining('8480-6'),
   ]);
 });
+
+it('shows the whole report if a finding belongs to a result whose mapping was too large to store', () => {
+  const sent = report(potassium(7), result('X17', [110, 'mmol/L']));
+  expect(urgentResults(sent, ['alert:2823-3-high', 'alert:2951-2-low'])).toMatchObject([
+    { resource: { valueQuantity: { value: 7 } } },
+    { resource: { resourceType: 'DiagnosticReport' }, findings: [{ code: '2951-2', side: 'low' }] },
+  ]);
+});
