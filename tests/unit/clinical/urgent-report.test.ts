@@ -127,3 +127,15 @@ it('shows the whole report if a finding belongs to a result whose mapping was to
     { resource: { resourceType: 'DiagnosticReport' }, findings: [{ code: '2951-2', side: 'low' }] },
   ]);
 });
+
+it.each([
+  [{ effectiveDateTime: '2025-01-01' }, 5.7],
+  [{ focus: [{ display: 'Donor' }] }, 5.7],
+  [{ effectiveDateTime: '2026-11-01', issued: RESULT_TIME }, 9],
+  [range('5-125'), 9],
+])('finds the cause of an alert by her own limits beside a value with %j', (more, value) => {
+  const sent = report(potassium(9, more), potassium(5.7), potassium(4, { effectiveDateTime: '2062-11-22' }));
+  expect(urgentResults(sent, ['alert:2823-3-high'], Date.parse(RESULT_TIME))).toMatchObject([
+    { resource: { valueQuantity: { value } } },
+  ]);
+});

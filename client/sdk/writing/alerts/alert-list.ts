@@ -310,7 +310,7 @@ function resultsOf(record: OpenedRecord): StoredResult[] {
   const resource = tryParseResource(record);
   const keywords = record.keywords.map(({ keyword }) => keyword);
   if (resource === undefined) return [UNREADABLE];
-  const results = urgentResults(resource, keywords);
+  const results = urgentResults(resource, keywords, record.hit.timeMs);
   const isSeries =
     resource.resourceType === 'Observation' &&
     ('valueSampledData' in resource || keywords.some((one) => one.startsWith('day:')));
