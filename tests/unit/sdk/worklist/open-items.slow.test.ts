@@ -93,9 +93,12 @@ describe('time', () => {
     await (await world.as('alice')).records.upload({ patient: world.patient, records: [imported] });
     await (
       await world.as('alice')
-    ).alerts.setLimits(world.patient, { limits: { '2823-3': { low: 3, high: 5.5 } } });
+    ).alerts.setLimits(world.patient, {
+      limits: { '2823-3': { low: 3, high: 5.5 }, '8867-4': { low: 65, high: 120 } },
+    });
     records.push(
       await add(world, 'alice', potassium(5.7, { effectiveDateTime: ago(10), referenceRange: undefined })),
+      await add(world, 'alice', { ...pulse(62), effectiveDateTime: ago(10) }),
     );
     await expectListed(world, 'alice', results(...records));
   });
