@@ -10,6 +10,7 @@ import {
   scoreNews2,
   type Resource,
 } from '#client/clinical';
+import { scoredSets } from '../../../client/sdk/writing/alerts/early-warning.ts';
 
 const nowMs = Date.UTC(2026, 10, 22, 12);
 const coded = (code: string, system = LOINC) => ({ coding: [{ system, code }] });
@@ -126,6 +127,24 @@ describe('NEWS2', () => {
       measured('8480-6', 100, 'mmHg'),
     ].map((one, i) => ({ ...one, effectiveDateTime: `2026-11-22T11:0${[0, 4, 6, 7][i]}:00Z` }));
     expect(news2Sets(entriesOf(round)).map((set) => scoreNews2(set, 1).score.total)).toEqual([2, 6]);
+  });
+
+  it.each([
+    [120, [2]],
+    [80, [3, 2]],
+  ])('never lowers the total of a round for a second pressure of %i', (again, totals) => {
+    const records = [
+      measured('9279-1', 24, '/min'),
+      measured('8480-6', 120, 'mmHg'),
+      measured('8310-5', 37, 'Cel'),
+      measured('8480-6', again, 'mmHg'),
+    ].map((one, i) => ({
+      hit: { recordId: Uint8Array.of(i), writer: Uint8Array.of(1), timeMs: nowMs, amendedBy: null },
+      keywords: [{ keyword: 'alert:news2/0/4/1/0/0' }],
+      mediaType: 'application/fhir+json',
+      resource: Buffer.from(JSON.stringify({ ...one, effectiveDateTime: `2026-11-22T11:0${i}:00Z` })),
+    }));
+    expect(scoredSets(records, createRecordContext([], { nowMs })).map((set) => set.total)).toEqual(totals);
   });
 
   it('applies from the sixteenth birthday', () => {
