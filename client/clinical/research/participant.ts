@@ -76,6 +76,8 @@ const CONVERTERS: Readonly<Record<string, Converter>> = {
 
 const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient';
 const digestOf = (reference: string): string => toHex(sha256(utf8(reference))).slice(0, 8);
+const namesOf = (one: Resource): string[] =>
+  [resourceKeyOf(one), referenceKeyOf(originOf(one).fullUrl)].filter((name) => name !== undefined);
 
 const isHers = (person: Resource, { patient }: RecordContext): boolean =>
   person === patient ||
@@ -87,8 +89,6 @@ export function personFacts(chart: RecordContext): PersonFacts {
   const { hers = [], others = [] } = Object.groupBy(people, (one) =>
     isHers(one, chart) ? 'hers' : 'others',
   );
-  const namesOf = (one: Resource): string[] =>
-    [resourceKeyOf(one), referenceKeyOf(originOf(one).fullUrl)].filter((name) => name !== undefined);
   const deaths = hers.flatMap((one) => deathOf(one) ?? []);
   return {
     sex: hers.flatMap(({ gender }) => knownWord(gender, 'female male other unknown') ?? [])[0],
@@ -144,10 +144,17 @@ export async function surveyParticipant(source: ParticipantSource, nowMs: number
     if (Object.hasOwn(CONVERTERS, resource.resourceType) && !subjects.get(key))
       subjects.set(key, key === '' || originOf(resource).about === 'patient');
   }
-  // Readings with the same id may be versions of each other.
-  if (repeated.size > 0)
+  const members = new Set(
+    [...held.values()].flatMap(({ result, hasMember }) =>
+      objectsOf(result ?? hasMember).flatMap((one) => referenceKeyOf(one) ?? []),
+    ),
+  );
+  const heldNames = new Set([...held.values()].flatMap(namesOf));
+  // Readings with the same id may be versions of each other, and a report or a panel explains its members.
+  if (repeated.size > 0 || [...members].some((name) => !name.startsWith('#') && !heldNames.has(name)))
     for await (const { id, resource } of source.entries())
-      if (repeated.has(versionKeyOf(resource))) held.set(id, resource);
+      if (repeated.has(versionKeyOf(resource)) || namesOf(resource).some((name) => members.has(name)))
+        held.set(id, resource);
   const resources = [...held.values()];
   const stated = { resourceType: 'Patient', gender: source.facts?.sex, birthDate: source.facts?.born };
   const people = resources.filter((one) => isPatient(one) && originOf(one).about !== 'other');

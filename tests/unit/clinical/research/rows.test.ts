@@ -419,3 +419,12 @@ it('keeps the start of a visit that ends on the same day', async () => {
   });
   expect(resources[1].period).toEqual({ start: '2026-03-02', end: '2026-03-02' });
 });
+
+it('warns about a separate vital sign whose report is about somebody else', async () => {
+  const { measurements } = await exported(pulses('140', { id: 'a' }), {
+    resourceType: 'DiagnosticReport',
+    code: { text: 'Fetal monitoring' },
+    result: [{ reference: 'Observation/a' }],
+  });
+  expect(measurements).toMatchObject([{ doubts: 'subject' }]);
+});
