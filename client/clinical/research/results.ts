@@ -83,8 +83,8 @@ function convertNumber(one: Measurement, context: ResultContext): Result | Omiss
   if (read === undefined) return 'unknown-unit';
   const isOld = yearsOf(read, context) >= GROUPED_AGE;
   const hasLeadingZero = read.unit === '' && /^0\d{4}/.test(textOf(part['valueString']) ?? '');
-  if (hasLeadingZero || (!isOld && mayIdentify(read, one, context))) return 'identifying';
   const amount = isOld ? { value: GROUPED_AGE, unit: 'a', comparator: '>=' } : read;
+  if (hasLeadingZero || mayIdentify(amount, one, context)) return 'identifying';
   const isCount =
     !isOld &&
     Number.isInteger(part['valueInteger']) &&

@@ -345,6 +345,11 @@ it.each([
     order({ dosageInstruction: [{ text: 'Weekly', doseAndRate: [{ doseQuantity: quantity(5, 'mg') }] }] }),
     { dosage: 'partial' },
   ],
+  [
+    'omissions',
+    observation('30525-0', { valueInteger: 91, effectiveDateTime: '2012' }),
+    { reason: 'identifying' },
+  ],
   ['medicines', order({ doNotPerform: true }), { state: 'not-done' }],
   ['medicines', order({ status: 'on-hold' }), { state: 'paused' }],
   ['medicines', order({ dosageInstruction: [{ text: '5 mg daily' }] }), { dosage: 'text' }],
