@@ -105,7 +105,11 @@ function ucumTerm(term: string): string | undefined {
   const annotation = ANNOTATIONS.get(remark?.toLowerCase() ?? '') ?? '';
   // An unknown annotation can be dropped, unless it scales the value as `{1.73m2}` and `{log10}` do.
   if (annotation === '' && SCALING.test(remark ?? '')) return undefined;
-  if (unit === '') return remark === undefined ? undefined : annotation || '1';
+  if (unit === '') {
+    if (remark === undefined) return undefined;
+    const named = ucumTerm(remark) ?? '';
+    return DAYS.has(named) ? named : annotation || '1';
+  }
   const litres = unit.replace(/^μ/, 'u').replace(/^([fpnumcd]?)l$/, '$1L');
   if (FACTOR.test(unit) || ATOMS.has(litres.replace(/-?[1-5]$/, ''))) return litres + annotation;
   const word = unit.toLowerCase();

@@ -102,6 +102,8 @@ describe('measurements', () => {
     ['U/ML', 'U/mL'],
     ['LPM', undefined],
     ['count', '{count}'],
+    ['{months}', 'mo'],
+    ['{pack}/{day}', '{pack}/d'],
     ['{log10}/mL', undefined],
     ['{thousand}/uL', undefined],
     ['IU{log}/mL', '[IU]{log}/mL'],
