@@ -24,7 +24,10 @@ function adds(concept: unknown, words: RegExp): boolean {
 /** @param parents the panels and the report around a result */
 export function textDoubts(resource: Resource, parents: readonly JsonObject[]): (Doubt | false)[] {
   const parts = [resource, ...objectsOf(resource['component'])];
-  const names = parts.map((part) => part['code'] ?? part['medicationCodeableConcept'] ?? part['vaccineCode']);
+  const names =
+    resource.resourceType === 'Encounter'
+      ? objectsOf(resource['reasonCode']).filter((one) => publishedCodes(one).length > 0)
+      : parts.map((part) => part['code'] ?? part['medicationCodeableConcept'] ?? part['vaccineCode']);
   const answers = parts
     .map((part) => part['valueCodeableConcept'])
     .filter((one) => publishedCodes(one).length > 0);

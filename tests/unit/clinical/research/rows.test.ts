@@ -352,6 +352,11 @@ it.each([
     observation('30525-0', { valueInteger: 91, effectiveDateTime: '2012' }),
     { reason: 'identifying' },
   ],
+  [
+    'visits',
+    { resourceType: 'Encounter', reasonCode: [{ ...snomed('22298006'), text: 'Rule out MI' }] },
+    { doubts: 'wording' },
+  ],
   ['medicines', order({ doNotPerform: true }), { state: 'not-done' }],
   ['medicines', order({ status: 'on-hold' }), { state: 'paused' }],
   ['medicines', order({ dosageInstruction: [{ text: '5 mg daily' }] }), { dosage: 'text' }],
