@@ -139,3 +139,9 @@ it.each([
     { resource: { valueQuantity: { value } } },
   ]);
 });
+
+it('does not list a withdrawn result as a late report', () => {
+  const late = potassium(5.4, range('3.5-5.1'), { effectiveDateTime: '2026-07-01', issued: RESULT_TIME });
+  expect(screened(late).isLate).toBe(true);
+  expect(screened({ ...late, status: 'entered-in-error' }).isLate).toBeUndefined();
+});
