@@ -245,7 +245,7 @@ export class RowReader {
     reader.take(row);
     row.take(at.person);
     const { people, part = '' } = this.#options;
-    const isByTitle = this.#people.hasVaryingTitles && people?.includes(part) !== true;
+    const isByTitle = this.#people.varyingLabel !== undefined && people?.includes(part) !== true;
     const person = group.person ?? (personIn(row.cells, this.#personColumns) || (isByTitle ? titled : ''));
     const isWanted = this.#isWanted(
       row.line,

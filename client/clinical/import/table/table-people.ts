@@ -66,16 +66,26 @@ export class TablePeople {
   /** The first value of each personal detail, by its heading. */
   readonly #details = new Map<string, string>();
   hasVaryingDetails = false;
-  #firstTitled: string | undefined;
-  /** Whether the titles of the tables name several people. */
-  hasVaryingTitles = false;
+  /** The people under each label of a title, in their first spelling. */
+  readonly #titled = new Map<string, Map<string, string>>();
+  /** The first label under which the titles name several people; '' for bare captions. */
+  varyingLabel: string | undefined;
 
-  addTitled(name: string): void {
-    this.#firstTitled ??= name;
-    if (name === this.#firstTitled) return;
-    this.hasVaryingTitles = true;
-    this.add(this.#firstTitled);
-    this.add(name);
+  /** @returns the name as it was first spelled */
+  addTitled(label: string, name: string): string {
+    const known = this.#titled.get(label) ?? new Map<string, string>();
+    this.#titled.set(label, known);
+    const words = name
+      .toLowerCase()
+      .replace(/\(cont[^)]*\)$/, '')
+      .split(/[\s,]+/)
+      .filter(Boolean);
+    const key = (/\d/.test(name) ? words : words.toSorted()).join(' ');
+    if (!known.has(key) && known.size < PEOPLE_MAX) known.set(key, name);
+    if (known.size > 1) this.varyingLabel ??= label;
+    const [[first = ''], spelled] = [known.values(), known.get(key) ?? name];
+    if (label === this.varyingLabel) for (const one of [first, spelled]) this.add(one);
+    return spelled;
   }
 
   /** Compares the first name or number in a table with those of the file's other tables. */

@@ -49,6 +49,10 @@ export const COLUMNS_MAX = 1_024;
 /** Matches files that hold one day and are named after it, as in Google Fit. */
 const DAY_AS_NAME = /(?:^|\/)(\d{4}-\d{2}-\d{2})\.\w+$/;
 
+const USER = /user|nutzer|anwender|utilisateur|usuario/;
+/** Labels that mean the patient only if no other label does. */
+const MAY_BE_STAFF = new RegExp(`^name|${USER.source}`);
+
 const filledCells = ({ fields }: SourceRow): string[] =>
   (fields ?? []).map(plainText).filter((cell) => !isBlankCell(cell));
 
@@ -78,8 +82,12 @@ export class TableReader {
   #subheading: TableHeader | undefined;
   /** The text after "Specimen:" since the last heading or result. */
   #specimen = '';
-  /** The person in the last title. A bare caption has no label. */
-  #person: { readonly label?: string; readonly text: string } | undefined;
+  /** The person in the last title, by label. */
+  readonly #person = new Map<string, string>();
+  /** The last caption that may be a person's name, with the heading below it. */
+  #named: { readonly name: string; readonly heading: string } | undefined;
+  /** The first such caption for each heading and day. */
+  readonly #namesByDay = new Map<string, string>();
 
   constructor(options: TableImportOptions) {
     this.#options = { tablePeople: new TablePeople(), ...options };
@@ -101,7 +109,9 @@ export class TableReader {
         Array.from(table.push(row));
         isNamed ??=
           table.#section &&
-          (table.#person?.label !== undefined || namesPeople(table.#section.header.columns));
+          (table.#person.size > 0 ||
+            table.#named !== undefined ||
+            namesPeople(table.#section.header.columns));
         if (isNamed === false) return;
       }
       Array.from(table.end());
@@ -126,8 +136,9 @@ export class TableReader {
     const lastFilled = this.#lastFilled;
     this.#lastFilled = undefined;
     // A patient's number must not pass for a date.
-    const isTitle = this.#person?.label !== undefined && this.#notePerson(row);
+    const isTitle = this.#person.size > 0 && !this.#titles && this.#notePerson(row);
     if (!isTitle && section?.isData(row) === true) {
+      this.#noteDay(row, section.header);
       this.#specimen = '';
       return yield* this.#add(row);
     }
@@ -172,7 +183,7 @@ export class TableReader {
       this.#laterDay = dated?.day ?? {};
       if (titleParts(row).length === 2) return;
     }
-    if (isTitle && titleParts(row).length === 2 * labels.length) return;
+    if (isTitle && titleParts(row).length === 2 * Math.max(1, labels.length)) return;
     if (labels.length === 0 && filledCells(row).length > 1) this.#specimen = '';
     const [text = '', ...others] = filledCells(row);
     if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {
@@ -186,28 +197,37 @@ export class TableReader {
     } else yield* this.#add(row);
   }
 
-  /** Notes the person in a line such as "Patient: Maria". Further reports repeat the first label. */
+  /** Notes the person in a line such as "Patient: Maria". Further reports repeat the labels of the first. */
   #notePerson(row: SourceRow): boolean {
-    const person = peopleInTitle(row).find(({ label }) => label === (this.#person?.label ?? label));
-    if (person === undefined) return false;
-    this.#person = person;
-    this.#options.tablePeople?.addTitled(person.text);
-    return true;
+    let isNoted = false;
+    for (const { label, text } of peopleInTitle(row)) {
+      if (this.#titles && !USER.test(label))
+        for (const other of this.#person.keys()) if (USER.test(other)) this.#person.delete(other);
+      if (this.#titles ? MAY_BE_STAFF.test(label) && this.#person.size > 0 : !this.#person.has(label))
+        continue;
+      this.#person.set(label, this.#options.tablePeople?.addTitled(label, text) ?? text);
+      isNoted = true;
+    }
+    return isNoted;
   }
 
-  /** Equal tables of vital signs under different unknown words may be about different people, as sheets may. */
-  #noteCaption({ columns }: TableHeader, text: string): void {
-    const isName =
-      /^\p{L}+(?: \d)?$/u.test(text) &&
-      kindOfName(text, true) === 'unknown' &&
-      !isNeutralWord(normalizeHeading(text), 'pressure') &&
-      !isPlanned(text) &&
-      !isOtherSpecimen(text);
+  #noteCaption({ columns }: TableHeader, name: string): void {
     const isDiary = columns.some(({ role }) => isVitalRole(role)) && !namesPeople(columns);
-    if (this.#person?.label !== undefined || !isName || !isDiary) return;
-    if (this.#person && this.#section?.isRepeatedHeading(columns) === true)
-      for (const name of [this.#person.text, text]) this.#options.tablePeople?.addTitled(name);
-    this.#person = { text };
+    if (this.#person.size === 0 && isDiary && mayBeName(name))
+      this.#named = { name, heading: columns.map(({ text }) => text).join() };
+  }
+
+  /** Equal diaries under different names may be about different people if they share a day, unlike two periods. */
+  #noteDay({ fields }: SourceRow, { columns }: TableHeader): void {
+    if (this.#named === undefined) return;
+    const { name, heading } = this.#named;
+    const [day] = columns.flatMap(({ role, index }) =>
+      role === 'time' ? (parseTimeCell(plainText(fields?.[index] ?? ''))?.date?.join() ?? []) : [],
+    );
+    if (day === undefined) return;
+    const first = this.#namesByDay.get(`${heading} ${day}`) ?? name;
+    this.#namesByDay.set(`${heading} ${day}`, first);
+    if (first !== name) for (const one of [first, name]) this.#options.tablePeople?.addTitled('', one);
   }
 
   /** Reads the following rows of a report under a further heading. */
@@ -230,9 +250,11 @@ export class TableReader {
     const rows = [this.#caption, row];
     this.#caption = undefined;
     const [day, subheading] = [this.#laterDay, this.#subheading];
+    const [first = this.#named?.name] = this.#person.values();
+    const person = this.#person.get(this.#options.tablePeople?.varyingLabel ?? '') ?? first;
     for (const one of rows)
       if (one && this.#section)
-        yield* this.#section.push({ ...one, ...(day && { day }), subheading, person: this.#person?.text });
+        yield* this.#section.push({ ...one, ...(day && { day }), subheading, person });
       else if (one && this.#unrelated) this.#passOver(one, this.#unrelated);
   }
 
@@ -368,13 +390,33 @@ function labelsIn(row: SourceRow): { readonly label: string; readonly text: stri
   });
 }
 
-/** The people in a title line, which begins with a label. A laboratory's "Profile" is a panel. */
-export const peopleInTitle = (row: SourceRow): ReturnType<typeof labelsIn> =>
-  /^[^:\d]+:/.test(row.fields?.find(Boolean) ?? '')
-    ? labelsIn(row).filter(
-        ({ label, text }) => text !== '' && label !== 'profile' && namesPeople(parseHeaderRow([label], {})),
-      )
-    : [];
+/**
+ * The people in a title line, which begins with a label. A laboratory's "Profile" is a panel. A label without a colon
+ * is kept apart, since "Patient,14" may be a clotting time.
+ */
+function peopleInTitle(row: SourceRow): ReturnType<typeof labelsIn> {
+  const [first = '', second = '', third] = row.fields?.filter(Boolean) ?? [];
+  const isPair =
+    third === undefined && /^\D+$/.test(first) && columnRoleFor(normalizeHeading(second)) === undefined;
+  const pair = isPair ? [{ label: `${normalizeHeading(first)},`, text: plainText(second) }] : [];
+  return (/^[^:\d]+:/.test(first) ? labelsIn(row) : pair).filter(
+    ({ label, text }) =>
+      text !== '' && !label.startsWith('profile') && namesPeople(parseHeaderRow([label], {})),
+  );
+}
+
+const mayBeName = (caption: string): boolean =>
+  /^\p{L}+(?: \d| \p{Lu}\p{L}+)?$/u.test(caption) &&
+  [caption, ...caption.split(/ (?!\d)/)].every(
+    (text) =>
+      kindOfName(text, true) === 'unknown' &&
+      !isNeutralWord(normalizeHeading(text), 'pressure') &&
+      !isPlanned(text) &&
+      !isOtherSpecimen(text),
+  );
+
+export const mayTitlePerson = (row: SourceRow): boolean =>
+  peopleInTitle(row).length > 0 || mayBeName(captionIn(row));
 
 /** The date after a label such as "Collected:" in the rows above a table; undefined if they disagree. */
 function dateInTitles(rows: readonly SourceRow[]): LabelledDate | undefined {

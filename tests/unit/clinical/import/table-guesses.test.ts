@@ -135,6 +135,31 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     ['person-missing', 'person-missing'],
   ],
   ['tables under two postures', `Sitting|Date,Pulse|${DAY},60|Standing|Date,Pulse|${DAY},90`, ['60', '90']],
+  [
+    'tables under two weekdays',
+    `Monday|Date,Pulse|${DAY},60|Tuesday|Date,Pulse|${NEXT},90`,
+    ['60', `90 ${NEXT}`],
+  ],
+  [
+    'tables under two full names',
+    `Maria Lopez|Date,Pulse|${DAY},60|Jonas Lopez|Date,Pulse|${DAY},90`,
+    ['other-person', '90'],
+    { people: ['Jonas Lopez'] },
+  ],
+  [
+    'one name in two spellings',
+    `Patient: Ida Ek|Date,Pulse|${DAY},60|Patient: EK IDA (continued)|Date,Pulse|${DAY},90`,
+    ['60', '90'],
+  ],
+  ['the name of a doctor in the title', `Name: Ida|Name: Dr Ek|Date,Pulse|${DAY},60`, ['60']],
+  ...['Surname: Ek|First name: ', 'User: nurse|Name: ', 'Patient,'].map(
+    (title): [string, string, string[], object] => [
+      `two people after "${title}"`,
+      `${title}Ida|Date,Pulse|${DAY},60||${title}Bo|Date,Pulse|${DAY},90`,
+      ['other-person', '90'],
+      { people: ['Bo'] },
+    ],
+  ),
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
