@@ -4,6 +4,7 @@
  */
 import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { RecordsError } from '../../records-error.ts';
+import { earlierTitleDate } from '../earlier-conversions/title-date.ts';
 import { WarningCounter, type ImportAnswers, type ImportOptions, type ParsedItem } from '../import-item.ts';
 import { normalizeHeading } from './column-heading.ts';
 import { columnRoleFor, isEntryTime, isVitalRole } from './column-names.ts';
@@ -76,7 +77,9 @@ export class TableReader {
   #unrelated: TableHeader | undefined;
   /** The label of the first report's date. Each further report in the file repeats it. */
   #dateLabel: string | undefined;
-  /** The date of the current report, if it is not the first. */
+  /** The date of collection since the last heading or result. */
+  #collected: TimeCell | undefined;
+  /** The date of the current report, if it is not that of its section. */
   #laterDay: TimeCell | undefined;
   /** The heading of the current rows, if it differs from the one that opened their section. */
   #subheading: TableHeader | undefined;
@@ -155,9 +158,7 @@ export class TableReader {
     if (section?.hasRowsOfWords === true && isUndatedResult(own, isAfterGap)) return yield* this.#add(row);
     const header = this.#headerAt(row, own, previous);
     if (header) {
-      // Only a date of issue may stand between a report's own date and its heading.
-      if (hasTime(header.columns) || !isEntryTime(dateInTitles(previous ? [previous] : [])?.label ?? ''))
-        this.#laterDay = undefined;
+      if (hasTime(header.columns)) this.#laterDay = undefined;
       return yield* this.#open({ ...header, caption: captionIn(previous) }, title);
     }
     if (this.#titles) this.#notePerson(row);
@@ -181,10 +182,12 @@ export class TableReader {
     if (isNewReport && section && !hasTime(section.header.columns)) {
       // The rows of a report without a readable date are rejected.
       this.#laterDay = dated?.day ?? {};
+      if (dated && isCollection(dated.label)) this.#collected = dated.day;
       if (titleParts(row).length === 2) return;
     }
     if (isTitle && titleParts(row).length === 2 * Math.max(1, labels.length)) return;
-    if (labels.length === 0 && filledCells(row).length > 1) this.#specimen = '';
+    if (labels.length === 0 && filledCells(row).length > 1)
+      [this.#specimen, this.#collected] = ['', undefined];
     const [text = '', ...others] = filledCells(row);
     if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {
       if (section) yield* section.end();
@@ -285,9 +288,20 @@ export class TableReader {
     if (isHeaderRow(own)) return { line, columns: own, day };
     if (!hasNamedRows(own)) return undefined;
     // A laboratory report gives its date once, above the results.
-    const titled = dateInTitles(this.#titles ?? (above ? [above] : []));
+    const titles = this.#titles ?? (above ? [above] : []);
+    const titled = dateInTitles(titles);
     this.#dateLabel ??= titled?.label;
-    const reported = titled?.day ?? (this.#titles ? day : undefined);
+    // A section keeps the day that earlier releases gave it, by which their rows are recognised.
+    const isInReport = this.#section !== undefined && !hasTime(this.#section.header.columns);
+    const reported =
+      earlierTitleDate(titles.map(filledCells)) ??
+      (this.#titles && day) ??
+      (isInReport ? undefined : titled?.day);
+    if (titled && (this.#titles || !isEntryTime(titled.label))) {
+      const actual = this.#collected ?? titled.day;
+      this.#laterDay = String(actual.date) === String(reported?.date) ? undefined : actual;
+    }
+    this.#collected = undefined;
     return reported && { line, columns: own, day: reported };
   }
 
@@ -430,6 +444,7 @@ function dateInTitles(rows: readonly SourceRow[]): LabelledDate | undefined {
     }),
   );
   const measured = found.filter(({ label }) => !isEntryTime(label));
-  const [first, ...others] = measured.length > 0 ? measured : found;
+  const collected = measured.filter(({ label }) => isCollection(label));
+  const [first, ...others] = [collected, measured].find((dates) => dates.length > 0) ?? found;
   return others.every(({ day }) => String(day.date) === String(first?.day.date)) ? first : undefined;
 }

@@ -219,6 +219,16 @@ it.each<[string, string, string[]]>([
     ['Cl 140', 'Target cells present'],
   ],
   ['a panel of unknown tests', `${REPORT}Test,Result,Flag|Colour,red,A`, ['Cl 140', 'Colour red A']],
+  [
+    'a date of collection beside another date',
+    `Date: ${DAY}|Collected:,${NEXT}|Test,Result|K,7`,
+    [`K 7 ${NEXT}`],
+  ],
+  [
+    'a second report with two dates',
+    `${REPORT}Collected: ${NEXT}|Date: 2024-05-15|Test,Result|K,7`,
+    ['Cl 140', `K 7 ${NEXT}`],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],

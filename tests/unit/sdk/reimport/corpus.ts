@@ -123,6 +123,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['13'],
   },
   {
+    name: 'a report with its date in the cell beside the label',
+    file: 'results.csv',
+    content: 'Report date: 2024-04-14\nCollected:,2024-03-13\nTest,Result,Unit\nSodium,140,mmol/L\n',
+    show: ({ effectiveDateTime }) => effectiveDateTime,
+    shown: ['2024-03-13'],
+  },
+  {
     name: 'a table with two reports',
     file: 'results.csv',
     content:
