@@ -167,6 +167,7 @@ export class RowReader {
         while (cells.length <= index) cells.push('');
         cells[index] = plainText(text);
       }
+    if (source.endsCaption === true) this.#caption = '';
     const row = new TableRow(source.line, cells, this.#caption);
     const isMeasured = values.some((column) => hasValue(row, column, this.#layout));
     const [alone = '', ...others] = cells.filter((cell) => cell !== '');

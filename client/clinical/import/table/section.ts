@@ -27,6 +27,7 @@ export class TableSection {
   #sample: SectionRow[] = [];
   /** The first subheading, or its absence, completed by the row of units below it. */
   readonly #withUnits = new Map<TableHeader | undefined, TableHeader>();
+  #columns: readonly ImportColumn[] | undefined;
   #subheading: TableHeader | undefined;
   #subsection: TableSection | undefined;
   #misread: MisreadHeading | undefined;
@@ -79,8 +80,11 @@ export class TableSection {
     if (subheading !== this.#subheading) {
       this.#subheading = subheading;
       yield* this.#withEarlierForms(this.#subsection?.end());
+      // A heading that changes only the caption keeps the row of units.
+      const columns = subheading?.columns === this.header.columns ? this.#columns : undefined;
       this.#subsection =
-        subheading && new TableSection({ ...subheading, report: rows.layout }, this.#options);
+        subheading &&
+        new TableSection({ ...subheading, ...(columns && { columns }), report: rows.layout }, this.#options);
     }
     yield* this.#subsection
       ? this.#withEarlierForms(this.#subsection.push({ ...row, subheading: undefined }))
@@ -100,6 +104,7 @@ export class TableSection {
     if (columns !== this.header.columns) {
       sample.shift();
       const complete = columns.map((column) => withTestUnit(column, fields?.[column.index] ?? ''));
+      this.#columns = complete;
       if (titled || complete.some((column, i) => column !== columns[i]))
         this.#withUnits.set(titled, { ...(titled ?? this.header), columns: complete });
     }

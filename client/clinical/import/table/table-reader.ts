@@ -2,7 +2,8 @@
  * Reads tables of vital signs and laboratory results from rows, whatever file they come from. Every cell under a heading is either
  * stored, used for the time, unit or name of something stored, or reported.
  */
-import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
+import { namesBlood } from '../../laboratory/analytes.ts';
+import { isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { RecordsError } from '../../records-error.ts';
 import { earlierTitleDate } from '../earlier-conversions/title-date.ts';
 import { WarningCounter, type ImportAnswers, type ImportOptions, type ParsedItem } from '../import-item.ts';
@@ -85,6 +86,10 @@ export class TableReader {
   #subheading: TableHeader | undefined;
   /** The text after "Specimen:" since the last heading or result. */
   #specimen = '';
+  /** Whether any caption so far has named a specimen other than blood. */
+  #hasOtherSpecimen = false;
+  /** The subheading of a panel that has only a caption, and ends at an empty row. */
+  #block: TableHeader | undefined;
   /** The person in the last title, by label. */
   readonly #person = new Map<string, string>();
   /** The last caption that may be a person's name, with the heading below it. */
@@ -164,10 +169,16 @@ export class TableReader {
     if (this.#titles) this.#notePerson(row);
     const labels = labelsIn(row);
     const specimen = labels.find(({ label }) => columnRoleFor(label) === 'specimen');
-    if (specimen) this.#specimen = specimen.text;
+    const [text = '', ...others] = filledCells(row);
+    const isBlood =
+      (specimen !== undefined || columnRoleFor(normalizeHeading(text)) === 'specimen') &&
+      [text, ...others].some(namesBlood);
+    if (specimen && !namesBlood(this.#specimen)) this.#specimen = isBlood ? 'blood' : specimen.text;
     // A titled specimen lifts the urgent limits, so it must not reach into the next report.
-    if (this.#subheading?.caption && (specimen ?? dateInTitles([row])))
-      this.#subheading = { ...this.#subheading, caption: '' };
+    const isBlockEnd = text === '' && this.#subheading === this.#block;
+    if (isBlood || (this.#subheading?.caption && (isBlockEnd || specimen || dateInTitles([row]))))
+      this.#endSpecimen();
+    this.#hasOtherSpecimen ||= titlesOtherSpecimen(captionIn(row));
     if (this.#titles) {
       if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
       return;
@@ -183,13 +194,20 @@ export class TableReader {
       // The rows of a report without a readable date are rejected.
       this.#laterDay = dated?.day ?? {};
       if (dated && isCollection(dated.label)) this.#collected = dated.day;
-      if (titleParts(row).length === 2) return;
+      this.#endSpecimen();
+      if (titleParts(row).length === 2) return yield* this.#skipTitle(row);
     }
-    if (isTitle && titleParts(row).length === 2 * Math.max(1, labels.length)) return;
+    if (isTitle && titleParts(row).length === 2 * Math.max(1, labels.length))
+      return yield* this.#skipTitle(row);
     if (labels.length === 0 && filledCells(row).length > 1)
       [this.#specimen, this.#collected] = ['', undefined];
-    const [text = '', ...others] = filledCells(row);
-    if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {
+    // Unlike these titles, "Urine sodium" may be a test without a result.
+    const panel = specimen ? this.#specimen : /chemistry|electrolytes/i.test(text) ? captionIn(row) : '';
+    if (section && !hasTime(section.header.columns) && previous !== lastFilled && isOtherSpecimen(panel)) {
+      yield* this.#add(row);
+      this.#block = { ...(this.#subheading ?? section.header), caption: panel };
+      this.#subheading = this.#block;
+    } else if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {
       if (section) yield* section.end();
       this.#section = undefined;
       this.#caption = undefined;
@@ -239,6 +257,17 @@ export class TableReader {
     yield* this.#add(undefined);
     const isSame = this.#subheading === undefined && section.isRepeatedHeading(header.columns);
     if (!isSame || caption) this.#subheading = { ...header, caption };
+  }
+
+  #endSpecimen(): void {
+    if (this.#section && (this.#hasOtherSpecimen || this.#subheading?.caption))
+      this.#subheading = { ...(this.#subheading ?? this.#section.header), caption: '' };
+  }
+
+  /** A title that has been read is no data, but it replaces the caption above it. */
+  *#skipTitle(row: SourceRow): Generator<ParsedItem> {
+    if (this.#hasOtherSpecimen && captionIn(row))
+      yield* this.#add({ line: row.line, fields: [], endsCaption: true });
   }
 
   /** The specimen other than blood that the lines above a heading state. */

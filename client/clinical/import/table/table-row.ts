@@ -9,6 +9,8 @@ export interface SourceRow {
   readonly fields: readonly string[] | null;
   /** The date of the row's report, in a file with several. It replaces the date of the heading. */
   readonly day?: TimeCell;
+  /** Whether the caption above stops applying here. */
+  readonly endsCaption?: boolean;
   /** The person in the title above the row. */
   readonly person?: string | undefined;
   /** Workbooks: the text of merged cells that begin in a row above, by column. */

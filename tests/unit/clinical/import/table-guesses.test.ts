@@ -229,6 +229,22 @@ it.each<[string, string, string[]]>([
     `${REPORT}Collected: ${NEXT}|Date: 2024-05-15|Test,Result|K,7`,
     ['Cl 140', `K 7 ${NEXT}`],
   ],
+  ['a report of two specimens', `Specimen: Serum|Specimen: Urine|${REPORT}`, ['Cl 140']],
+  [
+    'a report after one of urine',
+    `${REPORT}Urine|Cl,20|Collected: ${NEXT}|K,7`,
+    ['Cl 140', 'Cl (Urine) 20', `K 7 ${NEXT}`],
+  ],
+  [
+    'serum after urine',
+    `${REPORT}Urine|Cl,20|Specimen,Serum|K,7`,
+    ['Cl 140', 'Cl (Urine) 20', 'Specimen Serum', 'K 7'],
+  ],
+  [
+    'a panel of urine without a heading',
+    `${REPORT}|Urine chemistry|Cl,20||K,7`,
+    ['Cl 140', 'Cl (Urine chemistry) 20', 'K 7'],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
