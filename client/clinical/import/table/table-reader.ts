@@ -186,6 +186,14 @@ export class TableReader {
     if (section && !hasTime(section.header.columns) && hasNamedRows(own))
       return yield* this.#continueReport(section, { ...section.header, line: row.line, columns: own }, title);
     if (section?.isRepeatedHeading(own) === true) return;
+    if (section && isDatedPanelHeading(own, section.header.columns)) {
+      const columns = parseHeaderRow(['Test', ...own.slice(1).map((column) => column.text)], this.#options);
+      return yield* this.#continueReport(
+        section,
+        { line: row.line, columns },
+        isOtherSpecimen(title) ? title : text,
+      );
+    }
     const dated = this.#dateLabel === undefined ? undefined : dateInTitles([row]);
     const isNewReport = dated
       ? dated.label === this.#dateLabel || isCollection(dated.label)
@@ -406,6 +414,12 @@ function isUndatedResult(columns: readonly ImportColumn[], isAfterGap: boolean):
   if (first?.role !== 'time' || first.words !== '' || hasNamedRows(columns)) return false;
   return !isAfterGap || others.some(({ words }) => /^\d/.test(words));
 }
+
+/** Whether a row such as "Haematology,Unit,2026-03-13" heads a further panel of a cumulative report. */
+const isDatedPanelHeading = (own: readonly ImportColumn[], above: readonly ImportColumn[]): boolean =>
+  (above[0]?.role === 'test' || above[0]?.role === 'kind') &&
+  above.some(({ date, index }) => date && parseTimeCell(own[index]?.text ?? '')?.date) &&
+  above.some(({ role, index, text }) => (role === 'unit' || role === 'range') && own[index]?.text === text);
 
 function looksLikeData(row: SourceRow): boolean {
   const [first = '', ...others] = filledCells(row);

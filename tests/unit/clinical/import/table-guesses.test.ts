@@ -245,6 +245,11 @@ it.each<[string, string, string[]]>([
     `${REPORT}|Urine chemistry|Cl,20||K,7`,
     ['Cl 140', 'Cl (Urine chemistry) 20', 'K 7'],
   ],
+  [
+    'a panel with its own dates',
+    `Test,Unit,${DAY}|Cl,mmol/L,99|Haematology,Unit,${NEXT}|Hb,g/dL,6`,
+    ['Cl 99 mmol/L', `Hb 6 ${NEXT} g/dL`],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
