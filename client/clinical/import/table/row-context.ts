@@ -1,5 +1,5 @@
 /** The context of a value: the other cells of its row, and the titles above it. */
-import { analyteByName, namesBlood } from '../../laboratory/analytes.ts';
+import { analyteByName, convertLabValue, namesBlood } from '../../laboratory/analytes.ts';
 import { isNamedAsBloodTest, isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { RowNote } from '../observation-item.ts';
 import type { ColumnRole } from './column-names.ts';
@@ -44,6 +44,14 @@ export interface ContextRules {
 const SPECIMEN_HEADING =
   /^$|^(?:body )?fluid$|\b(?:specimen|sample|source|matrix|panel|profile|order|group|category|type|proben?(?:art)?)(?: name)?$/;
 
+/** Whether a unit is at least a thousand times a test's usual ones, as mmol/L is for creatinine. */
+function isFarTooLarge(unit: string, test: string): boolean {
+  const factors = Object.keys(analyteByName(test)?.units ?? {}).flatMap(
+    (usual) => convertLabValue(1, unit, usual) ?? [],
+  );
+  return factors.length > 0 && factors.every((factor) => factor >= 1000);
+}
+
 export const CONTEXT_RULES: ContextRules = {
   precede(repeated, { values }) {
     const [first = 0, last = 0] = [repeated[0]?.index, repeated.at(-1)?.index];
@@ -70,7 +78,9 @@ export const CONTEXT_RULES: ContextRules = {
       typeof role === 'object' ? fitsSign(unit, role) : isUsualResult(name, unit),
     ) &&
     analyteByName(test) !== undefined &&
-    !isUsualResult(test, unit),
+    (!isUsualResult(test, unit) ||
+      (isFarTooLarge(unit, test) &&
+        !values.some(({ name, index }) => name === test && columns[index + 1]?.role === 'unit'))),
   isFlag: (status) => interpretation(status)[0]?.coding !== undefined,
   flagIn: (cell) => cell.replace(`${LIST_CELL} `, ''),
   isComparator: (cell) => /^(?:[<>]=?|[≤≥])$/.test(cell),

@@ -250,6 +250,11 @@ it.each<[string, string, string[]]>([
     `Test,Unit,${DAY}|Cl,mmol/L,99|Haematology,Unit,${NEXT}|Hb,g/dL,6`,
     ['Cl 99 mmol/L', `Hb 6 ${NEXT} g/dL`],
   ],
+  [
+    'a creatinine before the unit of a urea',
+    `Date,Creatinine,Urea,Unit|${DAY},80,5,mmol/L`,
+    ['Creatinine 80', 'Urea 5 mmol/L'],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
