@@ -102,7 +102,7 @@ async function peopleAmong(parts: readonly TablePart[], options: TableImportOpti
   const hasMonths =
     parts.filter(({ name }) => normalizeHeading(name).split(' ').some(isMonthName)).length > 1;
   const namesByMeasure = new Map<string, Set<string>>();
-  const firstValues = new Map<string, { readonly name: string; readonly value: string }>();
+  const firstValues = new Map<string, { readonly name: string; readonly values: string[] }>();
   const people = new Set<string>();
   for (const part of parts) {
     const { name } = part;
@@ -110,9 +110,10 @@ async function peopleAmong(parts: readonly TablePart[], options: TableImportOpti
     for await (const { measure, time, value } of survey(part, options)) {
       namesByMeasure.set(measure, (namesByMeasure.get(measure) ?? new Set<string>()).add(name));
       if (!isGeneric) continue;
-      const first = firstValues.get(`${measure} ${time}`) ?? { name, value };
+      const first = firstValues.get(`${measure} ${time}`) ?? { name, values: [value] };
       firstValues.set(`${measure} ${time}`, first);
-      if (first.name !== name && first.value !== value) people.add(first.name).add(name);
+      if (first.name === name) first.values.push(value);
+      else if (!first.values.includes(value)) people.add(first.name).add(name);
     }
   }
   for (const names of namesByMeasure.values())

@@ -160,6 +160,14 @@ it.each<[string, string | Uint8Array, string[], object?]>([
       { people: ['Bo'] },
     ],
   ),
+  [
+    'a copied sheet with two readings a day',
+    workbook({
+      Sheet1: [...sheet('Pulse', '60'), [DAY, '70']],
+      Sheet2: [...sheet('Pulse', '60'), [DAY, '70']],
+    }),
+    ['60', '70', '60', '70'],
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
