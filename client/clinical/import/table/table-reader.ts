@@ -183,7 +183,11 @@ export class TableReader {
       if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
       return;
     }
-    if (section && !hasTime(section.header.columns) && hasNamedRows(own))
+    if (
+      section &&
+      !hasTime(section.header.columns) &&
+      (hasNamedRows(own) || headsPreviousValues(own, section.header.columns))
+    )
       return yield* this.#continueReport(section, { ...section.header, line: row.line, columns: own }, title);
     if (section?.isRepeatedHeading(own) === true) return;
     if (section && isDatedPanelHeading(own, section.header.columns)) {
@@ -420,6 +424,14 @@ const isDatedPanelHeading = (own: readonly ImportColumn[], above: readonly Impor
   (above[0]?.role === 'test' || above[0]?.role === 'kind') &&
   above.some(({ date, index }) => date && parseTimeCell(own[index]?.text ?? '')?.date) &&
   above.some(({ role, index, text }) => (role === 'unit' || role === 'range') && own[index]?.text === text);
+
+/** Whether a heading such as "Test,Previous,Current" puts earlier values where the results were. */
+const headsPreviousValues = (own: readonly ImportColumn[], above: readonly ImportColumn[]): boolean =>
+  own.some(({ role }) => role === 'test' || role === 'kind') &&
+  above.some(
+    ({ role, index }) =>
+      role === 'value' && /^(?:prev|prior|vorwert|vorbefund)/.test(own[index]?.words ?? ''),
+  );
 
 function looksLikeData(row: SourceRow): boolean {
   const [first = '', ...others] = filledCells(row);

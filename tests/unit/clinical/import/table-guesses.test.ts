@@ -263,6 +263,11 @@ it.each<[string, string, string[]]>([
     `Date,Creatinine,Urea,Unit|${DAY},80,5,mmol/L`,
     ['Creatinine 80', 'Urea 5 mmol/L'],
   ],
+  [
+    'no previous value as the result',
+    `Collected: ${DAY}|Test,Result,Flag|Cl,140,|Test,Previous,Current|Hb,13,6|Test,Result|K,4`,
+    ['Cl 140', 'K 4'],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
