@@ -79,11 +79,16 @@ export function rawDigest(bytes: Uint8Array): string {
  */
 export function mayBeUrgent(bytes: Uint8Array, settings: Hl7Settings): boolean {
   const header = peekHeader(bytes);
-  const results = rawLines(bytes).filter((line) => line.startsWith('OBX'));
-  if (header === undefined || results.length === 0) return results.length > 0;
+  const lines = rawLines(bytes);
+  // In XML, or without terminators, a segment does not begin a line.
+  if (!lines.some((line) => line.includes('OBX'))) return false;
+  if (header === undefined) return true;
   const processing = header.at(11).toUpperCase();
   const isForOthers = PROCESSING_IDS.includes(processing) && processing !== (settings.processingId ?? 'P');
-  if (RESULT_TYPE.test(header.at(9)) && !isForOthers) return true;
+  const laterHeaders = lines.slice(1).filter((line) => line.startsWith('MSH'));
+  const types = [header.at(9), ...laterHeaders.map((line) => line.split(line.charAt(3), 9)[8] ?? '')];
+  if (types.some((type) => RESULT_TYPE.test(type)) && !isForOthers) return true;
+  const results = lines.filter((line) => line.startsWith('OBX'));
   const flags = [...new Set(results.map((line) => line.split(line.charAt(3), 9)[8] ?? ''))];
   return flags.length > FLAGS_MAX || flags.some((flag) => mayBeCritical(flag, bytes, settings));
 }

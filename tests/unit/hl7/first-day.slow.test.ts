@@ -384,6 +384,15 @@ it('pages for a late result of a patient who was in care without a number', asyn
   expect(await deliver(result(pid('Tove')))).toEqual(['not-in-care!']);
 });
 
+it.each([
+  ['in XML', '<ORU_R01><OBX><OBX.5>7.8</OBX.5></OBX></ORU_R01>'],
+  ['without terminators', [msh(), pid(), obr(), obx()].join(' ')],
+  ['behind another message', message(msh({ 9: 'ADT^A08' }), pid(), msh(), pid(), obr(), obx())],
+])('counts a report %s as urgent', (_, text) => {
+  receive(text);
+  expect(init.inbox.due(9)).toMatchObject([{ urgent: 1 }]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
