@@ -16,6 +16,7 @@ const KEPT_MS = { inpatient: 92 * DAY_MS, other: DAY_MS };
 /** Events after which the patient is at the place in PV1-3. */
 const MOVES = new Set(['A01', 'A02', 'A04', 'A06', 'A07', 'A12', 'A13', 'A17']);
 const ADMISSIONS = new Set(['A01', 'A06']);
+const REGISTRATIONS = new Set(['A04', 'A07']);
 const ENDS = new Set(['A03', 'A11']);
 
 export interface WardVisit {
@@ -112,9 +113,18 @@ export class Visits {
     if (isOutdated || (stored === undefined && !isLive(place.ward))) return false;
     if (isOtherVisit && (!arrives || (isStay && !place.isInpatient))) return false;
     const staysOnWard = arrives && stored?.hasEnded === false && stored.place.ward === place.ward;
-    const keptMs = arrives && place.isInpatient ? KEPT_MS.inpatient : KEPT_MS.other;
+    // The admission before a transfer is unknown if its ward is not live.
+    const isInpatient = place.isInpatient ?? (arrives && !REGISTRATIONS.has(event) ? true : undefined);
+    const keptMs = arrives && isInpatient ? KEPT_MS.inpatient : KEPT_MS.other;
     const sinceMs = staysOnWard ? stored.sinceMs : nowMs;
-    const visit = { id, patient: sent, place, sinceMs, hasEnded: !arrives, recordedMs };
+    const visit = {
+      id,
+      patient: sent,
+      place: { ...place, isInpatient },
+      sinceMs,
+      hasEnded: !arrives,
+      recordedMs,
+    };
     this.#put({ ...visit, expiresMs: nowMs + keptMs, isReplayed: isRepeat }, stored);
     return arrives;
   }

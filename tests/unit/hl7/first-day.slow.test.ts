@@ -393,6 +393,13 @@ it.each([
   expect(init.inbox.due(9)).toMatchObject([{ urgent: 1 }]);
 });
 
+it.each(['B', ''])('keeps a stay of the class "%s" that began on a ward that is not live', (kind) => {
+  receive(movement('A01', pid('Vic'), place('LABOUR', { 2: kind })));
+  receive(movement('A02', pid('Vic'), place('W4', { 2: kind })));
+  vi.setSystemTime(Date.now() + 2 * DAY_MS);
+  expect(init.inbox.visits.running()).toHaveLength(1);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
