@@ -34,6 +34,8 @@ export interface WardVisit {
   readonly expiresMs: number;
   /** Whether the visit is known only from repeated messages, which first came before its ward was live. */
   readonly isReplayed?: boolean;
+  /** The visit that was still running when this one began. */
+  readonly earlier?: Pick<WardVisit, 'place' | 'sinceMs' | 'expiresMs'> | undefined;
 }
 
 export class Visits {
@@ -110,6 +112,8 @@ export class Visits {
     const continues = stored !== undefined && !isOtherVisit && (isRunning(stored) || event === 'A13');
     const place = continues ? updatedPlace(stored.place, sentPlace) : sentPlace;
     const arrives = isMove && isLive(place.ward);
+    if (isOtherVisit && !arrives && stored?.earlier?.place.visit === place.visit)
+      this.#put({ ...stored, earlier: undefined }, stored);
     if (isOutdated || (stored === undefined && !isLive(place.ward))) return false;
     if (isOtherVisit && (!arrives || (isStay && !place.isInpatient))) return false;
     const staysOnWard = arrives && stored?.hasEnded === false && stored.place.ward === place.ward;
@@ -125,7 +129,11 @@ export class Visits {
       hasEnded: !arrives,
       recordedMs,
     };
-    this.#put({ ...visit, expiresMs: nowMs + keptMs, isReplayed: isRepeat }, stored);
+    const earlier = earlierVisit(stored, isOtherVisit);
+    // A patient who is discharged from a stay has left, even if no message ended her earlier visit.
+    const resumed = earlier && (event === 'A11' || !isStay) ? { ...earlier, hasEnded: false } : {};
+    const overlap = arrives ? { earlier } : resumed;
+    this.#put({ ...visit, expiresMs: nowMs + keptMs, isReplayed: isRepeat, ...overlap }, stored);
     return arrives;
   }
 
@@ -188,6 +196,13 @@ function isAboutOtherVisit(stored: WardVisit, sent: Place, event: string): boole
   return sent.isInpatient === undefined
     ? sent.ward !== '' && (event === 'A04' || ENDS.has(event))
     : !sent.isInpatient;
+}
+
+function earlierVisit(stored: WardVisit | undefined, isOtherVisit: boolean): WardVisit['earlier'] {
+  if (stored === undefined || !isRunning(stored)) return undefined;
+  const { place, sinceMs, expiresMs, earlier } = stored;
+  if (isOtherVisit) return { place, sinceMs, expiresMs };
+  return earlier && earlier.expiresMs > Date.now() ? earlier : undefined;
 }
 
 /** An empty ward or class changes nothing. */

@@ -400,6 +400,17 @@ it.each(['B', ''])('keeps a stay of the class "%s" that began on a ward that is 
   expect(init.inbox.visits.running()).toHaveLength(1);
 });
 
+it.each<[string, string[]]>([
+  ['A01:I:V1 A01:I:V2 A11:I:V2', ['V1']],
+  ['A04:E:V1 A04:O:V2 A02:O:V2 A03:O:V2', ['V1']],
+  ['A01:I:V1 A01:I:V2 A03:I:V1 A11:I:V2', []],
+  ['A04:E:V1 A01:I:V2 A03:I:V2', []],
+])('follows the overlapping visits %s', (steps, running) => {
+  for (const [event = '', kind = '', visit = ''] of steps.split(' ').map((step) => step.split(':')))
+    receive(movement(event, pid('Vic'), place('W4', { 2: kind, 19: visit })));
+  expect(init.inbox.visits.running().map((one) => one.place.visit)).toEqual(running);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
