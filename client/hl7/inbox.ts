@@ -16,6 +16,7 @@ const LIMITS = {
   bytesMax: 512 * 1024 * 1024,
   parkedMessagesMax: 500_000,
   parkedBytesMax: 2 * 1024 * 1024 * 1024,
+  visitsMax: 10_000,
 };
 /**
  * Number of recent messages remembered for duplicate detection. An older duplicate is filed again, which has
@@ -135,7 +136,7 @@ export class Inbox {
       this.#file.exec(SCHEMA);
       this.patients = new KnownPatients(this.#file);
       this.senders = new Senders(this.#file);
-      this.visits = new Visits(this.#file);
+      this.visits = new Visits(this.#file, this.limits.visitsMax);
     } catch (error) {
       this.#file.close();
       throw error;

@@ -6,7 +6,6 @@ import type { PatientMessage } from '#client/clinical/hl7';
 import type { InboxFile } from './inbox-file.ts';
 import type { Place } from './skim.ts';
 
-const VISITS_MAX = 10_000;
 /**
  * How long a visit is remembered after its last event. Senders often do not report the end of an outpatient
  * visit.
@@ -40,10 +39,12 @@ export interface WardVisit {
 
 export class Visits {
   readonly #file: InboxFile;
+  readonly #visitsMax: number;
   /** The visits, least recently changed first. */
   readonly #visits = new Map<string, WardVisit>();
 
-  constructor(file: InboxFile) {
+  constructor(file: InboxFile, visitsMax: number) {
+    this.#visitsMax = visitsMax;
     this.#file = file;
     file.exec('CREATE TABLE IF NOT EXISTS visits (id TEXT NOT NULL UNIQUE, box BLOB NOT NULL) STRICT');
     for (const { id, box } of file.all<{ id: string; box: Uint8Array }>(
@@ -168,8 +169,13 @@ export class Visits {
     const box = this.#file.seal(`visit ${visit.id}`, utf8(JSON.stringify(visit)));
     this.#file.run('INSERT OR REPLACE INTO visits VALUES (?, ?)', visit.id, box);
     this.#visits.set(visit.id, visit);
-    const [oldest] = this.#visits.keys();
-    if (this.#visits.size > VISITS_MAX && oldest !== undefined) this.#delete(oldest);
+    if (this.#visits.size <= this.#visitsMax) return;
+    const all = [...this.#visits.values()];
+    const evicted =
+      all.find((one) => !isRunning(one)) ??
+      all.find((one) => one !== visit && !one.place.isInpatient) ??
+      all[0];
+    if (evicted) this.#delete(evicted.id);
   }
 
   #delete(id: string): void {

@@ -411,6 +411,14 @@ it.each<[string, string[]]>([
   expect(init.inbox.visits.running().map((one) => one.place.visit)).toEqual(running);
 });
 
+it('forgets ended visits, then outpatients, before a stay', () => {
+  start({}, { visitsMax: 3 });
+  receive(movement('A01', pid('Vic'), place('W4')));
+  for (const [i, event] of ['A04', 'A04', 'A03', 'A04'].entries())
+    receive(movement(event, pid(`Out${i}`), place('W4', { 2: 'O', 19: `O${i}` })));
+  expect(init.inbox.visits.running().map((one) => one.place.visit)).toEqual(['V1', 'O1', 'O3']);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
