@@ -85,6 +85,7 @@ export interface MessagePart {
   readonly control: string;
   readonly original: Uint8Array;
   readonly isUrgent: boolean;
+  readonly labels?: readonly string[];
 }
 
 export interface InboxEntry {
@@ -205,11 +206,12 @@ export class Inbox {
       if (first === undefined || parts.length > 1) {
         this.discard([id]);
         for (const part of fresh.values())
-          this.#insert(part.original, part.digest, part.control, part.isUrgent);
+          this.label(this.#insert(part.original, part.digest, part.control, part.isUrgent), part.labels);
         return;
       }
       file.run('INSERT OR REPLACE INTO seen VALUES (?, ?, ?)', id, first.digest, first.control);
       file.run('UPDATE waiting SET urgent = ? WHERE id = ?', Number(first.isUrgent), id);
+      this.label(id, first.labels);
       if (isParsed) file.run('DELETE FROM unparsed WHERE id = ?', id);
     });
     return fresh.size === 0 ? 'repeated' : isReused ? 'control-id-reused' : 'new';
@@ -324,7 +326,7 @@ export class Inbox {
   place(placements: readonly Placement[]): void {
     const file = this.#file;
     file.transaction(() => {
-      for (const { id, reason, dueMs, labels = [] } of placements) {
+      for (const { id, reason, dueMs, labels } of placements) {
         // A partly read message is no longer urgent here, because its results are already on the worklist.
         file.run(
           "UPDATE waiting SET reason = ?1, dueMs = ?2, urgent = urgent AND ?1 IS NOT 'partly-read' WHERE id = ?3",
@@ -332,10 +334,20 @@ export class Inbox {
           dueMs,
           id,
         );
-        for (const label of labels)
-          file.run('INSERT OR IGNORE INTO labels VALUES (?, ?)', id, file.blind(label));
+        this.label(id, labels);
       }
     });
+  }
+
+  label(id: number, labels: readonly string[] = []): void {
+    for (const label of labels)
+      this.#file.run('INSERT OR IGNORE INTO labels VALUES (?, ?)', id, this.#file.blind(label));
+  }
+
+  /** The messages with this label, including queued ones. */
+  withLabel(label: string, limit: number): InboxEntry[] {
+    const sql = 'SELECT waiting.* FROM labels JOIN waiting USING (id) WHERE label = ? LIMIT ?';
+    return this.#file.all(sql, this.#file.blind(label), limit);
   }
 
   /** Queues the parked messages that have one of these labels, and makes the held ones due. */

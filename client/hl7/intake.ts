@@ -22,13 +22,23 @@ import { PatientNumbers } from '#client/fhir';
 import { acknowledgement } from './acknowledgement.ts';
 import { codeOf, teamOfWard, type Hl7FeedInit } from './feed-init.ts';
 import { numberLabels } from './identities.ts';
-import { mayBeUrgent, originOf, placeOf, rawDigest, skimPatients, type Origin } from './skim.ts';
+import {
+  mayBeUrgent,
+  originOf,
+  placeOf,
+  rawDigest,
+  skimPatients,
+  skimPriorPatient,
+  type Origin,
+} from './skim.ts';
 
 /**
  * The number of bytes kept from the start of an oversized message, so that staff can see which patient it was
  * about.
  */
 const HEAD_BYTES_MAX = 64 * 1024;
+/** Maximum number of waiting merges that are read for one arrival. */
+const MERGES_MAX = 16;
 
 const REMARKS = {
   new: 'queued',
@@ -98,6 +108,7 @@ export class Intake {
       digest: `${networkTerm()} ${message.digest}`,
       control: JSON.stringify([networkTerm(), message.sender, message.controlId]),
       original: message.original,
+      labels: message.priorIdentifiers.length === 0 ? [] : numberLabels(message.patient).map(mergeLabel),
       isUrgent: screenings[i]?.some(({ findings }) => findings.length > 0) === true,
     }));
     const outcome = inbox.together(() => {
@@ -174,10 +185,29 @@ export class Intake {
     const place = placeOf(message.original, settings);
     const isLive = (ward: string): boolean => teamOfWard(wards, ward) !== undefined;
     // An urgent result from the emergency department can precede the patient's transfer to a live ward.
-    if (inbox.visits.apply(message, this.#numbers.of(message.patient), place, { isLive, isRepeat }))
-      inbox.release(numberLabels(message.patient), { isUrgentOnly: true });
+    const identifier = this.#numbers.of(message.patient);
+    if (!inbox.visits.apply(message, identifier, place, { isLive, isRepeat })) return;
+    const retired = this.#mergedInto(numberLabels({ identifier }));
+    if (retired.length > 0) inbox.patients.noteInCare(retired);
+    inbox.release([...numberLabels(message.patient), ...retired], { isUrgentOnly: true });
+  }
+
+  /** The labels of the numbers that waiting merges have replaced with these, directly or in steps. */
+  #mergedInto(current: readonly string[]): string[] {
+    const { inbox, settings } = this.#init;
+    const labels = new Set(current);
+    let remaining = MERGES_MAX;
+    for (const label of labels)
+      for (const { id } of remaining > 0 ? inbox.withLabel(mergeLabel(label), remaining) : []) {
+        remaining -= 1;
+        const bytes = inbox.read(id);
+        for (const prior of bytes ? numberLabels(skimPriorPatient(bytes, settings)) : []) labels.add(prior);
+      }
+    return [...labels].filter((label) => !current.includes(label));
   }
 }
+
+const mergeLabel = (survivor: string): string => `merge into ${survivor}`;
 
 /** Converts any other error to a generic one, because its text could quote the message. */
 export const asHl7Error = (error: unknown): Hl7Error =>

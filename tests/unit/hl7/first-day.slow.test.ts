@@ -419,6 +419,12 @@ it('forgets ended visits, then outpatients, before a stay', () => {
   expect(init.inbox.visits.running().map((one) => one.place.visit)).toEqual(['V1', 'O1', 'O3']);
 });
 
+it('pages under the numbers that were merged before the transfer to a live ward', async () => {
+  await deliver(result(pid('Unknown')), movement('A40', pid('Interim'), 'MRG|Unknown^^^EAST'));
+  const merge = movement('A40', pid('Vic'), 'MRG|Interim^^^EAST');
+  expect(await deliver(merge, movement('A02', pid('Vic'), place('W4')))).toEqual(['not-in-care!']);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
