@@ -3,10 +3,12 @@ import { readEndedRecords } from '#client/sdk';
 import type { Hl7FeedInit } from './feed-init.ts';
 import { identitiesOf } from './identities.ts';
 import type { InboxEntry } from './inbox.ts';
+import { withinRound } from './round.ts';
 import type { Reading } from './triage.ts';
 
 /** Maximum number of messages whose patients are checked in one request. */
 const PAGE_MESSAGES_MAX = 256;
+const POSTPONED_LABEL = 'subject unchecked';
 
 export class ErasedPatients {
   readonly #init: Hl7FeedInit;
@@ -17,6 +19,27 @@ export class ErasedPatients {
     this.#init = init;
     this.#read = read;
     this.#signal = signal;
+  }
+
+  /** Marks messages for `checkPostponed`, because a check needs the network. */
+  postpone(readings: readonly Reading[]): void {
+    const { inbox } = this.#init;
+    inbox.together(() => {
+      for (const { entry, people } of readings)
+        if (inbox.patients.patientWith(people.flatMap(identitiesOf)) !== undefined)
+          inbox.label(entry.id, [POSTPONED_LABEL]);
+    });
+  }
+
+  /** Checks as many of the postponed messages as fit into a round. */
+  async checkPostponed(): Promise<void> {
+    const { inbox } = this.#init;
+    const entries = withinRound(inbox.withLabel(POSTPONED_LABEL, PAGE_MESSAGES_MAX));
+    if (entries.length === 0) return;
+    await this.check(entries.map((entry) => this.#read(entry)));
+    inbox.together(() => {
+      for (const { id } of entries) inbox.unlabel(id, POSTPONED_LABEL);
+    });
   }
 
   /**

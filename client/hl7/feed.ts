@@ -125,9 +125,12 @@ export class Hl7Feed {
         if (bytes !== undefined) this.intake.interpret(id, bytes);
       }
       const readings = dueEntries(inbox).map((entry) => this.read(entry));
-      if (failure !== undefined)
-        this.#place(readings.map((one) => [one, this.#reasonInOutage(one, failure)]));
-      else await this.#fileAll(filing, readings);
+      if (failure === undefined) await this.#fileAll(filing, readings);
+      else {
+        const outcomes = readings.map((one): Outcome => [one, this.#reasonInOutage(one, failure)]);
+        this.#erased.postpone(outcomes.flatMap(([one, reason]) => (OUTAGES.includes(reason) ? [] : one)));
+        this.#place(outcomes);
+      }
       for (let evicted = inbox.evictParked(); evicted.length > 0; evicted = inbox.evictParked())
         this.#reportRemoval(evicted, 'evicted');
       return readings.length;
@@ -302,6 +305,7 @@ export class Hl7Feed {
       for (const group of lane) await this.#fileGroup(filing, group);
     });
     await this.#erased.check(waiting.map(([reading]) => reading));
+    await this.#erased.checkPostponed();
   }
 
   async #fileGroup(filing: Filing, { patient, messages: group, later }: Group): Promise<void> {

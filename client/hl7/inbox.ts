@@ -344,6 +344,10 @@ export class Inbox {
       this.#file.run('INSERT OR IGNORE INTO labels VALUES (?, ?)', id, this.#file.blind(label));
   }
 
+  unlabel(id: number, label: string): void {
+    this.#file.run('DELETE FROM labels WHERE id = ? AND label = ?', id, this.#file.blind(label));
+  }
+
   /** The messages with this label, including queued ones. */
   withLabel(label: string, limit: number): InboxEntry[] {
     const sql = 'SELECT waiting.* FROM labels JOIN waiting USING (id) WHERE label = ? LIMIT ?';

@@ -16,12 +16,12 @@ export const OUTAGES: readonly (HoldReason | null)[] = ['network', 'record-incom
 
 export type Outcome = readonly [Reading, HoldReason | null];
 
-export function dueEntries(inbox: Inbox): InboxEntry[] {
+export const dueEntries = (inbox: Inbox): InboxEntry[] =>
+  withinRound(inbox.due(ROUND_MESSAGES_MAX)).toSorted((a, b) => a.id - b.id);
+
+export function withinRound(entries: readonly InboxEntry[]): InboxEntry[] {
   let bytes = 0;
-  return inbox
-    .due(ROUND_MESSAGES_MAX)
-    .filter((entry) => (bytes += entry.bytes) <= ROUND_BYTES_MAX)
-    .toSorted((a, b) => a.id - b.id);
+  return entries.filter((entry) => (bytes += entry.bytes) <= ROUND_BYTES_MAX);
 }
 
 /**

@@ -425,6 +425,21 @@ it('pages under the numbers that were merged before the transfer to a live ward'
   expect(await deliver(merge, movement('A02', pid('Vic'), place('W4')))).toEqual(['not-in-care!']);
 });
 
+it('knows whose erasure discards a message that was parked during an outage', async () => {
+  const { patient } = await enrol('Odd');
+  await deliver(result(pid('Odd'), '4'));
+  await hospital.consultant.carePeriods.end(patient, hospital.ward);
+  await deliver();
+  const outage = vi
+    .spyOn(init.repository.account, 'patients')
+    .mockRejectedValue(new ClientError('unreachable'));
+  receive(result(pid('Odd'), '4'));
+  await feed.fileDue().finally(() => outage.mockRestore());
+  expect(init.inbox.counts().parked).toBe(1);
+  await feed.fileDue();
+  expect(init.inbox.patients.subjectOf(2)).toBe(toHex(patient));
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
