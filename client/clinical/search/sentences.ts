@@ -1,12 +1,12 @@
 /** The sentences in which a search found its words, so that "no stroke" is not read as a diagnosis. */
 import { mapOwnText, ownTextOf, type Phrase } from '../wording/phrase.ts';
-import { foldText, hasWord, spansOf, type SearchTerms } from './text-matching.ts';
+import { foldText, hasWord, mergeSpans, spansOf, type SearchTerms, type TextSpan } from './text-matching.ts';
 
 /** Stands before and after each match in a sentence. It is a noncharacter, and is removed from the record's own text. */
 export const MATCH_MARK = '\uFDD0';
 
 const SENTENCES_MAX = 3;
-/** The characters kept around the first match of a long sentence. A negation usually comes before its word. */
+/** The characters kept around a match in a long sentence. A negation usually comes before its word. */
 const CONTEXT = { before: 240, after: 160 };
 
 /**
@@ -50,7 +50,7 @@ export function markedSentences(passages: readonly Phrase[], terms: SearchTerms)
         one !== best && (gain(one) > 0 || !isRepeat(one.sentence, best.sentence, one.place === best.place)),
     );
   }
-  return chosen.map((sentence) => mapOwnText(sentence, (text) => excerptOf(text, terms.flat())));
+  return chosen.map((sentence) => mapOwnText(sentence, (text) => excerptOf(text, terms)));
 }
 
 /** A list shows the beginning of a file after its description, and the key information quotes its rows. */
@@ -79,16 +79,32 @@ function splitSentences(passage: Phrase): Phrase[] {
   return sentences;
 }
 
-function excerptOf(written: string, keywords: readonly string[]): string {
+/** The parts of a text around these matches, in order. Matches that are listed earlier take precedence. */
+function windowsAround(matches: readonly TextSpan[]): TextSpan[] {
+  const windows: TextSpan[] = [];
+  for (const [start, end] of matches)
+    if (windows.length < SENTENCES_MAX && !windows.some(([from, to]) => from <= start && end <= to))
+      windows.push([Math.max(0, start - CONTEXT.before), end + CONTEXT.after]);
+  return windows.length === 0 ? [[0, CONTEXT.after]] : mergeSpans(windows);
+}
+
+function excerptOf(written: string, terms: SearchTerms): string {
   const text = written
     .replaceAll(MATCH_MARK, '')
     .replaceAll(/\s+/g, (gap) => (gap.includes('\n') ? '\n' : ' '));
-  const spans = spansOf(text, keywords);
-  const [start = 0, end = 0] = spans[0] ?? [];
-  const [from, to] = [Math.max(0, start - CONTEXT.before), end + CONTEXT.after];
-  const cuts = [from, ...spans.filter((span) => span[1] <= to).flat(), to];
-  const marked = cuts.slice(1).map((cut, i) => text.slice(cuts[i], cut));
-  return `${from > 0 ? '…' : ''}${marked.join(MATCH_MARK)}${to < text.length ? '…' : ''}`
+  const spans = spansOf(text, terms.flat());
+  const matched = spans.map(([start, end]) => foldText(text.slice(start, end)));
+  const firsts = new Set(
+    terms.map((term) => matched.findIndex((one) => term.some((word) => hasWord(one, word)))),
+  );
+  const windows = windowsAround([...spans.filter((_, i) => firsts.has(i)), ...spans]);
+  const parts = windows.map(([from, to]) => {
+    const cuts = [from, ...spans.filter(([start, end]) => from <= start && end <= to).flat(), to];
+    const marked = cuts.slice(1).map((cut, i) => text.slice(cuts[i], cut));
+    return `${from > 0 ? '…' : ''}${marked.join(MATCH_MARK)}${to < text.length ? '…' : ''}`;
+  });
+  return parts
+    .join(' ')
     .replaceAll(/^\n+|\n+$/g, '')
     .replaceAll(/\n(?=\uFDD0?\p{Ll})/gu, ' ')
     .replaceAll('\n', ' / ')

@@ -106,6 +106,11 @@ export function spansOf(text: string, keywords: readonly string[]): TextSpan[] {
       .flatMap((keyword) => [...occurrences(folded, keyword)])
       .map(([start, end]): TextSpan => [offsets[start] ?? 0, endOf(end)]);
   });
+  return mergeSpans(found);
+}
+
+/** Sorts spans, and joins those that touch. */
+export function mergeSpans(found: readonly TextSpan[]): TextSpan[] {
   const spans: TextSpan[] = [];
   for (const [start, end] of found.toSorted((a, b) => a[0] - b[0])) {
     const [from = start, to = end] = start <= (spans.at(-1)?.[1] ?? -1) ? (spans.pop() ?? []) : [];

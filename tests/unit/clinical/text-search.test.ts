@@ -130,6 +130,17 @@ describe('the sentence of a match', () => {
     expect(shown(document, 'stroke')[0]).toBe(`Family history: Neurological: ${sentence}`);
   });
 
+  it.each([
+    ['stroke', /^No \*stroke\*.*….*Acute \*stroke\*/],
+    ['well gout', /….*Has \*gout\*$/],
+  ])('shows distant matches of “%s” in a note without full stops', (query, sentence) => {
+    const filler = '<p>Feels well</p>'.repeat(200);
+    const html = ['No stroke', 'Acute stroke', 'Has gout'].join(filler);
+    const [first = ''] = shown(letter(html, 'text/html'), query);
+    expect(first).toMatch(sentence);
+    expect(first.length).toBeLessThan(2000);
+  });
+
   it('is found in an XML file beside a covering note', () => {
     const payload = [letter('See attached'), letter('<report>Old stroke</report>', 'application/xml')].map(
       ({ content }) => ({ contentAttachment: content[0]?.attachment }),
