@@ -51,8 +51,8 @@ const COVERAGES = ['all', 'part', 'none', 'unread'] as const;
 const SECTION_DEPTH_MAX = 6;
 /** The remarks that the import of a CDA document adds to its text. */
 const OUR_REMARK = /^\((?:This part has no text|The document (?:is|inside)) ?[^\n]*\)$/gm;
-/** A short line that begins a paragraph, and the table below it, as the import of a CDA document writes them. */
-const HEADED_TABLE = /(?<=^|\n\n)([^|\n]{1,60}(?:\n\|[^\n]*)+)/;
+/** A short line that begins a paragraph or ends in a colon, and the table below it, as the import of a CDA document writes them. */
+const HEADED_TABLE = /(?<=^|\n\n|\n(?=[^|\n]{1,60}:\n))([^|\n]{1,60}(?:\n\|[^\n]*)+)/;
 const BREAK_IN_SENTENCE = /<br\s*\/?>(?=\s*\p{Ll})/gu;
 const BASE64_RUN = /[A-Za-z\d+/=]{200,}/g;
 
@@ -108,9 +108,11 @@ export function filePassages({ kind, contentType: type, content }: DisplayedFile
 /** Lays out markup like an imported CDA document, so that a line stays with the heading or negation above it. */
 const plainLayout = (markup: string): string =>
   narrativeRows(markup)
-    .map((row) =>
-      row.cells.length > 1 ? `| ${rowText(row)} |` : `${row.style === 'title' ? '\n' : ''}${rowText(row)}`,
-    )
+    .map((row, i, rows) => {
+      if (row.cells.length > 1) return `| ${rowText(row)} |`;
+      const isSubtitle = rows[i - 1]?.style === 'title' && rows[i + 1]?.cells.length === 1;
+      return `${row.style === 'title' && !isSubtitle ? '\n' : ''}${rowText(row)}`;
+    })
     .join('\n')
     .trim();
 
@@ -118,7 +120,9 @@ const plainLayout = (markup: string): string =>
 function withHeadings(text: string): string[] {
   return text.split(HEADED_TABLE).flatMap((part, i) => {
     const [heading = '', ...rows] = part.split('\n');
-    return i % 2 === 0 ? part : rows.map((row) => `${heading}: ${row.replaceAll(/^\| | \|$/g, '')}`);
+    return i % 2 === 0
+      ? part
+      : rows.map((row) => `${heading.replace(/:$/, '')}: ${row.replaceAll(/^\| | \|$/g, '')}`);
   });
 }
 

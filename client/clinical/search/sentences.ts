@@ -22,8 +22,11 @@ const SENTENCE_END = new RegExp(
   ]
     .map(({ source }) => source)
     .join('|'),
-  'u',
+  'gu',
 );
+/** A short first line without a full stop, or a line that ends in a colon. */
+const HEADING = /^[^.\n]{1,60}\n|: *\n/;
+const NEXT_ITEM = /^[.!] *\n[^\S\n]*[^\s|]$/;
 /** The separators with which the display joins independent statements. */
 const SEPARATORS: ReadonlySet<Phrase> = new Set(['; ', '\n']);
 
@@ -65,13 +68,28 @@ function isRepeat(later: Phrase, chosen: Phrase, isSamePassage: boolean): boolea
 const atomsOf = (phrase: Phrase): Phrase[] =>
   typeof phrase === 'object' && 'length' in phrase ? phrase.flatMap(atomsOf) : [phrase];
 
+/** Splits a text. The lines under a heading stay with it, even if they end in full stops. */
+function sentencesOf(text: string): string[] {
+  const sentences: string[] = [];
+  let start = 0;
+  for (const { 0: gap, index } of text.matchAll(SENTENCE_END)) {
+    const [sentence, next] = [text.slice(start, index), index + gap.length];
+    const isItem = NEXT_ITEM.test(text.slice(index - 1, next + 1));
+    if (index === text.length || (isItem && sentence.length < CONTEXT.before && HEADING.test(sentence)))
+      continue;
+    sentences.push(sentence);
+    start = next;
+  }
+  return [...sentences, text.slice(start)];
+}
+
 /** Our own words stay in their sentence, because a label such as "Do not" can reverse it. */
 function splitSentences(passage: Phrase): Phrase[] {
   const sentences: Phrase[][] = [[]];
   for (const atom of atomsOf(passage)) {
     if (SEPARATORS.has(atom)) sentences.push([]);
     else if (typeof atom === 'string') {
-      const [first = '', ...others] = atom.split(SENTENCE_END);
+      const [first = '', ...others] = sentencesOf(atom);
       sentences.at(-1)?.push(first);
       for (const other of others) sentences.push([other.trimStart()]);
     } else sentences.at(-1)?.push(atom);

@@ -114,6 +114,10 @@ describe('the sentence of a match', () => {
     ['<p>Ruled out:</p><ul><li>Gout</li><li>Stroke</li></ul>', 'Ruled out: / Gout / *Stroke*'],
     ['<p>Well</p><h2>Family history</h2><p>Stroke</p>', 'Family history / *Stroke*'],
     ['<h2>Family history</h2><table><tr><td>Stroke<td>1999</table>', 'Family history: *Stroke* | 1999'],
+    ['<p>Ruled out:</p><ul><li>Asthma.</li><li>Stroke.</li></ul>', 'Ruled out: / Asthma. / *Stroke*.'],
+    ['<h2>Family history</h2><p>Asthma.</p><p>Stroke.</p>', 'Family history / Asthma. / *Stroke*.'],
+    ['<h2>Family history</h2><h3>Brain</h3><p>Stroke</p>', 'Family history / Brain / *Stroke*'],
+    ['<p>Well</p><p>Ruled out:</p><table><tr><td>Stroke<td>1999</table>', 'Ruled out: *Stroke* | 1999'],
   ])('keeps what qualifies the word in the HTML %s', (html, sentence) => {
     expect(shown(letter(html, 'text/html'), 'stroke')).toEqual([sentence]);
   });
