@@ -28,6 +28,7 @@ import {
   renderPhrase,
   type Phrase,
 } from '../wording/phrase.ts';
+import { sentencesOf } from './sentences.ts';
 
 /** A file that an entry holds or refers to. */
 export interface DisplayedFile {
@@ -53,7 +54,7 @@ const SECTION_DEPTH_MAX = 6;
 const OUR_REMARK = /^\((?:This part has no text|The document (?:is|inside)) ?[^\n]*\)$/gm;
 /** A short line that begins a paragraph or ends in a colon, and the table below it, as the import of a CDA document writes them. */
 const HEADED_TABLE = /(?<=^|\n\n|\n(?=[^|\n]{1,60}:\n))([^|\n]{1,60}(?:\n\|[^\n]*)+)/;
-const BREAK_IN_SENTENCE = /<br\s*\/?>(?=\s*\p{Ll})/gu;
+const ROW_EDGES = /^\| | \|$/g;
 const BASE64_RUN = /[A-Za-z\d+/=]{200,}/g;
 
 export function displayedFiles(resource: Resource, context: RecordContext): DisplayedFile[] {
@@ -122,7 +123,7 @@ function withHeadings(text: string): string[] {
     const [heading = '', ...rows] = part.split('\n');
     return i % 2 === 0
       ? part
-      : rows.map((row) => `${heading.replace(/:$/, '')}: ${row.replaceAll(/^\| | \|$/g, '')}`);
+      : rows.map((row) => `${heading.replace(/:$/, '')}: ${row.replaceAll(ROW_EDGES, '')}`);
   });
 }
 
@@ -180,7 +181,9 @@ function withRecordedWords(resource: Resource): (phrase: Phrase) => Phrase {
 
 const divOf = ({ text }: JsonObject): string => textOf(at(text, 'div')) ?? '';
 const rowsOf = (markup: string): string[] =>
-  narrativeRows(markup.replaceAll(BREAK_IN_SENTENCE, ' / ')).map((row) => rowText(row));
+  withHeadings(plainLayout(markup))
+    .flatMap(sentencesOf)
+    .flatMap((row) => row.trim().replaceAll(ROW_EDGES, '') || []);
 
 /** Whether the display shows only the beginning of the resource's narrative. */
 function isShortened({ text }: JsonObject, shown: Phrase): boolean {

@@ -69,7 +69,7 @@ const atomsOf = (phrase: Phrase): Phrase[] =>
   typeof phrase === 'object' && 'length' in phrase ? phrase.flatMap(atomsOf) : [phrase];
 
 /** Splits a text. The lines under a heading stay with it, even if they end in full stops. */
-function sentencesOf(text: string): string[] {
+export function sentencesOf(text: string): string[] {
   const sentences: string[] = [];
   let start = 0;
   for (const { 0: gap, index } of text.matchAll(SENTENCE_END)) {

@@ -124,7 +124,10 @@ describe('the sentence of a match', () => {
 
   it.each([
     ['Stroke', '*Stroke*'],
-    ['No known<br/>stroke', 'No known / *stroke*'],
+    ['No known<br/>stroke', 'No known *stroke*'],
+    ['<p>Ruled out:</p><ul><li>Stroke</li></ul>', 'Ruled out: / *Stroke*'],
+    ['Has asthma. Stroke in 1999', '*Stroke* in 1999'],
+    ['<table><tr><td>Gout<td>1998<tr><td>Stroke<td>1999</table>', '*Stroke* | 1999'],
   ])('keeps the headings above “%s” in a subsection', (html, sentence) => {
     const inner = { title: 'Neurological', text: { div: `<div>${html}</div>` } };
     const document = {
