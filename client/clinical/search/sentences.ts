@@ -58,11 +58,22 @@ export function markedSentences(passages: readonly Phrase[], terms: SearchTerms)
 
 /** A list shows the beginning of a file after its description, and the key information quotes its rows. */
 function isRepeat(later: Phrase, chosen: Phrase, isSamePassage: boolean): boolean {
-  const [one = '', other = ''] = [later, chosen].map((sentence) =>
-    ownTextOf(sentence).replaceAll(/[^\p{L}\p{N}]+/gu, ''),
+  const [one, other] = [clausesOf(later), clausesOf(chosen)];
+  if (isSamePassage) return one.join('') === other.join('');
+  return (
+    other.join('').startsWith(one.join('')) || endsWithClauses(other, one) || endsWithClauses(one, other)
   );
-  if (isSamePassage) return one === other;
-  return other.startsWith(one) || other.endsWith(one) || one.endsWith(other);
+}
+
+const clausesOf = (sentence: Phrase): string[] =>
+  ownTextOf(sentence)
+    .split(/[\n.:;|/]/)
+    .map((clause) => clause.replaceAll(/[^\p{L}\p{N}]+/gu, ''));
+
+/** Only whole clauses count, because "No DVT" does not repeat "DVT". */
+function endsWithClauses(clauses: readonly string[], ending: readonly string[]): boolean {
+  const wanted = ending.join('');
+  return clauses.reduceRight((tail, one) => (tail.length < wanted.length ? one + tail : tail), '') === wanted;
 }
 
 const atomsOf = (phrase: Phrase): Phrase[] =>

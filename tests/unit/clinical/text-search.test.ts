@@ -148,6 +148,14 @@ describe('the sentence of a match', () => {
     expect(first.length).toBeLessThan(2000);
   });
 
+  it.each([
+    ['No *DVT*', '*DVT*'],
+    ['*DVT*', 'No *DVT*'],
+  ])('shows “%s” beside another file’s “%s”', (...sentences) => {
+    const texts = sentences.map((one) => one.replaceAll('*', ''));
+    expect(sentencesIn(texts, 'DVT')).toEqual(sentences);
+  });
+
   it('is found in an XML file beside a covering note', () => {
     const payload = [letter('See attached'), letter('<report>Old stroke</report>', 'application/xml')].map(
       ({ content }) => ({ contentAttachment: content[0]?.attachment }),
