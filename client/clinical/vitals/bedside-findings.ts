@@ -42,6 +42,8 @@ const answersOf = ({ valueCodeableConcept: concept, valueString }: JsonObject): 
     stripSemanticTag(textOf(one) ?? '')
       .trim()
       .toLowerCase()
+      .replace(/\.$/, '')
+      .replace(/^(\w) ?\((.+)\)$|^(.+) \((\w)\)$/, '$1$4:$2$3')
       .split(/(?<=^\w)\s*[-–=:]\s*(?=[a-z]{4})/),
   );
 

@@ -90,6 +90,10 @@ describe('NEWS2', () => {
   it.each([
     ['4', 'Unresponsive', true, 3],
     ['4', 'U - Unresponsive', true, 3],
+    ['4', 'U (Unresponsive)', true, 3],
+    ['4', 'Unresponsive (U)', true, 3],
+    ['4', 'Unresponsive.', true, 3],
+    ['9', 'U (Unknown)', false, 0],
     ['3', 'Painful', true, 3],
     ['2', 'Confused', true, 3],
     ['V', 'Reagiert auf Ansprache', true, 3],
