@@ -1,7 +1,7 @@
 /** The two observations of a ward round that are not numbers: consciousness, and whether the patient is given oxygen. */
 import { conceptCodes, stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { at, objectsOf, textOf, unitOf, type JsonObject } from '../resource.ts';
 
 /** The question, and then its answers, as SNOMED CT codes with their names. */
 export const BEDSIDE_CODES = {
@@ -73,15 +73,18 @@ export function oxygenTherapyIn(part: JsonObject): OxygenTherapy | undefined {
     (['oxygen', 'air'] as const).find((one) => some.includes(BEDSIDE_CODES[one][0]));
   const answer = named(answersOf(part));
   if (answer !== undefined) return answer;
-  if (codes.includes(BEDSIDE_CODES.therapy[0])) {
+  const finding = named(codes);
+  const asksForOxygen = finding === 'oxygen' || codes.includes(BEDSIDE_CODES.therapy[0]);
+  if (asksForOxygen) {
     const said = [String(part['valueBoolean']), ...answersOf(part)];
-    if (said.some((one) => /^(?:true|yes|(?:(?:patient )?on )?oxygen)$/.test(one))) return 'oxygen';
-    if (said.some((one) => /^(?:false|no|(?:(?:breathing )?room )?air)$/.test(one))) return 'air';
+    if (said.some((one) => /^(?:true|y|yes|373066001|(?:(?:patient )?on )?oxygen)$/.test(one)))
+      return 'oxygen';
+    if (said.some((one) => /^(?:false|no|373067005|(?:(?:breathing )?room )?air)$/.test(one))) return 'air';
   }
   const amount = decimalOf(at(part, 'valueQuantity', 'value'));
-  const finding = named(codes);
   if (amount !== undefined) {
-    if (codes.includes(OXYGEN_FLOW) || finding === 'oxygen') return amount > 0 ? 'oxygen' : 'air';
+    const isFlow = asksForOxygen && /^l\/min$/i.test(unitOf(part['valueQuantity']) ?? '');
+    if (isFlow || codes.includes(OXYGEN_FLOW) || finding === 'oxygen') return amount > 0 ? 'oxygen' : 'air';
     if (codes.includes(OXYGEN_CONCENTRATION)) return amount > (amount > 1 ? 21 : 0.21) ? 'oxygen' : 'air';
   }
   const hasOtherAnswer = Object.keys(part).some((name) => /^(value(?!Boolean)|dataAbsentReason)/.test(name));
