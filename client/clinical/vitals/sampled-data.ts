@@ -81,6 +81,9 @@ export function decodeSamples(startMs: number, sampled: unknown): TimedSample[] 
   if (parts.length > SAMPLES_MAX) return [];
   const factor = decimalOf(sampled['factor']) ?? 1;
   const origin = isObject(sampled['origin']) ? (decimalOf(sampled['origin']['value']) ?? 0) : 0;
+  // In binary arithmetic, 383 times 0.1 exceeds 38.3.
+  const scale = (value: number): number =>
+    factor === 1 && origin === 0 ? origin + value : Number((origin + value * factor).toPrecision(15));
   const offsets = offsetsOf(sampled);
   const limits = {
     L: ['<', decimalOf(sampled['lowerLimit'])],
@@ -94,7 +97,7 @@ export function decodeSamples(startMs: number, sampled: unknown): TimedSample[] 
       return limit === undefined ? [] : [{ timeMs, value: limit, bound }];
     }
     const value = text === '' ? Number.NaN : Number(text);
-    return Number.isFinite(value) ? [{ timeMs, value: origin + value * factor }] : [];
+    return Number.isFinite(value) ? [{ timeMs, value: scale(value) }] : [];
   });
 }
 

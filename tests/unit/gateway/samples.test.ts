@@ -70,6 +70,7 @@ describe('SampledData', () => {
     ['"period": 1, "factor": 0.10, "data": "380"', [38]],
     ['"period": 1, "origin": { "value": 36.0 }, "data": "2"', [38]],
     ['"period": 1, "lowerLimit": 2.0, "upperLimit": 22.0, "data": "L U"', [2, 22]],
+    ['"period": 1, "factor": 0.1, "data": "383"', [38.3]],
   ])('reads the stored decimals in %s', (members, values) => {
     const sampled = parseJsonKeepingDecimals(`{ "dimensions": 1, ${members} }`);
     expect(decodeSamples(0, sampled).map(({ value }) => value)).toEqual(values);
