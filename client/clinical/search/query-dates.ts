@@ -19,6 +19,7 @@ const MONTH_FIRST = /(?<!\S)(\p{L}+)\.? (\d\d?)(?:st|nd|rd|th)?,? (\d{4})(?!\S)/
 const DOTTED = /(?<!\S)(\d\d?)\.(\d\d?)\.(\d{4})(?!\S)/g;
 /** With slashes, the day can be identified only if a number is above 12. */
 const SLASHED = /(?<!\S)(\d\d?)\/(\d\d?)\/(\d{4})(?!\S)/g;
+const PUNCTUATION_AFTER_DATE = /(?<=(?:^|[\s./-])\d{4}(?:-\d\d){0,2})[,.;?،؟](?!\S)/g;
 const WITHOUT_YEAR = /^(\d\d?)\.?[ -](\p{L}+)$/u;
 const DATE = /^\d{4}-(?:0[1-9]|1[0-2])(?:-(?:0[1-9]|[12]\d|3[01]))?$/;
 const YEAR = /^(?:19|20)\d\d$/;
@@ -44,6 +45,7 @@ export function completeQueryYear(query: string, today: Date): string {
 /** Splits a query at white space. A date becomes one part, in FHIR format. */
 export const splitQuery = (query: string): string[] =>
   query
+    .replaceAll(PUNCTUATION_AFTER_DATE, '')
     .replaceAll(DOTTED, (_, day: string, month: string, year: string) => dateOf(year, month, day))
     .replaceAll(SLASHED, (whole, one: string, other: string, year: string) => {
       const [month, day] = Number(one) > 12 ? [other, one] : [one, other];

@@ -81,6 +81,8 @@ it.each([
   ['12th March 2026', '2026-03-12'],
   ['March 12, 2026', '2026-03-12'],
   ['INR Mar 2nd 2026', '2026-03-02'],
+  ['INR 12 March 2026?', '2026-03-12'],
+  ['2026-03-12, INR', '2026-03-12'],
 ])('reads the date in "%s"', (query, date) => expect(parseLooseQuery(query).required).toEqual([date]));
 
 it.each([
