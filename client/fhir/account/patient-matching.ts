@@ -177,7 +177,8 @@ const shortNames = (person: Resource): string[] =>
     const whole = parts.join(' ') || (textOf(text) ?? '');
     // A comma precedes either the given names or a title.
     const [before = '', after = ''] = whole.split(',');
-    return [whole, before, `${after} ${before}`].flatMap((name) => {
+    const bare = before.replaceAll(/^(?:mrs?|ms|miss|dr)\.? |['’]/gi, '');
+    return [whole, before, bare, `${after} ${before}`].flatMap((name) => {
       const words = foldText(name).match(/[\p{L}\p{N}]+/gu);
       return words === null || (words.length === 1 && name !== whole) ? [] : `${words[0]} ${words.at(-1)}`;
     });

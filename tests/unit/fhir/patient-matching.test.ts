@@ -162,6 +162,8 @@ describe('deletions through the FHIR server', () => {
 it.each([
   ['Lee, Ann Marie', true],
   ['Ann Lee, PhD', true],
+  ['Mrs. Ann Lee', true],
+  ['Ann L’ee', true],
   ['Lee, Ben', false],
 ])('takes "%s" for a namesake of Ann Lee: %s', (text, expected) => {
   const stored = { resourceType: 'Patient', name: [{ given: ['Ann'], family: 'Lee' }] };
