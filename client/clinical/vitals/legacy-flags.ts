@@ -3,7 +3,8 @@
  * display/measurements/flags.ts, because those give different answers (for example, when there are several reference
  * ranges) and continue to evolve.
  */
-import { at, codingsOf, isObject, numberOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { decimalOf } from '../datatypes/decimal.ts';
+import { at, codingsOf, isObject, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { convertUnit, measuredSignOf, ucumOf } from '../codes/units.ts';
 import { LOINC, UCUM } from '../codes/vital-sign-codes.ts';
 
@@ -35,7 +36,7 @@ function ownRange(part: JsonObject): readonly [number | undefined, number | unde
   const unit = textOf(at(part, 'valueQuantity', 'code'));
   const bound = (side: 'low' | 'high'): number | undefined => {
     const code = textOf(at(range, side, 'code'));
-    return code === undefined || code === unit ? numberOf(at(range, side, 'value')) : undefined;
+    return code === undefined || code === unit ? decimalOf(at(range, side, 'value')) : undefined;
   };
   return [bound('low'), bound('high')];
 }
@@ -46,7 +47,7 @@ function flagsOfPart(part: JsonObject): readonly Flag[] {
     .flatMap((coding) => textOf(coding['code']) ?? []);
   if (codes.length > 0)
     return codes.flatMap((code) => (Object.hasOwn(INTERPRETATION, code) ? (INTERPRETATION[code] ?? []) : []));
-  const value = numberOf(at(part, 'valueQuantity', 'value'));
+  const value = decimalOf(at(part, 'valueQuantity', 'value'));
   if (value === undefined) return [];
   const range = ownRange(part);
   if (range) return byRange(value, ...range);

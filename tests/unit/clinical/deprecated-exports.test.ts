@@ -94,3 +94,8 @@ describe('flagsOf', () => {
     expect(flagsOf(value)).toEqual([]);
   });
 });
+
+it('flags a value whose trailing zero a reader has kept', () => {
+  const result = { valueQuantity: { value: '7.0' }, referenceRange: [{ high: { value: '5.0' } }] };
+  expect(flagsOf(result)).toEqual(['abnormal', 'high']);
+});
