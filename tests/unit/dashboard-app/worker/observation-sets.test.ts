@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { measure, measureBloodPressure, measuredSignOf, seriesOf } from '#client/clinical';
 import { observationSets } from '../../../../dashboard/app/worker/record/measurements/observation-sets.ts';
+import { plainReadingOf } from '../../../../dashboard/app/worker/record/measurements/plain-reading.ts';
 
 const [NIGHT, MORNING] = ['2026-03-01T02:00:00Z', '2026-03-01T08:00:00Z'];
 const [PULSE, OXYGEN] = ['8867-4', '2708-6'];
@@ -42,4 +43,9 @@ it('leaves out readings from a device and those entered in error', () => {
     reading(OXYGEN, 96, NIGHT),
   ];
   expect(numbersOf(resources)).toEqual([['96']]);
+});
+
+it('can convert and correct a temperature that was stored as 37.0', () => {
+  const stored = { ...reading('8310-5', 37, NIGHT), valueQuantity: { value: '37.0', code: 'Cel' } };
+  expect(plainReadingOf(stored)).toEqual({ code: '8310-5', value: 37 });
 });

@@ -2,9 +2,9 @@ import {
   at,
   BLOOD_PRESSURE_PANEL,
   codingsOf,
+  decimalOf,
   DIASTOLIC,
   LOINC,
-  numberOf,
   objectsOf,
   SYSTOLIC,
   vitalSignOf,
@@ -50,7 +50,7 @@ const hasRemarks = (part: JsonObject): boolean => REMARKS.some((name) => name in
 function partOf(part: JsonObject): PlainReading | undefined {
   const sign = vitalSignOf(codingsOf(part['code']).find(({ system }) => system === LOINC)?.code ?? '');
   const quantity = part['valueQuantity'];
-  const value = numberOf(at(quantity, 'value'));
+  const value = decimalOf(at(quantity, 'value'));
   if (sign === undefined || value === undefined || hasRemarks(part)) return undefined;
   const isExact = at(quantity, 'code') === sign.ucum && at(quantity, 'comparator') === undefined;
   return isExact ? { code: sign.code, value } : undefined;
