@@ -21,6 +21,7 @@ import { singlePatient } from './patient-matching.ts';
 import {
   isRecordOwner,
   mayReplace,
+  missingTargets,
   NO_PATIENT,
   patientAliases,
   withoutCopies,
@@ -338,7 +339,37 @@ export class RecordSet {
    */
   async select(asked: FhirSearchQuery, within?: string, load: Loading = 'listed'): Promise<SearchSelection> {
     const resolved = await this.resolve(asked, within);
-    const query = load === 'listed' ? await this.#identify(resolved) : resolved;
+    if (load === 'charts') return await this.#selectCharts(resolved, load);
+    const selection = await this.#selectCharts(await this.#identify(resolved), load);
+    const filters: FhirSearchFilter[] = [];
+    for (const filter of resolved.filters) filters.push(await this.#withMissingTargets(filter, selection));
+    return { ...selection, query: { ...selection.query, filters } };
+  }
+
+  /** Lets a filter name an import's missing target by its source's id, unless that id names something here. */
+  async #withMissingTargets(
+    filter: FhirSearchFilter,
+    { query, charts }: SearchSelection,
+  ): Promise<FhirSearchFilter> {
+    const { parameter, modifier, chained, target, values } = filter;
+    if (parameter.kind !== 'reference' || (modifier ?? chained) !== undefined || isSubjectFilter(filter))
+      return filter;
+    const views = [...charts.values()].flatMap(({ byType }) => byType.get(query.type) ?? []);
+    const added: string[] = [];
+    for (const reference of new Set(views.flatMap(missingTargets))) {
+      const { key, type } = parseReference(reference);
+      if (
+        type === 'Patient' ||
+        !values.some((value) => key === value || key === `${target ?? type}/${value}`)
+      )
+        continue;
+      const among = query.patients ?? (await this.visibleHolders([TERMS.key(key)]));
+      if ((await this.copies(key, [...among, NO_PATIENT], 'listed')).length === 0) added.push(reference);
+    }
+    return { ...filter, values: [...values, ...added] };
+  }
+
+  async #selectCharts(query: FhirSearchQuery, load: Loading): Promise<SearchSelection> {
     const { type, filters, includes, reverse, patients: named } = query;
     const isLinked =
       includes.length + reverse.length > 0 || filters.some(({ chained }) => chained !== undefined);

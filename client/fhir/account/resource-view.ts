@@ -4,10 +4,10 @@ import {
   createRecordContext,
   describeEntry,
   hasSeveralSubjects,
+  isNeverPersonal,
   isObject,
   isSamePerson,
   isShared,
-  isSharedType,
   isStated,
   mapSubjects,
   markCorrection,
@@ -16,6 +16,7 @@ import {
   originOf,
   parseReference,
   PERSON_SYSTEM,
+  referencesIn,
   subjectPathOf,
   subjectReferences,
   textOf,
@@ -315,7 +316,7 @@ function createLinker(
     // Left as it is, the reference would lead to a resource to which a client has given the same id.
     // That resource may also be in the shared store or in another patient's record.
     const mayMislead = served.has(plain) || isClinicalContent(plain);
-    return isSourceId && mayMislead ? `${server ?? UNKNOWN_SERVER}/${reference}` : reference;
+    return isSourceId && mayMislead ? atSource(reference, from) : reference;
   };
   /**
    * Whether a subject refers to the record's owner. Used for subjects that do not reference a resource on a
@@ -345,11 +346,24 @@ function createLinker(
   };
 }
 
-/** Whether a relative reference names a drug or an entry. Clients search by the source's ids of people, places and visits. */
+/** Whether a relative reference names anything but staff and places, which the source may also send to the shared store. */
 function isClinicalContent(reference: string): boolean {
   const { key, type } = parseReference(reference);
-  if (type === undefined || key !== reference || type === 'Patient' || type === 'Encounter') return false;
-  return type === 'Medication' || type === 'Substance' || !isSharedType(type);
+  if (type === undefined || key !== reference) return false;
+  return type === 'Medication' || type === 'Substance' || !isNeverPersonal(type);
+}
+
+const atSource = (reference: string, from: Resource): string =>
+  `${originOf(from).server ?? UNKNOWN_SERVER}/${reference}`;
+
+/** The relative references of an import that are served with its source's address, because their targets are missing. */
+export function missingTargets({ resource, kept }: ResourceView): string[] {
+  const stored = newestResource(kept);
+  if (!hasSource(stored)) return [];
+  const served = new Set(referencesIn(resource));
+  return referencesIn(stored)
+    .map((reference) => atSource(reference, stored))
+    .filter((reference) => served.has(reference));
 }
 
 const conditionFor = (type: string, { system, value }: JsonObject): string =>

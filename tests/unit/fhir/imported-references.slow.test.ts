@@ -8,7 +8,9 @@ const drug = { resourceType: 'Medication', id: '1', code: { text: 'Warfarin' } }
 it.each([
   ['Observation/5', 'https://unknown-source.invalid/'],
   ['Condition/5', 'https://unknown-source.invalid/'],
-  ['Encounter/5', ''],
+  ['Encounter/5', 'https://unknown-source.invalid/'],
+  ['Patient/5', 'https://unknown-source.invalid/'],
+  ['Device/5', 'https://unknown-source.invalid/'],
   ['Practitioner/5', ''],
   ['#5', ''],
 ])('serves the missing target %s of an import under "%s"', (reference, prefix) => {

@@ -7,7 +7,7 @@ import { readAuditCount } from '#consensus/ledger';
 import { auditEventsOf, parseResource } from '#client/clinical';
 import { createTeam, DAY_MS, wait } from '../sdk/support/region.ts';
 import { openHospital, type Hospital } from './hospital.ts';
-import { responseResources } from './router-fixture.ts';
+import { fhirUploadRecord, responseResources } from './router-fixture.ts';
 import { entryStatuses, mrn, postEntry, putEntry, result, to } from './ward.ts';
 
 type Admitted = Awaited<ReturnType<Hospital['admit']>>;
@@ -286,6 +286,18 @@ describe("an institution's FHIR server", () => {
     expect([503, 200]).toContain(await create());
     expect(await create()).toBe(200);
     expect(hospital.failures.splice(0)).not.toEqual([]);
+  });
+
+  it("finds an import by its source's ids, unless they name something else here", async () => {
+    const links = { encounter: to('Encounter/41'), basedOn: [to('ServiceRequest/42')] };
+    const record = { ...fhirUploadRecord(result(ann.reference, 'Zinc', links)), origin: { file: 'a.json' } };
+    await hospital.consultant.records.upload({ patient: ann.id, records: [record] });
+    for (const filter of ['encounter=41', 'encounter=Encounter/41', 'based-on=ServiceRequest/42'])
+      expect.soft(await server.total(`Observation?${filter}`), filter).toBe(1);
+    const visit = { resourceType: 'Encounter', id: '41', status: 'finished', class: { code: 'AMB' } };
+    expect.soft((await server.put({ ...visit, subject: to(ben.reference) })).status).toBe(201);
+    expect(await server.total('Observation?encounter=41')).toBe(0);
+    expect(await server.total(`${ann.reference}/Observation?encounter=41`)).toBe(1);
   });
 
   it("confines a user to her teams' patients and to their scope", async () => {
