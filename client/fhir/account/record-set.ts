@@ -275,7 +275,14 @@ export class RecordSet {
     const key = `${type}/${id}`;
     const [original] =
       this.isInstitution && this.isVisible(NO_PATIENT) ? await this.copies(key, [NO_PATIENT]) : [];
-    if (original !== undefined) return original;
+    if (original !== undefined) {
+      if (
+        !this.#listsFromStore(type) &&
+        this.repository.shared?.wasSentByAnother(key, this.caller.access.principal)
+      )
+        throw fhirError(403, 'forbidden', `${key} is from another sender, and is in no patient's record yet`);
+      return original;
+    }
     // Most ids are the id of a resource's first record, and the ledger gives that record's patient.
     const entry = LEDGER_ID.test(id)
       ? await this.repository.account.entryOf(fromHex(id), this.caller)

@@ -15,6 +15,7 @@ import {
 } from '#crypto';
 import type { Resource } from '#client/clinical';
 import type { OfflineStore } from '#client/sdk';
+import type { Principal } from '../auth/access.ts';
 import { fhirError } from '../fhir-error.ts';
 import { parseExactJson } from '../format/exact-json.ts';
 import { indexResources, type ChartView } from './chart-cache.ts';
@@ -23,7 +24,12 @@ import { buildResourceView, NO_PATIENT, type ResourceView } from './resource-vie
 /** The whole store is held in memory. */
 const STORE_BYTES_MAX = 256 * 1024 * 1024;
 
-type Content = Pick<ResourceView, 'key' | 'kept'>;
+interface Content extends Pick<ResourceView, 'key' | 'kept'> {
+  /** The program and user that sent the newest version; absent in the files of 0.6.0 and earlier. */
+  readonly sender?: string;
+}
+
+const senderOf = ({ id, client = id, user }: Principal): string => `${client} ${user?.id ?? ''}`;
 
 /**
  * Resources that belong to no patient's record: staff, places, drugs, and files whose document has not arrived yet. They
@@ -32,7 +38,10 @@ type Content = Pick<ResourceView, 'key' | 'kept'>;
 export class SharedStore {
   readonly #files: OfflineStore;
   readonly #keys: DraftKeys;
-  readonly #entries = new Map<string, { name: string; bytes: number; view: ResourceView }>();
+  readonly #entries = new Map<
+    string,
+    { name: string; bytes: number; view: ResourceView; sender: string | undefined }
+  >();
   #chart: ChartView | undefined;
 
   private constructor(files: OfflineStore, keys: DraftKeys) {
@@ -70,14 +79,19 @@ export class SharedStore {
       );
   }
 
+  wasSentByAnother(key: string, principal: Principal): boolean {
+    const sender = this.#entries.get(key)?.sender;
+    return sender !== undefined && sender !== senderOf(principal);
+  }
+
   /** Adds a version, and resolves when it is on disk. */
-  async put(resource: Resource): Promise<void> {
+  async put(resource: Resource, sender: Principal): Promise<void> {
     const id = String(resource['id']);
     const key = `${resource.resourceType}/${id}`;
     const before = this.#entries.get(key);
     const name = before?.name ?? toHex(draftSlot(this.#keys, `shared resource/${key}`));
     const versions = [...(before?.view.kept.versions ?? []), { resource, timeMs: Date.now() }];
-    const content = { key, kept: { id, versions } };
+    const content = { key, kept: { id, versions }, sender: senderOf(sender) };
     const file = seal(this.#keys, name, utf8(JSON.stringify(content)));
     await this.#files.put(name, file);
     this.#index(name, file, content);
@@ -93,7 +107,7 @@ export class SharedStore {
 
   #index(name: string, file: Uint8Array, content: Content): void {
     const view = buildResourceView({ ...content, patient: NO_PATIENT });
-    this.#entries.set(content.key, { name, bytes: file.length, view });
+    this.#entries.set(content.key, { name, bytes: file.length, view, sender: content.sender });
     this.#chart = undefined;
   }
 }

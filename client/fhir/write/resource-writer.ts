@@ -174,7 +174,7 @@ export class ResourceWriter {
         // Remove a Binary from the shared store once it is deleted or has been stored in a patient's record.
         if (resource.resourceType === 'Binary' && (patient !== NO_PATIENT || isMarkedDeleted(resource)))
           await shared?.delete(storedKey(resource));
-        else if (patient === NO_PATIENT) await shared?.put(resource);
+        else if (patient === NO_PATIENT) await shared?.put(resource, this.#records.caller.access.principal);
         this.#progress.set(write, 'stored');
       }
       for (const view of erasures) {

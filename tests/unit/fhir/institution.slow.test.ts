@@ -300,6 +300,18 @@ describe("an institution's FHIR server", () => {
     expect(await server.total(`${ann.reference}/Observation?encounter=41`)).toBe(1);
   });
 
+  it('keeps a file that waits for its document from other programs that are limited to teams', async () => {
+    const principal = { teams: [toHex(hospital.ward)] };
+    const statusOf = async (client: string, method: string, body?: object) =>
+      (await server.call(method, 'Binary/1001', { body, client, principal })).status;
+    const scan = { resourceType: 'Binary', id: '1001', contentType: 'text/plain', data: 'YQ==' };
+    expect(await statusOf('scanner', 'PUT', scan)).toBe(201);
+    expect(await statusOf('viewer', 'GET')).toBe(403);
+    expect(await statusOf('viewer', 'PUT', { ...scan, data: 'Yg==' })).toBe(403);
+    expect(await statusOf('scanner', 'GET')).toBe(200);
+    expect((await server.call('DELETE', 'Binary/1001')).status).toBe(204);
+  });
+
   it("confines a user to her teams' patients and to their scope", async () => {
     const { network, consultant, program, gp, ward } = hospital;
     const pharmacy = await createTeam(network, 'Pharmacy', 1, [consultant, program], { scope: 'summary' });
