@@ -3,6 +3,7 @@ import {
   categoryOf,
   createRecordContext,
   describeEntry,
+  elementsOf,
   hasSeveralSubjects,
   isNeverPersonal,
   isObject,
@@ -374,7 +375,9 @@ function withDefaultSubject(resource: Resource, reference: string): Resource {
   const path = subjectPathOf(resource.resourceType);
   const isImplied = (path === 'subject' || path === 'patient' || path === 'for') && !isShared(resource);
   const isMissing = isImplied && (resource[path] ?? resource['patient']) === undefined;
-  return isMissing ? { ...resource, [path]: { reference } } : resource;
+  if (!isMissing) return resource;
+  const isList = elementsOf(resource.resourceType)?.get(path)?.isList;
+  return { ...resource, [path]: isList ? [{ reference }] : { reference } };
 }
 
 function placeholderPatient(patient: string): ResourceView {

@@ -24,6 +24,14 @@ it.each([
   ]);
 });
 
+it.each(['Account', 'Contract'])('serves the implied subject of %s as a list', (resourceType) => {
+  const patient = 'a'.repeat(64);
+  const { byKey } = unprovenChartView(patient, [
+    { id: 'r', versions: [{ resource: { resourceType }, timeMs: 1 }] },
+  ]);
+  expect(byKey.get(`${resourceType}/r`)!.resource['subject']).toEqual([{ reference: `Patient/${patient}` }]);
+});
+
 it.each([
   ['its own file', 'Medication/1', true, withOrigin(drug, { file: 'b.json' })],
   ['another file', 'Medication/1', false, withOrigin(drug, { file: 'a.json' })],
