@@ -24,9 +24,9 @@ export function directoryStore(directory: string): OfflineStore {
       const boxes = new Map<string, Uint8Array>();
       // Partial files can be ignored, because a record is not shown until its audit entry has been written
       // completely.
-      const names = (await readdir(directory)).filter(
-        (name) => name.startsWith(prefix) && !name.endsWith(PARTIAL),
-      );
+      const names = (await readdir(directory, { withFileTypes: true }))
+        .flatMap((entry) => (entry.isDirectory() ? [] : entry.name))
+        .filter((name) => name.startsWith(prefix) && !name.endsWith(PARTIAL));
       for (const name of names) {
         try {
           boxes.set(name, await readFile(join(directory, name)));

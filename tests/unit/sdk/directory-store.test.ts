@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -19,4 +19,10 @@ it('refuses a name that leads out of its directory', async () => {
   await expect(open().put('../aa', Uint8Array.of(1))).rejects.toThrow('must not be a path');
   await expect(open().delete('../aa')).rejects.toThrow('must not be a path');
   expect(readdirSync(folder)).toEqual(['store']);
+});
+
+it('ignores the lost+found directory of a volume', async () => {
+  const store = open();
+  mkdirSync(join(folder, 'store', 'lost+found'));
+  expect((await store.list('')).has('lost+found')).toBe(false);
 });
