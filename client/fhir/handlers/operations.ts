@@ -5,7 +5,7 @@ import { FhirError, fhirError, notFound, operationOutcome } from '../fhir-error.
 import { patientSummaryBundle, searchBundle } from './response-bundles.ts';
 import { parseDateSpan, tokenValues } from '../search/element-values.ts';
 import { createMatcher, matchesAnyValue } from '../search/matchers.ts';
-import { coversIncludes, includedBy, searchCharts, stablePage } from '../search/search.ts';
+import { coversIncludes, includedBy, searchCharts, sortKey, stablePage } from '../search/search.ts';
 import { searchParametersFor, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import {
   parseFhirSearch,
@@ -176,8 +176,16 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
 
 /** The first results of a sorted group. Self-reported ones come in addition, so that they displace no laboratory's. */
 function newestOf(group: readonly ResourceView[], max: number): ResourceView[] {
-  const reported = new Set(group.filter(({ resource }) => !isSelfReported(resource)).slice(0, max));
-  return group.filter((view, i) => i < max || reported.has(view));
+  const reported = group.filter(({ resource }) => !isSelfReported(resource));
+  const newest = new Set([...firstWithTies(group, max), ...firstWithTies(reported, max)]);
+  return group.filter((view) => newest.has(view));
+}
+
+/** Results with the same time as the last one are all returned, as the operation requires. */
+function firstWithTies(sorted: readonly ResourceView[], max: number): ResourceView[] {
+  const date = searchParametersFor('Observation').get('date');
+  const times = sorted.map(({ resource }) => date && sortKey(resource, date, true));
+  return sorted.filter((_, i) => i < max || (typeof times[i] === 'number' && times[i] === times[max - 1]));
 }
 
 /**

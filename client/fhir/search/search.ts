@@ -227,7 +227,11 @@ function orderOf(
 }
 
 /** If there are several values, the one that sorts first in the requested direction is used. */
-function sortKey(resource: JsonObject, parameter: SearchParameter, isDescending: boolean): number | string {
+export function sortKey(
+  resource: JsonObject,
+  parameter: SearchParameter,
+  isDescending: boolean,
+): number | string {
   const keys = parameterValues(resource, parameter).flatMap((value): (number | string)[] => {
     switch (parameter.kind) {
       case 'date':

@@ -244,6 +244,17 @@ describe('messages', () => {
     expect(await ward.total(`Observation/$lastn?patient=${ward.a}&code=UNK`)).toBe(2);
   });
 
+  it('returns every result that ties for the last place in $lastn', async () => {
+    const code = { coding: [{ code: 'culture' }] };
+    await ward.transaction(
+      ...['2026-01-01', '2026-01-02', '2026-01-02'].map((effectiveDateTime, i) =>
+        putEntry(result(ward.a, '', { id: `culture-${i}`, code, effectiveDateTime })),
+      ),
+    );
+    const found = await ward.get(`Observation/$lastn?patient=${ward.a}&code=culture`);
+    expect(responseResources(found).map(({ id }) => id)).toEqual(['culture-1', 'culture-2']);
+  });
+
   const stay = (value: string, more = {}): SentResource => ({
     resourceType: 'Encounter',
     identifier: [{ system: 'urn:visit', value }],
