@@ -26,7 +26,7 @@ export function mergeUpdate(current: Resource, sent: JsonObject): JsonObject {
   const start = textOf(at(stored, 'period', 'start'));
   const merged: JsonObject = {
     ...Object.fromEntries(kept),
-    ...mergeLists(stored, sent, { identifier: 'system', extension: 'url' }),
+    ...mergeLists(stored, withMergedNumbers(stored, sent), { identifier: 'system', extension: 'url' }),
     ...(isObject(meta) && { meta: mergeLists(storedMeta, meta, { security: 'system', tag: 'system' }) }),
     ...(isObject(period) && start !== undefined && { period: { start, ...period } }),
   };
@@ -35,6 +35,21 @@ export function mergeUpdate(current: Resource, sent: JsonObject): JsonObject {
   for (const name of needed) for (const next of listReferences(candidates.get(name))) needed.add(next);
   const contained = [...needed].flatMap((name) => candidates.get(name) ?? []);
   return mergeLists({ contained }, merged, { contained: 'id' });
+}
+
+/**
+ * Adds the old numbers of a known number's system, and the surviving number beside an old one. An unknown number gains
+ * none, so that it is still seen to conflict with the stored ones.
+ */
+function withMergedNumbers(stored: JsonObject, sent: JsonObject): JsonObject {
+  const own = objectsOf(sent['identifier']);
+  const { known = [], unsent = [] } = Object.groupBy(objectsOf(stored['identifier']), ({ system, value }) =>
+    own.some((one) => one['system'] === system && one['value'] === value) ? 'known' : 'unsent',
+  );
+  const kept = unsent.filter(({ system, use }) =>
+    known.some((one) => one['system'] === system && (use === 'old' || one['use'] === 'old')),
+  );
+  return kept.length === 0 ? sent : { ...sent, identifier: [...own, ...kept] };
 }
 
 /** @param keys for each list, the member by which a sent item replaces stored ones */

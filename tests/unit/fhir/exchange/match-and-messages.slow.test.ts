@@ -3,6 +3,7 @@ import { at } from '#client/clinical';
 import { PatientNumbers } from '../../../../client/fhir/account/patient-matching.ts';
 import { validateStructure } from '../../../../client/fhir/format/structure.ts';
 import { gradeMatch } from '../../../../client/fhir/handlers/match-grade.ts';
+import { mergeUpdate } from '../../../../client/fhir/handlers/merge-update.ts';
 import { fc } from '../../../seeded.ts';
 import { responseEntries, responseResources } from '../router-fixture.ts';
 import {
@@ -188,6 +189,18 @@ describe('messages', () => {
     expect(responseResources(await ward.get(`Encounter?patient=${ward.b}`))).toMatchObject([
       { status: 'finished' },
     ]);
+  });
+
+  it("keeps a patient's merged numbers through an ADT message", async () => {
+    const national = { system: 'urn:national', value: '7' };
+    const identifier = [mrn('Ben'), { ...mrn('B3'), use: 'old' }, national];
+    await ward.put(person('Ben', { identifier }), 'Patient?identifier=urn:mrn|Ben');
+    expect((await send(header('n1', 'A08'), person('Ben'))).status).toBe(200);
+    expect((await ward.get(ward.b)).body).toMatchObject({ identifier });
+    const other = person('Ben', { identifier: [mrn('B4'), national] });
+    expect((await send(header('n2', 'A08'), other)).status).toBe(409);
+    const late = mergeUpdate({ resourceType: 'Patient', identifier }, { identifier: [mrn('B3'), national] });
+    expect(late['identifier']).toContainEqual(mrn('Ben'));
   });
 
   it('updates a visit whose number has no system only from ADT events', async () => {
