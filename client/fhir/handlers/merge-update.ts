@@ -19,7 +19,12 @@ export function mergeUpdate(current: Resource, sent: JsonObject): JsonObject {
   );
   const elementOf = (name: string): string => choices.find((choice) => name.startsWith(choice)) ?? name;
   const replaced = new Set(['id', 'text', ...Object.keys(sent).map(elementOf)]);
-  const kept = Object.entries(stored).filter(([name]) => !replaced.has(elementOf(name)));
+  // A primitive's extensions, such as the reason for its absence, describe the earlier value.
+  const isChanged = (name: string): boolean =>
+    replaced.has(elementOf(name)) && (sent[name] === undefined || sent[name] !== stored[name]);
+  const kept = Object.entries(stored).filter(([name]) =>
+    name.startsWith('_') ? !isChanged(name.slice(1)) : !replaced.has(elementOf(name)),
+  );
   const { meta, period } = sent;
   const [storedMeta = {}] = objectsOf(stored['meta']);
   // The end is not kept, because a cancelled discharge sends only the start.

@@ -241,6 +241,13 @@ describe('messages', () => {
     });
   });
 
+  it("keeps a primitive's extensions only while its value stays", () => {
+    const note = { extension: [{ url: 'urn:note', valueCode: 'unknown' }] };
+    const sent = person('Ann', { gender: 'female', deceasedBoolean: false });
+    const stored = person('Ann', { _birthDate: note, _gender: note, _deceasedDateTime: note });
+    expect(mergeUpdate({ ...stored }, { ...sent })).toEqual({ ...sent, _birthDate: note });
+  });
+
   it('acknowledges a header that has its id only in fullUrl', async () => {
     const { id: _, ...bare } = header('');
     const [response] = responseResources(await send(bare, result(ward.a, 'Cl')));
