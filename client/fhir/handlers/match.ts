@@ -53,7 +53,9 @@ export async function matchOperation(records: RecordSet, request: FhirRequest): 
     const allowed = candidates.filter(({ view }) => charts.get(view.patient)?.byKey.has(view.key));
     const matches = allowed.slice(0, count);
     const warnings = [
-      ...(allowed.length > count ? ['there are more candidates: raise count, or send more details'] : []),
+      ...(allowed.length > count
+        ? [`there are more candidates: send more details, or raise count up to ${COUNT_MAX}`]
+        : []),
       ...(isIndexed && [...charts.values()].every(({ isComplete }) => isComplete)
         ? []
         : ['some patients could not be compared']),

@@ -78,6 +78,11 @@ describe('Patient/$match', () => {
     ]);
   });
 
+  it('names the limit when it advises a higher count', async () => {
+    const { body } = await match(person('Ann'), { name: 'count', valueInteger: 1 });
+    expect(JSON.stringify(body)).toContain('raise count up to 100');
+  });
+
   it('is limited to the scopes and the patient of the token', async () => {
     const body = person('Ann');
     expect((await ward.call('POST', 'Patient/$match', { body, scopes: 'system/Patient.r' })).status).toBe(
