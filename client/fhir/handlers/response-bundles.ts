@@ -101,7 +101,7 @@ export function proofTagOf(
   charts: readonly ChartView[],
   hasUnknownPatient = false,
 ): { tag?: readonly object[] } {
-  const height = Math.min(...charts.map((chart) => chart.height));
+  const height = charts.reduce((lowest, chart) => Math.min(lowest, chart.height), Number.POSITIVE_INFINITY);
   // No record was searched, except possibly the shared store, which has no proof.
   if (!Number.isFinite(height)) return {};
   const proof = charts.every(({ isComplete, isRestricted }) => isComplete && isRestricted !== true)

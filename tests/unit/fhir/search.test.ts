@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Resource } from '#client/clinical';
 import { AccessScopes } from '#client/fhir';
-import { unprovenChartView } from '../../../client/fhir/account/chart-cache.ts';
+import { EMPTY_CHART, unprovenChartView } from '../../../client/fhir/account/chart-cache.ts';
+import { proofTagOf } from '../../../client/fhir/handlers/response-bundles.ts';
 import { parseFhirSearch, splitUrl } from '../../../client/fhir/search/query-parser.ts';
 import { searchCharts, subsetResource } from '../../../client/fhir/search/search.ts';
 
@@ -76,4 +77,9 @@ it.each([
   ['subject.colour=red', 'has no search parameter'],
 ])('explains the fault in %s', (query, message) => {
   expect(() => search(`Observation?${query}`)).toThrow(message);
+});
+
+it('tags a search through more patients than a call has room for arguments', () => {
+  const charts = Array.from({ length: 200_000 }, () => EMPTY_CHART);
+  expect(proofTagOf(charts)).toMatchObject({ tag: [{ code: 'incomplete' }] });
 });
