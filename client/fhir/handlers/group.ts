@@ -7,7 +7,7 @@ import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-
 import { createMatcher, matchesAnyValue, splitEscaped } from '../search/matchers.ts';
 import type { SearchParameter } from '../search/parameters.ts';
 import { SUBSETTED } from '../write/meta-tags.ts';
-import { searchset } from './response-bundles.ts';
+import { proofTagOf, searchset } from './response-bundles.ts';
 
 type Team = Awaited<ReturnType<RecordSet['teams']>>[number];
 
@@ -39,7 +39,13 @@ export async function answerGroup(records: RecordSet, request: FhirRequest): Pro
     entity: { reference: `Patient/${patient}` },
     period: { start: new Date(sinceMs).toISOString() },
   }));
-  return { status: 200, resource: { ...groupOf(team), ...(member.length > 0 && { member }) } };
+  // A patient whose record has never been opened is not listed, and must not seem to have left.
+  const coverage = records.repository.account.directory?.coverage('person');
+  const meta = coverage?.isComplete === false ? proofTagOf([coverage]) : undefined;
+  return {
+    status: 200,
+    resource: { ...groupOf(team), ...(meta && { meta }), ...(member.length > 0 && { member }) },
+  };
 }
 
 /** @throws FhirError 404 */

@@ -66,6 +66,14 @@ it('lists teams without their members, which only a read of the Group returns', 
   expect((await kickOff(`Group/${toHex(hospital.practice)}/$export`)).status).toBe(404);
 });
 
+it('tags a Group whose members could not all be read', async () => {
+  const { client, router, get } = await hospital.start();
+  onTestFinished(() => router.close());
+  vi.spyOn(client.records, 'search').mockRejectedValue(new Error('unreadable'));
+  expect((await get(group)).body).toMatchObject({ quantity: 0, meta: { tag: [{ code: 'incomplete' }] } });
+  expect((await server.get(group)).body).not.toHaveProperty('meta');
+});
+
 it('finds a match graded "certain" through the index', async () => {
   const body = { resourceType: 'Patient', identifier: [{ system: hospital.practiceSystem, value: 'Ann' }] };
   expect((await server.call('POST', 'Patient/$match?onlyCertainMatches=true', { body })).body.total).toBe(1);
