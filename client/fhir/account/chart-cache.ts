@@ -1,5 +1,5 @@
 import { SerialQueue } from '#base';
-import { equalBytes, fromHex, toHex } from '#crypto';
+import { equalBytes, fromHex, scopeOfCategory, toHex } from '#crypto';
 import {
   authorshipOf,
   CATEGORIES,
@@ -32,6 +32,7 @@ import { findRepeatedViews } from './repeated-views.ts';
 import {
   buildResourceView,
   buildResourceViews,
+  isRecordOwner,
   newestVersion,
   versionViews,
   type ResourceView,
@@ -96,8 +97,10 @@ const ERASED_CHECK_MS = 60_000;
 
 /** Remembers erased resources, which leave no other trace, so that their deletion can be reported. */
 export interface ErasureMemory {
-  /** The keys of the patient's own resources in the last complete view. */
+  /** The keys of the patient's own resources in the last complete view of the record or its summary. */
   readonly keys: readonly string[];
+  /** The keys, erased or not, that belong to the summary. */
+  readonly summaryKeys?: readonly string[];
   readonly erased: readonly { readonly key: string; readonly timeMs: number }[];
 }
 
@@ -125,6 +128,7 @@ export class ChartCache {
   /** The `merges` of the cached records that have any, by hex id. */
   readonly #merges = new Map<string, readonly string[]>();
   #keys: ErasureMemory['keys'];
+  readonly #summaryKeys: Set<string>;
   #erased: readonly ResourceView[];
   readonly #refreshes = new SerialQueue();
   #checkedMs: number;
@@ -138,12 +142,14 @@ export class ChartCache {
     this.#deskNumbers = new DeskNumbers(client);
     this.#checkedMs = Date.now();
     this.#keys = erasures?.keys ?? [];
+    this.#summaryKeys = new Set(erasures?.summaryKeys);
     this.#erased = erasures?.erased.map(({ key, timeMs }) => this.#deletion(key, timeMs)) ?? [];
   }
 
   get erasures(): ErasureMemory {
     return {
       keys: this.#keys,
+      summaryKeys: [...this.#summaryKeys],
       erased: this.#erased.map(({ key, updatedMs }) => ({ key, timeMs: updatedMs })),
     };
   }
@@ -170,11 +176,12 @@ export class ChartCache {
     return this.#refreshes.run(() => this.#refresh('all', options, part));
   }
 
-  /** Remembers resources that were found in a part, so that their erasure can be reported. */
+  /** Remembers resources that were found, so that their erasure can be reported. */
   noteAdditions(views: readonly ResourceView[]): void {
     const changed = new Set(views.map(({ key }) => key));
     this.#erased = this.#erased.filter(({ key }) => !changed.has(key));
     this.#keys = [...this.#keys.filter((key) => !changed.has(key)), ...erasableKeys(views)];
+    for (const view of views) this.#summaryKeys[isInSummary(view) ? 'add' : 'delete'](view.key);
   }
 
   /**
@@ -240,7 +247,8 @@ export class ChartCache {
     };
     const all = buildResourceViews(toHex(this.#patient), kept, Date.now(), facts);
     const indexed = indexResources(all);
-    if (slot === 'all' && complete) await this.#noteErasures(indexed, options);
+    if (slot === 'all' && isOpen && (isListed || (await this.#hasWholeSummary(hits, options))))
+      await this.#noteErasures(indexed, isListed, options);
     const chart = {
       ...indexed,
       height,
@@ -302,14 +310,25 @@ export class ChartCache {
     return unavailable;
   }
 
-  async #noteErasures({ byKey }: Indexed, options: CallOptions): Promise<void> {
-    const gone = this.#keys.filter((key) => !byKey.has(key));
+  async #hasWholeSummary(hits: readonly Hit[], options: CallOptions): Promise<boolean> {
+    const categories = CATEGORIES.filter((category) => scopeOfCategory(category) === 'summary');
+    const query = { patient: this.#patient, categories, keywords: '*' };
+    const summary = await this.#client.records.search(query, options);
+    const ids = new Set(hits.map(({ recordId }) => toHex(recordId)));
+    return summary.complete && summary.hits.every(({ recordId }) => ids.has(toHex(recordId)));
+  }
+
+  /** @param isWhole false if only the summary is complete, so that the absence of other resources proves nothing */
+  async #noteErasures({ byKey }: Indexed, isWhole: boolean, options: CallOptions): Promise<void> {
+    const isCovered = (key: string): boolean => isWhole || this.#summaryKeys.has(key);
+    const gone = this.#keys.filter((key) => isCovered(key) && !byKey.has(key));
     // The deletion time must not precede the `transactionTime` of any export that still contained the
     // resources.
     const timeMs = gone.length === 0 ? 0 : (await this.#client.head(options)).time + 1;
     const deletions = gone.map((key) => this.#deletion(key, timeMs));
-    this.#erased = [...this.#erased.filter(({ key }) => !byKey.has(key)), ...deletions];
-    this.#keys = erasableKeys([...byKey.values()]);
+    this.#erased = [...this.#erased, ...deletions];
+    this.#keys = this.#keys.filter((key) => !isCovered(key));
+    this.noteAdditions([...byKey.values()]);
   }
 
   #deletion(key: string, timeMs: number): ResourceView {
@@ -336,6 +355,12 @@ export class ChartCache {
     this.#known.clear();
   }
 }
+
+export const isInSummary = (view: ResourceView): boolean =>
+  isRecordOwner(view) ||
+  view.kept.versions.every(
+    ({ hit }) => hit !== undefined && scopeOfCategory(hit.compartment.category) === 'summary',
+  );
 
 const erasableKeys = (views: readonly ResourceView[]): string[] =>
   views.flatMap(({ key, resource, isDeleted }) => (isDeleted || isShared(resource) ? [] : key));

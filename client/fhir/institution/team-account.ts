@@ -1,5 +1,4 @@
 import { setImmediate } from 'node:timers/promises';
-import { scopeOfCategory } from '#crypto';
 import { type PhrClient } from '#client/sdk';
 import {
   ClientAccount,
@@ -11,12 +10,12 @@ import {
 import {
   EMPTY_CHART,
   indexResources,
+  isInSummary,
   type ChartScope,
   type ChartView,
   type ChartViews,
 } from '../account/chart-cache.ts';
 import { ChartPool } from '../account/chart-pool.ts';
-import { isRecordOwner, type ResourceView } from '../account/resource-view.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { FhirCaller } from '../request-response.ts';
 import { indexBehind, Indexer, type IndexerInit } from './indexer.ts';
@@ -178,8 +177,10 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     if (this.scopeOf(patient, caller) !== 'summary') return chart;
     // The account may hold the whole record through a team that the caller is not in.
     const summary = indexResources([...chart.byKey.values()].filter(isInSummary));
+    const summaryKeys = new Set(cache.erasures.summaryKeys);
     return {
       ...summary,
+      erased: (chart.erased ?? []).filter(({ key }) => summaryKeys.has(key)),
       height: chart.height,
       isComplete: false,
       lacksKeys: true,
@@ -194,9 +195,3 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     return entry.periods.filter(({ team }) => access.principal.teams?.includes(team) ?? true);
   }
 }
-
-const isInSummary = (view: ResourceView): boolean =>
-  isRecordOwner(view) ||
-  view.kept.versions.every(
-    ({ hit }) => hit !== undefined && scopeOfCategory(hit.compartment.category) === 'summary',
-  );

@@ -124,3 +124,35 @@ it("exports a new patient's earlier records, and reports the patient's erasure o
   await server.create(result(`Patient/${toHex(patient)}`, 'Urea'));
   await until(() => expect(heard).toEqual(['DELETE', 'POST']));
 });
+
+it.each([false, true])(
+  "reports the summary's erasures to a summary team (also on the ward: %s)",
+  async (isOnWard) => {
+    const { consultant, program, network, ward } = hospital;
+    const pharmacy = await createTeam(network, `Pharmacy ${isOnWard}`, 1, [consultant, program], {
+      scope: 'summary',
+    });
+    const her = await hospital.join(`eva-${isOnWard}`, 'patient', 0);
+    const patient = her.keys.id;
+    const reference = `Patient/${toHex(patient)}`;
+    const addAllergy = (text: string) =>
+      her.createResource({ resourceType: 'AllergyIntolerance', code: { text }, patient: to(reference) });
+    const deletions = async () => {
+      const { body } = await server.call('GET', '_history?_type=AllergyIntolerance,Observation', {
+        principal: { teams: [toHex(pharmacy)] },
+      });
+      return body.entry?.filter(({ response }) => response.status === '204').map(({ fullUrl }) => fullUrl);
+    };
+    await addAllergy('Nuts');
+    const level = await her.createResource(result(reference, 'Lithium'));
+    for (const team of isOnWard ? [pharmacy, ward] : [pharmacy])
+      await her.carePeriods.open({ patient, team });
+    expect(await deletions()).toEqual([]);
+    const allergy = await addAllergy('Latex');
+    expect(await deletions()).toEqual([]);
+    await server.router.close();
+    await her.erasure.erase(patient, [allergy.recordId, level.recordId]);
+    await start();
+    expect(await deletions()).toEqual([expect.stringContaining(toHex(allergy.recordId))]);
+  },
+);
