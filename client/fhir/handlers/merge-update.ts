@@ -12,12 +12,15 @@ import {
 import { canonicalJson, listReferences, mapReferences } from '../format/exact-json.ts';
 
 /** Keeps the elements and extensions that were not sent, and other systems' identifiers, labels and tags. */
-export function mergeUpdate(current: Resource, sent: JsonObject): JsonObject {
+export function mergeUpdate(current: Resource, message: JsonObject): JsonObject {
+  const sent = withoutImplied(current, message);
   const stored = withSeparateContained(current, sent);
-  const choices = [...(elementsOf(current.resourceType) ?? [])].flatMap(([name, { type }]) =>
-    type === '[x]' ? name : [],
-  );
-  const elementOf = (name: string): string => choices.find((choice) => name.startsWith(choice)) ?? name;
+  // The members of a choice, such as `deceased[x]`, end in their type and replace each other.
+  const elementOf = (name: string): string => {
+    const type = elementsOf(current.resourceType)?.get(name)?.type;
+    const suffix = type && type.charAt(0).toUpperCase() + type.slice(1);
+    return suffix && name.endsWith(suffix) ? `${name.slice(0, -suffix.length)}[x]` : name;
+  };
   const replaced = new Set(['id', 'text', ...Object.keys(sent).map(elementOf)]);
   // A primitive's extensions, such as the reason for its absence, describe the earlier value.
   const isChanged = (name: string): boolean =>
@@ -40,6 +43,17 @@ export function mergeUpdate(current: Resource, sent: JsonObject): JsonObject {
   for (const name of needed) for (const next of listReferences(candidates.get(name))) needed.add(next);
   const contained = [...needed].flatMap((name) => candidates.get(name) ?? []);
   return mergeLists({ contained }, merged, { contained: 'id' });
+}
+
+/** A plain yes must not replace the date of death or the birth order that implies it. */
+function withoutImplied(stored: JsonObject, sent: JsonObject): JsonObject {
+  const details: JsonObject = {
+    deceasedBoolean: stored['deceasedDateTime'],
+    multipleBirthBoolean: stored['multipleBirthInteger'],
+  };
+  return Object.fromEntries(
+    Object.entries(sent).filter(([name, value]) => value !== true || details[name] === undefined),
+  );
 }
 
 /**

@@ -253,6 +253,16 @@ describe('messages', () => {
     expect(mergeUpdate({ ...stored }, { ...sent })).toEqual({ ...sent, _birthDate: note });
   });
 
+  it.each([
+    [{ deceasedDateTime: '2026' }, { deceasedBoolean: false }, { deceasedBoolean: false }],
+    [{ deceasedBoolean: false }, { deceasedDateTime: '2026' }, { deceasedDateTime: '2026' }],
+    [{ deceasedDateTime: '2026' }, { deceasedBoolean: true }, { deceasedDateTime: '2026' }],
+    [{ multipleBirthInteger: 2 }, { multipleBirthBoolean: true }, { multipleBirthInteger: 2 }],
+  ])('leaves one member of a choice when %o is updated by %o', (stored, sent, expected) => {
+    const resourceType = 'Patient';
+    expect(mergeUpdate({ resourceType, ...stored }, sent)).toEqual({ resourceType, ...expected });
+  });
+
   it('acknowledges a header that has its id only in fullUrl', async () => {
     const { id: _, ...bare } = header('');
     const [response] = responseResources(await send(bare, result(ward.a, 'Cl')));
