@@ -22,13 +22,18 @@ export function parseWrittenValue(text: string, isUnit: (unit: string) => boolea
   const [comparator, bound] = splitComparator(text.trim());
   const [, digits = '', rest = ''] = NUMBER_AND_REST.exec(bound.replace(/^\s*\.(?=\d)/, '0.')) ?? [];
   const value = isAmbiguousNumber(digits, undefined) ? undefined : parseNumberCell(digits, false);
-  const words = rest.split(/\s+/).filter((word) => word !== '');
+  // Punctuation may be part of a unit, as in `x10(3)/mcL`.
+  const spaced: string[] = rest.match(/\S+/g) ?? [];
+  const words = findUnit(spaced, isUnit) ? spaced : spaced.flatMap(withoutPunctuation);
   if (value === undefined || words.length > WORDS_MAX) return undefined;
   const [from = 0, to = 0] = findUnit(words, isUnit) ?? [];
-  const remarks = words.toSpliced(from, to - from).map((word) => word.replaceAll(/[()[\]]/g, ''));
+  const remarks = words.toSpliced(from, to - from).flatMap(withoutPunctuation);
   if (remarks.some((word) => /\d/.test(word))) return undefined;
   return { value, comparator, unit: to === 0 ? undefined : words.slice(from, to).join(' '), remarks };
 }
+
+const withoutPunctuation = (word: string): string[] =>
+  word.split(/[()[\],;!↑↓]|[*.](?!\d)/).filter((piece) => piece !== '');
 
 /** The longest run of words that is a unit. */
 function findUnit(words: readonly string[], isUnit: (unit: string) => boolean): [number, number] | undefined {

@@ -618,6 +618,13 @@ it('takes the specimen from a contained panel', () => {
   expect(screenRecord(report, contextOf([report])).findings).toEqual([]);
 });
 
+it.each(['7.5 mmol/L, hemolyzed', '7.5 (mmol/L)', '7.5 mmol/L(H)', '7.5 mmol/L!', '5.9 mmol/L *HH*'])(
+  'reads past the punctuation in "%s"',
+  (text) => {
+    expect(outcome(result('2823-3', text))).toBe('urgent');
+  },
+);
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
