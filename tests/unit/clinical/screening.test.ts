@@ -625,6 +625,11 @@ it.each(['7.5 mmol/L, hemolyzed', '7.5 (mmol/L)', '7.5 mmol/L(H)', '7.5 mmol/L!'
   },
 );
 
+it('reads a range from zero as an upper limit', () => {
+  const outcomes = ['0-140', '0-15'].map((text) => outcome(result('2345-7', [10, 'mg/dL'], range(text))));
+  expect(outcomes.map((one) => one === 'urgent')).toEqual([true, false]);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
