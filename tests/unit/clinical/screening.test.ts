@@ -630,6 +630,14 @@ it('reads a range from zero as an upper limit', () => {
   expect(outcomes.map((one) => one === 'urgent')).toEqual([true, false]);
 });
 
+it("has a local flag reviewed that claims HL7's system", () => {
+  const outcomes = ['CH', 'U'].map((code) => {
+    const interpretation = [coded('http://terminology.hl7.org/CodeSystem/v2-0078', code)];
+    return outcome(result('2823-3', [5.5, 'mmol/L'], { interpretation }));
+  });
+  expect(outcomes).toEqual(['flag, review', 'fine']);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
