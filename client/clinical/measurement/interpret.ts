@@ -106,7 +106,7 @@ export const effectiveOf = (resource: JsonObject): string | undefined =>
 const TARGET = /\b(target(?! cell)|goal|ideal|desired|zielgewicht|sollgewicht)\b/i;
 /** A remark that gives the target's own number, as in "INR (target 2-3)". The value is then the result. */
 const STATED_TARGET =
-  /[([,;:–-] ?(\w+ )?(target|goal|ideal|desired)\b[^\d(),]{0,20}\d| (target|goal):? ([<>≤≥]|[\d.]+ ?[-–] ?\d)|\b(above|below|outside|within) (target|goal)/gi;
+  /[([,;:–-] ?(\w+ )?(target|goal|ideal|desired)\b[^\d(),]{0,20}\d| (target|goal):? ([<>≤≥]|[\d.]+ ?[-–] ?\d)|\b(above|below|outside|within|not at|not on) (target|goal)/gi;
 /** A number that says when a target is due. */
 const DEADLINE = /\b(20\d\d\b|[\d-]{1,5} ?(day|week|month|year)|(day|week|month|year) \d+)/gi;
 
@@ -148,7 +148,7 @@ function pressuresIn(
 ): Measurement[] | undefined {
   const [, upper, lower, rest = ''] =
     /^(\d{2,3}) ?\/ ?(\d{1,3})(?: ?\(\d{2,3}\))?(\D{0,80})$/.exec(valueTextOf(part)?.trim() ?? '') ?? [];
-  if (upper === undefined || TARGET.test(rest)) return undefined;
+  if (upper === undefined || TARGET.test(rest.replaceAll(STATED_TARGET, ''))) return undefined;
   const { test, isUnmapped } = identifyTest(part, resource, context);
   if (test === undefined || !isBloodPressurePanel(test.code)) return undefined;
   // Whole numbers with a systolic value this large can only be millimetres of mercury.

@@ -638,6 +638,14 @@ it("has a local flag reviewed that claims HL7's system", () => {
   expect(outcomes).toEqual(['flag, review', 'fine']);
 });
 
+it.each([
+  ['(above target)', true],
+  ['mmHg, not at goal', true],
+  ['(target)', false],
+])('tells whether a pressure that ends in "%s" was measured', (rest, isMeasured) => {
+  expect(outcome(result('85354-9', `230/135 ${rest}`, VITAL)) === 'urgent').toBe(isMeasured);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
