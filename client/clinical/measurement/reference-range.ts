@@ -108,7 +108,8 @@ function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
     .replace(UP_TO, '<')
     .replace(AT_LEAST, '>');
   const [, from, to, comparator = '', bound, rest = ''] = RANGE_TEXT.exec(text) ?? [];
-  const unit = rest !== '' && parseLabUnit(rest) !== undefined ? rest : undefined;
+  const factor = convertUnit(1, ucumOf(rest), ucumOf(unitOf(part['valueQuantity']) ?? ''));
+  const unit = rest !== '' && (parseLabUnit(rest) ?? factor) !== undefined ? rest : undefined;
   const isOwnUnit = rest === at(part, 'valueQuantity', 'unit');
   // Further numbers mean that the text holds more than one range.
   if (unit === undefined && !isOwnUnit && /\d/.test(rest)) return [];

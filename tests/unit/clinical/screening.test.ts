@@ -646,6 +646,11 @@ it.each([
   expect(outcome(result('85354-9', `230/135 ${rest}`, VITAL)) === 'urgent').toBe(isMeasured);
 });
 
+it('converts a written range of temperatures', () => {
+  const results = [37, 38].map((value) => result('8310-5', [value, 'Cel'], range('97-99 °F')));
+  expect(results.map(flagsOf)).toEqual([[], ['high']]);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
