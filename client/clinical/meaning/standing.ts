@@ -2,7 +2,8 @@
 import { conceptExtensions, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { hasPassed, type Clock } from '../datatypes/clock.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
-import { displayTimeAt } from './element.ts';
+import { isPlaceholder } from '../datatypes/placeholder.ts';
+import { displayTimeAt, type DisplayTime } from './element.ts';
 import { isEnteredInError } from '../identity/versions.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
@@ -85,6 +86,15 @@ const letterOf = (condition: JsonObject): string => {
   return LETTERS[firstConceptCode(extension?.['valueCoding'] ?? extension?.['valueCode'])] ?? '';
 };
 
+const NO_END = /^(on-?going|(still )?(active|present)|current|continuing|none|(un|not )resolved)\.?$|^000/i;
+
+/** The end of a condition, unless the source only filled the field in, as with "ongoing" or the year 1. */
+export function abatementOf(condition: JsonObject, language: string): DisplayTime | null {
+  const written = textOf(condition['abatementString'] ?? condition['abatementDateTime'])?.trim() ?? '';
+  if (NO_END.test(written) || isPlaceholder(written)) return null;
+  return displayTimeAt(condition, ['abatement'], language);
+}
+
 export function conditionStanding(
   condition: JsonObject,
   context: Clock & Pick<RecordContext, 'language'>,
@@ -94,7 +104,7 @@ export function conditionStanding(
   const written = codedStatus(condition['verificationStatus'], CONDITION_VERIFICATIONS, language);
   const verification = CONDITION_VERIFICATIONS.includes(letter) ? { ...written, code: letter } : written;
   const course = codedStatus(condition['clinicalStatus'], ['active', ...CONDITION_STATES], language);
-  const abatement = displayTimeAt(condition, ['abatement'], language);
+  const abatement = abatementOf(condition, language);
   // Many systems never update `active`, but in FHIR R4 (con-4) a condition that has abated cannot be active.
   const abated = abatement?.end ?? abatement?.start ?? '';
   const hasAbated = abatement !== null && (fhirDateEndMs(abated) === undefined || hasPassed(abated, context));

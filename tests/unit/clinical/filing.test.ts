@@ -49,6 +49,16 @@ it.each([
 });
 
 it.each([
+  [{ abatementString: 'Ongoing' }, true],
+  [{ abatementString: 'unknown' }, true],
+  [{ abatementDateTime: '0001-01-01' }, true],
+  [{ abatementString: 'in childhood' }, false],
+  [{ abatementString: 'unknown', clinicalStatus: coded('resolved') }, false],
+])('knows whether a condition with %j goes on', (end, isCurrent) => {
+  expect(isCurrentEntry(of('Condition', { code: { text: 'Epilepsy' }, ...end }), nowMs)).toBe(isCurrent);
+});
+
+it.each([
   of('AllergyIntolerance', {
     code: { text: 'NKA' },
     clinicalStatus: coded('73425007', 'http://snomed.info/sct'),
