@@ -3,7 +3,7 @@
  * Consent, `doNotPerform`, a code or a category. Free text can only add matches, and is given the least
  * weight in findings, which report past events.
  */
-import { at, codingsOf, objectsOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { isDoNotPerform } from './status.ts';
 
@@ -87,6 +87,16 @@ export const mentionsResuscitation = (directive: Resource): boolean =>
     /\b(dna?r|dnacpr|full code|z66|304252001|304253006|439569004|100822-6)\b/i,
   ].some((pattern) => pattern.test(JSON.stringify(directive)));
 
+/** Maximum length of an answer. A longer text is a note, which must not be shared with the problem list. */
+const ANSWER_LENGTH_MAX = 60;
+
+/** Whether an answer begins with an instruction. Laboratories also write "DNR", so that needs a fitting question. */
+function isWrittenInstruction({ code, valueString }: Resource): boolean {
+  const answer = textOf(valueString)?.trim() ?? '';
+  if (answer.length > ANSWER_LENGTH_MAX || answer.search(INSTRUCTION) !== 0) return false;
+  return !/^dnr(?!\W+dni)/i.test(answer) || isNamed([code], RESUSCITATION, /\b(goal|ceiling)s? of care/i);
+}
+
 export function isDirective(resource: Resource): boolean {
   const { code, category, type, scope, provision, valueCodeableConcept } = resource;
   switch (resource.resourceType) {
@@ -109,6 +119,7 @@ export function isDirective(resource: Resource): boolean {
     case 'Condition':
       return hasDirectiveCode(code) || isNamed([code], DIRECTIVE_NAME, INSTRUCTION, REFUSAL);
     case 'Observation': {
+      if (isWrittenInstruction(resource)) return true;
       // As the result of a test, "DNR" means "do not report".
       const isTest =
         (resource['specimen'] ?? resource['referenceRange']) !== undefined && !isNamed([code], RESUSCITATION);
