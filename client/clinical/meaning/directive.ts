@@ -26,7 +26,7 @@ const NOT_TREATMENT = ['patient-privacy', 'research', '57016-8', 'idscl', 'infa'
 const PROVISION_DEPTH_MAX = 8;
 
 export const DIRECTIVE_NAME =
-  /advance (care |health ?care )?(directive|decision)|living will|patientenverfügung|wilsverklaring|directives? anticip|(?<!(fasciae?|[ck]ond[iy]lom\w{1,3})[ -])\blata\b|limitation .*th[ée]rapeuti/i;
+  /advance (care |health ?care )?(directive|decision)|living will|\b[mp]olst\b|patientenverfügung|wilsverklaring|directives? anticip|(?<!(fasciae?|[ck]ond[iy]lom\w{1,3})[ -])\blata\b|limitation .*th[ée]rapeuti/i;
 /** Matches wording that is clearly an instruction, as opposed to a report such as "not intubated". */
 const INSTRUCTION =
   /\b(dna?r|dnacpr|full code|allow natural death|attempt (cpr|resuscitation))\b|\b(do[ -]not|don['’]t|not[ -]for|not to be)[ -](\w+[ -])?(cardio-?pulmonary )?(resuscitat|intubat|cpr\b)|\b(ne pas|nicht|niet|no) (r[ée]anim|intub)(er|ieren|eren|ar)\b/i;
@@ -39,6 +39,8 @@ const NEGATION = /\b(not|no|nicht|kein\w*|niet|geen|pas|refus\w*)\b/i;
  * code" revokes an earlier directive.
  */
 const CODE_STATUS = /\b(code|resuscitation|cpr) status\b|reanimationsstatus|reanimatie/i;
+/** A code status as the name of an order. As a document, "DNI" is Spain's identity card. */
+const STATUS_ORDER = /^(for (cpr|resuscitation)|dni|(code|resuscitation|cpr) status( ?[:-].*)?)$/i;
 
 export const isCoded = (concept: unknown, codes: readonly string[]): boolean =>
   conceptCodes(concept).some((code) => codes.includes(code.toLowerCase()));
@@ -108,6 +110,7 @@ export function isDirective(resource: Resource): boolean {
       );
     case 'ServiceRequest':
     case 'Flag':
+      if (isNamed([code], STATUS_ORDER)) return true;
       return isDoNotPerform(resource) || hasDirectiveCode([code, category].flat()) || statesWish([code]);
     case 'DocumentReference':
       return hasDirectiveCode([type, category].flat()) || statesWish([type]);
