@@ -4,7 +4,7 @@ import { conceptCodes, conceptName, RED_CELL_ANTIBODIES } from '../datatypes/cod
 const NAMED =
   /\b(red (blood )?cell|erythrocyte|blood group|irregular|allo-?|atypical)\W*antibod|^(antibod(y|ies)|ab) (screen|identif|id\b)|\brai\b(?![ -](sta[gd]|class|score|uptake|therap|dose))|indirect (coombs|antiglobulin)|(irreguläre|erythrozytäre) (anti|allo)|antikörpersuchtest|agglutinines? irr[ée]guli[èe]re|anticorps (anti-?[ée]rythrocytaire|irr[ée]gulier)|irregulaire (erytrocyten)?anti|anticuerpos irregulares/i;
 /** Antibodies named by their target antigen, e.g. `Anti-K` or `anti-Fy(a)`. */
-const BY_GROUP = /^anti[- ](D|C|Cw|E|K|Kell|Duffy|Kidd|(Fy|Jk|Le|Lu|Kp|Js)\s?\(?[ab]\)?|M|N)(?![\w-])/i;
+const BY_GROUP = /^anti[- ](D|C|Cw|E|K|Kell|Duffy|Kidd|(Fy|Jk|Le|Lu|Kp|Js)\s?\(?[ab]\)?|M|N|S$)(?![\w-])/i;
 /** The LOINC names of these antibodies: `E Ab [Presence] in Serum`, `little c Ab`, `Fy sup(a) Ab`. */
 const BY_LOINC_NAME = /^(little )?(D|C|E|K|M|N|S|Fy|Jk|Le|Lu|Kp|Js)( sup\(\w\))? Ab\b/i;
 

@@ -125,7 +125,7 @@ export const KEY_INFORMATION_CATEGORIES: readonly string[] = CATEGORIES.filter(
 export const PREGNANT =
   /pregnan|gravid|schwanger|grossesse|enceinte|embaraz|zwanger|gravidanza|[ée]tat gestationnel/i;
 const BLOOD_GROUP =
-  /\bblood (group|type)|\babo\b|blutgruppe|group(e sanguin|age)|grupo sangu[ií]neo|bloedgroep|^rh(esus)?[ -]?(\(?d\)? ?)?(fa[ck]tor|type|typing|group|status)?$/i;
+  /\bblood (group|type)|\babo(rh)?\b|^(type|group) (and|&) (screen|save)|blutgruppe|group(e sanguin|age)|grupo sangu[ií]neo|bloedgroep|^rh(esus)?[ -]?(\(?d\)? ?)?(fa[ck]tor|type|typing|group|status)?$/i;
 
 /** The section that a resource belongs to, whatever its state. */
 export function keyInformationSectionFor(resource: Resource): KeyInformationSectionId | undefined {

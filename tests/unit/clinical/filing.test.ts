@@ -37,6 +37,8 @@ it.each([
   [of('ServiceRequest', { code: { text: 'DNI' } }), 'directives'],
   [of('DocumentReference', { type: { text: 'DNI' } }), undefined],
   [of('DocumentReference', { type: { text: 'POLST form' } }), 'directives'],
+  ...['ABORh', 'Type and screen', 'Anti-S'].map((text) => [result({ text }), 'blood-group']),
+  [result({ text: 'Anti-S SARS-CoV-2' }), undefined],
   [result({ text: 'Rai stage' }), undefined],
   [result({ text: 'RAI' }), 'blood-group'],
   ...['Antibody ID', 'Ab screen', 'Anti-Kp(a)'].map((text) => [result({ text }), 'blood-group']),
