@@ -1,7 +1,7 @@
 /** The sections of the key information, which resources belong to each, and the keywords that find those resources. */
 import { DAY_MS } from '#base';
 import { CATEGORIES, categoryOf } from '../category.ts';
-import { codingsOf, isObject, type JsonObject, type Resource } from '../resource.ts';
+import { codingsOf, isObject, resourceTypeOf, type JsonObject, type Resource } from '../resource.ts';
 import { LOINC } from '../codes/vital-sign-codes.ts';
 import { RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
 import { DIRECTIVE_CODES, isCoded, isDirective, isNamed } from './directive.ts';
@@ -82,7 +82,7 @@ export const ALLERGY_KEYWORDS: readonly string[] = [
   ...'allergy allergies allergie allergien alergia alergias'.split(' '),
 ];
 
-/** The keyword for an unclassified finding, which cannot be found by type or code. */
+/** The keyword for a finding that cannot be found by type or code. */
 export const FINDING_KEYWORD = 'type:finding';
 
 /**
@@ -195,6 +195,13 @@ export const isUnclassifiedFinding = (resource: JsonObject): boolean =>
   // A LOINC code names a question, so an Observation with such a code and no value is not a finding.
   !codingsOf(resource['code']).some(({ system }) => system === LOINC) &&
   categoryOf(resource) === 'other';
+
+/** Whether a resource gets `FINDING_KEYWORD`. Blood groups and directives have more names than are searched for. */
+export const needsFindingKeyword = (resource: JsonObject): boolean =>
+  isUnclassifiedFinding(resource) ||
+  (['Observation', 'CarePlan'].includes(resourceTypeOf(resource)) &&
+    !isCoded(resource['code'], BLOOD_GROUPS) &&
+    ['directives', 'blood-group'].includes(keyInformationSectionFor(resource as Resource) ?? ''));
 
 /** An answer to a question about allergies, as opposed to a test for them. */
 const isAllergyHistory = (observation: Resource): boolean =>

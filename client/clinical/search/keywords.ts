@@ -2,7 +2,7 @@ import { isConvertedOriginal } from '../codes/hl7-names.ts';
 import { normaliseKeyword } from '#crypto';
 import { numericBucketKeywords } from './numeric-buckets.ts';
 import { createRecordContext, displayResource, type Phrase, type ResourceDisplay } from '../display/index.ts';
-import { FINDING_KEYWORD, isUnclassifiedFinding } from '../meaning/sections.ts';
+import { FINDING_KEYWORD, needsFindingKeyword } from '../meaning/sections.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from '../wording/tokenizer.ts';
@@ -162,7 +162,7 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     // document, would open the thousands of originals that a feed stores.
     ...(type === '' || isConvertedOriginal(resource) ? [] : [`type:${type}`]),
     ...(context.author === undefined ? [] : [`author:${context.author}`]),
-    ...(isObject(resource) && isUnclassifiedFinding(resource) ? [FINDING_KEYWORD] : []),
+    ...(isObject(resource) && needsFindingKeyword(resource) ? [FINDING_KEYWORD] : []),
     ...objectsOf(resource)
       .filter(isUnreadColumns)
       .flatMap((one) => rowKeywordOf(one) ?? []),

@@ -3,6 +3,8 @@ import {
   clinicalMonthOf,
   filingMonthOf,
   isCurrentEntry,
+  KEY_INFORMATION_KEYWORDS,
+  keywordsOf,
   partReferencesOf,
   sharingCategoryOf,
 } from '#client/clinical';
@@ -68,6 +70,11 @@ it.each([
   [{ abatementString: 'unknown', clinicalStatus: coded('resolved') }, false],
 ])('knows whether a condition with %j goes on', (end, isCurrent) => {
   expect(isCurrentEntry(of('Condition', { code: { text: 'Epilepsy' }, ...end }), nowMs)).toBe(isCurrent);
+});
+
+it.each(['Blood type', 'ABORh', 'DNAR', 'Living will'])('the key information finds "%s"', (text) => {
+  const keywords = keywordsOf(result({ text }), { category: 'laboratory', month: '2026-11' });
+  expect(keywords.some((one) => KEY_INFORMATION_KEYWORDS.includes(one))).toBe(true);
 });
 
 it.each([
