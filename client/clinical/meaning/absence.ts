@@ -140,7 +140,7 @@ const namesReaction = (allergy: JsonObject): boolean =>
 /** Whether a text such as "unknown" or "none" stands beside the code of a substance. */
 const hidesAllergen = (concept: unknown, name: Phrase): boolean =>
   typeof name === 'string' &&
-  (BARE_NONE.test(name) || UNASKED.test(name)) &&
+  [BARE_NONE, UNASKED].some((pattern) => pattern.test(name.replace(/\.$/, ''))) &&
   codedAllergens(concept, name).some((one) => writtenAbsence(one, 'allergies') === undefined);
 
 /**

@@ -77,6 +77,11 @@ it.each(['Blood type', 'ABORh', 'DNAR', 'Living will'])('the key information fin
   expect(keywords.some((one) => KEY_INFORMATION_KEYWORDS.includes(one))).toBe(true);
 });
 
+it('keeps a coded allergen whose text is "Unknown."', () => {
+  const code = { text: 'Unknown.', coding: [{ system: 'urn:local', code: '1', display: 'Penicillin' }] };
+  expect(absenceStatement(of('AllergyIntolerance', { code }))).toBeUndefined();
+});
+
 it.each([
   of('AllergyIntolerance', {
     code: { text: 'NKA' },
