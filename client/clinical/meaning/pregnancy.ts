@@ -1,13 +1,12 @@
 /** Decides whether a record says that the patient is pregnant. This switches a score off, so only a plain statement counts. */
 import { DAY_MS } from '#base';
-import { conceptCodes } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { codingsOf, textOf, type Resource } from '../resource.ts';
 import { isCoded, isNamed } from './directive.ts';
 import { displayTimeAt } from './element.ts';
 import { resourceSubject, type RecordContext } from './record-context.ts';
 import { keyInformationSectionFor, PREGNANCY_MS, PREGNANT } from './sections.ts';
-import { standingOf } from './standing.ts';
+import { conditionStanding, standingOf } from './standing.ts';
 
 const PREGNANT_CODES = ['77386006', '72892002', '47200007', 'la15173-0'];
 const PREGNANT_ICD = /^(?:Z33(?:\.?1)?$|Z3[45A]|O09)/;
@@ -77,11 +76,10 @@ function statementIn(resource: Resource, nowMs: number): boolean | undefined {
     valueCodeableConcept: answer = valueString,
   } = resource;
   const standing = standingOf(resource, nowMs);
-  if (resourceType === 'Condition' && standing !== 'void' && namesPregnancy(code))
-    return (
-      standing === 'current' &&
-      !conceptCodes(resource['verificationStatus']).some((one) => /provisional|differential/.test(one))
-    );
+  if (resourceType === 'Condition' && standing !== 'void' && namesPregnancy(code)) {
+    const { verification, isHistory } = conditionStanding(resource, { language: 'en', nowMs });
+    return standing === 'current' && !isHistory && !/provisional|differential/.test(verification.code);
+  }
   if (resourceType !== 'Observation' || standing !== 'current') return undefined;
   if (isCoded(code, DUE_DATE_CODES))
     return nowMs <= (fhirDateStartMs(textOf(resource['valueDateTime'])) ?? 0) + OVERDUE_MS_MAX;

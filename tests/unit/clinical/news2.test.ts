@@ -15,6 +15,10 @@ import { scoredSets } from '../../../client/sdk/writing/alerts/early-warning.ts'
 const nowMs = Date.UTC(2026, 10, 22, 12);
 const coded = (code: string, system = LOINC) => ({ coding: [{ system, code }] });
 const snomed = (code: string) => coded(code, 'http://snomed.info/sct');
+const pregnancyWith = (valueCode: string) => ({
+  text: 'Schwangerschaft',
+  extension: [{ url: 'http://fhir.de/StructureDefinition/icd-10-gm-diagnosesicherheit', valueCode }],
+});
 const observation = (code: object, more: object = {}) => ({
   resourceType: 'Observation',
   status: 'final',
@@ -195,6 +199,8 @@ it.each([
     ],
     false,
   ],
+  ['a past one', [condition('', { code: pregnancyWith('Z') })], false],
+  ['a suspected one', [condition('', { code: pregnancyWith('V') })], false],
   ['an old period', [condition('Pregnancy', { onsetPeriod: { start: '2015-01-01' } })], false],
   ['a mere mention', [condition('History of ectopic pregnancy'), condition('Not pregnant')], false],
 ])('knows whether %s means a pregnancy now', (_, resources, expected) => {
