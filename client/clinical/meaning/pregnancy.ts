@@ -15,7 +15,7 @@ const PREGNANT_NAME =
 const STATUS_CODES = ['82810-3', '11449-6'];
 const DUE_DATE_CODES = ['11778-8', '11779-6', '11780-4'];
 const OVERDUE_MS_MAX = 14 * DAY_MS;
-const DATE_MEMBERS = ['abatement', 'effective', 'onset', 'recordedDate', 'issued'];
+const START_MEMBERS = ['effective', 'onset', 'recordedDate', 'issued'];
 
 /** Whether the newest statement about a pregnancy, within the time that one can last, affirms it. */
 export function isKnownPregnant(context: RecordContext): boolean {
@@ -23,7 +23,8 @@ export function isKnownPregnant(context: RecordContext): boolean {
     const isHers =
       !context.isSuperseded(resource) && !context.isSomebodyElse(resourceSubject(resource), resource);
     const isPregnant = isHers ? statementIn(resource, context.nowMs) : undefined;
-    const timeMs = timeOf(resource) ?? 0;
+    // The expected end of a pregnancy that goes on does not date the statement.
+    const timeMs = (isPregnant ? timeOf(resource, START_MEMBERS) : undefined) ?? timeOf(resource) ?? 0;
     if (isPregnant === undefined || context.nowMs - timeMs >= PREGNANCY_MS) return [];
     // An end outranks the other statements of its day.
     const endMs =
@@ -57,8 +58,8 @@ export function isSamePregnancy(known: Resource, entry: Resource, nowMs: number)
   return statementIn(known, nowMs) === true && nowMs - knownMs < PREGNANCY_MS && onsetMs <= knownMs + DAY_MS;
 }
 
-function timeOf(resource: Resource): number | undefined {
-  const dates = DATE_MEMBERS.map((name) => displayTimeAt(resource, [name], 'en')?.start);
+function timeOf(resource: Resource, members = ['abatement', ...START_MEMBERS]): number | undefined {
+  const dates = members.map((name) => displayTimeAt(resource, [name], 'en')?.start);
   return fhirDateStartMs(textOf(dates.find(Boolean)));
 }
 

@@ -201,6 +201,7 @@ it.each([
   ],
   ['a past one', [condition('', { code: pregnancyWith('Z') })], false],
   ['a suspected one', [condition('', { code: pregnancyWith('V') })], false],
+  ['an early end', [condition('Pregnancy', { abatementDateTime: '2027-02' }), status('60001007')], false],
   ['an old period', [condition('Pregnancy', { onsetPeriod: { start: '2015-01-01' } })], false],
   ['a mere mention', [condition('History of ectopic pregnancy'), condition('Not pregnant')], false],
 ])('knows whether %s means a pregnancy now', (_, resources, expected) => {
