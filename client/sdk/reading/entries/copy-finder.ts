@@ -119,16 +119,9 @@ export class CopyFinder {
     const tested = await this.susceptibilities(versions);
     const naming = tested.flatMap((record) => parseRecordResource(record) ?? []);
     const sources = tested.length === 0 ? own : findHl7Sources([...converted, ...naming], stored);
-    return [
-      ...sources.flatMap(({ resource }) =>
-        copiesOf([hits.get(resource) ?? []].flat(), 'original', !sole.has(resource) || !isWholeEntry),
-      ),
-      ...copiesOf(
-        tested.map(({ hit }) => hit),
-        'original',
-        true,
-      ),
-    ];
+    return sources.flatMap(({ resource }) =>
+      copiesOf([hits.get(resource) ?? []].flat(), 'original', !sole.has(resource) || !isWholeEntry),
+    );
   }
 
   /** The other HL7 results that repeat the name of an isolate among these records. */

@@ -262,7 +262,9 @@ describe('a susceptibility panel from the month after its culture', () => {
     using scene = await openScene();
     const isolate = await importIsolate(scene.own);
     expect.soft((await scene.own.erase(isolate, { dryRun: true })).kept).toHaveLength(3);
-    await scene.own.erase(isolate, { includeShared: true });
+    const { kept } = await scene.own.erase(isolate, { includeShared: true });
+    expect((await scene.own.search({ type: 'Observation' })).entries).toHaveLength(1);
+    for (const { id } of kept) await scene.own.erase(id);
     expect(await everyWord(scene.own)).toBe('');
   });
 });
