@@ -133,6 +133,7 @@ export function reportsGrowth(result: JsonObject): boolean {
 export const isPlaceholder = (text: string): boolean =>
   !/[\p{L}\d+]/u.test(
     text
+      .replaceAll(/\b(?:negative|no(?: \w+){1,3}) to date|\bno growth/gi, '')
       .replaceAll(PROGRESS_WORD, '')
       .replaceAll(/\b(?:to|in|is|and|interim|status|studies|test\w*|sensitivit\w+|susceptibilit\w+)\b/gi, ''),
   );

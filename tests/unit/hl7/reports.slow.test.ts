@@ -618,6 +618,8 @@ it.each([
   ['Preliminary HIV screen', 'Reactive', true],
   ['Gram stain', 'Yeast seen, culture to follow', true],
   ['Comment', 'Identification and sensitivities to follow.', false],
+  ['Culture', 'Negative to date', false],
+  ['Culture', 'In progress, no organisms isolated to date', false],
   ['Preliminary report', 'Too young to read', false],
 ])('decides whether %s "%s" outlasts the final result of another test', (test, value, isKept) => {
   const sent = [report(9, CULTURE, text(value, { 3: test, 11: 'P' })), report(12, CULTURE, text('Negative'))];
