@@ -235,6 +235,9 @@ export function applyAllergy(
     verificationStatus: undefined,
     ...(endsIntolerance && { type: undefined }),
     ...elements,
+    // An intolerance or a doubt in one entry does not weaken the sender's other entry.
+    ...(isPartial && base?.['type'] !== 'intolerance' && { type: base?.['type'] }),
+    ...(isPartial && base?.['verificationStatus'] === undefined && { verificationStatus: undefined }),
     reaction: mergeReactions(objectsOf(base?.['reaction']), objectsOf(elements['reaction']), isPartial),
     note: withNotes(base?.['note'], comments),
     extension: [...objectsOf(base?.['extension']).filter(({ url }) => url !== SENT_URL), sent],

@@ -418,6 +418,11 @@ describe('an allergy update', () => {
     expect(filed(iam(1, { 7: '2' }), iam(2, { 6: 'D', 7: '1' })).timeline[0]).toMatch(/^Inactive/);
   });
 
+  it('is not weakened by a further numbered entry', () => {
+    const chart = filed(iam(1, { 5: 'Shock', 7: '1' }), iam(2, { 5: 'Nausea', 7: '2', 9: 'IN', 17: 'U' }));
+    expect(chart.timeline[0]).toMatch(/^Allergy(?!.*unconfirmed).*Shock/);
+  });
+
   it('ends an intolerance after a message that did not name the kind', () => {
     const sent = ['IN', '', 'AL'].map((kind, i) => iam(i, { 5: 'Rash', 9: kind }));
     expect(filed(...sent).timeline[0]).toMatch(/^Allergy/);
