@@ -300,6 +300,11 @@ export const identifiersOf = (identifiers: unknown): string[] =>
     typeof system === 'string' && typeof value === 'string' ? [`${system}|${value}`] : [],
   );
 
+const otherTopicOf = (resource: Resource): string | undefined =>
+  /^(?:FamilyMemberHistory|DeviceRequest|Goal)$/.test(resource.resourceType)
+    ? membersOf(resource, OTHER_TOPIC)
+    : undefined;
+
 function replaces(newer: Resource, older: Resource): boolean {
   if (isSameServer(newer, older)) return true;
   if (areDistinct(newer, older)) return false;
@@ -309,8 +314,7 @@ function replaces(newer: Resource, older: Resource): boolean {
   if (JSON.stringify(newer) === JSON.stringify(older)) return true;
   const topic = topicOf(newer);
   if (topic !== topicOf(older) || differInDrug(newer, older)) return false;
-  if (topic === undefined && differ(membersOf(newer, OTHER_TOPIC), membersOf(older, OTHER_TOPIC)))
-    return false;
+  if (differ(otherTopicOf(newer), otherTopicOf(older))) return false;
   const isCorrection = ['corrected', 'amended'].includes(textOf(newer['status']) ?? '');
   if (versionOf(newer) > versionOf(older) && versionOf(older) > 0) return true;
   if (topic === undefined) return false;

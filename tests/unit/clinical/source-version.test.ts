@@ -199,3 +199,14 @@ it.each([
   }));
   expect([...findVersions(all).superseded]).toEqual([all[1]]);
 });
+
+it('replaces an appointment whose cancellation has another description', () => {
+  const all = ['booked', 'cancelled'].map((status, i) => ({
+    resourceType: 'Appointment',
+    id: '1',
+    meta: { versionId: String(i + 1) },
+    status,
+    description: `Review, ${status}`,
+  }));
+  expect([...findVersions(all).superseded]).toEqual([all[0]]);
+});
