@@ -1,5 +1,6 @@
 import {
   closeSync,
+  copyFileSync,
   existsSync,
   fstatSync,
   fsyncSync,
@@ -39,6 +40,7 @@ export async function writeFileAtomically<T>(
   let end = keptBytes ?? 0;
   // Another command may still be writing to an existing partial file.
   if (end === 0) rmSync(part, { force: true });
+  else replaceWithCopy(part);
   const handle = openSync(part, end === 0 ? 'wx' : 'r+', 0o600);
   const isOwn = (): boolean => statSync(part, { throwIfNoEntry: false })?.ino === fstatSync(handle).ino;
   try {
@@ -59,4 +61,10 @@ export async function writeFileAtomically<T>(
   } finally {
     closeSync(handle);
   }
+}
+
+function replaceWithCopy(file: string): void {
+  const copy = `${file}.${crypto.randomUUID()}`;
+  copyFileSync(file, copy);
+  renameSync(copy, file);
 }

@@ -140,3 +140,14 @@ it('never mixes two exports to one path', async () => {
   ]);
   expect(readFileSync(file, 'utf8')).toBe('Maria');
 });
+
+it('never reports a file as saved after a resumed run has cut it short', async () => {
+  const file = join(folder, 'resumed');
+  const first = writeFileAtomically(file, async (write) => write(Buffer.from('one two')), 0);
+  const second = writeFileAtomically(file, async (write) => write(Buffer.from('2')), 4);
+  expect(await Promise.allSettled([first, second])).toMatchObject([
+    { status: 'rejected' },
+    { status: 'fulfilled' },
+  ]);
+  expect(readFileSync(file, 'utf8')).toBe('one 2');
+});
