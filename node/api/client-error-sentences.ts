@@ -64,6 +64,9 @@ const SENTENCES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 
   'not-found': {
+    'a running share of the whole history': 'No running share of the whole history has this id.',
+    'the exact terms of this share': 'The exact terms of this share were not found.',
+    'a device’s record': 'The device’s record was not found.',
     'import to undo': 'There is no import to undo.',
     'no referral to this team is waiting for this answer':
       'No referral to this team is waiting for this answer.',

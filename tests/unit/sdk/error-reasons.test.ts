@@ -29,6 +29,7 @@ it('chooses a page’s error message by the reason, not by the error’s text', 
 
 it.each([
   ['no-access', 'no seeds of this patient', 'This account does not have the keys for this patient.'],
+  ['not-found', 'a device’s record', 'The device’s record was not found.'],
   ['not-found', 'grant', 'The grant was not found.'],
   ['input-invalid', 'profile.given', 'The value of "profile.given" is not valid.'],
   ['input-invalid', 'constructor', 'The value of "constructor" is not valid.'],
