@@ -95,7 +95,7 @@ export async function prepareResource(
 export function checkCategories(categories: readonly string[]): void {
   const isKnown = (name: string): boolean => CATEGORIES.some((known) => known === name) || isLabel(name);
   if (!Array.isArray(categories) || categories.length === 0 || !categories.every(isKnown))
-    throw invalid('categories must be a list of names from CATEGORIES');
+    throw invalid(`categories must be a list of names from CATEGORIES: ${CATEGORIES.join(', ')}`);
 }
 
 function encodeInput(input: unknown): Uint8Array {

@@ -173,7 +173,7 @@ describe('a grant without months and purpose', () => {
 
   it('requires known categories and an end date', async () => {
     const { grant } = clinic.maria.sharing;
-    await expect(grant({ ...init(), categories: ['labs'] })).rejects.toThrow('CATEGORIES');
+    await expect(grant({ ...init(), categories: ['labs'] })).rejects.toThrow(/CATEGORIES.*laboratory/);
     await expect(grant({ ...init(), expiresAtMs: new Date() })).rejects.toThrow('expiresAtMs');
   });
 });
