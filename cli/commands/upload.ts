@@ -93,7 +93,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
       io.out(isJson ? jsonOf(name, size, uploaded, { ms, text }) : reportOf(name, size, uploaded, text));
     } catch (error) {
       display.end();
-      if (error instanceof ClientError && error.facts['isEnteredInError'] === true) {
+      if (error instanceof ClientError && error.reason === 'document-retracted') {
         io.err(`Warning: ${basename(path)}: ${String(error.facts['what'])}.\n`);
         exitCode = EXIT.degraded;
         continue;

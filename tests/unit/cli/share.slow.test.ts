@@ -139,6 +139,10 @@ it('phr upload dates a document by its day, and changes it only once it is enter
   const chart = alice.chart({ patient: maria.keys.id });
   await chart.update(entries[0].id, { ...entries[0].resource, status: 'entered-in-error' });
   expect.soft(await command('upload letter.txt --date 2020-11-22')).toMatchObject({ code: 3, out: '' });
+  const same = { date: '2020-11-22', isFile: true };
+  await expect
+    .soft(chart.addDocument(new File(['Dear colleague'], 'letter.txt'), same))
+    .rejects.toMatchObject({ reason: 'document-retracted' });
   const corrected = { title: 'Referral', date: '2020-11-23', isFile: true };
   const add = () => chart.addDocument(new File(['Dear colleague'], 'letter.txt'), corrected);
   const { recordId } = await add();
