@@ -1,5 +1,5 @@
-import { isLabel, YEARS_AHEAD, type ChartGap } from '#client/sdk';
-import { monthsBetween, PERIOD_ALL } from '#client/clinical';
+import { isLabel, type ChartGap } from '#client/sdk';
+import { monthsBetween, PERIOD_ALL, YEARS_AHEAD } from '#client/clinical';
 import { UsageError } from './command.ts';
 import type { Options } from './options.ts';
 

@@ -118,7 +118,21 @@ export function eventMonthOf(input: unknown, nowMs: number): string {
   const date = eventDateOf(input, nowMs);
   const [, year, month = '01'] = LOOSE_DATE.exec(date) ?? [];
   const exact = clinicalMonthAsWritten({ date });
-  return exact === PERIOD_ALL && year !== undefined ? `${year}-${month}` : exact;
+  return searchableMonth(exact === PERIOD_ALL && year !== undefined ? `${year}-${month}` : exact, nowMs);
+}
+
+/** The first year that a search of all months covers. */
+export const FIRST_YEAR = 1900;
+/** Appointments and plans are filed under future months. */
+export const YEARS_AHEAD = 10;
+/** A clock that shows an earlier year has been reset. */
+const CLOCK_YEAR_MIN = 2026;
+
+/** Treats a month as undated if no search would look there, as with a mistyped year or one of another calendar. */
+export function searchableMonth(month: string, nowMs: number): string {
+  const year = Number(month.slice(0, 4));
+  const last = Math.max(CLOCK_YEAR_MIN, new Date(nowMs).getUTCFullYear()) + YEARS_AHEAD;
+  return year < FIRST_YEAR || year > last ? PERIOD_ALL : month;
 }
 
 /** The date from which `eventMonthOf` takes its month, or '' if there is none. */

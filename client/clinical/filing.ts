@@ -6,7 +6,7 @@
  * goes for a directive or an alert.
  */
 import { DAY_MS } from '#base';
-import { clinicalMonthOf, eventMonthOf } from './clinical-month.ts';
+import { clinicalMonthOf, eventMonthOf, searchableMonth } from './clinical-month.ts';
 import { absenceStatement } from './meaning/absence.ts';
 import { toR4 } from './fhir-versions/to-r4.ts';
 import {
@@ -125,10 +125,11 @@ export function filingMonthOf(
     isRelayed = false,
   }: { readonly nowMs: number; readonly isImported?: boolean; readonly isRelayed?: boolean | undefined },
 ): string {
-  if (resourceTypeOf(resource) === 'Communication') return clinicalMonthOf({ date: at(resource, 'sent') });
+  if (resourceTypeOf(resource) === 'Communication')
+    return searchableMonth(clinicalMonthOf({ date: at(resource, 'sent') }), nowMs);
   // An implant that is in use is as undated as its Device.
   if (resourceTypeOf(resource) === 'DeviceUseStatement' && at(resource, 'status') === 'active')
-    return clinicalMonthOf(resource);
+    return searchableMonth(clinicalMonthOf(resource), nowMs);
   if (!isListEntry(resource)) return eventMonthOf(resource, nowMs);
   const isRecent = (date: unknown): boolean => nowMs - Date.parse(textOf(date) ?? '') < JUST_RECORDED_MS;
   const ended = at(resource, 'effectivePeriod', 'end') ?? at(resource, 'abatementDateTime');

@@ -5,6 +5,7 @@ import {
   compactJson,
   LIST_CATEGORIES,
   PERIOD_ALL,
+  searchableMonth,
   referencesIn,
   type ImportItem,
 } from '#client/clinical';
@@ -26,7 +27,10 @@ export function importedRecord(
   }: Extract<ImportItem, { kind: 'record' }>,
   init: Pick<ResourceRecordInit, 'author' | 'labels'> = {},
 ): UploadRecord {
-  const month = origin?.date === undefined ? undefined : clinicalMonthOf({ date: origin.date });
+  const month =
+    origin?.date === undefined
+      ? undefined
+      : searchableMonth(clinicalMonthOf({ date: origin.date }), Date.now());
   return {
     ...asHistory(resourceRecord(resource, { ...init, bytes, month, isImported: true })),
     // Mark the month as derived, so that the record gets the same id as in earlier releases.

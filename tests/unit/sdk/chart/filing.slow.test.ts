@@ -47,6 +47,9 @@ describe('the filing rule', () => {
     ['a cancer in remission', condition(status('remission')), '2026-11'],
     ['a condition that has abated', condition({ abatementDateTime: '2011' }), '2010-05'],
     ['a refuted condition', condition({ verificationStatus: { coding: [{ code: 'refuted' }] } }), '2010-05'],
+    ['a result in the last year that is searched', potassium('2036-12-01'), '2036-12'],
+    ['a result with a mistyped year', potassium('2062-11-01'), 'all'],
+    ['a result with a placeholder date', potassium('0001-01-01'), 'all'],
     ['an active prescription', warfarin(), '2026-11'],
     ['a DSTU2 prescription', warfarin({ resourceType: 'MedicationOrder' }), '2026-11'],
     ['a paused prescription', warfarin({ status: 'on-hold' }), '2026-11'],
@@ -251,4 +254,13 @@ describe('filing in a chart', () => {
     await expect(shared.search()).rejects.toMatchObject({ code: 'no-access' });
     expect(shared.records.opened.size).toBe(0);
   });
+});
+
+it('finds entries and documents that are dated outside the years that searches cover', async () => {
+  const chart = (await openClinic()).maria.chart();
+  await chart.create(potassium('2569-01-02'));
+  for (const isFile of [true, false])
+    await chart.addDocument(new File(['Dear colleague'], 'letter.txt'), { date: '1448-01-02', isFile });
+  expect((await chart.search({ text: 'potassium' })).entries).toHaveLength(1);
+  expect((await chart.search({ text: 'letter' })).entries).toHaveLength(2);
 });
