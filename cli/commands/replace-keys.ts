@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CryptoError, equalBytes, rootFromRecoveryCode, toHex, unwrapRoot, wrapRoot } from '#crypto';
 import {
@@ -85,11 +85,11 @@ If the command is interrupted, run it again with the same options to resume it.`
       : await connectPerson({ options, io });
     const passphrase = await askPassphrase();
     const recoveryCode = isResumed ? readFirstLine(codeFile) : newRecoveryCode(client.backend);
-    if (isResumed)
-      io.err(
-        'Resuming the replacement whose recovery code is in --code-out. If that file is from another account, choose another.\n',
-      );
-    else writeNewPrivateFile(codeFile, `${recoveryCode}\n`);
+    if (isResumed) io.err('Resuming the replacement whose recovery code is in --code-out.\n');
+    else {
+      writeNewPrivateFile(codeFile, `${recoveryCode}\n`);
+      writeFileSync(ownerFileOf(codeFile), `${toHex(client.keys.id)}\n`, { mode: 0o600, flush: true });
+    }
     const root = rootFromRecoveryCode(recoveryCode);
     if (keystore !== undefined) await checkKeystorePath(keystore, root, passphrase);
     const credential = name === undefined ? undefined : { name, passphrase };
@@ -110,6 +110,7 @@ If the command is interrupted, run it again with the same options to resume it.`
         io.err('The keys may have changed already. Keep --code-out and run the same command again.\n');
         throw error;
       });
+    rmSync(ownerFileOf(codeFile), { force: true });
     const self = await replaced.client.people.myself({ signal: io.signal });
     const review =
       self?.role === 'patient' ? await reviewAccess(replaced.client, { signal: io.signal }) : null;
@@ -118,6 +119,18 @@ If the command is interrupted, run it again with the same options to resume it.`
     return replaced.pending.length === 0 ? EXIT.ok : EXIT.degraded;
   },
 };
+
+/** Names the account for which a code was made, until the replacement is done. */
+const ownerFileOf = (codeFile: string): string => `${codeFile}.pending-account`;
+
+/** A code that the node does not know for this account may be somebody else's, who could then open it. */
+function requireOwnCode(codeFile: string, person: Uint8Array): void {
+  const file = ownerFileOf(codeFile);
+  if (!existsSync(file) || readFirstLine(file) !== toHex(person))
+    throw new UsageError(
+      'the code in --code-out may belong to another account, and your keys are unchanged: choose another file',
+    );
+}
 
 /** Asks a question once, and then repeats its answer. */
 function once<A extends unknown[]>(ask: (...args: A) => Promise<string>): (...args: A) => Promise<string> {
@@ -146,7 +159,10 @@ async function reconnect(
     const client = await connectPerson(args);
     if (client.account.isRecoveryCode(code)) throw new UsageError(USED_CODE);
     await client.signIn({ signal: io.signal });
-    if (!equalBytes(client.keys.id, next.keys.id)) requireFormer(client.keys.root);
+    if (!equalBytes(client.keys.id, next.keys.id)) {
+      if (former === undefined) requireOwnCode(codeFile, client.keys.id);
+      else requireFormer(client.keys.root);
+    }
     return client;
   } catch (error) {
     const isReplaced =

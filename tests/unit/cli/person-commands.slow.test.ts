@@ -66,6 +66,14 @@ it('phr open says that a file was superseded', async () => {
   expect((await open()).out).toContain('Superseded: letter.txt');
 });
 
+it('phr replace-keys resumes a refused run only for the account that began it', async () => {
+  save('passphrase', 'nine herons by the weir');
+  const words = 'replace-keys --code-out unused --new-passphrase-file passphrase --out';
+  for (const attempt of ['first', 'second'])
+    expect((await run(`${words} genesis`, 'maria')).err, attempt).toContain('--out names a file');
+  expect((await run(`${words} keystore`, 'bob')).err).toContain('choose another file');
+});
+
 it('phr replace-keys writes no keystore for the left-over code of another account', async () => {
   await clinic.alice.account.addRecoveryCode();
   save('passphrase', 'nine herons by the weir');
