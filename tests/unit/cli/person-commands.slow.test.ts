@@ -66,6 +66,14 @@ it('phr open says that a file was superseded', async () => {
   expect((await open()).out).toContain('Superseded: letter.txt');
 });
 
+it('phr open lists a file that follows another attachment', async () => {
+  const chart = clinic.maria.chart();
+  const text = { attachment: { contentType: 'text/plain', data: 'SGk=' } };
+  for (const entry of (await chart.search({ type: 'DocumentReference', months: [month()] })).entries)
+    await chart.update(entry, { ...entry.resource, content: [text, entry.resource['content']].flat() });
+  expect((await open()).out).toContain('letter.txt');
+});
+
 it('phr replace-keys resumes a refused run only for the account that began it', async () => {
   save('passphrase', 'nine herons by the weir');
   const words = 'replace-keys --code-out unused --new-passphrase-file passphrase --out';

@@ -1,6 +1,6 @@
 /** The attached files in our own exports: Binary entries of a bundle, or the members of a tar archive after it. */
 import { RecordsError } from '../../records-error.ts';
-import { at, textOf } from '../../resource.ts';
+import { at, objectsOf, textOf } from '../../resource.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { bytesFile, type SeekableFile } from '../../streams/seekable-file.ts';
 
@@ -62,6 +62,11 @@ export function binaryContents(binary: unknown): SeekableFile | undefined {
   return bytesFile(bytes);
 }
 
+const uploadedFileUrl = (resource: unknown): string | undefined =>
+  objectsOf(at(resource, 'content'))
+    .map((content) => textOf(at(content, 'attachment', 'url')))
+    .find((url) => url?.startsWith(FILE_URL_PREFIX));
+
 /**
  * Attaches each file's contents to the record that refers to it. These records are yielded last, because the
  * files follow them in the export.
@@ -75,10 +80,9 @@ export async function* attachExportedFiles(
   let failure: RecordsError | undefined;
   try {
     for await (const one of items) {
-      const url =
-        one.kind === 'record' ? textOf(at(one.resource, 'content', 'attachment', 'url')) : undefined;
+      const url = one.kind === 'record' ? uploadedFileUrl(one.resource) : undefined;
       if (one.kind === 'record' && one.contents && one.url) files.set(one.url, one.contents);
-      else if (one.kind === 'record' && url?.startsWith(FILE_URL_PREFIX)) naming.push([one, url]);
+      else if (one.kind === 'record' && url !== undefined) naming.push([one, url]);
       else yield one;
     }
   } catch (error) {

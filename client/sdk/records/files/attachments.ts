@@ -58,15 +58,24 @@ export async function openAttached(
   return { found, bytes, missing: named.length - found.length };
 }
 
+/** The attachment of a DocumentReference that refers to its uploaded file. Other renditions may precede it. */
+export function uploadedAttachment(resource: unknown): Record<string, unknown> | undefined {
+  type Content = { attachment?: Record<string, unknown> } | null;
+  return [(resource as { content?: Content[] } | null)?.content]
+    .flat()
+    .map((content) => content?.attachment)
+    .find((one) => typeof one?.['url'] === 'string' && fileInUrl(one['url']) !== undefined);
+}
+
 /** Reads the attachment of a DocumentReference from any writer. Missing fields are empty. */
 function attachmentOf(resource: Uint8Array): Pick<AttachedFile, 'url' | 'title' | 'contentType' | 'size'> {
-  let parsed: { content?: { attachment?: Record<string, unknown> }[] } | null;
+  let parsed: unknown;
   try {
-    parsed = JSON.parse(new TextDecoder().decode(resource)) as typeof parsed;
+    parsed = JSON.parse(new TextDecoder().decode(resource));
   } catch {
     parsed = null;
   }
-  const { url, title, size, contentType } = parsed?.content?.[0]?.attachment ?? {};
+  const { url, title, size, contentType } = uploadedAttachment(parsed) ?? {};
   return {
     url: typeof url === 'string' ? url : '',
     // Replace control characters, which a terminal could interpret.
