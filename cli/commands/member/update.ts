@@ -24,8 +24,9 @@ export async function proposeKey(client: PhrClient, args: CommandContext): Promi
 }
 
 export async function proposeAddresses(client: PhrClient, args: CommandContext): Promise<ExitCode> {
-  const addresses = args.options.list('announce').map((text) => announceAddress(text, PEER_PORT_DEFAULT));
-  const { id: institution } = await findMember(client, 'institution', args);
+  const { id: institution, addresses: current } = await findMember(client, 'institution', args);
+  const port = Number(/\/tcp\/(\d+)/.exec(current.join(' '))?.[1] ?? PEER_PORT_DEFAULT);
+  const addresses = args.options.list('announce').map((text) => announceAddress(text, port));
   return await propose(client, { institution, change: { kind: 'addresses', addresses } }, args);
 }
 

@@ -2,6 +2,8 @@ import { existsSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { proposeAddresses } from '../../../cli/commands/member/update.ts';
+import { Options } from '../../../cli/options.ts';
 import { FakeAccountNode } from '../sdk/support/account-node.ts';
 import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { phr } from './run-phr.ts';
@@ -121,4 +123,16 @@ it('phr team merge refuses a misspelt choice', async () => {
   expect((await run(`team merge ${'0'.repeat(64)} --shares stop`)).err).toContain(
     '--shares takes one of end, keep',
   );
+});
+
+it("phr member set-address keeps the member's port for a bare host", async () => {
+  const client = clinic.administrators[0]!;
+  const member = { ...(await client.consortium.members())[0]!, addresses: ['/dns4/old.example/tcp/443'] };
+  vi.spyOn(client.consortium, 'members').mockResolvedValueOnce([member]);
+  const out = vi.fn<(text: string) => void>();
+  await proposeAddresses(client, {
+    options: new Options({ institution: member.name, announce: ['new.example'] }, cwd),
+    io: { out, err: out, cwd, signal: new AbortController().signal },
+  });
+  expect(out.mock.calls.join()).toContain('/dns4/new.example/tcp/443');
 });
