@@ -36,6 +36,7 @@ import {
 import { LOCAL_CODES_OPTION } from '../local-codes.ts';
 import { readSmallFile } from '../files/small-file.ts';
 import { PATIENT_OPTION } from '../filter-options.ts';
+import { warnOfRestart } from '../write-journal.ts';
 
 const RETRY_MS = 5_000;
 const OPTIONS = { ...JSON_OPTION, ...LOCAL_CODES_OPTION, ...PERSON_OPTIONS };
@@ -105,7 +106,9 @@ async function add(client: PhrClient, args: CommandArgs): Promise<ExitCode> {
     { patient, records: exact, key: JSON.stringify(resource) },
     { signal },
   );
-  return result.kind === 'stored' ? report(args, 1, []) : report(args, 0, [result]);
+  if (result.kind !== 'stored') return report(args, 0, [result]);
+  await warnOfRestart(client, io);
+  return report(args, 1, []);
 }
 
 /** Reads a resource as UTF-8 without a byte order mark. */
@@ -138,13 +141,16 @@ async function send(args: CommandArgs): Promise<ExitCode> {
   args.options.requiredPath('offline-dir');
   const { signal } = args.io;
   const untilMs = performance.now() + retryTimeoutOption(args.options);
-  const { outbox, records } = await signInWhenReachable(args, untilMs);
+  const client = await signInWhenReachable(args, untilMs);
+  const { outbox, records } = client;
   for (const { id } of await outbox.list({ signal })) await outbox.retry(id);
   for (let stored = 0, round = 0; ; round += 1) {
     stored += (await outbox.flush({ signal })).length;
     const left = await outbox.list({ signal });
     const isAuditWaiting = await records.flushReports({ signal }).then(() => false, isTransientError);
-    if (!(isAuditWaiting || left.some(isWaiting)) || performance.now() >= untilMs) {
+    const isDone = !isAuditWaiting && !left.some(isWaiting);
+    if (isDone) await warnOfRestart(client, args.io);
+    if (isDone || performance.now() >= untilMs) {
       const exit = report(args, stored, left);
       const accesses = await records.pendingReports();
       if (accesses > 0) args.io.err(`Accesses that are not in the patients' audit logs yet: ${accesses}\n`);

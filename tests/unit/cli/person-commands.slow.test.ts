@@ -136,3 +136,10 @@ it("phr member set-address keeps the member's port for a bare host", async () =>
   });
   expect(out.mock.calls.join()).toContain('/dns4/new.example/tcp/443');
 });
+
+it('phr outbox warns that the network was restored', async () => {
+  clinic.network.backUp()();
+  const signIn = `--node ${node.served.origin} --genesis genesis --recovery-code-file maria`;
+  const { err } = await phr(`outbox send --offline-dir offline ${signIn}`.split(' '), { cwd, stateDir: cwd });
+  expect(err).toContain('phr lost');
+});
