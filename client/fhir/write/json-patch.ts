@@ -4,6 +4,8 @@ import { fhirError } from '../fhir-error.ts';
 
 /** Maximum operations in one patch. */
 const OPERATIONS_MAX = 1_000;
+/** A patch stops copying after this many characters, because each copy can double the document. */
+const COPIED_MAX = 1024 * 1024;
 
 const refuse = (diagnostics: string, status = 422): never => {
   throw fhirError(status, 'invalid', diagnostics);
@@ -18,11 +20,15 @@ const refuse = (diagnostics: string, status = 422): never => {
 export function applyJsonPatch(document: JsonObject, operations: unknown): unknown {
   if (!Array.isArray(operations) || operations.length > OPERATIONS_MAX)
     return refuse(`the body must be a JSON Patch: an array of at most ${OPERATIONS_MAX} operations`, 400);
+  let copied = 0;
   return operations.reduce<unknown>((value, operation, i) => {
     const place = `operation ${i}`;
-    return isObject(operation)
-      ? applyOperation(value, operation, place)
-      : refuse(`${place} must be an object`, 400);
+    if (!isObject(operation)) return refuse(`${place} must be an object`, 400);
+    if (operation['op'] === 'copy') {
+      if (copied > COPIED_MAX) refuse(`${place}: the patch has copied more than 1 MiB; use PUT`, 413);
+      copied += JSON.stringify(valueAt(value, parsePointer(operation['from'], place), place)).length;
+    }
+    return applyOperation(value, operation, place);
   }, document);
 }
 

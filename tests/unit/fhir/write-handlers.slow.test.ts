@@ -240,6 +240,7 @@ describe('writing through the FHIR server', () => {
       [[{ op: 'replace', path: '/status', value: 'done' }], 422],
       [[{ op: 'replace', path: '/id', value: 'x' }], 400],
       [{ status: 'final' }, 400],
+      [Array.from({ length: 17 }, () => ({ op: 'copy', from: '/note', path: '/note/-' })), 413],
     ] as const;
     for (const [operations, status] of refusals)
       expect((await catchFhirError(patch(operations))).status).toBe(status);
