@@ -246,8 +246,13 @@ export class WritePlanner {
       for (const id of contentIds.candidates(draft, owners)) {
         const key = `${type}/${id}`;
         const earlier = chart?.byOwnKey.get(key);
+        // An erasure must remove the later versions, even if its transaction sends the first one again.
+        const isErased =
+          !isShared(resource) &&
+          this.#graph.deleted.has(earlier?.key ?? '') &&
+          this.#records.isOwnAccount(home);
         // A new prescription must not be linked to a drug that was edited after it was first sent.
-        const isEdited = isShared(resource) && (earlier?.kept.versions.length ?? 1) > 1;
+        const isEdited = (isShared(resource) || isErased) && (earlier?.kept.versions.length ?? 1) > 1;
         if (this.#taken.has(key) || isEdited) continue;
         this.#taken.add(key);
         this.#ids.set(

@@ -407,6 +407,18 @@ describe('conditions and transactions', () => {
     await Promise.all([next.router.close(), charts.close()]);
   });
 
+  it('erases the later versions of a resource that the patient deletes and creates again', async () => {
+    const router = createTestRouter(ward.maria);
+    const own = createFhirClient(router);
+    const first = result(maria(), 'again');
+    const url = await own.create(first);
+    await own.put(result(maria(), 'secret', { id: url.split('/')[1] }));
+    const answer = await own.transaction({ request: { method: 'DELETE', url } }, postEntry(first));
+    expect(entryStatuses(answer)).toEqual([204, 201]);
+    expect((await own.get(`${url}/_history/2`)).status).toBe(410);
+    await router.close();
+  });
+
   it('deletes a Goal through its own status', () => {
     expect(markDeleted({ resourceType: 'Goal' })).toMatchObject({ lifecycleStatus: 'entered-in-error' });
   });
