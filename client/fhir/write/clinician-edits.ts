@@ -13,9 +13,12 @@ import {
   type ClinicianEdit,
   type Resource,
 } from '#client/clinical';
+import type { ChartView } from '../account/chart-cache.ts';
 import type { RecordSet } from '../account/record-set.ts';
 import { newestResource, NO_PATIENT, type ResourceView } from '../account/resource-view.ts';
 import { fhirError } from '../fhir-error.ts';
+import { etagOf } from '../request-response.ts';
+import { isByIdentifier, unstoredPredicate } from './conditions.ts';
 import type { ResourceDraft } from './resource-draft.ts';
 import type { PlannedWrite } from './write-plan.ts';
 
@@ -55,6 +58,20 @@ export function editIn(
     : findEdit(versions);
 }
 
+/** The entry that a conditional update would match, if somebody else had not deleted it. */
+export function deletedMatch(
+  records: RecordSet,
+  { method, condition, resource }: ResourceDraft,
+  chart: ChartView | undefined,
+): ResourceView | undefined {
+  if (method !== 'PUT' || !condition || !isByIdentifier(condition) || !isListEntry(resource))
+    return undefined;
+  const matches = unstoredPredicate(condition);
+  return [...(chart?.byKey.values() ?? [])].find(
+    (view) => view.isDeleted && matches(view.resource) && editIn(records, view) !== undefined,
+  );
+}
+
 /**
  * Returns the write, which is no longer needed if it repeats a version from before somebody's change.
  * @throws FhirError 409 if it would undo that change
@@ -74,7 +91,9 @@ export async function keepingEdits(
   if (verdict === 'replaces' || (draft.method === 'PATCH' && !repeatsUpdate(sent, edit))) return write;
   if (verdict === 'repeats' && draft.method !== 'PATCH') return { ...write, isNeeded: false, isRepeat: true };
   if (await becomesCorrection(records, current)) return write;
-  const advice = 'read the resource, and if your change still applies, send it with If-Match set to its ETag';
+  const advice = current.isDeleted
+    ? `it was deleted; to restore it, PUT ${current.key} with If-Match: ${etagOf(current.resource)}`
+    : 'read the resource, and if your change still applies, send it with If-Match set to its ETag';
   throw fhirError(409, 'conflict', `${place} ${UNDOES_EDIT}: ${advice}`, place);
 }
 

@@ -14,7 +14,7 @@ import {
 import { fhirError } from '../fhir-error.ts';
 import { listReferences, mapReferences, parseExactJson, splitVersion } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';
-import { keepingEdits } from './clinician-edits.ts';
+import { deletedMatch, keepingEdits } from './clinician-edits.ts';
 import { ContentIds } from './content-id.ts';
 import {
   aliasesOf,
@@ -242,6 +242,12 @@ export class WritePlanner {
       const isPublic =
         type !== 'Patient' && (homes.size > 1 || home === NO_PATIENT || usedElsewhere.has(node));
       const chart = await this.#records.chart(home);
+      const deleted = deletedMatch(this.#records, draft, chart);
+      const before = deleted && newestResource(deleted.kept);
+      if (before !== undefined && chart?.byOwnKey.get(storedKey(before)) === deleted) {
+        this.#ids.set(node, { id: String(before['id']), isPublic: clientAssignedId(before) !== undefined });
+        continue;
+      }
       const owners = home === NO_PATIENT ? home : [...homes].toSorted().join(' ');
       for (const id of contentIds.candidates(draft, owners)) {
         const key = `${type}/${id}`;
