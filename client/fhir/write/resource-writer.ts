@@ -14,6 +14,7 @@ import {
   hasAlternateUnit,
   isByClinician,
   isShared,
+  writeMarkerOf,
   type Resource,
 } from '#client/clinical';
 import { disclose } from '../account/disclosure.ts';
@@ -302,8 +303,10 @@ export class ResourceWriter {
         const hit = write.current && newestVersion(write.current.kept).hit;
         const record = resourceRecord(write.resource, { author: toHex(keys.id), patient: person });
         const earlier = wasMisread && { earlierForms: formsWithoutUnit(write.resource) };
-        const unnamed = write.isUnnamed && { originals: [formWithoutId(write.resource, record.category)] };
-        return [write, { ...record, ...earlier, ...unnamed, isRelayed: true, ...(hit && { amends: hit }) }];
+        const unnamed = write.isUnnamed ? formWithoutId(write.resource, record.category) : undefined;
+        const marker = write.current ? undefined : writeMarkerOf(write.resource, record.resource);
+        const originals = [unnamed, marker].filter((form) => form !== undefined);
+        return [write, { ...record, ...earlier, originals, isRelayed: true, ...(hit && { amends: hit }) }];
       }),
     );
     const scope = this.#records.repository.account.directory?.scopeOf(patient, this.#request);

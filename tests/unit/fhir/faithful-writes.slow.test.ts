@@ -438,6 +438,19 @@ describe('conditions and transactions', () => {
     await router.close();
   });
 
+  it('recognises an erased result by its content, although its visit has changed', async () => {
+    const send = (status: string, number: string) =>
+      ward.transaction(
+        putEntry(visit(maria(), { id: 'stay', status })),
+        postEntry(result(maria(), 'linked', { encounter: to('Encounter/stay'), ...numbered(number) })),
+      );
+    await send('in-progress', 'linked');
+    await eraseAsMaria('Observation?identifier=urn:x|linked');
+    expect((await send('finished', 'linked')).status).toBe(410);
+    expect(entryStatuses(await send('finished', 'next'))).toEqual([200, 201]);
+    expect(await ward.total(`Basic?patient=${maria()}`)).toBe(0);
+  });
+
   it('deletes a Goal through its own status', () => {
     expect(markDeleted({ resourceType: 'Goal' })).toMatchObject({ lifecycleStatus: 'entered-in-error' });
   });
