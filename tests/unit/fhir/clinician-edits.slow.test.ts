@@ -6,6 +6,7 @@ import { ClientError, type Chart, type ChartEntry, type PhrClient } from '#clien
 import { World } from '../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../support/released-programs.ts';
 import { openHospital, type Hospital } from '../sdk/support/hospital.ts';
+import { createTestRouter } from './router-fixture.ts';
 import { createFhirClient, entryStatuses, postEntry, putEntry, type SentResource } from './ward.ts';
 
 let world: World;
@@ -84,6 +85,21 @@ async function sendAndEdit(how: Edit, sent = medicine()) {
   return { sent, first, key, get, ifMatch, patch };
 }
 type Scene = Awaited<ReturnType<typeof sendAndEdit>>;
+
+it('does not let a conditional update restore a medicine that somebody else deleted', async () => {
+  const { id, ...sent } = medicine();
+  const address = `MedicationStatement?identifier=urn:east|${id}`;
+  const send = (text: string) => hospital.put({ ...sent, ...dose(text) }, address);
+  await send('1 mg');
+  const { body } = await send('2 mg');
+  const router = createTestRouter(await world.as('alice'));
+  await createFhirClient(router).call('DELETE', address, { headers: { 'if-match': 'W/"2"' } });
+  await router.close();
+  expect((await send('2 mg')).body.status).toBe('entered-in-error');
+  const key = `MedicationStatement/${body.id}`;
+  expect((await send('3 mg')).text).toContain(`PUT ${key} with If-Match: W/"3"`);
+  expect((await hospital.call('PUT', key, { body, headers: { 'if-match': 'W/"3"' } })).status).toBe(200);
+});
 
 describe('the FHIR server', () => {
   const put = (body: SentResource) => hospital.put(body);

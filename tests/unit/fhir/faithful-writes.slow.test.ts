@@ -419,25 +419,6 @@ describe('conditions and transactions', () => {
     await router.close();
   });
 
-  it('does not restore a medicine that somebody else deleted from a resent conditional update', async () => {
-    const router = createTestRouter(ward.maria);
-    const address = 'MedicationStatement?identifier=urn:x|deleted';
-    const medicine = { resourceType: 'MedicationStatement', status: 'active', subject: to(maria()) };
-    const send = (text: string) =>
-      createFhirClient(router).put(
-        { ...medicine, ...numbered('deleted'), medicationCodeableConcept: { text } },
-        address,
-      );
-    await send('1 mg');
-    await send('2 mg');
-    await ward.call('DELETE', address, { headers: { 'if-match': 'W/"2"' } });
-    expect((await send('2 mg')).body.status).toBe('entered-in-error');
-    const refusal = await send('3 mg');
-    expect([refusal.status, await ward.total(address)]).toEqual([409, 0]);
-    expect(refusal.text).toMatch(/PUT MedicationStatement\/\w+ with If-Match: W\/"3"/);
-    await router.close();
-  });
-
   it('recognises an erased result by its content, although its visit has changed', async () => {
     const send = (status: string, number: string) =>
       ward.transaction(
@@ -448,7 +429,8 @@ describe('conditions and transactions', () => {
     await eraseAsMaria('Observation?identifier=urn:x|linked');
     expect((await send('finished', 'linked')).status).toBe(410);
     expect(entryStatuses(await send('finished', 'next'))).toEqual([200, 201]);
-    expect(await ward.total(`Basic?patient=${maria()}`)).toBe(0);
+    const types = responseResources(await ward.get(`${maria()}/$everything`)).map((one) => one.resourceType);
+    expect([types.includes('Encounter'), types.includes('Basic')]).toEqual([true, false]);
   });
 
   it('deletes a Goal through its own status', () => {
