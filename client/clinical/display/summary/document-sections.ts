@@ -187,11 +187,15 @@ function titleOfCda({ title, parents = [] }: CdaSection): string {
   return from === -1 ? title : [...parents.slice(from).map((one) => one.title), title].join(', ');
 }
 
-const hasKeySection = (parent: JsonObject, depth = 0): boolean =>
-  depth <= SECTION_DEPTH_MAX &&
-  objectsOf(parent['section']).some(
-    (part) => sectionOfPart(part, parent) !== undefined || hasKeySection(part, depth + 1),
-  );
+/** The key information sections of a Composition, including those whose entries leave nothing to quote. */
+export const keySectionsOf = (parent: JsonObject, depth = 0): KeyInformationSectionId[] =>
+  depth > SECTION_DEPTH_MAX
+    ? []
+    : objectsOf(parent['section'])
+        .flatMap((part) => [sectionOfPart(part, parent), ...keySectionsOf(part, depth + 1)])
+        .filter((section) => section !== undefined);
+
+const hasKeySection = (document: JsonObject): boolean => keySectionsOf(document).length > 0;
 
 export const isDocument = (resource: Resource): boolean =>
   ['DocumentReference', 'Composition', 'List'].includes(resource.resourceType) &&

@@ -35,6 +35,7 @@ import {
   documentText,
   hasUnquotedSections,
   isDocument,
+  keySectionsOf,
   underTitle,
   type DocumentSection,
 } from './document-sections.ts';
@@ -254,7 +255,11 @@ function collect(context: RecordContext, left: ReadonlySet<Resource>): Materials
     if (section !== undefined) collectEntry(entry, section, materials);
     else if (parts === undefined) unread.push(entry);
     else collectDocument(entry, parts, materials, context);
-    if (parts?.every((part) => part.section !== 'allergies')) withoutAllergySection.push(entry);
+    if (
+      parts?.every((part) => part.section !== 'allergies') &&
+      !keySectionsOf(resource).includes('allergies')
+    )
+      withoutAllergySection.push(entry);
   }
   const mayNameAllergy = allergyDocumentTest(materials.allergies, context);
   for (const entry of unread) {
