@@ -56,19 +56,28 @@ function withoutImplied(stored: JsonObject, sent: JsonObject): JsonObject {
   );
 }
 
+const isSameNumber = (a: JsonObject, b: JsonObject): boolean =>
+  a['system'] === b['system'] && a['value'] === b['value'];
+
 /**
  * Adds the old numbers of a known number's system, and the surviving number beside an old one. An unknown number gains
  * none, so that it is still seen to conflict with the stored ones.
  */
 function withMergedNumbers(stored: JsonObject, sent: JsonObject): JsonObject {
   const own = objectsOf(sent['identifier']);
-  const { known = [], unsent = [] } = Object.groupBy(objectsOf(stored['identifier']), ({ system, value }) =>
-    own.some((one) => one['system'] === system && one['value'] === value) ? 'known' : 'unsent',
+  const { known = [], unsent = [] } = Object.groupBy(objectsOf(stored['identifier']), (number) =>
+    own.some((one) => isSameNumber(one, number)) ? 'known' : 'unsent',
   );
   const kept = unsent.filter(({ system, use }) =>
     known.some((one) => one['system'] === system && (use === 'old' || one['use'] === 'old')),
   );
-  return kept.length === 0 ? sent : { ...sent, identifier: [...own, ...kept] };
+  // A sender that omits the surviving number has missed the merge, so its number stays old.
+  const retired = known.filter(
+    ({ system, use }) =>
+      use === 'old' && kept.some((one) => one['system'] === system && one['use'] !== 'old'),
+  );
+  const numbers = own.map((one) => retired.find((old) => isSameNumber(one, old)) ?? one);
+  return kept.length === 0 ? sent : { ...sent, identifier: [...numbers, ...kept] };
 }
 
 /** @param keys for each list, the member by which a sent item replaces stored ones */

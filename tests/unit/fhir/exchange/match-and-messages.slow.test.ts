@@ -205,7 +205,12 @@ describe('messages', () => {
     const other = person('Ben', { identifier: [mrn('B4'), national] });
     expect((await send(header('n2', 'A08'), other)).status).toBe(409);
     const late = mergeUpdate({ resourceType: 'Patient', identifier }, { identifier: [mrn('B3'), national] });
-    expect(late['identifier']).toContainEqual(mrn('Ben'));
+    expect(late['identifier']).toEqual(expect.arrayContaining(identifier));
+    const reversed = { identifier: [mrn('B3'), { ...mrn('Ben'), use: 'old' }, national] };
+    expect(mergeUpdate({ resourceType: 'Patient', identifier }, reversed)).toMatchObject(reversed);
+    for (const id of ['n3', 'n4'])
+      expect((await send(header(id, 'A08'), person('Ben', { identifier: [mrn('B3')] }))).status).toBe(200);
+    expect((await ward.get(ward.b)).body).toMatchObject({ identifier: expect.arrayContaining(identifier) });
   });
 
   it('updates a visit whose number has no system only from ADT events', async () => {
