@@ -64,6 +64,8 @@ export async function planOnChart<T>(
     afterHeight: contents.height,
     types: isKnown ? ['DiagnosticReport'] : [],
   };
+  // The index does not know containers.
+  if (messages.some(revisesByContainer)) part = undefined;
   for (;;) {
     const records = new RecordSet(repository, { ...caller, part });
     const chart = await records.chart(patient);
@@ -164,6 +166,11 @@ function widen(
   });
   return isSelfContained ? part : undefined;
 }
+
+const revisesByContainer = ({ orders }: PatientMessage): boolean =>
+  orders
+    .flatMap((order) => (order.container === undefined ? [] : [order, ...order.results]))
+    .some(({ status }) => status === 'corrected' || status === 'cancelled' || status === 'entered-in-error');
 
 /** The identifier values by which the conversion can find a stored report. */
 const orderNumbers = ({ orders }: PatientMessage): string[] =>

@@ -11,7 +11,7 @@ import { responseResources } from '../fhir/router-fixture.ts';
 import { postEntry, result } from '../fhir/ward.ts';
 import { SequenceMeter } from '../sdk/scale/sequence-meter.ts';
 import { administratorsAt, approvePending } from '../sdk/support/region.ts';
-import { adt, hour, message, msh, obx, pid, potassium, segment } from './messages.ts';
+import { adt, hour, message, msh, obr, obx, pid, potassium, segment } from './messages.ts';
 
 const NAMES = ['Ann', 'Ben', 'Cai', 'Dov', 'Eli', 'Fay', 'Gus', 'Hal'] as const;
 type Name = (typeof NAMES)[number];
@@ -136,6 +136,15 @@ it('answers concurrent requests as if each had waited for the one before', async
   expect(answers.map(({ status }) => status)).toEqual([201, 422, 422, 200, 201, 409, 200, 204]);
   expect((await server.get('Observation/taken')).body).toMatchObject({ code: { text: 'Second' } });
   expect(await server.total('Observation?identifier=urn:lab|1')).toBe(0);
+});
+
+it('finds the report that a correction names only by its container', async () => {
+  const tube = (n: string, status: string): string =>
+    message(`SAC|||${n}`, obr({ 3: '', 4: n }), obx({ 3: n, 11: status }));
+  const head = (n: number): string => message(msh({ 7: hour(n), 9: 'OUL^R21', 10: `T${n}` }), pid('Ben'));
+  await deliver(message(head(9), tube('S1', 'F'), tube('S2', 'F')));
+  await deliver(message(head(10), tube('S2', 'C')));
+  expect(responseResources(await server.get('Observation?code=S2'))).toMatchObject([{ status: 'corrected' }]);
 });
 
 it('keeps a patient’s order across an outage, a restart and a change of her number', async () => {
