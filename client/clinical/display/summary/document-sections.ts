@@ -87,7 +87,7 @@ const SECTION_TITLES: readonly (readonly [RegExp, KeyInformationSectionId])[] = 
     /(^|\b(current|regular|usual|your|new|home|discharge|prescribed|stopped) )medicine\b(?! (consult|clinic))|medicine list/i,
     'drugs',
   ],
-  [/^(?!.*(alcohol|tobacco|smoking|recreational|illicit|illegal|street|abuse)).*\bdrugs\b/i, 'drugs'],
+  [/^(?!.*(alcohol|tobacco|smoking|recreational|illicit|illegal|street|abuse|misuse)).*\bdrugs\b/i, 'drugs'],
   [/probl[eè]m|diagn[oó]s(is|es|e|en)\b/i, 'conditions'],
   [DIRECTIVE_NAME, 'directives'],
   [/advanced directive|^(code|resuscitation) status/i, 'directives'],
@@ -314,11 +314,15 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
   const section = sectionOfPart(list);
   if (section === undefined || isMedicationConfirmation(list)) return [];
   const title = headingOf(list);
+  // Quotes reach extracts, and a List's title can name a clinic. They keep it only if their meaning depends on it.
+  const quote = (text: string, kind: 'text' | 'note' = 'text'): DocumentSection[] => {
+    const isNeeded =
+      hasStatus(title ?? '') || PLACEHOLDER.test(text) || writtenAbsence(text, section) !== undefined;
+    return quoted(section, text, { kind, title: isNeeded ? title : undefined });
+  };
   const noted = objectsOf(list['note']).flatMap(({ text }) => textOf(text) ?? []);
   const notes =
-    list['emptyReason'] === undefined || isNilKnown(list)
-      ? quoted(section, noted.join(ROW_BREAK), { title, kind: 'note' })
-      : [];
+    list['emptyReason'] === undefined || isNilKnown(list) ? quote(noted.join(ROW_BREAK), 'note') : [];
   if (objectsOf(list['entry']).length === 0) {
     // A generated text only repeats the empty reason.
     const isRepeat = list['emptyReason'] !== undefined && at(list, 'text', 'status') === 'generated';
@@ -340,10 +344,8 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
       list,
       context,
     ),
-    ...quoted(section, missing.filter((name) => name !== undefined).join(ROW_BREAK), { title }),
-    ...(at(list, 'text', 'status') === 'additional'
-      ? quoted(section, rowsText(narrativeRows(divOf(list))), { title })
-      : []),
+    ...quote(missing.filter((name) => name !== undefined).join(ROW_BREAK)),
+    ...(at(list, 'text', 'status') === 'additional' ? quote(rowsText(narrativeRows(divOf(list)))) : []),
     ...notes,
     ...(missing.includes(undefined) ? [{ kind: 'unreadable' as const, section }] : []),
   ];

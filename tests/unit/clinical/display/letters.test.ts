@@ -421,6 +421,7 @@ it.each([
   ['Addiction medicine consultation', 0],
   ['Alcohol and drugs', 0],
   ['Recreational drugs', 0],
+  ['History of misuse of drugs', 0],
   ['Medicare', 0],
   ['Historia médica', 0],
   ['Current medicine list', 1],
@@ -432,6 +433,14 @@ it.each([
 ])('extracts only medication lists for a share of medicines: %s', (title, count) => {
   const extracts = planExtracts(contextOf(letter('Heroin', title)), () => false);
   expect(extracts.flatMap(({ parts }) => parts)).toHaveLength(count);
+});
+
+it.each([
+  ['HIV clinic medications', ''],
+  ['Stopped medications', 'Stopped medications'],
+])("extracts a List's title only if its named items need it: %s", (title, kept) => {
+  const list = { resourceType: 'List', status: 'current', title, entry: [{ item: { display: 'Iron' } }] };
+  expect(planExtracts(contextOf(list), () => false)[0]?.parts).toEqual([{ title: kept, text: 'Iron' }]);
 });
 
 it('extracts her own medicines beside a newer letter that may be about another patient', () => {
