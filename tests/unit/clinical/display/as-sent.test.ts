@@ -255,6 +255,12 @@ describe('a view', () => {
       result(loincs('29463-7|Body weight', '8339-4|Birth weight'), [3, 'kg'], VITAL),
     ],
     [
+      "a sign's name beside the code of its panel",
+      resourceListLines,
+      /^Heart rate/,
+      result(loincs('8867-4|Heart rate', '8716-3|Vital signs'), [60, '/min'], VITAL),
+    ],
+    [
       'the position of a pressure',
       resourceListLines,
       /mmHg \(standing\)/,
