@@ -138,7 +138,7 @@ export function ratioText(ratio: JsonObject): Phrase {
   const one = isObject(denominator) && decimalOf(denominator['value']) === 1;
   const period = timeUnitOf(denominator);
   if (one && /^(min|h|d|wk|mo|a)$/.test(period)) return [above, ' ', keyedPhrase(`per.${period}` as 'per.d')];
-  return [above, '/', one && unit !== '' ? unit : below];
+  return [above, '/', one && unit !== '' ? unit.replace(/^(?:per |\/)/i, '') : below];
 }
 
 /** Formats a period, and says so if one end is open. */
