@@ -221,7 +221,9 @@ export function documentSections(document: Resource, context: RecordContext): Do
     const isEmpty = isCodedEmpty || (!rows.includes(ROW_BREAK) && deniesAllergies(rows.split(' | ')));
     // The text may list a substance with another strength or salt, so only its first word is compared.
     const unnamed = substances.filter(
-      (name) => !comparable(text).includes(/\p{L}{3,}/u.exec(comparable(name))?.[0] ?? comparable(name)),
+      (name) =>
+        /[\p{L}\d]/u.test(name) &&
+        !comparable(text).includes(/\p{L}{3,}/u.exec(comparable(name))?.[0] ?? comparable(name)),
     );
     const isSubstanceList = section === 'allergies' || section === 'drugs';
     return [

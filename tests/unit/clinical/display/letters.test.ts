@@ -229,6 +229,10 @@ describe('the coded entries of a CDA section', () => {
     expect(redOf(text + entry(denied) + subsection) !== '').toBe(isRed);
   });
 
+  it('add no name that is only punctuation', () => {
+    expect(redOf(`<text>Egg</text>${entry(allergy('????', false))}`)).not.toContain('?');
+  });
+
   it('stay negated beside an observation that names no substance', () => {
     expect(redOf(`<text>Inga</text>${entry(`${denied}<observation/>`)}`)).toBe('');
   });
