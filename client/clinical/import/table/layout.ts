@@ -109,7 +109,7 @@ export function inferTableLayout(
   const groups = timeGroups(
     columns,
     measured,
-    hasOwnDate ? own : usable,
+    hasOwnDate && (spare || own.some(({ hasClock }) => hasClock)) ? own : usable,
     rows,
     format === undefined && hints.source !== 'json',
   ).map((group): TimeGroup =>

@@ -168,6 +168,7 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     }),
     ['60', '70', '60', '70'],
   ],
+  ['the only time of day', `Date,Time (self-reported),Pulse|${DAY},08:00,60`, [`60 ${DAY}T08:00:00Z`]],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
