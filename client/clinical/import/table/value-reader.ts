@@ -364,7 +364,7 @@ export class ValueReader {
     return this.#result(cell, laboratoryResult(cells, mark, codedName), context.notes, earlier, asText);
   }
 
-  /** Whether a row with a column for each date has a later result under the same status column. */
+  /** Whether a row with a column for each date has a later number under the same status column. */
   #hasLaterResult({ row, column }: ValueCell): boolean {
     const { values, order } = this.#layout;
     const timeOf = ({ date }: ValueColumn): number => {
@@ -373,7 +373,8 @@ export class ValueReader {
     };
     return values.some(
       (other) =>
-        isResultCell(row.peek(other)) &&
+        // A word such as "pending" must not take the flag from a result.
+        /^[<>≤≥=\s-]*[.,]?\d/.test(row.peek(other)) &&
         this.#companion(other, 'status') === this.#companion(column, 'status') &&
         timeOf(other) > timeOf(column),
     );

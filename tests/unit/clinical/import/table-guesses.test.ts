@@ -269,6 +269,11 @@ it.each<[string, string, string[]]>([
     `Collected: ${DAY}|Test,Result,Flag|Cl,140,|Test,Previous,Current|Hb,13,6|Test,Result|K,4`,
     ['Cl 140', 'K 4'],
   ],
+  [
+    'a flag beside a pending result',
+    `Test,${DAY},${NEXT},Status|K,7,pending,HH`,
+    ['K 7 HH', `K pending ${NEXT} HH`],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
