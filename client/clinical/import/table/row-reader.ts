@@ -300,7 +300,7 @@ export class RowReader {
       const isOther =
         ((isTest || METER_CHECK.test(text)) && this.#layout.values.every(({ role }) => role === GLUCOSE)) ||
         NOT_MEASURED.test(text) ||
-        /^(?:(?:dai|week|month)ly )?(?:average|avg|mean|median)$/i.test(text) ||
+        /^(?:dai|week|month)ly (?:average|avg|mean|median)$/i.test(text) ||
         normalizeHeading(text).split(' ').some(isPlannedWord);
       this.#lastKind = { text, isOther };
     }

@@ -469,7 +469,7 @@ describe('misleading tables', () => {
     ['the weight of a specimen', `Date,Test,Result,Unit,Specimen\n${D},Weight,1200,g,Stool\n${D},Temperature,33,C,Urine\n${D},Body weight,80,kg,Urine`, ['Body weight 80', 'measure-unknown', 'measure-unknown']],
     ['irregular stones and pounds', `Date;Weight (st);Weight (lb)\n${D};12;4,5\n${D};away;\n${D};12;6\n${D};12;172`, ['Body weight 78.244683825', 'bad-value', 'Body weight 78.92507238', 'bad-value']],
     ['withdrawn rows', `Date,Pulse,isDeleted,Status\n${D},60,true,\n${D},61,false,\n${D},62,,In Error\n${D},63,,Rejected`, ['not-a-reading', 'Heart rate 61', 'not-a-reading', 'not-a-reading']],
-    ['a row of averages', `Date,Type,Pulse\n${D},Average,60`, ['not-a-reading']],
+    ['a row of averages', `Date,Type,Pulse\n${D},Weekly average,60\n${D},Average,61`, ['not-a-reading', 'Heart rate 61']],
     ['a missing date', `Date,Time,Pulse\n${D},20:00,60\n,07:00,61\n,21:00,62`, ['Heart rate 60 2024-03-13T20:00:00Z', 'bad-time', 'bad-time']],
     ['a numbered reading without a year', `Date,Pulse\nMar 13 (2),60\n${D},61`, ['bad-time', 'Heart rate 61']],
     ['breaths in a row', `Date,Parameter,Value\n${D},RR,18\n${D},RR,120/80`, ['Respiratory rate 18', 'Blood pressure 120/80']],
