@@ -461,13 +461,14 @@ function labelsIn(row: SourceRow): { readonly label: string; readonly text: stri
 
 /**
  * The people in a title line, which begins with a label. A laboratory's "Profile" is a panel. A label without a colon
- * is kept apart, since "Patient,14" may be a clotting time.
+ * is kept apart, and so is one before a number, since "Patient,14" may be a clotting time.
  */
 function peopleInTitle(row: SourceRow): ReturnType<typeof labelsIn> {
   const [first = '', second = '', third] = row.fields?.filter(Boolean) ?? [];
   const isPair =
     third === undefined && /^\D+$/.test(first) && columnRoleFor(normalizeHeading(second)) === undefined;
-  const pair = isPair ? [{ label: `${normalizeHeading(first)},`, text: plainText(second) }] : [];
+  const mark = /^\s*\d/.test(second) ? ';' : ',';
+  const pair = isPair ? [{ label: normalizeHeading(first) + mark, text: plainText(second) }] : [];
   return (/^[^:\d]+:/.test(first) ? labelsIn(row) : pair).filter(
     ({ label, text }) =>
       text !== '' && !label.startsWith('profile') && namesPeople(parseHeaderRow([label], {})),

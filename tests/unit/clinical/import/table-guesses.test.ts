@@ -274,6 +274,7 @@ it.each<[string, string, string[]]>([
     `Test,${DAY},${NEXT},Status|K,7,pending,HH`,
     ['K 7 HH', `K pending ${NEXT} HH`],
   ],
+  ['a clotting time below a name', `Patient,Ida|${REPORT}Patient,14|K,7`, ['Cl 140', 'Patient 14', 'K 7']],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],
