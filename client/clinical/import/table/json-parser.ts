@@ -32,16 +32,21 @@ function* cellsOf(
     else if (typeof value === 'number') yield [path, String(value).replace(/\.\d{3}$/, '$&0')];
     else if (typeof value === 'boolean') yield [path, String(value)];
     else if (
-      isTextList(value) &&
+      isFlagList(value) &&
       parseHeading(path.filter((one) => !saysNothing(one)).join('.')).role === 'flag'
     )
-      yield [path, `${LIST_CELL} ${value.join('\0')}`];
+      yield [path, `${LIST_CELL} ${value.flatMap(flagTexts).join('\0')}`];
     else yield [path, value === null || (Array.isArray(value) && value.length === 0) ? '' : LIST_CELL];
   }
 }
 
-const isTextList = (value: unknown): value is string[] =>
-  Array.isArray(value) && value.length > 0 && value.every((one) => typeof one === 'string');
+const flagTexts = (flag: unknown): unknown[] =>
+  (isObject(flag) ? [flag['code'], flag['text'], flag['display']] : [flag]).filter(
+    (one) => typeof one === 'string',
+  );
+
+const isFlagList = (value: unknown): value is unknown[] =>
+  Array.isArray(value) && value.length > 0 && value.every((one) => flagTexts(one).length > 0);
 
 const saysNothing = (name: string): boolean =>
   normalizeHeading(name)

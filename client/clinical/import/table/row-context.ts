@@ -84,7 +84,10 @@ export const CONTEXT_RULES: ContextRules = {
   isFlag: (status) => interpretation(status)[0]?.coding !== undefined,
   flagIn: (cell) => cell.replace(`${LIST_CELL} `, ''),
   isComparator: (cell) => /^(?:[<>]=?|[≤≥])$/.test(cell),
-  isCriticalFlag: (flag) => /^(?:HH|LL|AA)$|^(?:crit|panic)/i.test(flag),
+  isCriticalFlag: (cell) =>
+    CONTEXT_RULES.flagIn(cell)
+      .split('\0')
+      .some((flag) => /^(?:HH|LL|AA)$|^(?:crit|panic)/i.test(flag)),
 };
 
 /**

@@ -494,7 +494,7 @@ it('does not count a stored message as left out', () => {
 });
 
 it('reports the lists in a JSON result', async () => {
-  const rows = [{ date: '2024-03-13', analyte: 'Culture', result: ['E. coli'], flags: [{ code: 'A' }] }];
+  const rows = [{ date: '2024-03-13', analyte: 'Culture', result: ['E. coli'], flags: [{ level: 2 }] }];
   const { items } = await openRecords([utf8(JSON.stringify(rows))], { subject, name: 'a.json' });
   expect(await all(items)).toMatchObject([{ code: 'bad-value' }, { about: { column: 'flags' } }]);
 });

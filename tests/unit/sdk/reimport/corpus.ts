@@ -97,7 +97,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   {
     name: 'a result with a list of flags',
     file: 'results.json',
-    content: `[{"date":"${TIME}","analyte":"Troponin","result":900,"unit":"ng/L","flags":["HH","A"]}]`,
+    content: `[{"date":"${TIME}","parameter":"Glucose","result":300,"unit":"mg/dL","flags":[{"code":"HH"},"A"]}]`,
     show: ({ interpretation }) => interpretation?.[0].text,
     shown: ['HH'],
   },
