@@ -65,12 +65,19 @@ const has = (columns: readonly ImportColumn[], ...roles: readonly ColumnRole[]):
 /** Symbols for a change, a share of the highest pulse, or the time spent below a saturation. Normalising drops them. */
 const DERIVED = /(?:\+ ?\/? ?-|±)(?! ?\d)|∆|%(?= ?HR\b)|(?<=O[2₂] ?\(?)[<≤]=? ?\d+/i;
 
-/** Interprets the columns of a heading row from their text, their neighbours and the user's answers. */
-export function parseHeaderRow(row: readonly string[], hints: TableHints): ImportColumn[] {
+/**
+ * Interprets the columns of a heading row from their text, their neighbours and the user's answers.
+ * @param areDatesUnits whether "13/03/2026" is a unit, as it was in releases up to 0.6.0
+ */
+export function parseHeaderRow(
+  row: readonly string[],
+  hints: TableHints,
+  areDatesUnits = false,
+): ImportColumn[] {
   const headings = row.map((text, index): ImportColumn => ({ ...parseHeading(text), index }));
   const context = tableContext(headings, hints);
   const columns = withLaboratoryColumns(
-    withDateColumns(withPeople(withNamedValues(headings, hints))),
+    withDateColumns(withPeople(withNamedValues(headings, hints)), areDatesUnits),
     context,
   );
   const qualified = deviceFormatOf(headings, hints)?.qualified;
@@ -158,12 +165,18 @@ function withUnitsInNames(columns: readonly ImportColumn[]): ImportColumn[] {
 }
 
 /** Detects a cumulative report, which has a row for each test and a column for each date. */
-function withDateColumns(columns: readonly ImportColumn[]): readonly ImportColumn[] {
+function withDateColumns(columns: readonly ImportColumn[], areDatesUnits: boolean): readonly ImportColumn[] {
   const isUnnamed = columns[0]?.text === '' || columns[0]?.words === 'name';
   const isNamed = has(columns, 'test', 'kind');
-  if (has(columns, 'time', 'value') || !(isNamed || (isUnnamed && has(columns, 'unit', 'range'))))
-    return columns;
-  const dated = columns.map((column): ImportColumn => {
+  if (has(columns, 'time') || !(isNamed || (isUnnamed && has(columns, 'unit', 'range')))) return columns;
+  // A date with slashes has the form of a unit.
+  const plain = columns.map((column): ImportColumn =>
+    !areDatesUnits && column.role === 'value' && parseTimeCell(column.text)?.date
+      ? { ...column, role: undefined, writtenUnit: undefined }
+      : column,
+  );
+  if (has(plain, 'value')) return columns;
+  const dated = plain.map((column): ImportColumn => {
     const date = column.role === undefined ? parseTimeCell(column.text) : undefined;
     return date?.date === undefined ? column : { ...column, role: 'value', date };
   });

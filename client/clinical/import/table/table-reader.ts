@@ -161,6 +161,7 @@ export class TableReader {
     const own = parseHeaderRow((row.fields ?? []).slice(0, COLUMNS_MAX), this.#options);
     const isAfterGap = previous === undefined || filledCells(previous).length < 2;
     if (section?.hasRowsOfWords === true && isUndatedResult(own, isAfterGap)) return yield* this.#add(row);
+    if (yield* this.#headDatedColumns(row, own, previous, title)) return;
     const header = this.#headerAt(row, own, previous);
     if (header) {
       if (hasTime(header.columns)) this.#laterDay = undefined;
@@ -190,7 +191,7 @@ export class TableReader {
     )
       return yield* this.#continueReport(section, { ...section.header, line: row.line, columns: own }, title);
     if (section?.isRepeatedHeading(own) === true) return;
-    if (section && isDatedPanelHeading(own, section.header.columns)) {
+    if (section && isDatedPanelHeading(own, (this.#subheading ?? section.header).columns)) {
       const columns = parseHeaderRow(['Test', ...own.slice(1).map((column) => column.text)], this.#options);
       return yield* this.#continueReport(
         section,
@@ -228,6 +229,34 @@ export class TableReader {
       yield* this.#add(undefined);
       this.#caption = row;
     } else yield* this.#add(row);
+  }
+
+  /**
+   * Releases up to 0.6.0 took dates with slashes for units, and dated the results by their title. Their heading
+   * stays, to recognise what they stored.
+   * @returns whether the row became a subheading under it
+   */
+  *#headDatedColumns(
+    row: SourceRow,
+    columns: readonly ImportColumn[],
+    above: SourceRow | undefined,
+    title: string,
+  ): Generator<ParsedItem, boolean> {
+    if (!columns.some(({ date }) => date)) return false;
+    const earlier = parseHeaderRow(
+      columns.map(({ text }) => text),
+      this.#options,
+      true,
+    );
+    if (hasTime(earlier)) return false;
+    const report = this.#headerAt(row, earlier, above);
+    const caption = this.#specimen || title;
+    if (report) yield* this.#open({ ...report, caption: captionIn(above) }, title);
+    if (this.#section === undefined || hasTime(this.#section.header.columns)) return false;
+    yield* this.#add(undefined);
+    this.#laterDay = undefined;
+    this.#subheading = { line: row.line, columns, caption: this.#takeSpecimen(caption) };
+    return true;
   }
 
   /** Notes the person in a line such as "Patient: Maria". Further reports repeat the labels of the first. */

@@ -275,6 +275,16 @@ it.each<[string, string, string[]]>([
     ['K 7 HH', `K pending ${NEXT} HH`],
   ],
   ['a clotting time below a name', `Patient,Ida|${REPORT}Patient,14|K,7`, ['Cl 140', 'Patient 14', 'K 7']],
+  ...['', 'Report date: 2024-05-15|'].map((title): [string, string, string[]] => [
+    `dates with slashes after "${title}"`,
+    `${title}Test,Unit,13/03/2024,14/04/2024|K,mmol/L,4,7`,
+    ['K 4 mmol/L', `K 7 ${NEXT} mmol/L`],
+  ]),
+  [
+    'dated columns past a repeated title',
+    'Date: 2024-05-15|Test,13/03/2024|K,4|Date: 2024-05-15|Cl,99',
+    ['K 4', 'Cl 99'],
+  ],
 ])('describes %s', async (_, content, expected) => {
   const results = (await Array.fromAsync(parse(content))).flatMap((item) =>
     item.kind === 'record' ? [item.resource] : [],

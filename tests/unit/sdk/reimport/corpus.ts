@@ -97,7 +97,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   {
     name: 'a result with a list of flags',
     file: 'results.json',
-    content: `[{"date":"${TIME}","parameter":"Glucose","result":300,"unit":"mg/dL","flags":[{"code":"HH"},"A"]}]`,
+    content: `[{"date":"${TIME}","parameter":"Glucose","result":300,"unit":"mg/dL","range":"70-99","flags":[{"code":"HH"},"A"]}]`,
     show: ({ interpretation }) => interpretation?.[0].text,
     shown: ['HH'],
   },
@@ -126,6 +126,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     name: 'a report with its date in the cell beside the label',
     file: 'results.csv',
     content: 'Report date: 2024-04-14\nCollected:,2024-03-13\nTest,Result,Unit\nSodium,140,mmol/L\n',
+    show: ({ effectiveDateTime }) => effectiveDateTime,
+    shown: ['2024-03-13'],
+  },
+  {
+    name: 'a report with slashes in the date of a column',
+    file: 'results.csv',
+    content: 'Report date: 2024-04-14\nTest,Unit,13/03/2024\nSodium,mmol/L,140\n',
     show: ({ effectiveDateTime }) => effectiveDateTime,
     shown: ['2024-03-13'],
   },
