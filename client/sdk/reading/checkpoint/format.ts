@@ -97,10 +97,7 @@ const LISTS: Readonly<Record<Scope, readonly CheckpointList[]>> = {
 
 export const NO_HISTORY: CheckpointHistory = { counts: [], names: new Set(), pivots: new Set() };
 
-/**
- * Increase this when a release displays something that earlier releases treated as history. The new release
- * then ignores their checkpoints.
- */
+/** Releases that differ in this number ignore and replace each other's checkpoints. Prefer `HISTORY_REVISION`. */
 const REVISION = 2;
 let ownRules: Uint8Array | undefined;
 const rules = (): Uint8Array =>
@@ -111,6 +108,20 @@ export function fingerprintOf(name: string): number {
   const digest = sha256(utf8(name));
   return new DataView(digest.buffer, digest.byteOffset).getUint32(0);
 }
+
+/** Increase this when a release displays something that earlier releases treated as history. */
+const HISTORY_REVISION = 1;
+
+/**
+ * The pivot which says that this release's rules chose the history. Earlier releases copy it, but it lapses when they
+ * add to the history. A release that increases the number should write the earlier marks too.
+ */
+export const historyMarkOf = ({ names }: CheckpointHistory): number =>
+  fingerprintOf(`history ${HISTORY_REVISION}/${names.size}`);
+
+/** Whether a checkpoint's history may hold an entry that this release shows. */
+export const hasEarlierHistory = ({ history }: CheckpointContents): boolean =>
+  history.names.size > 0 && !history.pivots.has(historyMarkOf(history));
 
 export function encryptCheckpoint(
   backend: Backend,

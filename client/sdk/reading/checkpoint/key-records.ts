@@ -68,6 +68,8 @@ export interface KeyRecords extends Reading {
   readonly isCheckpointDue: boolean;
 }
 
+const loadLongCharts = () => import('./long-charts.ts').catch(throwUnreachable);
+
 export const readKeyPart = async (
   chart: ChartRecords,
   init: Parameters<typeof findKeyRecords>[1] & KeyPacing,
@@ -82,7 +84,7 @@ export async function readThroughCheckpoint(
 ): Promise<KeyRecords | undefined> {
   const state = await chart.checkpointState(options);
   if (state?.checkpoint === undefined) return undefined;
-  const { findSince, openSince } = await import('./long-charts.ts').catch(throwUnreachable);
+  const { findSince, openSince } = await loadLongCharts();
   const found = await findSince(chart, state.checkpoint, 'key', options);
   const short = found && (await openSince(chart, { ...found, part: 'key', state }, options));
   return short === 'more' ? undefined : short;
@@ -97,7 +99,7 @@ export async function findKeyRecords(
   const state = await chart.checkpointState(options);
   const checkpoint = isWhole ? undefined : state?.checkpoint;
   if (checkpoint !== undefined) {
-    const { findSince } = await import('./long-charts.ts').catch(throwUnreachable);
+    const { findSince } = await loadLongCharts();
     const found = await findSince(chart, checkpoint, part, options);
     if (found !== undefined) return { ...found, part, state };
   }
@@ -116,7 +118,7 @@ export async function openKeyRecords(
 ): Promise<KeyRecords> {
   const { part, since } = search;
   if (since === undefined) return await openWhole(chart, search, pacing, options);
-  const { openSince } = await import('./long-charts.ts').catch(throwUnreachable);
+  const { openSince } = await loadLongCharts();
   const short = await openSince(chart, search, options);
   if (short === 'more') return await readKeyPart(chart, { part: 'key' }, options);
   return (
@@ -174,8 +176,10 @@ async function openWhole(
     recordGaps('unavailable', [...entries.unavailable, ...originals.unavailable]),
     await chart.replacedOutOfReach(hits, options),
   );
-  // If nothing was written since the checkpoint, rewriting it would change nothing.
-  const isOutdated = state?.checkpoint?.byPeople !== state?.byPeople;
+  // If nothing was written since the checkpoint, rewriting it by the same rules would change nothing.
+  const isOutdated =
+    state?.checkpoint?.byPeople !== state?.byPeople ||
+    (state?.checkpoint !== undefined && (await loadLongCharts()).hasEarlierHistory(state.checkpoint));
   return {
     ...quotes,
     records: [

@@ -24,7 +24,7 @@ import { isOwner } from '../../records/patient/owner-resource.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Checkpoint } from './checkpoints.ts';
-import { fingerprintOf } from './format.ts';
+import { fingerprintOf, hasEarlierHistory } from './format.ts';
 import type { KeyRecords, KeySearch } from './key-records.ts';
 import { findSources, idOf, resourcesOf, type KeyPart } from './key-sources.ts';
 import { NEW_RECORDS_MAX } from './thresholds.ts';
@@ -36,6 +36,8 @@ export async function findSince(
   options: CallOptions,
 ): Promise<(FoundRecords & Pick<KeySearch, 'since'>) | undefined> {
   if (checkpoint.lists[part] === undefined) return undefined;
+  // The banner's allergies are history in no release.
+  if (part === 'key' && hasEarlierHistory(checkpoint)) return undefined;
   const [{ found, written }] = await Promise.all([
     findSources(chart, part, { sinceMs: checkpoint.timeMs + 1 }, options),
     chart.prefetchListed(checkpoint.lists[part], options),

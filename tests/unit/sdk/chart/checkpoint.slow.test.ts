@@ -8,6 +8,7 @@ import { listPatients } from '../../../../dashboard/app/worker/doctor/patients.t
 import { getWardList } from '../../../../dashboard/app/worker/team/ward-list.ts';
 import { listUpcomingAppointments } from '../../../../dashboard/app/worker/entry/appointments.ts';
 import { findRecentMeasurements } from '../../../../client/sdk/reading/checkpoint/lists.ts';
+import { releasedClientOf } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { committedTransactions } from '../support/generations.ts';
@@ -206,6 +207,23 @@ it('the checkpoint and the summary are updated incrementally as notes are saved'
     text: expect.stringContaining('14 documents'),
     complete: true,
   });
+});
+
+it('shows what release 0.6.0 took for history, through a checkpoint that both releases then keep', async () => {
+  const released = () => releasedClientOf('0.6.0', network, gp.keys);
+  const writer = await released();
+  await writePlainly(writer, [
+    { resourceType: 'ServiceRequest', status: 'active', intent: 'order', subject, code: { text: 'DNI' } },
+    ...['Epilepsy', 'Gout'].map((name) => condition(name, 'active', { abatementString: 'ongoing' })),
+  ]);
+  expect(await writer.chart({ patient }).updateCheckpoint({ isForced: true })).toBe(true);
+  const text = expect.stringMatching(/Epilepsy.*Gout.*DNI/s);
+  expect(await readOnNewDevice()).toMatchObject({ text, isShort: false });
+  const [entry, earlier] = [onLedger(), (await released()).chart({ patient })];
+  await earlier.keyInformation({ isWhole: true });
+  expect((await earlier.keyInformation()).checkpoint?.author).toEqual(consultant.keys.id);
+  expect(await readOnNewDevice()).toMatchObject({ text, isShort: true });
+  expect(onLedger()).toEqual(entry);
 });
 
 it('does not let a node hide a record that was written after the checkpoint', async () => {
