@@ -32,8 +32,9 @@ export function parseWrittenValue(text: string, isUnit: (unit: string) => boolea
   return { value, comparator, unit: to === 0 ? undefined : words.slice(from, to).join(' '), remarks };
 }
 
+/** An initial keeps its full stop, because "A.M." and "L. arm" hold no flag. */
 const withoutPunctuation = (word: string): string[] =>
-  word.split(/[()[\],;!↑↓]|[*.](?!\d)/).filter((piece) => piece !== '');
+  word.split(/[()[\],;!↑↓]|(?:\*|(?<!(?:^|[.([])[A-Z])\.)(?!\d)/).filter((piece) => piece !== '');
 
 /** The longest run of words that is a unit. */
 function findUnit(words: readonly string[], isUnit: (unit: string) => boolean): [number, number] | undefined {

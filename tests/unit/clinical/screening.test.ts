@@ -625,6 +625,10 @@ it.each(['7.5 mmol/L, hemolyzed', '7.5 (mmol/L)', '7.5 mmol/L(H)', '7.5 mmol/L!'
   },
 );
 
+it.each(['A.M.', '(L. arm)'])('reads no flag in "%s"', (remark) => {
+  expect(flagsOf(result('2823-3', `4.0 mmol/L ${remark}`))).toEqual([]);
+});
+
 it('reads a range from zero as an upper limit', () => {
   const outcomes = ['0-140', '0-15'].map((text) => outcome(result('2345-7', [10, 'mg/dL'], range(text))));
   expect(outcomes.map((one) => one === 'urgent')).toEqual([true, false]);
