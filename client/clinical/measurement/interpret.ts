@@ -147,7 +147,9 @@ function pressuresIn(
   local: LocalMeaning | undefined,
 ): Measurement[] | undefined {
   const [, upper, lower, rest = ''] =
-    /^(\d{2,3}) ?\/ ?(\d{1,3})(?: ?\(\d{2,3}\))?(\D{0,80})$/.exec(valueTextOf(part)?.trim() ?? '') ?? [];
+    /^(\d{2,3}) ?\/ ?(?:(\d{1,3})|p\b|palp)(?: ?\(\d{2,3}\))?(\D{0,80})$/i.exec(
+      valueTextOf(part)?.trim() ?? '',
+    ) ?? [];
   if (upper === undefined || TARGET.test(rest.replaceAll(STATED_TARGET, ''))) return undefined;
   const { test, isUnmapped } = identifyTest(part, resource, context);
   if (test === undefined || !isBloodPressurePanel(test.code)) return undefined;
@@ -160,7 +162,8 @@ function pressuresIn(
     const value = Number(i === 0 ? upper : lower);
     return (value > high && flags.includes('high')) || (value < low && flags.includes('low'));
   });
-  const halves = [SYSTOLIC, DIASTOLIC].map(({ code, display }, i) => ({
+  // A palpated pressure, as in `70/palp`, has no diastolic value.
+  const halves = (lower === undefined ? [SYSTOLIC] : [SYSTOLIC, DIASTOLIC]).map(({ code, display }, i) => ({
     code: { coding: [{ system: LOINC, code, display }] },
     valueQuantity: { value: Number(i === 0 ? upper : lower), unit },
     interpretation: explainsFlag[i] || !explainsFlag.includes(true) ? interpretation : undefined,

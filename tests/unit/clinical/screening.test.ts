@@ -629,6 +629,11 @@ it.each(['A.M.', '(L. arm)'])('reads no flag in "%s"', (remark) => {
   expect(flagsOf(result('2823-3', `4.0 mmol/L ${remark}`))).toEqual([]);
 });
 
+it('screens a palpated pressure', () => {
+  const outcomes = ['60/palp', '60/P', '120/palp'].map((text) => outcome(result('85354-9', text, VITAL)));
+  expect(outcomes).toEqual(['urgent', 'urgent', 'fine']);
+});
+
 it('reads a range from zero as an upper limit', () => {
   const outcomes = ['0-140', '0-15'].map((text) => outcome(result('2345-7', [10, 'mg/dL'], range(text))));
   expect(outcomes.map((one) => one === 'urgent')).toEqual([true, false]);
