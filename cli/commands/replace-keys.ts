@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CryptoError, equalBytes, rootFromRecoveryCode, toHex, unwrapRoot, wrapRoot } from '#crypto';
 import {
@@ -56,7 +56,9 @@ Gives your account a new root key and recovery code. The old code, passphrases, 
 working. Your records and those of your patients stay readable. Shares that you received must be given again, and a
 recovery deposit is withdrawn. A patient then sees who has access to the record.
 
-If the command is interrupted, run it again with the same options to resume it.`,
+If the command is interrupted, run it again with the same options to resume it.
+
+A file beside --code-out, ending in .account, names the code's owner. Delete it with the code.`,
   options: {
     '--code-out <file>': required(
       'where to write the new recovery code before anything changes; print it, then delete the file',
@@ -110,7 +112,6 @@ If the command is interrupted, run it again with the same options to resume it.`
         io.err('The keys may have changed already. Keep --code-out and run the same command again.\n');
         throw error;
       });
-    rmSync(ownerFileOf(codeFile), { force: true });
     const self = await replaced.client.people.myself({ signal: io.signal });
     const review =
       self?.role === 'patient' ? await reviewAccess(replaced.client, { signal: io.signal }) : null;
@@ -120,13 +121,17 @@ If the command is interrupted, run it again with the same options to resume it.`
   },
 };
 
-/** Names the account for which a code was made, until the replacement is done. */
-const ownerFileOf = (codeFile: string): string => `${codeFile}.pending-account`;
+/** Names the account for which a code was made. It outlasts the replacement, because other nodes do not know the code. */
+const ownerFileOf = (codeFile: string): string => `${codeFile}.account`;
 
-/** A code that the node does not know for this account may be somebody else's, who could then open it. */
-function requireOwnCode(codeFile: string, person: Uint8Array): void {
+/** A code that the node does not know may be somebody else's. Scripts and earlier releases name no account. */
+function checkOwner({ io }: CommandContext, codeFile: string, person: Uint8Array): void {
   const file = ownerFileOf(codeFile);
-  if (!existsSync(file) || readFirstLine(file) !== toHex(person))
+  if (!existsSync(file))
+    io.err(
+      'Warning: the code that is already in --code-out will open this account. If somebody else has it, replace your keys again with another file.\n',
+    );
+  else if (readFirstLine(file) !== toHex(person))
     throw new UsageError(
       'the code in --code-out may belong to another account, and your keys are unchanged: choose another file',
     );
@@ -160,7 +165,7 @@ async function reconnect(
     if (client.account.isRecoveryCode(code)) throw new UsageError(USED_CODE);
     await client.signIn({ signal: io.signal });
     if (!equalBytes(client.keys.id, next.keys.id)) {
-      if (former === undefined) requireOwnCode(codeFile, client.keys.id);
+      if (former === undefined) checkOwner(args, codeFile, client.keys.id);
       else requireFormer(client.keys.root);
     }
     return client;

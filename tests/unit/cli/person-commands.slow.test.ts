@@ -82,6 +82,9 @@ it('phr replace-keys resumes a refused run only for the account that began it', 
   for (const attempt of ['first', 'second'])
     expect((await run(`${words} genesis`, 'maria')).err, attempt).toContain('--out names a file');
   expect((await run(`${words} keystore`, 'bob')).err).toContain('choose another file');
+  // A script or an earlier release leaves only the code.
+  rmSync(join(cwd, 'unused.account'));
+  expect((await run(`${words} genesis`)).err).toMatch(/Warning: the code.*--out names a file/s);
 });
 
 it('phr replace-keys writes no keystore for the left-over code of another account', async () => {
