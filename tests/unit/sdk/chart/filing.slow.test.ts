@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { clinicalMonthOf, filingMonthOf } from '#client/clinical';
-import { resourceRecord } from '#client/sdk';
+import { noteRecords, resourceRecord } from '#client/sdk';
 import { openClinic } from '../support/clinic.ts';
 import { NETWORK_START_MS } from '../support/fake-network.ts';
 import { DAY_MS, wait } from '../support/region.ts';
@@ -263,4 +263,10 @@ it('finds entries and documents that are dated outside the years that searches c
     await chart.addDocument(new File(['Dear colleague'], 'letter.txt'), { date: '1448-01-02', isFile });
   expect((await chart.search({ text: 'potassium' })).entries).toHaveLength(1);
   expect((await chart.search({ text: 'letter' })).entries).toHaveLength(2);
+});
+
+it('keeps a note with a mistyped year out of the emergency summary’s compartment', () => {
+  const id = new Uint8Array(32);
+  const note = { patient: id, title: 'Visit', text: 'Seen', date: '1026-01-02', isSummaryScope: true };
+  expect(noteRecords({ keys: { id } }, note).map(({ month }) => month)).not.toContain('all');
 });
