@@ -48,8 +48,11 @@ export function reportJson(report: ImportReport) {
 
 export type ImportReportJson = ReturnType<typeof reportJson>;
 
-/** A letter that is stored whole is listed with a remark, but nothing of it was left out. */
-const withoutLetters = ({ 'document-alone': _letters, ...others }: ImportReport['rejectedByCode']) => others;
+/** A letter or an unclear table is listed with a remark, but nothing of it was left out. */
+const withoutRemarks = (counts: ImportReport['rejectedByCode']) =>
+  Object.fromEntries(
+    Object.entries(counts).filter(([code]) => code !== 'document-alone' && !code.endsWith('-unclear')),
+  );
 
 const sumOf = (counts: Readonly<Partial<Record<string, number>>>): number =>
   Object.values(counts).reduce((sum: number, n = 0) => sum + n, 0);
@@ -59,7 +62,7 @@ export function formatImportProgress(
   size: number,
 ): string {
   const { stored, alreadyPresent, duplicates, rejectedByCode } = report;
-  const counts = `${stored} records, ${alreadyPresent + duplicates} known, ${sumOf(withoutLetters(rejectedByCode))} left out`;
+  const counts = `${stored} records, ${alreadyPresent + duplicates} known, ${sumOf(withoutRemarks(rejectedByCode))} left out`;
   if (documents)
     return formatProgressLine(
       documents.done,
@@ -85,7 +88,7 @@ export function formatImportReport(
   columns: number | undefined,
 ): string {
   const { uploaded, duplicates, listed, height, people } = report;
-  const rejected = withoutLetters(report.rejected);
+  const rejected = withoutRemarks(report.rejected);
   const rows = [
     ...people.map((person) => wrapLine(formatPersonOutcome(person), columns)),
     ...(checkpoint === undefined ? [] : [`resumed     after ${checkpoint.items} items of an earlier run`]),

@@ -15,7 +15,15 @@ const KINDS_MAX = 200;
 const LEFT_OUT_MAX = 200;
 const DOCUMENTS_MAX = 200;
 /** Remarks about records that are stored. */
-const ABOUT_STORED: ReadonlySet<RejectCode> = new Set(['document-alone', 'hl7-problem', 'alert-limits']);
+const ABOUT_STORED: ReadonlySet<RejectCode> = new Set([
+  'document-alone',
+  'hl7-problem',
+  'alert-limits',
+  'person-unclear',
+  'specimen-unclear',
+  'flag-unclear',
+  'comma-unclear',
+]);
 
 /** All records of one kind in a file. */
 export interface ImportKindSummary {

@@ -67,6 +67,10 @@ export const REJECT_TEXTS = {
   'file-empty': 'is empty',
   'system-file': 'is hidden or belongs to the operating system',
   'package-file': 'only lists or displays the other files',
+  'person-unclear': 'is read as one person, so split the file if it is about several: {choices}',
+  'specimen-unclear': 'is read, but check which results below it are of this specimen: {qualifier}',
+  'flag-unclear': 'is read for the last value of its row, but may describe another',
+  'comma-unclear': 'is read as two cells, but may be one number with a decimal comma: {qualifier}',
 } as const satisfies Record<RejectCode, string>;
 
 /** The English message for a rejection, with its details filled in. */

@@ -105,7 +105,7 @@ function names(): NonNullable<typeof calendarNames> {
 }
 
 export const isMonthName = (word: string): boolean => /^\p{L}/u.test(word) && names().months.has(plain(word));
-const isWeekday = (word: string): boolean =>
+export const isWeekday = (word: string): boolean =>
   names().weekdays.has(plain(word)) || /^[月火水木金土日]$/.test(word);
 
 function monthOf(word: string): number | undefined {

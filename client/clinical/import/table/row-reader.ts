@@ -20,7 +20,7 @@ import {
   SPREADSHEET_EPOCHS,
   type SpreadsheetEpoch,
 } from './serial-date.ts';
-import { shiftedRowTest } from './shifted-row.ts';
+import { shiftedRowTest, splitNumberSearch } from './shifted-row.ts';
 import { personColumns, personIn, TablePeople } from './table-people.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import { plainText, TableRow, type SourceRow } from './table-row.ts';
@@ -83,6 +83,7 @@ export class RowReader {
   readonly #values: ValueReader;
   readonly #misread: MisreadContext;
   readonly #isShifted: (cells: readonly string[]) => boolean;
+  readonly #splitNumberIn: ReturnType<typeof splitNumberSearch> | undefined;
   readonly #repeatedHour = new RepeatedHour<PreparedRow>();
   /** The row with the highest count for each day, for tables with several totals per day. */
   readonly #sums = new Map<string, { readonly item: ParsedItem; readonly count: number }>();
@@ -152,6 +153,7 @@ export class RowReader {
     this.#values = new ValueReader(layout, options, this.#warnings, line);
     this.#misread = new MisreadContext(withoutPanel, options, layout !== withoutPanel);
     this.#isShifted = options.source === undefined ? shiftedRowTest(layout, rows) : () => false;
+    this.#splitNumberIn = options.separator === ',' ? splitNumberSearch(layout, rows) : undefined;
   }
 
   get layout(): TableLayout {
@@ -228,6 +230,8 @@ export class RowReader {
         isWhole =
           (yield* this.#readGroup(row, { ...group, columns: measured }, times, source.person)) && isWhole;
     }
+    const qualifier = isWhole ? this.#splitNumberIn?.(row.cells) : undefined;
+    if (qualifier !== undefined) this.#warnings.add('comma-unclear', line, { qualifier });
     // If the row was rejected because of its time or person, do not also report the cells that describe its
     // values.
     this.#reportLeftOver(row, (column) => isWhole || values.some(({ index }) => index === column.index));

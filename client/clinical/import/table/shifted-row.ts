@@ -32,3 +32,26 @@ export function shiftedRowTest(
     return isWidthKept && (isPushedOut && !endsInNumbers ? values : fractional).some(isSplit);
   };
 }
+
+/**
+ * Returns a search for `71,45` in a row that is not too wide. Its column must mostly have decimals, and either these
+ * have the same length or other rows omit their last cells.
+ */
+export function splitNumberSearch(
+  { columns, values }: TableLayout,
+  sample: SampleRows,
+): (cells: readonly string[]) => string | undefined {
+  const hasShortRows = sample.some((row) => row.length > 1 && row.length < columns.length);
+  const fractional = values.flatMap(({ index }) => {
+    const cells = sampleCells(sample, index);
+    const lengths = cells.flatMap((cell) => /^\d+\.(\d+)$/.exec(cell)?.[1]?.length ?? []);
+    return lengths.length > 0 && 2 * lengths.length >= cells.length
+      ? { index, lengths: new Set(lengths) }
+      : [];
+  });
+  return (cells) =>
+    fractional
+      .filter(({ index, lengths }) => hasShortRows || lengths.has(cells[index + 1]?.length ?? 0))
+      .map(({ index }) => `${cells[index]},${cells[index + 1]}`)
+      .find((text) => /^\d+,\d{1,2}$/.test(text));
+}

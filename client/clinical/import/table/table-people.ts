@@ -2,12 +2,13 @@
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
 import { isFillerWord } from './column-names.ts';
-import { isMonthName } from './parse-time.ts';
+import { isMonthName, isWeekday } from './parse-time.ts';
 import { isNeutralWord } from './qualifiers.ts';
 import type { ImportColumn } from './header-row.ts';
 import { sampleCells, subdivides, type SampleRows } from './time-columns.ts';
 
 const PEOPLE_MAX = 2_000;
+const MENTIONS_MAX = 10;
 const PERSONAL_DETAIL =
   /^(?:(?:pat|patient|patienten|person|subject|participant|member|resident|user|nhs|medical record) ?(?:id|no|nr|number|nummer|name)|(?:first|given|last|family|full) ?name|surname|forename|mrn|user|patient|participant|vorname|nachname|prenom|paciente|paziente|apellidos?|cognome)$/;
 
@@ -59,6 +60,15 @@ export function kindOfName(name: string, hasMonths: boolean): 'telling' | 'gener
   return isUnderstood ? 'telling' : 'unknown';
 }
 
+function spellingKey(name: string): string {
+  const words = name
+    .toLowerCase()
+    .replace(/\(cont[^)]*\)$/, '')
+    .split(/[\s,]+/)
+    .filter(Boolean);
+  return (/\d/.test(name) ? words : words.toSorted()).join(' ');
+}
+
 /** The people that a file has named so far. */
 export class TablePeople {
   /** The list grows in place, so a question that holds it also offers the people of later rows. */
@@ -71,16 +81,25 @@ export class TablePeople {
   /** The first label under which the titles name several people; '' for bare captions. */
   varyingLabel: string | undefined;
 
+  /** Names that prove no second person, since they may be those of a doctor, a place or a topic. */
+  readonly #mentioned = new Map<string, string>();
+
+  /** The mentioned names, if there are several and the user is not asked to choose anyway. */
+  get unclear(): string[] {
+    return this.names.length < 2 && this.#mentioned.size > 1 ? [...this.#mentioned.values()] : [];
+  }
+
+  mention(name: string): void {
+    // "Sam" is also short for a weekday.
+    if (/\d/.test(name) || (name.length > 4 && isWeekday(name))) return;
+    if (this.#mentioned.size < MENTIONS_MAX) this.#mentioned.set(spellingKey(name), name);
+  }
+
   /** @returns the name as it was first spelled */
   addTitled(label: string, name: string): string {
     const known = this.#titled.get(label) ?? new Map<string, string>();
     this.#titled.set(label, known);
-    const words = name
-      .toLowerCase()
-      .replace(/\(cont[^)]*\)$/, '')
-      .split(/[\s,]+/)
-      .filter(Boolean);
-    const key = (/\d/.test(name) ? words : words.toSorted()).join(' ');
+    const key = spellingKey(name);
     if (!known.has(key) && known.size < PEOPLE_MAX) known.set(key, name);
     if (known.size > 1) this.varyingLabel ??= label;
     const [[first = ''], spelled] = [known.values(), known.get(key) ?? name];
@@ -99,6 +118,7 @@ export class TablePeople {
   }
 
   add(name: string): void {
+    if (/^(?:totals?|average):?$/i.test(name)) return;
     if (name !== '' && this.names.length < PEOPLE_MAX && !this.names.includes(name)) this.names.push(name);
   }
 }

@@ -37,6 +37,8 @@ export type TableImportOptions = ImportOptions &
     readonly part?: string;
     /** Omitted for delimited text. */
     readonly source?: 'workbook' | 'json';
+    /** The separator of delimited text. @internal */
+    readonly separator?: string;
     readonly nowMs?: number;
     /** Shared by all files that are imported together. */
     readonly stepDays?: StepSourceByDay;
@@ -96,6 +98,13 @@ export class TableReader {
   #named: { readonly name: string; readonly heading: string } | undefined;
   /** The first such caption for each heading and day. */
   readonly #namesByDay = new Map<string, string>();
+  /** The names above the first heading, which every page may repeat. */
+  readonly #firstNames = new Set<string>();
+  /** The line of the last name that may be a person's. */
+  #mentionLine: number | undefined;
+  #lastCaption = '';
+  /** A specimen's caption directly below a result. It applies only if a heading follows. */
+  #unclearPanel: { readonly text: string; readonly line: number } | undefined;
 
   constructor(options: TableImportOptions) {
     this.#options = { tablePeople: new TablePeople(), ...options };
@@ -103,24 +112,27 @@ export class TableReader {
 
   /**
    * Adds everybody in a table to `options.tablePeople`, so that no row is stored before a second person is noticed.
-   * Stops at the first heading row if neither it nor its title names people.
+   * Skips dated rows if neither their heading nor their title names people.
    */
   static async surveyPeople(
     rowsOf: (table: TableReader) => AsyncIterable<SourceRow> | Iterable<SourceRow>,
     options: TableImportOptions,
   ): Promise<void> {
     const table = new TableReader({ ...options, people: [] });
-    let isNamed: boolean | undefined;
     try {
       for await (const row of rowsOf(table)) {
         options.signal?.throwIfAborted();
-        Array.from(table.push(row));
-        isNamed ??=
-          table.#section &&
-          (table.#person.size > 0 ||
-            table.#named !== undefined ||
-            namesPeople(table.#section.header.columns));
-        if (isNamed === false) return;
+        const section = table.#section;
+        const isNameless =
+          section &&
+          table.#person.size === 0 &&
+          table.#named === undefined &&
+          !namesPeople(section.header.columns);
+        // A JSON list has no further heading.
+        if (isNameless && options.source === 'json') return;
+        if (isNameless && !section.isEmpty && section.isData(row))
+          [table.#previous, table.#lastFilled] = [row, undefined];
+        else Array.from(table.push(row));
       }
       Array.from(table.end());
     } catch (error) {
@@ -168,6 +180,10 @@ export class TableReader {
       return yield* this.#open({ ...header, caption: captionIn(previous) }, title);
     }
     if (this.#titles) this.#notePerson(row);
+    for (const { text } of peopleInTitle(row))
+      if (this.#titles) this.#firstNames.add(text);
+      else if (!isTitle && !this.#firstNames.has(text)) this.#mention(text, row.line);
+    this.#lastCaption = captionIn(row) || this.#lastCaption;
     const labels = labelsIn(row);
     const specimen = labels.find(({ label }) => columnRoleFor(label) === 'specimen');
     const [text = '', ...others] = filledCells(row);
@@ -175,6 +191,7 @@ export class TableReader {
       (specimen !== undefined || columnRoleFor(normalizeHeading(text)) === 'specimen') &&
       [text, ...others].some(namesBlood);
     if (specimen && !namesBlood(this.#specimen)) this.#specimen = isBlood ? 'blood' : specimen.text;
+    if (isBlood && specimen && isOtherSpecimen(specimen.text)) this.#doubtSpecimen(specimen.text, row.line);
     // A titled specimen lifts the urgent limits, so it must not reach into the next report.
     const isBlockEnd = text === '' && this.#subheading === this.#block;
     if (isBlood || (this.#subheading?.caption && (isBlockEnd || specimen || dateInTitles([row]))))
@@ -216,6 +233,8 @@ export class TableReader {
       [this.#specimen, this.#collected] = ['', undefined];
     // Unlike these titles, "Urine sodium" may be a test without a result.
     const panel = specimen ? this.#specimen : /chemistry|electrolytes/i.test(text) ? captionIn(row) : '';
+    if (previous === lastFilled && isOtherSpecimen(panel))
+      this.#unclearPanel = { text: panel, line: row.line };
     if (section && !hasTime(section.header.columns) && previous !== lastFilled && isOtherSpecimen(panel)) {
       yield* this.#add(row);
       this.#block = { ...(this.#subheading ?? section.header), caption: panel };
@@ -273,10 +292,14 @@ export class TableReader {
     return isNoted;
   }
 
-  #noteCaption({ columns }: TableHeader, name: string): void {
+  #noteCaption({ columns, line }: TableHeader, name: string): void {
     const isDiary = columns.some(({ role }) => isVitalRole(role)) && !namesPeople(columns);
     if (this.#person.size === 0 && isDiary && mayBeName(name))
       this.#named = { name, heading: columns.map(({ text }) => text).join() };
+    const { part = '', source, people } = this.#options;
+    const sheet = source === 'workbook' && people === undefined && mayBeName(part) ? part : undefined;
+    const person = [...this.#person.values()].find((text) => !/\d/.test(text)) ?? this.#named?.name ?? sheet;
+    if (person !== undefined) this.#mention(person, line);
   }
 
   /** Equal diaries under different names may be about different people if they share a day, unlike two periods. */
@@ -298,6 +321,17 @@ export class TableReader {
     yield* this.#add(undefined);
     const isSame = this.#subheading === undefined && section.isRepeatedHeading(header.columns);
     if (!isSame || caption) this.#subheading = { ...header, caption };
+    // A repeated heading may begin another page of the same panel, or another panel.
+    else if (titlesOtherSpecimen(this.#lastCaption)) this.#doubtSpecimen(this.#lastCaption, header.line);
+  }
+
+  #doubtSpecimen(qualifier: string, line: number): void {
+    this.#warnings.add('specimen-unclear', line, { qualifier });
+  }
+
+  #mention(name: string, line: number): void {
+    this.#options.tablePeople?.mention(name);
+    this.#mentionLine = line;
   }
 
   #endSpecimen(): void {
@@ -314,12 +348,18 @@ export class TableReader {
   /** The specimen other than blood that the lines above a heading state. */
   #takeSpecimen(title: string): string | undefined {
     const specimen = this.#specimen || title;
+    this.#unclearPanel = undefined;
     this.#specimen = '';
     return isOtherSpecimen(specimen) ? specimen : undefined;
   }
 
   /** Adds a row to the current table, preceded by any pending caption that turned out not to be a title. */
   *#add(row: SourceRow | undefined): Generator<ParsedItem> {
+    const panel = this.#unclearPanel;
+    if (panel && row && row.line > panel.line && filledCells(row).length > 1) {
+      this.#doubtSpecimen(panel.text, panel.line);
+      this.#unclearPanel = undefined;
+    }
     const rows = [this.#caption, row];
     this.#caption = undefined;
     const [day, subheading] = [this.#laterDay, this.#subheading];
@@ -336,6 +376,9 @@ export class TableReader {
     if (this.#titles) yield* this.#refuse(this.#titles);
     yield* this.#add(undefined);
     if (this.#section) yield* this.#section.end();
+    const choices = this.#options.tablePeople?.unclear ?? [];
+    if (this.#mentionLine !== undefined && choices.length > 0)
+      this.#warnings.add('person-unclear', this.#mentionLine, { choices });
     yield* this.#warnings.take();
   }
 
@@ -504,7 +547,11 @@ function peopleInTitle(row: SourceRow): ReturnType<typeof labelsIn> {
   );
 }
 
+const MAKER_OR_TOPIC =
+  /^(?:omron|withings|beurer|microlife|fitbit|garmin|dexcom|vitals?|labs?|laboratory|chemistry|ha?ematology)$/;
+
 const mayBeName = (caption: string): boolean =>
+  !MAKER_OR_TOPIC.test(caption.toLowerCase()) &&
   /^\p{L}+(?: \d| \p{Lu}\p{L}+)?$/u.test(caption) &&
   [caption, ...caption.split(/ (?!\d)/)].every(
     (text) =>
@@ -513,9 +560,6 @@ const mayBeName = (caption: string): boolean =>
       !isPlanned(text) &&
       !isOtherSpecimen(text),
   );
-
-export const mayTitlePerson = (row: SourceRow): boolean =>
-  peopleInTitle(row).length > 0 || mayBeName(captionIn(row));
 
 /** The date after a label such as "Collected:" in the rows above a table; undefined if they disagree. */
 function dateInTitles(rows: readonly SourceRow[]): LabelledDate | undefined {

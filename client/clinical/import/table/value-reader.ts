@@ -338,7 +338,12 @@ export class ValueReader {
       const text = role === 'flag' ? this.#rules.flagIn(row.take(companion)) : row.take(companion);
       if (companion && text === LIST_CELL)
         this.#warnings.add('column-unknown', this.#headerLine, { column: companion.text });
-      return isBlankCell(text) ? '' : text;
+      if (isBlankCell(text)) return '';
+      const isJudgment =
+        role === 'flag' || role === 'range' || (role === 'status' && this.#rules.isFlag(text));
+      if (companion && isJudgment && this.#mayDescribeOther(cell, companion))
+        this.#warnings.add('flag-unclear', row.line, { column: companion.text });
+      return text;
     };
     const details = Object.fromEntries(LABORATORY_ROLES.map((role) => [role, said(role)]));
     const hasUnitCell =
@@ -362,6 +367,16 @@ export class ValueReader {
     const codedName = mayGuess ? name : '';
     const asText = laboratoryResult(cells, mark, codedName, WITHOUT_EXPONENTS);
     return this.#result(cell, laboratoryResult(cells, mark, codedName), context.notes, earlier, asText);
+  }
+
+  /** Whether a column follows several values, of which only the last takes it. */
+  #mayDescribeOther(cell: ValueCell, { role }: ImportColumn): boolean {
+    const { values, columns } = this.#layout;
+    const { row, column } = cell;
+    if (column.index !== values.at(-1)?.index || columns.filter((one) => one.role === role).length > 1)
+      return false;
+    if (column.date) return role === 'flag' && this.#hasLaterResult(cell);
+    return values.some((other) => other.index !== column.index && hasValue(row, other, this.#layout));
   }
 
   /** Whether a row with a column for each date has a later number under the same status column. */
@@ -675,6 +690,6 @@ function withRest(
   const rest = isBlankCell(text)
     ? 0
     : Number(text.replace(',', '.').replace(/ ?(?:lbs?|oz|in|cm|g|")$/i, ''));
-  const isRest = rest === 0 || (rest <= count && Number.isInteger(quantity.value));
+  const isRest = rest === 0 || (rest > 0 && rest <= count && Number.isInteger(quantity.value));
   return isRest ? { value: quantity.value * count + rest, unit: part } : undefined;
 }

@@ -79,6 +79,10 @@ const NO_LOSS: ReadonlySet<RejectCode> = new Set([
   'package-file',
   'hl7-problem',
   'alert-limits',
+  'person-unclear',
+  'specimen-unclear',
+  'flag-unclear',
+  'comma-unclear',
 ]);
 
 export const emptyReport = (format: ImportFormat): ImportReport => ({

@@ -168,6 +168,55 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     }),
     ['60', '70', '60', '70'],
   ],
+  [
+    'two people after a table that names nobody',
+    `Date,Pulse|${DAY},50|${DAY},51|Date,Name,Pulse|${DAY},Ida,60|Date,Name,Pulse|${DAY},Bo,90`,
+    ['50', '51', 'person-missing', 'person-missing'],
+  ],
+  [
+    'names over different days',
+    `Maria|Date,Pulse|${DAY},60|Jonas|Date,Pulse|${NEXT},90`,
+    ['60', `90 ${NEXT}`, 'person-unclear'],
+  ],
+  [
+    'names over different measures',
+    workbook({ Maria: sheet('Pulse', '60'), Jonas: sheet('Weight (kg)', '90') }),
+    ['60', 'person-unclear', '90', 'person-unclear'],
+  ],
+  [
+    'a name under another label',
+    `Patient: Maria|Date,Pulse|${DAY},60|Name: Jonas|Date,Pulse|${DAY},90`,
+    ['60', '90', 'person-unclear'],
+  ],
+  ['tables of two devices', `Omron|Date,Pulse|${DAY},60|Withings|Date,Pulse|${DAY},90`, ['60', '90']],
+  ['an average among the names', `Patient,Date,Pulse|Ida,${DAY},60|Average,,60`, ['60', 'other-person']],
+  ['one flag after two tests', `Date,Potassium,Sodium,Flag|${DAY},7,140,HH`, ['7', '140', 'flag-unclear']],
+  [
+    'a decimal comma in a row of full width',
+    `Date,Weight (kg),Pulse|${DAY},71.2|${DAY},71,45`,
+    ['71.2', '71', '45', 'comma-unclear'],
+  ],
+  [
+    'a whole weight beside a pulse',
+    `Date,Weight (kg),Pulse|${DAY},71.2,60|${DAY},71,62`,
+    ['71.2', '60', '71', '62'],
+  ],
+  [
+    'a caption of urine without a gap',
+    `Collected: ${DAY}|Test,Result|Cl,99|Urine chemistry|Cl,20`,
+    ['99', '20', 'no-value', 'specimen-unclear'],
+  ],
+  [
+    'a repeated heading below urine',
+    `Collected: ${DAY}|Urine|Test,Result|Cl,20|Test,Result|K,7`,
+    ['20', '7', 'specimen-unclear'],
+  ],
+  [
+    'urine beside a mention of blood',
+    `Specimen: Urine,Ward: Blood unit|Date,Test,Result|${DAY},Cl,20`,
+    ['20', 'specimen-unclear'],
+  ],
+  ['negative pounds', `Date,Weight (st),Weight (lb)|${DAY},11,-2`, ['bad-value']],
   ['the only time of day', `Date,Time (self-reported),Pulse|${DAY},08:00,60`, [`60 ${DAY}T08:00:00Z`]],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
