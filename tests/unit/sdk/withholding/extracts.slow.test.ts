@@ -112,16 +112,27 @@ it.each(diagonal(INSTALLED_RELEASES, 2))(
   },
 );
 
-it('keeps the wording of an extract by 0.6.0, until a new share', async () => {
+it('renews the extracts of 0.6.0, and gives way if that keeps undoing them', async () => {
   using scene = await openScene();
   const { own, world } = scene;
   const { shared } = await scene.share('medication');
   const old = (await releasedClient('0.6.0', world, 'pat')).chart();
   await old.import(letter(2019, { Medicines: '<list><item><caption>week 2</caption>5 mg</item></list>' }));
+  const list = { resourceType: 'List', status: 'current', title: 'Medications' };
+  await old.create({ ...list, note: [{ text: 'zqnote' }] });
+  await old.create({ ...list, note: [{ text: 'zqmore' }], entry: [{ item: { display: 'zqiron' } }] });
+  const expectRenewed = async (chart: Chart): Promise<void> => {
+    expect(JSON.stringify(await chart.keyInformation())).toContain('week 2: 5 mg');
+    expect(await extracted(chart)).toBe('zqiron zqmore zqnote');
+  };
   await own.repairShares();
-  expect(JSON.stringify(await shared.keyInformation())).toContain('week 25 mg');
-  const next = await scene.share('medication');
-  expect(JSON.stringify(await next.shared.keyInformation())).toContain('week 2: 5 mg');
+  await expectRenewed(shared);
+  for (const chart of [old, own, old]) await chart.repairShares();
+  const { length } = await findExtracts(own.records, {});
+  for (const chart of [own, old]) await chart.repairShares();
+  expect(await findExtracts(own.records, {})).toHaveLength(length);
+  expect(await extracted(shared)).toBe('zqiron');
+  await expectRenewed((await scene.share('medication')).shared);
 });
 
 it('leaves the emergency summary up to date', async () => {
