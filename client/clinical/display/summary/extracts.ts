@@ -20,6 +20,7 @@ import { documentSections, isDocument, xmlOriginalsOf, type DocumentSection } fr
 import { comparable, DAY_LENGTH, entryTimeMs, newestFirst, type Entry } from './entry.ts';
 import { buildGroups, isUnread, RECENT_MS, type KeyInformationGroup } from './key-information.ts';
 import { sectionsOf } from './lines.ts';
+import { hasStatus } from './quote-rows.ts';
 import { mayBeOtherPatient, OTHER_PATIENT_TAG } from '../../identity/undone-merge.ts';
 
 export interface Extract {
@@ -165,8 +166,10 @@ function extractsOf(
   const denied = new Set<string>();
   return newest.flatMap(({ resource, display: { time } }) => {
     let date = (time?.start ?? time?.end)?.slice(0, DAY_LENGTH);
+    const told = (title: Phrase): Phrase =>
+      resource.resourceType === 'List' ? withoutService(title) : title;
     const parts = (quotes.get(resource) ?? []).map(({ title, text, kind }): Part => ({
-      title,
+      title: title && told(title),
       text,
       emptyReason: kind === 'note' ? 'unavailable' : undefined,
     }));
@@ -175,7 +178,7 @@ function extractsOf(
       const { text } = part.absence;
       if (denied.has(comparable(text))) continue;
       denied.add(comparable(text));
-      parts.push({ text, emptyReason: 'nilknown' });
+      parts.push({ text: told(text), emptyReason: 'nilknown' });
       if (part.asOf !== undefined) date = inEnglish(part.asOf) || undefined;
     }
     return parts.length === 0 ? [] : { section, sources: sourcesOf(resource, section, context), date, parts };
@@ -183,6 +186,13 @@ function extractsOf(
 }
 
 const inEnglish = (phrase: Phrase): string => renderPhrase(phrase, ENGLISH_DISPLAY_MESSAGES);
+
+/** Turns a List's "HIV clinic medications" into "clinic medications". The rest of a title may qualify its items. */
+const withoutService = (title: Phrase): string =>
+  inEnglish(title).replace(
+    /^(?:[\p{L}-]+ ){1,3}(?=(?:clinic|service|department|unit|ward) \p{L})/iu,
+    (name) => (hasStatus(name) || /\b(at|by|from|in|for)\b/i.test(name) ? name : ''),
+  );
 
 const reasonConcept = (code: string): JsonObject => ({
   coding: [{ system: 'http://terminology.hl7.org/CodeSystem/list-empty-reason', code }],

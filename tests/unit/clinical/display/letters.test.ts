@@ -447,6 +447,26 @@ it.each([
   expect(planExtracts(contextOf(list), () => false)[0]?.parts).toEqual([{ title: kept, text: 'Iron' }]);
 });
 
+it.each([
+  { emptyReason: { coding: [{ code: 'nilknown' }] } },
+  {
+    contained: [
+      {
+        resourceType: 'MedicationStatement',
+        id: 'a',
+        status: 'active',
+        medicationCodeableConcept: { text: 'Iron' },
+      },
+    ],
+    entry: [{ item: { reference: '#a' } }],
+  },
+])("omits the clinic's name from a List's extract: %#", (content) => {
+  const list = { resourceType: 'List', status: 'current', title: 'HIV clinic medications', ...content };
+  expect(JSON.stringify(planExtracts(contextOf(list), () => false)[0]?.parts)).toContain(
+    '"clinic medications',
+  );
+});
+
 it('extracts her own medicines beside a newer letter that may be about another patient', () => {
   const other = { ...letter('Iron', 'Medications', 2023), meta: { tag: [OTHER_PATIENT_TAG] } };
   const extracts = planExtracts(contextOf(letter('Warfarin', 'Medications'), other), () => false);
