@@ -73,6 +73,7 @@ export function sharingCategoryOf(
   context: () => RecordContext = () => createRecordContext([resource], { nowMs: 0 }),
 ): Category {
   const category = warningListOf(resource) ?? categoryOf(resource);
+  if (category === CATCH_ALL_CATEGORY && holdsOnlyLabResults(resource, context)) return 'laboratory';
   if (category !== 'other') return category;
   const { resourceType, scope, type } = resource;
   if (resourceType === 'Observation') return resultCategoryOf(resource, context());
@@ -80,6 +81,18 @@ export function sharingCategoryOf(
     (resourceType === 'Consent' && isCoded(scope, ['treatment'])) ||
     (resourceType === 'Bundle' && type === 'document');
   return isDocument ? CATCH_ALL_CATEGORY : (lookupOwn(ADDED_BY_TYPE, resourceType) ?? 'other');
+}
+
+/** A conclusion or a file can mention anything, so a report that has one stays among the documents. */
+function holdsOnlyLabResults(report: Resource, context: () => RecordContext): boolean {
+  const results = objectsOf(report['contained']).filter((one) => resourceTypeOf(one) === 'Observation');
+  return (
+    report.resourceType === 'DiagnosticReport' &&
+    !Object.keys(report).some((name) => /^(conclusion|presentedForm)/.test(name)) &&
+    at(report, 'text', 'status') !== 'additional' &&
+    results.length >= Math.max(1, objectsOf(report['result']).length) &&
+    results.every((one) => sharingCategoryOf(one as Resource, context) === 'laboratory')
+  );
 }
 
 function resultCategoryOf(result: Resource, context: RecordContext): Category {

@@ -22,6 +22,7 @@ import { byTier, IS_LONG } from '../../../tier.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { openClinic } from '../support/clinic.ts';
 import { wait } from '../support/region.ts';
+import { openScene } from '../withholding/scene.ts';
 
 afterEach(() => vi.useRealTimers());
 
@@ -339,4 +340,26 @@ it.each(times(byTier(1, 8), (i) => i + 1))('follows a history of changes (seed %
     for (const client of random(2) === 0 ? readers : readers.toReversed())
       expect((await read({}, client)).lines, name).toEqual(expected);
   }
+});
+
+it('finds the results inside a report without a category, and shares no conclusion with them', async () => {
+  using scene = await openScene();
+  vi.setSystemTime(scene.world.now);
+  const taken = { status: 'final', effectiveDateTime: new Date(scene.world.now).toISOString() };
+  const code = { coding: [{ system: 'http://loinc.org', code: '2823-3' }] };
+  const report = (value: number) => ({
+    resourceType: 'DiagnosticReport',
+    ...taken,
+    code: { text: 'Panel' },
+    contained: [
+      { resourceType: 'Observation', id: 'a', ...taken, code, valueQuantity: { value, unit: 'mmol/L' } },
+    ],
+    result: [{ reference: '#a' }],
+  });
+  await scene.own.create(report(6.9));
+  await scene.own.create({ ...report(4.2), conclusion: 'Private' });
+  const view = await getLatestMeasurements(fakeWorkerContext(scene.pat, 'patient'), { patient: '' });
+  expect(linesOf(view)).toEqual([expect.stringContaining('6.9')]);
+  const { shared } = await scene.share('laboratory');
+  expect((await shared.records.find({ categories: ['laboratory'] }, {})).hits).toHaveLength(1);
 });
