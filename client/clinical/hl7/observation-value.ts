@@ -1,5 +1,5 @@
 /** Reads the value, unit, range and flags of an OBX segment. A value that does not fit its type is kept as text. */
-import { interpretationFlags, unknownFlags } from '../measurement/flags.ts';
+import { interpretationFlags, saysCritical, unknownFlags } from '../measurement/flags.ts';
 import { isAmbiguousNumber } from '../datatypes/parse-value.ts';
 import { withoutMdcUnit } from '../codes/standard-codes.ts';
 import { labelsOf } from '../laboratory/local-meaning.ts';
@@ -132,7 +132,9 @@ export function readFlags(
     const own = habits?.flags.find((one) => one.flag === flag.at(1))?.means;
     if (own !== undefined) return coded(own);
     if (FLAGS.has(code))
-      return isCritical({ text }) && !isCritical(coded(code)) ? { ...coded(code), text } : coded(code);
+      return (isCritical({ text }) || saysCritical(text)) && !isCritical(coded(code))
+        ? { ...coded(code), text }
+        : coded(code);
     // Keep a local flag as text. Its meaning is attached when the record is written.
     if (localCodes?.flags.some((one) => one.flag === text)) return { text };
     const critical = lookupOwn(CRITICAL_FLAGS, code);

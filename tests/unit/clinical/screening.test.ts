@@ -660,6 +660,14 @@ it('converts a written range of temperatures', () => {
   expect(results.map(flagsOf)).toEqual([[], ['high']]);
 });
 
+it.each([
+  ['Result is critical', true],
+  ['Result is not critical', false],
+])('reads the text "%s" beside the flag H', (text, isUrgent) => {
+  const interpretation = [{ coding: [{ code: 'H' }], text }];
+  expect(outcome(result('Amikacin', [60, 'mg/L'], { interpretation })) === 'urgent').toBe(isUrgent);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>

@@ -65,6 +65,7 @@ describe('a result', () => {
       { 2: 'CWE', 5: '260385009^Negative^SCT' },
       { valueCodeableConcept: { text: 'Negative', coding: [{ system: 'http://snomed.info/sct' }] } },
     ],
+    [{ 8: 'H^Result is critical' }, { interpretation: [{ text: 'Result is critical' }] }],
     [{ 8: 'hh~PANIC' }, { interpretation: [{ coding: [{ code: 'HH' }] }, { text: 'PANIC' }] }],
     [{ 14: '202607010830' }, { effectiveDateTime: '2026-07-01T08:30:00+02:00' }],
     [{ 14: '20260701083005.25-0330' }, { effectiveDateTime: '2026-07-01T08:30:05.25-03:30' }],
