@@ -28,13 +28,21 @@ const substanceWords = (name: string): string[] =>
     .split(/\P{L}+/u)
     .filter((word) => word.length >= WORD_LENGTH_MIN && !FILLER.has(word));
 
+/** Names such as "5-FU", "6MP" and "B12". A dose such as "5mg" is none. */
+const SHORT_NAME = /\b(?:\d-?(?!m[glu]|[iu][eugi]|hr|st|[nr]d|th|[ap]m)[a-z]{2}|[a-w]-?\d{1,3})\b/g;
+
+const comparedWords = (name: string): string[] => [
+  ...substanceWords(name),
+  ...(name.toLowerCase().match(SHORT_NAME) ?? []).map((word) => word.replace('-', '')),
+];
+
 const contains = (word: string, part: string): boolean =>
   word === part || (part.length >= PART_LENGTH_MIN && word.includes(part));
 
 /** Whether two names share a word that may name a substance. */
 export function matchesAllergen(medicine: string, allergen: string): boolean {
-  const allergenWords = substanceWords(allergen);
-  return substanceWords(medicine).some((word) =>
+  const allergenWords = comparedWords(allergen);
+  return comparedWords(medicine).some((word) =>
     allergenWords.some((other) => contains(word, other) || contains(other, word)),
   );
 }

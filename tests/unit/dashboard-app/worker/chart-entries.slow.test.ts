@@ -188,6 +188,8 @@ it.each([
   ['benzylpenicillin', 'Allergy to PENICILLIN', true],
   ['Pénicilline', 'Penicillin', true],
   ['Sulfamethoxazole', 'Sulfa drugs', true],
+  ['5FU 500 mg', '5-FU', true],
+  ['Ramipril 5mg', 'Amlodipine 5mg', false],
   ['ASA 100', 'ASA', true],
   ['بنسلين 500', 'بنسلين', true],
   ['Metformin 500 mg oral tablet', 'Codeine 500 mg oral tablet', false],
