@@ -41,6 +41,9 @@ const NEGATION = /\b(not|no|nicht|kein\w*|niet|geen|pas|refus\w*)\b/i;
 const CODE_STATUS = /\b(code|resuscitation|cpr) status\b|reanimationsstatus|reanimatie/i;
 /** A code status as the name of an order. As a document, "DNI" is Spain's identity card. */
 const STATUS_ORDER = /^(for (cpr|resuscitation)|dni|(code|resuscitation|cpr) status( ?[:-].*)?)$/i;
+/** A whole description. A letter that only mentions a directive must not be shared with the problem list. */
+const FORM_TITLE =
+  /^(signed )?(dna?r|dnacpr|do not resuscitate|[mp]olst|living will|advance (directive|decision)|patientenverfügung)( form| order)?[\d ,./()-]*$/i;
 
 export const isCoded = (concept: unknown, codes: readonly string[]): boolean =>
   conceptCodes(concept).some((code) => codes.includes(code.toLowerCase()));
@@ -113,7 +116,11 @@ export function isDirective(resource: Resource): boolean {
       if (isNamed([code], STATUS_ORDER)) return true;
       return isDoNotPerform(resource) || hasDirectiveCode([code, category].flat()) || statesWish([code]);
     case 'DocumentReference':
-      return hasDirectiveCode([type, category].flat()) || statesWish([type]);
+      return (
+        hasDirectiveCode([type, category].flat()) ||
+        statesWish([type]) ||
+        isNamed([resource['description']], FORM_TITLE)
+      );
     case 'CarePlan':
       return (
         hasDirectiveCode(category) ||

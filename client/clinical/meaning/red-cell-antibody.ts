@@ -1,4 +1,4 @@
-import type { JsonObject } from '../resource.ts';
+import { textOf, type JsonObject } from '../resource.ts';
 import { conceptCodes, conceptName, RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
 
 const NAMED =
@@ -12,7 +12,10 @@ export const namesRedCellAntibody = (name: string): boolean =>
   [NAMED, BY_GROUP, BY_LOINC_NAME].some((pattern) => pattern.test(name));
 
 /** Whether an observation concerns red cell alloantibodies. */
-export function isRedCellAntibody({ code, valueCodeableConcept }: JsonObject): boolean {
+export function isRedCellAntibody({ code, valueCodeableConcept, valueString }: JsonObject): boolean {
+  const answer = textOf(valueString)?.trim() ?? '';
+  // Only a bare answer counts, as prose must not join a share of results. "Anti-D" is also a medicine.
+  if (BY_GROUP.exec(answer)?.[0] === answer && !/^anti.d$/i.test(answer)) return true;
   const names = [code, valueCodeableConcept].map((concept) => conceptName(concept, 'en'));
   return (
     conceptCodes(code).some((one) => RED_CELL_ANTIBODIES.includes(one)) ||

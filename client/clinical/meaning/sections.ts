@@ -162,7 +162,9 @@ export function keyInformationSectionFor(resource: Resource): KeyInformationSect
       if (isCoded(code, BLOOD_GROUPS) || isNamed([code], BLOOD_GROUP) || isRedCellAntibody(resource))
         return 'blood-group';
       if (isAllergyHistory(resource)) return 'allergies';
-      return isCoded(code, PREGNANCY) || isNamed([code, valueCodeableConcept], PREGNANT)
+      return isCoded(code, PREGNANCY) ||
+        isNamed([code, valueCodeableConcept], PREGNANT) ||
+        isNamed([resource['valueString']], /^(not |currently |\d+ weeks )?pregnant\.?$/i)
         ? 'pregnancy'
         : undefined;
     default:
