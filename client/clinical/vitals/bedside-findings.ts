@@ -85,7 +85,11 @@ export function oxygenTherapyIn(part: JsonObject): OxygenTherapy | undefined {
   if (amount !== undefined) {
     const isFlow = asksForOxygen && /^l\/min$/i.test(unitOf(part['valueQuantity']) ?? '');
     if (isFlow || codes.includes(OXYGEN_FLOW) || finding === 'oxygen') return amount > 0 ? 'oxygen' : 'air';
-    if (codes.includes(OXYGEN_CONCENTRATION)) return amount > (amount > 1 ? 21 : 0.21) ? 'oxygen' : 'air';
+    if (codes.includes(OXYGEN_CONCENTRATION)) {
+      const inAir = amount > 1 ? 21 : 0.21;
+      const isAbove = at(part, 'valueQuantity', 'comparator') === '>' ? amount >= inAir : amount > inAir;
+      return isAbove ? 'oxygen' : 'air';
+    }
   }
   const hasOtherAnswer = Object.keys(part).some((name) => /^(value(?!Boolean)|dataAbsentReason)/.test(name));
   if (finding === undefined || hasOtherAnswer) return undefined;

@@ -80,6 +80,7 @@ describe('NEWS2', () => {
     ['a flow of oxygen', measured('3151-8', 2, 'L/min'), 2],
     ['no flow', measured('3151-8', 0, 'L/min'), 0],
     ['the oxygen of room air', measured('3150-0', 21, '%'), 0],
+    ['more oxygen than in air', measured('3150-0', 21, '%', '>'), 2],
     ['"not on air"', observation(snomed('722742002'), { valueBoolean: false }), 2],
     ['oxygen therapy', observation(snomed('57485005'), { valueBoolean: true }), 2],
     ['no oxygen therapy', observation(snomed('57485005'), { valueBoolean: false }), 0],
