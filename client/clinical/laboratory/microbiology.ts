@@ -26,6 +26,8 @@ const PROGRESS_WORD =
 /** Says that an organism was found, but not named. */
 const UNNAMED =
   /\bnot (?:(?:further|fully|yet) identified|identified (?:further|to\b.*))|(?<=[,(-] ?)not identified/i;
+/** Names the organisms that a test looks for. Its outcome may follow a colon. */
+const SOUGHT = /\w+ (?:stain|culture|screen)|(?<!positive) for\b(?:[^:]+:(?=.*(?:isolated|grown))|.*)/gi;
 const STAGE = /^(?:final|prelim\w*)(?: report| result)?\s?[:-]/i;
 const SENTENCE_END = /;|(?<=isolated|grown),|(?<=[\w)]{3})(?<!\b(?:spp|staph|strep|coag|neg))\.\s/i;
 
@@ -125,7 +127,7 @@ export function reportsGrowth(result: JsonObject): boolean {
   const finding = findingOf(result).replaceAll(/\s+/g, ' ').trim();
   if (namesOrganism(finding)) return true;
   if (finding.length > ORGANISM_LENGTH_MAX || !isOrganism(result)) return false;
-  const affirmed = affirmedIn(finding).replaceAll(/\w+ (?:stain|culture|screen)|(?<!positive) for .*/gi, '');
+  const affirmed = affirmedIn(finding).replaceAll(SOUGHT, '');
   return GROUP.test(affirmed) || SPECIES.test(affirmed);
 }
 

@@ -596,6 +596,20 @@ it.each([
   expect(timeline.join().includes('No growth')).toBe(isKept);
 });
 
+it.each([
+  ['Culture for fungi: yeast isolated', false],
+  ['Culture for fungi: no yeast isolated', true],
+  ['Culture for fungi: yeast not isolated', true],
+  ['Held for: yeast and mould', true],
+])('decides whether "no growth" outlasts "%s"', (value, isKept) => {
+  const later = report(12, CULTURE, text(value, { 3: 'Extended culture' }));
+  expect(
+    filed(report(9, CULTURE, text('No growth')), later)
+      .timeline.join()
+      .includes('No growth'),
+  ).toBe(isKept);
+});
+
 it('replaces a value called "Results" by a correction that has a sub-id', () => {
   const [first, second] = [text('1:8', { 3: '^Results' }), text('1:64', { 3: '^Results', 4: '1', 11: 'C' })];
   expect(filed(report(9, {}, first), report(12, {}, second)).timeline.join()).not.toContain('1:8');
