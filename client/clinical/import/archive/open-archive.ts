@@ -19,6 +19,7 @@ import { peek, peekOnly } from '../../streams/peek.ts';
 import type { SeekableFile } from '../../streams/seekable-file.ts';
 import { StepSourceByDay } from '../table/step-deduplication.ts';
 import { gunzip } from './gzip.ts';
+import { restrictedFiles } from './restricted-files.ts';
 import { sortFolder, type SkippedFile, type SortedFolder } from './sort-folder.ts';
 import { UnpackBudget } from './unpack-budget.ts';
 import { listZip, verifyMember } from './zip.ts';
@@ -47,7 +48,7 @@ export async function openArchive(
   counter: ByteCounter,
 ): Promise<FolderItems> {
   const budget = new UnpackBudget(file.size);
-  const contents = await unpackNested(
+  const contents = await unpackAll(
     await unzipFolder(file, '', budget, options.member?.isRestricted),
     budget,
     1,
@@ -62,7 +63,7 @@ export async function openSortedFolder(
   counter: ByteCounter,
 ): Promise<FolderItems> {
   const size = sizeOf(folder.data);
-  return readFolder(await unpackNested(folder, new UnpackBudget(size), 0), size, options, counter);
+  return readFolder(await unpackAll(folder, new UnpackBudget(size), 0), size, options, counter);
 }
 
 const sizeOf = (files: readonly FolderFile[]): number => files.reduce((sum, { size }) => sum + size, 0);
@@ -85,6 +86,34 @@ async function unzipFolder(
   const used = new Set([...folder.data, ...folder.documents.flatMap(({ files }) => files)]);
   for (const member of used) await verifyMember(member);
   return folder;
+}
+
+/** Unpacks a folder. A restricted entry and its attachment may be in different archives. */
+async function unpackAll(folder: SortedFolder, budget: UnpackBudget, depth: number): Promise<SortedFolder> {
+  const all = await unpackNested(folder, budget, depth);
+  const data = new Set(all.data);
+  if (all.documents.length === 0 || folder.data.every((file) => data.has(file))) return all;
+  const restricted = await restrictedFiles(
+    [...data, ...all.documents.flatMap(({ files }) => files)],
+    new Map(),
+  );
+  const documents = all.documents.map((one) =>
+    one.files.some((file) => restricted.has(file)) ? asRestricted(one) : one,
+  );
+  return { ...all, documents };
+}
+
+function asRestricted(document: ImportDocument): ImportDocument {
+  const { files, earlierParts } = document;
+  return {
+    ...document,
+    files: files.map((file) => ({ ...file, isRestricted: true })),
+    describe: async () => ({ ...(await document.describe()), isRestricted: true }),
+    ...(earlierParts && {
+      earlierParts: async () =>
+        (await earlierParts()).map((part) => ({ ...part, current: asRestricted(part.current) })),
+    }),
+  };
 }
 
 /** Replaces the compressed files in a folder with their contents. */

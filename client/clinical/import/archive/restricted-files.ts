@@ -90,7 +90,11 @@ export async function restrictedFiles(
   const budget = new UnpackBudget(0);
   if (files.length > 1 && !files.every(({ name }) => JSON_FILE.test(name)))
     for (const file of files.filter(({ name }) => JSON_FILE.test(name) || XML_FILE.test(name)))
-      for await (const address of restrictedAddresses(file, keys.has(pathKey(file.name)), budget)) {
+      for await (const address of restrictedAddresses(
+        file,
+        file.isRestricted === true || keys.has(pathKey(file.name)),
+        budget,
+      )) {
         const candidates = keysOf(address, file.name);
         const found = candidates.find((key) => present.has(key));
         if (found !== undefined) keys.add(found);

@@ -5,7 +5,7 @@ import type { Chart } from '#client/sdk';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { msh, obr, type Fields } from '../../hl7/messages.ts';
 import { letter, RESTRICTED_CODE } from './letters.ts';
-import { bundle, everyWord, found, message, openScene, SODIUM } from './scene.ts';
+import { allergy, bundle, everyWord, found, message, openScene, RESTRICTED, SODIUM } from './scene.ts';
 
 const UTC = { zone: 'UTC' };
 
@@ -163,6 +163,22 @@ describe('a restriction by the source', () => {
     await scene.own.import(portal(files));
     await scene.own.import(portal(files, 'a.xml', 'zqsealed.png'));
     expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
+  });
+
+  it('reaches a stored letter and a file in another zip, but leaves an allergy that was given openly', async () => {
+    using scene = await openScene();
+    const content = [{ attachment: { url: 'zqsealed.png' } }];
+    const open = bundle(
+      { resourceType: 'DocumentReference', id: 'zqletter', content },
+      allergy('zqlatex', { id: 'a' }),
+    );
+    await scene.own.import(open);
+    const files = [
+      { path: 'a.json', file: new File([JSON.stringify({ ...open, meta: RESTRICTED })], 'a.json') },
+      { path: 'b.zip', file: portal({ 'zqopen.png': picture(1), 'zqsealed.png': picture(2) }) },
+    ];
+    await scene.own.import({ files });
+    expect(await everyWord((await scene.share()).shared)).toBe('zqlatex zqopen');
   });
 
   it('reaches a copy beside its zipped package', async () => {
