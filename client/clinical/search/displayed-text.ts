@@ -155,7 +155,8 @@ export function displayedPassages(resource: Resource, context: RecordContext): P
     ...files.filter(({ isCopy }) => !isCopy).flatMap(filePassages),
     ...sectionPassages(resource),
     ...(isShortened(resource, shown) ? withHeadings(plainLayout(divOf(resource))) : []),
-    ...shown,
+    // A bare string would count as a file's or a section's own text.
+    ...shown.map((one) => [one]),
     ...quotesOf(resource, context),
     ...bundled(resource).flatMap((one) => displayedPassages(...one)),
   ]
@@ -196,7 +197,10 @@ function sectionPassages(parent: JsonObject, above: readonly string[] = []): Phr
   return objectsOf(above.length > SECTION_DEPTH_MAX ? [] : parent['section']).flatMap((section) => {
     const titles = [...above, textOf(section['title']) ?? ''];
     const rows = isMachineNarrative(divOf(section)) ? [] : rowsOf(divOf(section));
-    return [...rows.map((row) => joinPhrases([...titles, row], ': ')), ...sectionPassages(section, titles)];
+    return [
+      ...rows.map((row) => [...titles, row].filter(Boolean).join(': ')),
+      ...sectionPassages(section, titles),
+    ];
   });
 }
 

@@ -26,7 +26,7 @@ const SENTENCE_END = new RegExp(
 );
 /** A short first line without a full stop, or a line that ends in a colon. */
 const HEADING = /^[^.\n]{1,60}\n|: *\n/;
-const NEXT_ITEM = /^[.!] *\n[^\S\n]*[^\s|]$/;
+const NEXT_ITEM = /^[.!][^\S\n]*(?:\n[^\S\n]*)?[^\s|]$/;
 /** The separators with which the display joins independent statements. */
 const SEPARATORS: ReadonlySet<Phrase> = new Set(['; ', '\n']);
 
@@ -39,7 +39,12 @@ export function markedSentences(passages: readonly Phrase[], terms: SearchTerms)
   let left = passages
     .filter((passage) => termsIn(passage).length > 0)
     .flatMap((passage, place) =>
-      splitSentences(passage).map((sentence) => ({ sentence, place, found: termsIn(sentence) })),
+      splitSentences(passage).map((sentence) => ({
+        sentence,
+        place,
+        isSource: typeof passage === 'string',
+        found: termsIn(sentence),
+      })),
     )
     .filter(({ found }) => found.length > 0);
   const [chosen, shown] = [[] as Phrase[], new Set<readonly string[]>()];
@@ -50,18 +55,25 @@ export function markedSentences(passages: readonly Phrase[], terms: SearchTerms)
     for (const term of best.found) shown.add(term);
     left = left.filter(
       (one) =>
-        one !== best && (gain(one) > 0 || !isRepeat(one.sentence, best.sentence, one.place === best.place)),
+        one !== best &&
+        (gain(one) > 0 || !isRepeat(one.sentence, best.sentence, one.isSource || one.place === best.place)),
     );
   }
   return chosen.map((sentence) => mapOwnText(sentence, (text) => excerptOf(text, terms)));
 }
 
-/** A list shows the beginning of a file after its description, and the key information quotes its rows. */
-function isRepeat(later: Phrase, chosen: Phrase, isSamePassage: boolean): boolean {
+/**
+ * A list shows the beginning of a file after its description, and the key information quotes its rows.
+ * @param isOriginal whether `later` cannot be such a copy, like the plain text of a file or a section
+ */
+function isRepeat(later: Phrase, chosen: Phrase, isOriginal: boolean): boolean {
   const [one, other] = [clausesOf(later), clausesOf(chosen)];
-  if (isSamePassage) return one.join('') === other.join('');
+  if (isOriginal) return one.join('') === other.join('');
   return (
-    other.join('').startsWith(one.join('')) || endsWithClauses(other, one) || endsWithClauses(one, other)
+    other.join('').startsWith(one.join('')) ||
+    delimited(other).includes(delimited(one)) ||
+    endsWithClauses(other, one) ||
+    endsWithClauses(one, other)
   );
 }
 
@@ -69,6 +81,8 @@ const clausesOf = (sentence: Phrase): string[] =>
   ownTextOf(sentence)
     .split(/[\n.:;|/]/)
     .map((clause) => clause.replaceAll(/[^\p{L}\p{N}]+/gu, ''));
+
+const delimited = (clauses: readonly string[]): string => `|${clauses.filter(Boolean).join('|')}|`;
 
 /** Only whole clauses count, because "No DVT" does not repeat "DVT". */
 function endsWithClauses(clauses: readonly string[], ending: readonly string[]): boolean {
@@ -79,7 +93,7 @@ function endsWithClauses(clauses: readonly string[], ending: readonly string[]):
 const atomsOf = (phrase: Phrase): Phrase[] =>
   typeof phrase === 'object' && 'length' in phrase ? phrase.flatMap(atomsOf) : [phrase];
 
-/** Splits a text. The lines under a heading stay with it, even if they end in full stops. */
+/** Splits a text. The lines and sentences under a heading stay with it. */
 export function sentencesOf(text: string): string[] {
   const sentences: string[] = [];
   let start = 0;

@@ -90,9 +90,11 @@ describe('a word in a text', () => {
 
 describe('the sentence of a match', () => {
   it.each([
-    ['Feels better. No history of\nstroke. Walks daily.', 'No history of *stroke*.'],
+    ['Feels better. No history of\nstroke. Walks daily.', 'No history of *stroke*. Walks daily.'],
     ['Feels better. No evid. of stroke', 'No evid. of *stroke*'],
     ['Stroke? No.\n\nWalks daily.', '*Stroke*? No.'],
+    ['Ruled out:\nAsthma. Checked twice.\nStroke', 'Ruled out: / Asthma. Checked twice. / *Stroke*'],
+    ['Family history\nAsthma. Stroke.\n\nWalks daily.', 'Family history / Asthma. *Stroke*.'],
     ['Ruled out:\n\n1. Stroke', 'Ruled out: / 1. *Stroke*'],
     ['Letter\n\nFamily history\n| Gout | Father |\n| Stroke | Mother |', 'Family history: *Stroke* | Mother'],
     [`A forged ${MATCH_MARK}mark and a stroke`, 'A forged mark and a *stroke*'],
@@ -151,6 +153,9 @@ describe('the sentence of a match', () => {
   it.each([
     ['No *DVT*', '*DVT*'],
     ['*DVT*', 'No *DVT*'],
+    ['Family history: *DVT*', '*DVT*'],
+    ['*DVT*', 'Ruled out: *DVT*'],
+    ['*DVT* in her mother', '*DVT*'],
   ])('shows “%s” beside another file’s “%s”', (...sentences) => {
     const texts = sentences.map((one) => one.replaceAll('*', ''));
     expect(sentencesIn(texts, 'DVT')).toEqual(sentences);
