@@ -231,6 +231,22 @@ export class RecordSet {
     return isSharedType(type) || (type === 'Binary' && this.caller.access.principal.teams === undefined);
   }
 
+  /**
+   * A caller who may not read a waiting Binary can attach it only to a patient of its sender's teams.
+   * @throws FhirError 403
+   */
+  async requireAttachable(key: string, patient: string): Promise<void> {
+    const { shared, account } = this.repository;
+    if (this.#listsFromStore('Binary') || !shared?.wasSentByAnother(key, this.caller.access.principal))
+      return;
+    const allowed = shared.senderTeamsOf(key);
+    if (allowed === undefined) return;
+    const teams = (await account.directory?.teams({ ...this.caller, access: AccessScopes.whole })) ?? [];
+    const stays = teams.flatMap(({ id, patients }) => (allowed.includes(id) ? patients : []));
+    if (!stays.some((stay) => stay.patient === patient))
+      throw fhirError(403, 'forbidden', `${key} is from a sender whose teams do not care for this patient`);
+  }
+
   /** Discards the loaded copy of a patient's record. Call it after writing to the record. */
   reload(patient: string): void {
     this.#loaded.all.delete(patient);

@@ -27,6 +27,8 @@ const STORE_BYTES_MAX = 256 * 1024 * 1024;
 interface Content extends Pick<ResourceView, 'key' | 'kept'> {
   /** The program and user that sent the newest version; absent in the files of 0.6.0 and earlier. */
   readonly sender?: string;
+  /** The care teams to which that sender was limited. */
+  readonly teams?: Principal['teams'];
 }
 
 const senderOf = ({ id, client = id, user }: Principal): string => `${client} ${user?.id ?? ''}`;
@@ -40,7 +42,7 @@ export class SharedStore {
   readonly #keys: DraftKeys;
   readonly #entries = new Map<
     string,
-    { name: string; bytes: number; view: ResourceView; sender: string | undefined }
+    { name: string; bytes: number; view: ResourceView; sender: string | undefined; teams: Principal['teams'] }
   >();
   #chart: ChartView | undefined;
 
@@ -84,6 +86,10 @@ export class SharedStore {
     return sender !== undefined && sender !== senderOf(principal);
   }
 
+  senderTeamsOf(key: string): Principal['teams'] {
+    return this.#entries.get(key)?.teams;
+  }
+
   /** Adds a version, and resolves when it is on disk. */
   async put(resource: Resource, sender: Principal): Promise<void> {
     const id = String(resource['id']);
@@ -91,7 +97,7 @@ export class SharedStore {
     const before = this.#entries.get(key);
     const name = before?.name ?? toHex(draftSlot(this.#keys, `shared resource/${key}`));
     const versions = [...(before?.view.kept.versions ?? []), { resource, timeMs: Date.now() }];
-    const content = { key, kept: { id, versions }, sender: senderOf(sender) };
+    const content = { key, kept: { id, versions }, sender: senderOf(sender), teams: sender.teams };
     const file = seal(this.#keys, name, utf8(JSON.stringify(content)));
     await this.#files.put(name, file);
     this.#index(name, file, content);
@@ -107,7 +113,13 @@ export class SharedStore {
 
   #index(name: string, file: Uint8Array, content: Content): void {
     const view = buildResourceView({ ...content, patient: NO_PATIENT });
-    this.#entries.set(content.key, { name, bytes: file.length, view, sender: content.sender });
+    this.#entries.set(content.key, {
+      name,
+      bytes: file.length,
+      view,
+      sender: content.sender,
+      teams: content.teams,
+    });
     this.#chart = undefined;
   }
 }

@@ -312,6 +312,34 @@ describe("an institution's FHIR server", () => {
     expect((await server.call('DELETE', 'Binary/1001')).status).toBe(204);
   });
 
+  it("attaches another program's file only to a patient of that program's teams", async () => {
+    const ward = toHex(hospital.ward);
+    const scan = { resourceType: 'Binary', id: '1002', contentType: 'text/plain' };
+    const content = [{ attachment: { url: 'Binary/1002' } }];
+    const body = {
+      resourceType: 'DocumentReference',
+      status: 'current',
+      subject: to(ben.reference),
+      content,
+    };
+    for (const [team, status] of [
+      ['0'.repeat(64), 403],
+      [ward, 201],
+    ] as const) {
+      await server.call('PUT', 'Binary/1002', {
+        body: { ...scan, data: btoa(team) },
+        client: 'scanner',
+        principal: { teams: [team] },
+      });
+      const answer = await server.call('POST', 'DocumentReference', {
+        body,
+        client: 'viewer',
+        principal: { teams: [ward] },
+      });
+      expect(answer.status).toBe(status);
+    }
+  });
+
   it("confines a user to her teams' patients and to their scope", async () => {
     const { network, consultant, program, gp, ward } = hospital;
     const pharmacy = await createTeam(network, 'Pharmacy', 1, [consultant, program], { scope: 'summary' });
