@@ -1,5 +1,7 @@
 import { afterAll, vi } from 'vitest';
 
+const { fetch } = globalThis;
+
 /**
  * Resets global state after each test file. The quick test files share one module environment, because
  * loading it takes longer than the tests.
@@ -9,4 +11,6 @@ afterAll(() => {
   vi.restoreAllMocks();
   vi.unstubAllGlobals();
   vi.unstubAllEnvs();
+  // Restoring a spy on a stub puts the stub back, even if its file has removed it.
+  globalThis.fetch = fetch;
 });
