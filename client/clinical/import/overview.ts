@@ -1,7 +1,13 @@
 /** Summarises what a file contains, for review before it is imported. */
 import { vitalSignOfPart } from '../measurement/flags.ts';
 import { RecordsError, type RecordsErrorCode } from '../records-error.ts';
-import type { ImportFormat, ImportItem, RejectCode, RejectDetails } from './import-item.ts';
+import {
+  TABLE_DOUBTS,
+  type ImportFormat,
+  type ImportItem,
+  type RejectCode,
+  type RejectDetails,
+} from './import-item.ts';
 import { previewDocument, type DocumentPreview, type ImportDocument } from './documents/import-document.ts';
 import { exceededLimit, type ImportLimit } from './limits.ts';
 import type { OpenedFile } from './open-records.ts';
@@ -19,10 +25,7 @@ const ABOUT_STORED: ReadonlySet<RejectCode> = new Set([
   'document-alone',
   'hl7-problem',
   'alert-limits',
-  'person-unclear',
-  'specimen-unclear',
-  'flag-unclear',
-  'comma-unclear',
+  ...TABLE_DOUBTS,
 ]);
 
 /** All records of one kind in a file. */

@@ -1,13 +1,14 @@
-import type {
-  Checkpoint,
-  DocumentPreview,
-  FilePerson,
-  ImportFormat,
-  ImportOverview,
-  RejectCode,
-  SkippedImportItem,
-  UncheckedReason,
-  UnmappedCode,
+import {
+  TABLE_DOUBTS,
+  type Checkpoint,
+  type DocumentPreview,
+  type FilePerson,
+  type ImportFormat,
+  type ImportOverview,
+  type RejectCode,
+  type SkippedImportItem,
+  type UncheckedReason,
+  type UnmappedCode,
 } from '#client/clinical';
 import type { UploadedRecord } from '../../records/store/seal-and-upload.ts';
 
@@ -79,10 +80,7 @@ const NO_LOSS: ReadonlySet<RejectCode> = new Set([
   'package-file',
   'hl7-problem',
   'alert-limits',
-  'person-unclear',
-  'specimen-unclear',
-  'flag-unclear',
-  'comma-unclear',
+  ...TABLE_DOUBTS,
 ]);
 
 export const emptyReport = (format: ImportFormat): ImportReport => ({
