@@ -6,7 +6,7 @@ import { isOriginal, originalBytes } from './codes/hl7-names.ts';
 import { fileText } from './datatypes/attached-text.ts';
 import { originOf } from './identity/origin.ts';
 import { isXml, readCda } from './cda/attached-cda.ts';
-import { attachmentsIn } from './fhir/attachment.ts';
+import { attachmentsIn } from './datatypes/attachments.ts';
 import { ALLERGY_NAME } from './meaning/sections.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject } from './resource.ts';
 

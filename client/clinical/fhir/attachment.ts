@@ -1,6 +1,5 @@
 import { RecordsError } from '../records-error.ts';
 import { RESOURCE_BYTES_MAX } from '../parse-bundle.ts';
-import { objectsOf, type JsonObject } from '../resource.ts';
 import { documentIndexMembers, type DocumentIndex } from './document-index.ts';
 import type { Authored } from './encode-resource.ts';
 
@@ -14,24 +13,6 @@ export function toBase64(bytes: Uint8Array): string {
   }
   return btoa(binary);
 }
-
-/** The FHIR elements that hold attachments. */
-const ATTACHMENTS: readonly (readonly [member: string, inner?: string])[] = [
-  ['content', 'attachment'],
-  ['content'],
-  ['presentedForm'],
-  ['photo'],
-  ['image'],
-  ['sourceAttachment'],
-  ['payload', 'contentAttachment'],
-  ['valueAttachment'],
-];
-
-/** The attachments that an entry's page shows. Each has its data or a URL. */
-export const attachmentsIn = (resource: JsonObject): JsonObject[] =>
-  ATTACHMENTS.flatMap(([member, inner]) =>
-    objectsOf(resource[member]).flatMap((one) => objectsOf(inner === undefined ? one : one[inner])),
-  ).filter((one) => one['data'] !== undefined || one['url'] !== undefined);
 
 /** The metadata of a document, as shown in lists. */
 export interface DocumentInit extends DocumentIndex {

@@ -12,7 +12,7 @@ import { displayResource } from '../display/display-resource.ts';
 import { headPhrase, valuePhrase } from '../display/line.ts';
 import { performerOf } from '../display/performer.ts';
 import { documentSections, isDocument } from '../display/summary/document-sections.ts';
-import { attachmentsIn } from '../fhir/attachment.ts';
+import { attachmentsIn } from '../datatypes/attachments.ts';
 import { hasDocumentTag, type TextCoverage } from '../fhir/document-index.ts';
 import { claimedAuthorOf } from '../identity/origin.ts';
 import { resourceTypeText } from '../meaning/element.ts';

@@ -1,6 +1,6 @@
 /** Finds the files of a folder that another file restricts. */
 import { concatBytes, fromHex, sha256, toHex } from '#crypto';
-import { attachmentsIn } from '../../fhir/attachment.ts';
+import { attachmentsIn } from '../../datatypes/attachments.ts';
 import { withOrigin } from '../../identity/origin.ts';
 import { RecordsError } from '../../records-error.ts';
 import { objectsOf, textOf } from '../../resource.ts';

@@ -2,11 +2,11 @@ import { utf8 } from '#crypto';
 import { categoryOf } from '../category.ts';
 import { PERIOD_ALL } from '../clinical-month.ts';
 import { isFromMessage } from '../codes/hl7-names.ts';
-import { isShared } from '../fhir/subjects.ts';
+import { isShared } from './subjects.ts';
 import { isServerWrite, SERVER_TAG_SYSTEM } from '../meaning/feed-result.ts';
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
-import type { StoredForm } from './origin.ts';
-import { contentDigest } from './source-version.ts';
+import type { StoredForm } from '../identity/origin.ts';
+import { contentDigest } from '../identity/source-version.ts';
 
 /**
  * Names the empty record that the erasure of a FHIR server's write leaves. It ignores references, because their stored
