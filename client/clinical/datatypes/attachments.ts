@@ -17,4 +17,3 @@ export const attachmentsIn = (resource: JsonObject): JsonObject[] =>
   ATTACHMENTS.flatMap(([member, inner]) =>
     objectsOf(resource[member]).flatMap((one) => objectsOf(inner === undefined ? one : one[inner])),
   ).filter((one) => one['data'] !== undefined || one['url'] !== undefined);
-
