@@ -399,7 +399,9 @@ describe('conditions and transactions', () => {
       put: async (name: string, box: Uint8Array) => void ward.disk.set(name, box),
       delete: async () => {},
     };
-    await (await SharedStore.open(files, ward.alice.keys)).put({ ...drug, code: { text: '1 mg' } });
+    await (
+      await SharedStore.open(files, ward.alice.keys)
+    ).put({ ...drug, code: { text: '1 mg' } }, { id: 'pharmacy' });
     const next = await ward.start(ward.alice);
     await next.create(use('after'));
     const charts = createTestRouter(ward.alice);
