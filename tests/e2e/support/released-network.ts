@@ -81,7 +81,10 @@ export class ReleasedNetwork {
   async adoptRules(version: number): Promise<void> {
     const inForce = async () =>
       (await inspectNodes(this.dataDir)).map((view) => view.answers && view.status.rules?.inForce);
-    if ((await inForce()).every((one) => one === version)) return;
+    // On a busy machine, a node may miss a probe.
+    let current: unknown[] = [];
+    await until(async () => expect((current = await inForce())).not.toContain(false));
+    if (current.every((one) => one === version)) return;
     // Vote at a single node, so that each voter sees the proposal.
     const names = this.plan.nodes.slice(0, 3).flatMap(({ administrators }) => administrators.slice(0, 2));
     const [proposer, ...voters] = await Promise.all(names.map((name) => this.signIn(name, 0, 'keys')));
