@@ -2,6 +2,7 @@
 import { equalBytes } from '#crypto';
 import {
   findReceptionist,
+  hasNeverHadKeys,
   readCare,
   readCount,
   readFormerKeys,
@@ -54,8 +55,7 @@ export async function findKeyChange(client: PhrClient, options: CallOptions): Pr
         return then === undefined || former.some((one) => equalBytes(one.publicKeys.sign, then.sign));
       };
       const recovery = readRecovery(get, id);
-      // A patient who was enrolled at a front desk has a record before any key box is sealed to her.
-      const isUnopened = readCare(get, id).periods.length > 0 && !wasGivenKeys(get, id, id, 0);
+      const isUnopened = awaitsOwnKeys(get, id);
       const own = readBoxes(get, { patient: id, holder: id }, { height, hasKeysOf }, block);
       return {
         role: person.role,
@@ -71,6 +71,15 @@ export async function findKeyChange(client: PhrClient, options: CallOptions): Pr
     },
     options,
   );
+}
+
+/**
+ * Whether a recovered patient has a record, and is not yet its reader. A patient who was enrolled at a front desk has a
+ * record before any key box is sealed to her, and keeps it after her discharge.
+ */
+export function awaitsOwnKeys(get: Get, patient: Uint8Array): boolean {
+  const hasRecord = !hasNeverHadKeys(get, patient) || readCare(get, patient).periods.length > 0;
+  return hasRecord && !wasGivenKeys(get, patient, patient, 0);
 }
 
 /** The wards, patients and covered patients whose keys are sealed only to this person's former keys. */

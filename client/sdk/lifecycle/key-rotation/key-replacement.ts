@@ -13,16 +13,7 @@ import {
   type Backend,
   type PersonKeys,
 } from '#crypto';
-import {
-  KEY_CHANGES_MAX,
-  readCare,
-  readerKeys,
-  readFormerKeys,
-  readKeyringEntries,
-  readPerson,
-  stateKeys,
-  wasGivenKeys,
-} from '#consensus/ledger';
+import { KEY_CHANGES_MAX, readerKeys, readFormerKeys, readPerson, stateKeys } from '#consensus/ledger';
 import type { PhrClient } from '../phr-client.ts';
 import { ClientError, errorFor } from '#node/api';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -30,6 +21,7 @@ import type { CredentialInfo } from '../../people/account/account.ts';
 import type { Unlock } from '../../people/account/unlock.ts';
 import { keysUnderId } from '../../network/vault/former-keys.ts';
 import { linkFormerKeys } from './former-roots.ts';
+import { awaitsOwnKeys } from './key-change-state.ts';
 import { removeOldCredentials, type Resealing } from './key-change.ts';
 
 /**
@@ -82,15 +74,18 @@ export async function findReplacementObstacle(
 ): Promise<ReplacementObstacle | undefined> {
   const { id } = client.keys;
   const { get } = await client.read(
-    [stateKeys.person(id), stateKeys.care(id), ...readerKeys(id, id)],
+    [
+      stateKeys.person(id),
+      stateKeys.care(id),
+      stateKeys.generations(id),
+      stateKeys.kits(id),
+      ...readerKeys(id, id),
+    ],
     options,
   );
   if (readPerson(get, id)?.status !== 'active') return 'not-active';
   if (readFormerKeys(get, id).length >= KEY_CHANGES_MAX) return 'too-many-changes';
-  // A patient who was enrolled at a front desk has a record before any key box is sealed to her.
-  const hasRecord = readKeyringEntries(get, id, id).length > 0 || readCare(get, id).periods.length > 0;
-  const isSealed = hasRecord && !wasGivenKeys(get, id, id, 0);
-  return isSealed && client.keys.former === undefined ? 'record-sealed' : undefined;
+  return awaitsOwnKeys(get, id) && client.keys.former === undefined ? 'record-sealed' : undefined;
 }
 
 /** See `Rotation.replaceKeys`. */

@@ -117,6 +117,20 @@ it('restores the record and personal details of a patient who claims her account
   expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
 });
 
+it('keeps the card’s consent of a patient who claims her account after her only stay', async () => {
+  using world = await World.open();
+  const { patient, card } = await world.enrol('pat', { by: 'nurse', team: 'ward', stay: true });
+  await world.write('chief', 'allergy', 'zqpenicillin');
+  const nurse = await world.as('nurse');
+  await nurse.carePeriods.end(patient, await world.team('ward'));
+  const pat = await world.recover('pat', (subject) => nurse.cards.consent({ patient, subject, card }));
+  expect(await pat.rotation.remaining()).toMatchObject([{ kind: 'own-record', canUseCard: true }]);
+  expect(await outcomeOf(world.replaceKeys('pat'))).toMatch('input-invalid');
+  await pat.cards.claimKeys(card);
+  expect([await pat.rotation.remaining(), await pat.rotation.obstacle()]).toEqual([[], undefined]);
+  expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
+});
+
 it('lets the ward’s doctor restore the keys of an inpatient whose account was recovered', async () => {
   using world = await World.open();
   await world.write('pat', 'allergy', 'zqpenicillin');
