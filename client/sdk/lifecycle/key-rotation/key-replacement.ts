@@ -17,7 +17,7 @@ import { KEY_CHANGES_MAX, readerKeys, readFormerKeys, readPerson, stateKeys } fr
 import type { PhrClient } from '../phr-client.ts';
 import { ClientError, errorFor } from '#node/api';
 import type { CallOptions } from '../../network/transport/call-options.ts';
-import type { CredentialInfo } from '../../people/account/account.ts';
+import { checkAccountName, type CredentialInfo } from '../../people/account/account.ts';
 import type { Unlock } from '../../people/account/unlock.ts';
 import { keysUnderId } from '../../network/vault/former-keys.ts';
 import { linkFormerKeys } from './former-roots.ts';
@@ -95,6 +95,7 @@ export async function runKeyReplacement(
   { recoveryCode, credential }: ReplaceKeysInit,
   options: CallOptions,
 ): Promise<ReplacedKeys> {
+  if (credential !== undefined) checkAccountName(credential.name);
   const next = await nextKeys(access, keys, recoveryCode, options);
   const [previous] = next.former ?? [];
   if (previous === undefined || next.former?.some(({ root }) => equalBytes(root, next.root)))

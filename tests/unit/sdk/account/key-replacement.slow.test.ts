@@ -279,6 +279,14 @@ describe('replacing keys', () => {
     expect(await client.care.readers(keys.id)).toContainEqual({ id: keys.id, hasKeys: true });
   });
 
+  it('stores nothing if the account name is invalid', async () => {
+    const { node, maria, recoveryCode } = await open();
+    const old = await node.connect(maria.keys);
+    const credential = { ...NEW, name: 'm'.repeat(65) };
+    expect(await failureCode(old.rotation.replaceKeys({ recoveryCode, credential }))).toBe('input-invalid');
+    expect(await old.account.wraps()).toEqual([]);
+  });
+
   it('does not trust a node’s unproven claim that the keys have changed', async () => {
     const { network, node, maria, recoveryCode } = await open();
     const old = await node.connect(maria.keys);
