@@ -98,6 +98,8 @@ export async function runKeyReplacement(
   if (credential !== undefined) checkAccountName(credential.name);
   const next = await nextKeys(access, keys, recoveryCode, options);
   const [previous] = next.former ?? [];
+  // An unused code has no predecessor either, if the caller's keys were replaced elsewhere.
+  if (previous === undefined) await requireHolder(access.clientOf(keys), options);
   if (previous === undefined || next.former?.some(({ root }) => equalBytes(root, next.root)))
     throw errorFor('recovery-code-used');
   const old = access.clientOf(previous);

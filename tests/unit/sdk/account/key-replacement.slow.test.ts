@@ -173,6 +173,9 @@ describe('replacing keys', () => {
     for (const way of credentials()) expect(await node.opens(way)).toBe(false);
     await expect(node.connect(passkey('phone 0'))).rejects.toMatchObject({ code: 'open-failed' });
     expect(await failureCode(old.people.myself())).toBe('unauthorized');
+    expect(await failureCode(old.rotation.replaceKeys({ recoveryCode: newRecoveryCode(old.backend) }))).toBe(
+      'unauthorized',
+    );
     expect(await node.opens({ kind: 'passphrase', ...NEW })).toBe(true);
     expect(await client.account.wraps()).toHaveLength(3);
     await expect(client.rotation.replaceKeys({ recoveryCode: oldCode })).rejects.toMatchObject({
