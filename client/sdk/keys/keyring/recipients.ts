@@ -4,8 +4,6 @@ import {
   inChargeOf,
   isInCharge,
   needsGift,
-  readCount,
-  readItem,
   readKeyring,
   readPerson,
   readRestartHeight,
@@ -21,8 +19,6 @@ import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 
-/** The maximum number of a patient's devices to consider, including revoked ones. */
-const DEVICES_MAX = 256;
 /** A guardianship or cover that ends sooner than this gets no keys, or the ledger might refuse the whole sealing. */
 const COVER_MARGIN_MS = 60_000;
 
@@ -35,17 +31,21 @@ export interface KeyringRecipient {
   readonly needsGift: boolean;
 }
 
-/** The patient, the active people in charge of her, and her active devices. */
+/** The patient, the active people in charge of her, and her active devices among `devices`. */
 export async function readKeyringRecipients(
   { state, keys }: Connection,
   patient: Uint8Array,
+  devices: readonly Uint8Array[],
   options: CallOptions,
 ): Promise<KeyringRecipient[]> {
   // Read account keys and reader status from one block, or keys that a recovery just installed could be
   // mistaken for a reader's.
   return await followState(
     state,
-    (get, moment) => [...namedRecipients(get, patient, keys.id, moment), ...deviceRecipients(get, patient)],
+    (get, moment) => [
+      ...namedRecipients(get, patient, keys.id, moment),
+      ...deviceRecipients(get, patient, devices),
+    ],
     { ...options, isAtomic: true },
   );
 }
@@ -71,10 +71,9 @@ export function namedRecipients(
   });
 }
 
-function deviceRecipients(get: Get, patient: Uint8Array): KeyringRecipient[] {
-  const length = Math.min(readCount(get, 'devices-of', patient), DEVICES_MAX);
-  return Array.from({ length }, (_, i) => readItem(get, 'devices-of', patient, i)).flatMap((id) => {
-    const person = id && servedDevice(get, patient, id);
+function deviceRecipients(get: Get, patient: Uint8Array, ids: readonly Uint8Array[]): KeyringRecipient[] {
+  return uniqueIds(ids).flatMap((id) => {
+    const person = servedDevice(get, patient, id);
     return person ? { person, hasKeys: true, needsGift: false } : [];
   });
 }

@@ -61,8 +61,9 @@ export async function sealKeyring(
   const { keys, submission, blocks } = connection;
   const { contents, kitSerial, giftSerial, start } = sealing;
   const { patient } = contents;
+  const devices = [...contents.devices.map(({ device }) => device), ...sealing.newReaders];
   const recipients = selectRecipients(
-    await readKeyringRecipients(connection, patient, options),
+    await readKeyringRecipients(connection, patient, devices, options),
     keys.id,
     sealing,
   );
