@@ -1,4 +1,5 @@
 /** Finds the records that are withheld together with an entry. Some of them may be part of an upload, and not stored yet. */
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import {
   categoryOf,
@@ -69,22 +70,24 @@ const filesOf = (record: OpenedRecord): string[] => attachmentsOf(record).map(({
 
 /** Returns a function that finds an entry's files, results, susceptibilities and Medication among these records. */
 export function partFinder(among: readonly OpenedRecord[]): (entry: OpenedRecord) => OpenedRecord[] {
-  const context = contextOf(among);
-  const byResource = new Map(among.map((record) => [resourceOf(record), record]));
-  const byId = new Map(among.map((record) => [idOf(record), record]));
-  const byIsolate = Map.groupBy(among, isolateOf);
+  const [targetsOf, byIsolate] = [targetFinder(among), Map.groupBy(among, isolateOf)];
   return (entry) =>
     [...filesOf(entry), ...resultsOf(entry), ...drugsOf(entry)]
-      .flatMap(
-        (url) =>
-          // The FHIR server identifies a resource by its record id.
-          byId.get(url.slice(url.lastIndexOf('/') + 1)) ??
-          context
-            .candidatesFor(url, resourceOf(entry))
-            .flatMap((resource) => byResource.get(resource) ?? [])
-            .filter((part) => isGloballyUnique(url) || mayShareSource(entry, part)),
-      )
+      .flatMap((url) => targetsOf(url, entry))
       .concat(byIsolate.get(versionKeyOf(resourceOf(entry)) ?? '') ?? []);
+}
+
+function targetFinder(among: readonly OpenedRecord[]): (url: string, entry: OpenedRecord) => OpenedRecord[] {
+  const context = contextOf(among);
+  const byResource = new Map(among.map((record) => [resourceOf(record), record]));
+  const byId = new Map(among.map((record) => [idOf(record), [record]]));
+  return (url, entry) =>
+    // The FHIR server identifies a resource by its record id.
+    byId.get(url.slice(url.lastIndexOf('/') + 1)) ??
+    context
+      .candidatesFor(url, resourceOf(entry))
+      .flatMap((resource) => byResource.get(resource) ?? [])
+      .filter((part) => isGloballyUnique(url) || mayShareSource(entry, part));
 }
 
 /** An id such as `Binary/1` can come from several sources. */
@@ -256,10 +259,25 @@ export class RelatedRecords {
     takesPart: Reach['takesPart'] = () => true,
   ): Promise<OpenedRecord[]> {
     const reports = entries.filter((one) => resultsOf(one).length > 0);
-    const results = reports.length === 0 ? [] : await this.#candidates('Observation', reports);
+    const results = reports.length === 0 ? [] : await this.#possibleResults(reports);
     const tested = [...(await this.finder.susceptibilities(entries)), ...this.#unstored.filter(isolateOf)];
     const partsOf = partFinder(uniqueBy([...results, ...tested, ...ofType('Binary', this.#unstored)], idOf));
     return entries.flatMap((entry) => partsOf(entry).filter((part, _, all) => takesPart(entry, part, all)));
+  }
+
+  /** While a result is missing, the search widens to the adjacent months and then to all, but not to their many vital signs. */
+  async #possibleResults(reports: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
+    const months = [...new Set(reports.map(({ hit }) => Date.parse(hit.compartment.period)))];
+    const isAdjacent = ({ compartment }: Hit): boolean =>
+      months.some((ms) => Math.abs(Date.parse(compartment.period) - ms) <= 31 * DAY_MS);
+    let results = await this.#candidates('Observation', reports);
+    for (const isWanted of [isAdjacent, ({ compartment }: Hit) => compartment.category !== 'vital-signs']) {
+      const targetsOf = targetFinder(results);
+      if (reports.every((one) => resultsOf(one).every((url) => targetsOf(url, one).length > 0))) break;
+      const hits = await this.finder.find({ keywords: ['type:Observation'], isByPeople: true });
+      results = uniqueBy([...results, ...(await this.finder.open(hits.filter(isWanted)))], idOf);
+    }
+    return results;
   }
 
   async #drugs(

@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest';
+import { bundle, everyWord, medicine, openScene, potassium, RESTRICTED, version } from './scene.ts';
+
+const result = (id: string, effectiveDateTime: string) =>
+  potassium({ id, effectiveDateTime, code: { text: id } });
+const report = (...results: string[]) => ({
+  resourceType: 'DiagnosticReport',
+  id: 'zqreport',
+  status: 'final',
+  effectiveDateTime: '2024-02-01',
+  result: results.map((id) => ({ reference: `Observation/${id}` })),
+});
+
+it("withholds a report's results from other months", async () => {
+  using scene = await openScene();
+  const results = [
+    result('zqeve', '2024-01-31'),
+    result('zqold', '2022-05-01'),
+    result('zqopen', '2024-01-31'),
+  ];
+  await scene.own.import(bundle(report('zqeve', 'zqold', 'absent'), ...results));
+  await scene.own.withhold(await scene.entry('zqreport'));
+  expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
+});
