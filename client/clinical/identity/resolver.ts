@@ -130,6 +130,10 @@ const isSameHost = (a: unknown, b: unknown): boolean =>
 const isOtherHost = (a: unknown, b: unknown): boolean =>
   [a, b].every((one) => declaredHostOf(one) !== undefined) && !isSameHost(a, b);
 
+/** Whether two resources come from one file, export or host. */
+export const haveOneSource = (a: unknown, b: unknown): boolean =>
+  isSameInput(a, b) || isSameExport(a, b) || isSameHost(a, b);
+
 interface ReferenceFacts {
   readonly server: string | undefined;
   readonly drug: string | undefined;

@@ -6,11 +6,11 @@ import {
   createRecordContext,
   findEnded,
   findVersions,
+  haveOneSource,
   isDirective,
   isDocument,
-  isGloballyUnique,
   isListEntry,
-  isSameFile,
+  mayCollide,
   mayEnd,
   objectsOf,
   textOf,
@@ -87,13 +87,17 @@ function targetFinder(among: readonly OpenedRecord[]): (url: string, entry: Open
     context
       .candidatesFor(url, resourceOf(entry))
       .flatMap((resource) => byResource.get(resource) ?? [])
-      .filter((part) => isGloballyUnique(url) || mayShareSource(entry, part));
+      .filter((part) => !mayCollide(url) || mayShareSource(entry, part));
 }
 
 /** An id such as `Binary/1` can come from several sources. */
-function mayShareSource({ origin: a = {} }: OpenedRecord, { origin: b = {} }: OpenedRecord): boolean {
+function mayShareSource(entry: OpenedRecord, part: OpenedRecord): boolean {
+  const [a, b] = [entry.origin, part.origin];
   const folderOf = (file = ''): string => file.slice(0, file.lastIndexOf('/') + 1);
-  return isSameFile(a, b) || (a.server === b.server && folderOf(a.file) === folderOf(b.file));
+  return (
+    haveOneSource(resourceOf(entry), resourceOf(part)) ||
+    (a?.server === b?.server && folderOf(a?.file) === folderOf(b?.file))
+  );
 }
 
 /** The records that belong to some entries. */

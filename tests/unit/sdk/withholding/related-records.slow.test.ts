@@ -22,3 +22,13 @@ it("withholds a report's results from other months", async () => {
   await scene.own.withhold(await scene.entry('zqreport'));
   expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
 });
+
+it("withholds a report's results from another folder of its export", async () => {
+  using scene = await openScene();
+  const files = [report('zqhiv'), result('zqhiv', '2024-02-01')].map((one) => ({
+    path: `export/${one.resourceType}/1.json`,
+    file: new File([JSON.stringify(one)], '1.json'),
+  }));
+  await scene.own.import({ files });
+  expect((await scene.own.withhold(await scene.entry('zqreport'))).entries).toHaveLength(2);
+});
