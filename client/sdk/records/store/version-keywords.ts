@@ -1,6 +1,7 @@
 /** The keywords by which the imported versions of an entry find each other. The ledger does not link them. */
 import {
   at,
+  formerTypeNames,
   isListEntry,
   isPart,
   objectsOf,
@@ -23,6 +24,10 @@ export const VERSION_KEYWORD = 'id:version';
 /** The types that can be a directive or an alert. A version that ends one may have little more than its id. */
 const WARNING_TYPES = /^(Consent|Flag|DetectedIssue|AdverseEvent|ServiceRequest|CarePlan|Observation)$/;
 const CODE_KEYWORD = /^(?:loinc|snomed|rxnorm|cvx):[\w.-]+$/;
+
+/** The keywords of these R4 types, under their names in every version of FHIR. */
+export const typeKeywords = (types: readonly string[]): string[] =>
+  types.flatMap((type) => [type, ...formerTypeNames(type)]).map((name) => `type:${name}`);
 
 /** The keyword that all versions of an entry have. */
 export function idKeywordOf(resource: Resource | undefined): string | undefined {

@@ -30,15 +30,13 @@ import {
 } from '../../records/store/versions.ts';
 import { idOf } from '../../reading/checkpoint/key-sources.ts';
 import { uniqueBy } from '../../network/collections.ts';
-import { idKeywordOf } from '../../records/store/version-keywords.ts';
+import { idKeywordOf, typeKeywords } from '../../records/store/version-keywords.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { distinct, monthsOf } from '../../records/store/placement.ts';
 import { entryIdOf } from '../../records/store/refiled.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { Hit } from '../../records/search/search.ts';
 import { categoriesOf, reaches, type Refiling, type RepairedShare, type RepairRun } from './repair-run.ts';
-
-const typeKeywords = (types: readonly string[]): string[] => types.map((type) => `type:${type}`);
 
 const CLINICAL_CATEGORIES = CATEGORIES.filter((name) => !NON_CLINICAL_CATEGORIES.includes(name));
 const WARNING_LISTS = ['allergy', 'condition'];

@@ -2,6 +2,7 @@
 import { KEY_INFORMATION_KEYWORDS, lineKeysOf, lineTypesOf, listedIn, SUMMARY_TYPES } from '#client/clinical';
 import { uniqueBy } from '../../network/collections.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { typeKeywords } from '../../records/store/version-keywords.ts';
 import { currentRecords } from '../../records/store/versions.ts';
 import { contextOf, idOf, ofType, resourceOf, type RelatedRecords } from './related-records.ts';
 
@@ -58,8 +59,10 @@ export class LineFinder {
     const { finder } = this.#related;
     const wanted = [...new Set(types)].filter((type) => type !== '' && type !== 'Binary');
     for (const type of wanted.filter((one) => !this.#byType.has(one))) {
-      const scope = type === 'Observation' && { anyOf: KEY_INFORMATION_KEYWORDS };
-      const hits = await finder.find({ keywords: [`type:${type}`], ...scope, isByPeople: true });
+      const keywords = typeKeywords([type]);
+      const scope =
+        type === 'Observation' ? { keywords, anyOf: KEY_INFORMATION_KEYWORDS } : { anyOf: keywords };
+      const hits = await finder.find({ ...scope, isByPeople: true });
       this.#byType.set(type, [...(await finder.open(hits)), ...ofType(type, this.#unstored)]);
     }
     return wanted.flatMap((type) => this.#byType.get(type) ?? []);

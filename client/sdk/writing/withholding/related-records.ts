@@ -27,6 +27,7 @@ import { attachmentsOf, CopyFinder, isolateOf } from '../../reading/entries/copy
 import { buildDisplayContext, currentRecords, parseRecordResource } from '../../records/store/versions.ts';
 import { readKeyRecords } from '../../reading/checkpoint/checked-reading.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { typeKeywords } from '../../records/store/version-keywords.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { isWithheld, type Marks } from '../../records/marks/marks.ts';
@@ -243,16 +244,19 @@ export class RelatedRecords {
 
   /** The records of a type. A chart has too many Observations to open, so these need the month or the test of one of `near`. */
   async #candidates(type: string, near: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
-    const query = { keywords: [`type:${type}`], isByPeople: true };
+    const keywords = typeKeywords([type]);
     const months = [...new Set([...near.map(({ hit }) => hit.compartment.period), 'all'])];
     const tests = near.filter((one) => categoryOf(resourceOf(one)) !== 'vital-signs');
     const anyOf = tests.flatMap(
-      ({ keywords }) => keywords.find(({ keyword }) => keyword.startsWith('loinc:'))?.keyword ?? [],
+      (one) => one.keywords.find(({ keyword }) => keyword.startsWith('loinc:'))?.keyword ?? [],
     );
-    const scopes = type === 'Observation' ? [{ months }, ...(anyOf.length > 0 ? [{ anyOf }] : [])] : [{}];
+    const scopes =
+      type === 'Observation'
+        ? [{ keywords, months }, ...(anyOf.length > 0 ? [{ keywords, anyOf }] : [])]
+        : [{ anyOf: keywords }];
     const candidates = ofType(type, this.#unstored);
     for (const scope of scopes)
-      for (const record of await this.finder.open(await this.finder.find({ ...query, ...scope })))
+      for (const record of await this.finder.open(await this.finder.find({ ...scope, isByPeople: true })))
         candidates.push(record);
     return candidates;
   }

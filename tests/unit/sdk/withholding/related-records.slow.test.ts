@@ -32,3 +32,16 @@ it("withholds a report's results from another folder of its export", async () =>
   await scene.own.import({ files });
   expect((await scene.own.withhold(await scene.entry('zqreport'))).entries).toHaveLength(2);
 });
+
+it('withholds the versions and repeats of a DSTU2 prescription', async () => {
+  using scene = await openScene();
+  const { own } = scene;
+  const order = (name: string, year: number) =>
+    medicine(name, { resourceType: 'MedicationOrder', ...version(name, year), dateWritten: `${year}-01-01` });
+  await own.import(bundle(order('zqlithium', 2019), order('zqclozapine', 2019), order('zqopen', 2019)));
+  await own.import(bundle(order('zqlithium', 2020)));
+  await own.withhold(await scene.entry('zqlithium'));
+  await own.withhold(await own.create(medicine('zqclozapine')), { withLine: true });
+  await own.import(bundle(order('zqlithium', 2021)));
+  expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
+});
