@@ -6,6 +6,7 @@ import { DAY_MS } from '#base';
 import { equalBytes, fromHex, toHex } from '#crypto';
 import {
   at,
+  attachmentReferenceOf,
   createRecordContext,
   findHl7Sources,
   HL7_ID_PREFIX,
@@ -14,6 +15,7 @@ import {
   isGloballyUnique,
   isObject,
   parseReference,
+  partReferencesOf,
   rowKeywordOf,
   textOf,
   type Resource,
@@ -246,7 +248,9 @@ export function attachmentsOf(record: OpenedRecord): Attachment[] {
     if (isObject(value) && typeof value['url'] === 'string') urls.push(value['url']);
     for (const inner of Object.values(value)) if (typeof inner === 'object') pending.push(inner);
   }
+  const parts = new Set(partReferencesOf(resource ?? {}));
   return urls
+    .map((url) => (parts.has(attachmentReferenceOf(url)) ? attachmentReferenceOf(url) : url))
     .filter((url) => fileInUrl(url) ?? (url.startsWith('urn:uuid:') || parseReference(url).type === 'Binary'))
     .map((url) => ({ url, record }));
 }

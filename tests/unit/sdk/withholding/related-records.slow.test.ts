@@ -45,3 +45,19 @@ it('withholds the versions and repeats of a DSTU2 prescription', async () => {
   await own.import(bundle(order('zqlithium', 2021)));
   expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
 });
+
+it("withholds and erases a file whose address only ends in its Binary's id", async () => {
+  using scene = await openScene();
+  const { shared } = await scene.share();
+  const id = '0b1f6c1e-5a52-4c0e-9d53-7f1e2a3b4c5d';
+  const content = [{ attachment: { url: `https://example.org/files/${id}` } }];
+  await scene.own.import(
+    bundle(
+      { resourceType: 'DocumentReference', id: 'zqletter', meta: RESTRICTED, content },
+      { resourceType: 'Binary', id, contentType: 'text/plain', data: btoa('zqfile') },
+    ),
+  );
+  expect.soft(await everyWord(shared)).toBe('');
+  await scene.own.erase(await scene.entry('zqletter'));
+  expect(await everyWord(scene.own)).toBe('');
+});
