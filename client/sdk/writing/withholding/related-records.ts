@@ -13,6 +13,7 @@ import {
   mayCollide,
   mayEnd,
   objectsOf,
+  partReferencesOf,
   textOf,
   topicOf,
   versionKeyOf,
@@ -66,7 +67,10 @@ const referencesAt = (record: OpenedRecord, ...members: string[]): string[] =>
     .flatMap(({ reference }) => textOf(reference) ?? [])
     .filter((url) => !url.startsWith('#'));
 const resultsOf = (record: OpenedRecord): string[] => referencesAt(record, 'result', 'hasMember');
-const drugsOf = (record: OpenedRecord): string[] => referencesAt(record, 'medicationReference');
+const drugsOf = (record: OpenedRecord): string[] =>
+  resourceOf(record).resourceType === 'Medication'
+    ? partReferencesOf(resourceOf(record))
+    : referencesAt(record, 'medicationReference');
 const filesOf = (record: OpenedRecord): string[] => attachmentsOf(record).map(({ url }) => url);
 
 /** Returns a function that finds an entry's files, results, susceptibilities and Medication among these records. */

@@ -61,3 +61,29 @@ it("withholds and erases a file whose address only ends in its Binary's id", asy
   await scene.own.erase(await scene.entry('zqletter'));
   expect(await everyWord(scene.own)).toBe('');
 });
+
+it('withholds the ingredients that only a restricted prescription has', async () => {
+  using scene = await openScene();
+  const { shared } = await scene.share();
+  const mixture = (id: string, items: string[], meta = {}) => [
+    {
+      resourceType: 'MedicationRequest',
+      id,
+      meta,
+      status: 'active',
+      medicationReference: { reference: `Medication/${id}` },
+    },
+    {
+      resourceType: 'Medication',
+      id,
+      ingredient: items.map((one) => ({ itemReference: { reference: `Medication/${one}` } })),
+    },
+  ];
+  const drugs = Object.entries({ m: 'zqmethadone', s: 'zqsyrup' }).map(([id, text]) => ({
+    resourceType: 'Medication',
+    id,
+    code: { text },
+  }));
+  await scene.own.import(bundle(...mixture('a', ['m', 's'], RESTRICTED), ...mixture('b', ['s']), ...drugs));
+  expect(await everyWord(shared)).toBe('zqsyrup');
+});
