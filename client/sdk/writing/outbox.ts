@@ -252,7 +252,13 @@ export class Outbox {
       records: records.map(({ resource, amends, ...rest }, i) => ({
         // The JSON round trip drops `undefined` fields, which CBOR cannot encode.
         ...(JSON.parse(JSON.stringify(rest)) as typeof rest),
-        ...(amends && { amends: { recordId: amends.recordId, header: amends.header } }),
+        // Filing needs the whole hit of an entry that the patient has corrected.
+        ...(amends && {
+          amends:
+            'upheld' in amends && amends.upheld
+              ? amends
+              : { recordId: amends.recordId, header: amends.header },
+        }),
         resource,
         nonce: derive(i),
       })),

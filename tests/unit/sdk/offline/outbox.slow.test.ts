@@ -147,6 +147,21 @@ describe('the outbox', () => {
     for (const { compartment } of (await chart()).hits) expect(compartment.generation).toBeGreaterThan(0);
   });
 
+  it('stores a new version of an entry that the patient has corrected', async () => {
+    const { network, maria, alice, patient, start, pulse, chart, stored } = await scene();
+    const correction = (value: number, amends) => ({
+      patient,
+      records: [{ ...pulse(value).records[0]!, amends }],
+    });
+    await maria.records.upload(correction(71, (await alice.records.upload(pulse(70)))[0]));
+    const hit = (await chart()).hits.find(({ upheld }) => upheld);
+    network.tampering = { isStopped: true };
+    await start().save(correction(72, hit));
+    network.tampering = {};
+    await start().flush();
+    expect(await stored()).toEqual([72]);
+  });
+
   it('never reports an entry as pending unless it is saved on disk', async () => {
     const { network, alice, offlineStore, start, pulse } = await scene();
     network.tampering = { isStopped: true };
