@@ -1,0 +1,21 @@
+import { expect, it } from 'vitest';
+import { monthAt, parseResource } from '#client/clinical';
+import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
+import { shareConsents } from '../../../../client/sdk/records/sharing/share-consents.ts';
+import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
+import { letter } from '../withholding/letters.ts';
+
+it('gives a researcher no extract under the default purpose', async () => {
+  using world = await World.open();
+  const [own, rosa] = [(await world.as('pat')).chart(), await world.as('rosa')];
+  await own.import(letter(2020, { Allergies: 'zqpenicillin' }));
+  const colleague = (await world.as('bob')).chart({ grant: await world.share('pat', 'bob') });
+  expect(await findExtracts(colleague.records, {})).toHaveLength(1);
+  const terms = { delegate: rosa.keys.id, categories: ['allergy'], expiresAtMs: world.now + DAY_MS };
+  for (const grant of [
+    await world.share('pat', 'rosa'),
+    await world.share('pat', 'rosa', { months: [monthAt(world.now)] }),
+    (await own.share(terms)).grant,
+  ])
+    expect(await findExtracts(rosa.chart({ grant }).records, {})).toEqual([]);
+});
