@@ -19,3 +19,18 @@ it('gives a researcher no extract under the default purpose', async () => {
   ])
     expect(await findExtracts(rosa.chart({ grant }).records, {})).toEqual([]);
 });
+
+it('shares the drug of a prescription in a month that only includeNew adds', async () => {
+  using world = await World.open();
+  const pat = await world.as('pat');
+  await pat.createResource({ resourceType: 'Medication', id: 'm', code: { text: 'zqdrug' } });
+  await pat.createResource({
+    resourceType: 'MedicationRequest',
+    status: 'active',
+    intent: 'order',
+    authoredOn: `${monthAt(world.now)}-01`,
+    medicationReference: { reference: 'Medication/m' },
+  });
+  const grant = await world.share('pat', 'bob', { categories: ['medication'], months: ['2020-01', 'all'] });
+  expect((await world.read('bob', { grant })).tokens).toEqual(['zqdrug']);
+});
