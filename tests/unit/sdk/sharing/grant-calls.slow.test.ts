@@ -34,3 +34,15 @@ it('shares the drug of a prescription in a month that only includeNew adds', asy
   const grant = await world.share('pat', 'bob', { categories: ['medication'], months: ['2020-01', 'all'] });
   expect((await world.read('bob', { grant })).tokens).toEqual(['zqdrug']);
 });
+
+it('lets a former doctor revoke the share that she gave', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const [pat, alice] = [await world.as('pat'), await world.as('alice')];
+  const grant = await world.share('alice', 'bob');
+  await pat.care.endAssignment(world.patient, alice.keys.id);
+  const outcome = await outcomeOf(alice.sharing.revoke(grant));
+  expect(await pat.sharing.given(world.patient)).toMatchObject([{ state: 'revoked' }]);
+  expect(outcome).toBe('ok');
+  expect(await outcomeOf((await world.fresh('alice')).sharing.revoke(grant))).toBe('grant-revoked');
+});
