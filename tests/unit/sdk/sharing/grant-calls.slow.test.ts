@@ -46,3 +46,12 @@ it('lets a former doctor revoke the share that she gave', async () => {
   expect(outcome).toBe('ok');
   expect(await outcomeOf((await world.fresh('alice')).sharing.revoke(grant))).toBe('grant-revoked');
 });
+
+it('reports a month that only some of the searched categories have', async () => {
+  using world = await World.open();
+  const old = { categories: ['allergy'], months: ['2010-03'] };
+  const grant = await world.share('pat', 'bob', { further: [old] });
+  const { sharing } = await world.as('bob');
+  expect((await sharing.search({ grant, keywords: '*', ...old })).complete).toBe(true);
+  expect((await sharing.search({ grant, keywords: '*', months: old.months })).gap).toBe('not-shared');
+});
