@@ -24,7 +24,7 @@ export async function* shareConsents(
       purpose: purposeOf(share.terms?.purpose ?? '')?.code ?? '',
       createdMs: share.timeMs,
       expiresAtMs: share.expiresAtMs,
-      isRevoked: share.state === 'revoked',
+      isRevoked: share.state === 'revoked' || share.state === 'keys-changed',
     };
     yield { bytes: encodeResource(consentOf(facts, timeMs)), role: 'ledger' };
   }

@@ -55,3 +55,12 @@ it('reports a month that only some of the searched categories have', async () =>
   expect((await sharing.search({ grant, keywords: '*', ...old })).complete).toBe(true);
   expect((await sharing.search({ grant, keywords: '*', months: old.months })).gap).toBe('not-shared');
 });
+
+it('exports a share for former keys as inactive', async () => {
+  using world = await World.open();
+  await world.share('pat', 'bob');
+  await world.replaceKeys('bob');
+  const source = { client: await world.as('pat'), patient: world.patient, options: {} };
+  const consents = await Array.fromAsync(shareConsents(source, world.now));
+  expect(consents.map(({ bytes }) => parseResource(bytes))).toMatchObject([{ status: 'inactive' }]);
+});
