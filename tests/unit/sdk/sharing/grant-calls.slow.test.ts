@@ -64,3 +64,13 @@ it('exports a share for former keys as inactive', async () => {
   const consents = await Array.fromAsync(shareConsents(source, world.now));
   expect(consents.map(({ bytes }) => parseResource(bytes))).toMatchObject([{ status: 'inactive' }]);
 });
+
+it('does not count erased records towards a limit', async () => {
+  using world = await World.open();
+  const [pat, patient] = [await world.as('pat'), world.patient];
+  const { recordId } = await world.write('pat', 'allergy', 'zqlatex');
+  const erased = await world.write('pat', 'allergy', 'zqnuts');
+  await pat.submit('record.erase', { patient, records: [erased.recordId] });
+  const found = await pat.records.search({ patient, categories: ['allergy'], keywords: '*', limit: 1 });
+  expect(found).toMatchObject({ hits: [{ recordId }], complete: true });
+});
