@@ -115,18 +115,22 @@ export interface AlertQuery {
   readonly acknowledgedSinceMs?: number;
 }
 
+class ResultCache {
+  /** Cached results, by hex record id. */
+  readonly results = new Map<string, readonly StoredResult[]>();
+  /** The originals of the cached records that were copied from a merged duplicate. */
+  readonly originals = new Map<string, Uint8Array>();
+  /** The `merges` of the cached records that have any. */
+  readonly merges = new Map<string, readonly string[]>();
+}
+
 export class AlertLister {
   readonly superseded: SupersededHits;
   readonly #parts: AlertReaderParts;
   readonly #connection: Connection;
   readonly #records: Records;
   readonly #sharing: Sharing;
-  /** Cached results, by hex record id. */
-  readonly #results = new Map<string, readonly StoredResult[]>();
-  /** The originals of the cached records that were copied from a merged duplicate. */
-  readonly #originals = new Map<string, Uint8Array>();
-  /** The `merges` of the cached records that have any. */
-  readonly #merges = new Map<string, readonly string[]>();
+  #cache = new ResultCache();
 
   constructor(parts: AlertReaderParts & { readonly superseded: SupersededHits }) {
     this.superseded = parts.superseded;
@@ -149,28 +153,30 @@ export class AlertLister {
       .map((hit, i) => ({ hit, acknowledgement: acknowledgements[i] ?? null }))
       .filter(isWanted)
       .toSorted((a, b) => a.hit.timeMs - b.hit.timeMs);
-    if (this.#results.size > RESULTS_KEPT_MAX)
-      for (const cache of [this.#results, this.#originals, this.#merges]) cache.clear();
+    // A full cache is replaced rather than cleared, because concurrent lists still read it.
+    if (this.#cache.results.size > RESULTS_KEPT_MAX) this.#cache = new ResultCache();
+    const cache = this.#cache;
     const ids = listed.map(({ hit }) => toHex(hit.recordId));
-    const merges = new Set(ids.flatMap((id) => this.#merges.get(id) ?? []));
+    const merges = new Set(ids.flatMap((id) => cache.merges.get(id) ?? []));
     const isOutdated = await this.#records.hasMergeChanged(merges, options);
     const unavailable: Hit[] = [];
     await this.#open(
+      cache,
       query,
       listed
         .map(({ hit }) => hit)
         .filter(
           ({ recordId }) =>
-            !this.#results.has(toHex(recordId)) || (isOutdated && this.#merges.has(toHex(recordId))),
+            !cache.results.has(toHex(recordId)) || (isOutdated && cache.merges.has(toHex(recordId))),
         ),
       skippingUnavailable(options, unavailable),
     );
     const resultsIn = (hit: Hit): readonly StoredResult[] =>
-      this.#results.get(toHex(hit.recordId)) ??
+      cache.results.get(toHex(hit.recordId)) ??
       (unavailable.includes(hit) ? [{ ...UNREADABLE, run: toHex(hit.recordId) }] : []);
     await Promise.all(
       listed.map(async (one) => {
-        const original = this.#originals.get(toHex(one.hit.recordId));
+        const original = cache.originals.get(toHex(one.hit.recordId));
         const [earlier] = await this.acknowledgements(original ? [original] : [], options);
         if (earlier && earlier.timeMs < (one.acknowledgement?.timeMs ?? Infinity))
           one.acknowledgement = earlier;
@@ -197,7 +203,7 @@ export class AlertLister {
       complete: complete && unavailable.length === 0,
       ...(gap && { gap }),
       ...(unavailable.length > 0 && { unavailable }),
-      ...(ids.some((id) => this.#merges.has(id)) && { hasCopies: true }),
+      ...(ids.some((id) => cache.merges.has(id)) && { hasCopies: true }),
       ...(nextMs < Infinity && { nextMs }),
     };
   }
@@ -256,7 +262,12 @@ export class AlertLister {
   }
 
   /** A record that fails to open is still listed, and does not hide the others. */
-  async #open(source: AlertSource, fresh: readonly Hit[], options: CallOptions): Promise<void> {
+  async #open(
+    cache: ResultCache,
+    source: AlertSource,
+    fresh: readonly Hit[],
+    options: CallOptions,
+  ): Promise<void> {
     if (fresh.length === 0) return;
     try {
       const opened =
@@ -264,16 +275,16 @@ export class AlertLister {
           ? (await this.#sharing.openShared({ grant: source.grant, hits: fresh }, options)).records
           : await this.#records.openAll(fresh, options);
       this.superseded.remember(opened);
-      for (const record of opened) this.#results.set(toHex(record.hit.recordId), resultsOf(record));
+      for (const record of opened) cache.results.set(toHex(record.hit.recordId), resultsOf(record));
       for (const { hit, origin, merges } of opened) {
-        if (origin?.copy) this.#originals.set(toHex(hit.recordId), fromHex(origin.copy.record));
-        if (merges) this.#merges.set(toHex(hit.recordId), merges);
+        if (origin?.copy) cache.originals.set(toHex(hit.recordId), fromHex(origin.copy.record));
+        if (merges) cache.merges.set(toHex(hit.recordId), merges);
       }
     } catch (error) {
       if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
       for (const hit of fresh) {
-        if (fresh.length === 1) this.#results.set(toHex(hit.recordId), [UNREADABLE]);
-        else await this.#open(source, [hit], options);
+        if (fresh.length === 1) cache.results.set(toHex(hit.recordId), [UNREADABLE]);
+        else await this.#open(cache, source, [hit], options);
       }
     }
   }
