@@ -177,6 +177,12 @@ describe('NEWS2', () => {
     expect(await addObservations(page, input)).toMatchObject({ news2: undefined });
   });
 
+  it('adds up values that are sent concurrently', async () => {
+    const { set, write, urgent } = await practice();
+    await Promise.all(set().map((one) => write([one])));
+    expect(await urgent()).toEqual([atLeast(9)]);
+  });
+
   it('follows a corrected value', async () => {
     const { alice, patient, set, write, urgent, row } = await practice();
     const [pulse] = await write(set());
