@@ -191,6 +191,14 @@ describe('NEWS2', () => {
     expect(await urgent()).not.toContainEqual(atLeast(9));
   });
 
+  it('scores despite a pregnancy that may be another patient’s', async () => {
+    const { set, write, urgent } = await practice();
+    const meta = { tag: [{ system: 'urn:phr-mesh:merge', code: 'undone' }] };
+    await write([{ resourceType: 'Condition', meta, code: { text: 'Pregnancy' } }]);
+    await write(set());
+    expect(await urgent()).toEqual([atLeast(9)]);
+  });
+
   it('raises an alert for an unresponsive patient without any other value', async () => {
     const { taken, write, urgent } = await practice();
     await write([
