@@ -144,6 +144,15 @@ describe('NEWS2', () => {
     },
   );
 
+  it('does not hide an urgent value behind another set’s higher total', async () => {
+    const { alice, set, taken, write } = await practice();
+    await write(set({ agoMs: HOUR_MS }));
+    await write([...set({ pulse: 190 }).slice(0, 2), recordBedsideFinding('unresponsive', taken())]);
+    const texts = (await alice.worklist.list({ kinds: ['urgent-value'] })).items.map(({ text }) => text);
+    for (const shown of [/NEWS2/, /190/, /unresponsive/i]) expect(texts.join()).toMatch(shown);
+    expect(texts).toHaveLength(3);
+  });
+
   it('uses the second saturation scale only after a doctor has chosen it', async () => {
     const { alice, patient, set, write } = await practice();
     const limits = { '2708-6': { low: 85, high: null } };
