@@ -28,8 +28,8 @@ import { joinNews2, storedNews2, type ScoredResult } from './news2-keyword.ts';
 
 /** Maximum number of records whose results are cached, so that refreshing a list opens only new records. */
 const RESULTS_KEPT_MAX = 10_000;
-/** The categories in which a withheld entry may be a result. */
-const RESULT_CATEGORIES = ['laboratory', 'vital-signs', 'imaging', 'survey', 'document', 'other'];
+/** The categories in which an entry may be a result. */
+export const RESULT_CATEGORIES = ['laboratory', 'vital-signs', 'imaging', 'survey', 'document', 'other'];
 const UNREADABLE: UrgentResult = {
   run: '',
   findings: [],

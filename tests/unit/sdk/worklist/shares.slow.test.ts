@@ -65,3 +65,19 @@ it('lists each item once however many shares hold it, under the share that lets 
   await pat.care.endAssignment(world.patient, await world.id('alice'));
   expect(await listed(bob)).toEqual([['urgent-value', urgent], ['results', sign], ['care-ending']]);
 });
+
+it('lists a critical finding in a share without vital signs or laboratory results', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const urgent = await add(world, 'alice', {
+    resourceType: 'Observation',
+    status: 'final',
+    category: [{ coding: [{ code: 'imaging' }] }],
+    code: { text: 'Chest X-ray' },
+    valueString: 'Tension pneumothorax',
+    interpretation: [{ coding: [{ code: 'AA' }] }],
+  });
+  await world.share('pat', 'bob', { categories: ['imaging'] });
+  for (const name of ['alice', 'bob'])
+    expect(await listed(await world.as(name)), name).toEqual([['urgent-value', urgent]]);
+});

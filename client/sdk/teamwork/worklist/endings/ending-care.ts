@@ -95,10 +95,12 @@ async function personalEnding(run: WorkRun, candidate: Candidate): Promise<Endin
     if (isTeams || !isDue(run, lastCareEndsMs)) return undefined;
     return { subject: subjectOf(chart), entry, timeMs: lastCareEndsMs, isLastCare: true };
   }
-  if (!chart.mayTreat || !candidate.isReadable || !facts.hasDevice || !isDue(run, expiresAtMs))
+  if (!chart.mayTreat || !candidate.isMonitoring || !facts.hasDevice || !isDue(run, expiresAtMs))
     return undefined;
   const outlasts = (other: Candidate): boolean =>
-    other.chart.patient === chart.patient && other.isReadable && (other.expiresAtMs ?? 0) > expiresAtMs;
+    other.chart.patient === chart.patient &&
+    other.isMonitoring === true &&
+    (other.expiresAtMs ?? 0) > expiresAtMs;
   if (run.charts.some(outlasts)) return undefined;
   const { client, options } = run;
   const isMonitored = await reuse(client, { name: `monitored ${chart.patient}`, mark: facts.revision }, () =>
