@@ -195,3 +195,12 @@ describe('devices', () => {
     await expectListed(world, 'partner', results(await add(world, world.clientOf(keys, 0), potassium(5.4))));
   });
 });
+
+it('lists one patient’s referral for a team that has only her summary', async () => {
+  using world = await World.open();
+  const { patient } = await world.enrol();
+  await world.refer('gp', 'ward', 'summary');
+  const { worklist } = await world.as('nurse');
+  for (const query of [{}, { patient }])
+    expect((await worklist.list(query)).items).toMatchObject([{ kind: 'referral' }]);
+});

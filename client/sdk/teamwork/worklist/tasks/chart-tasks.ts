@@ -91,7 +91,7 @@ const tokenOf = (
   isOpen: boolean,
 ): string => (isOpen ? revision : [erasures, hasTeams ? writtenMs : written].join());
 
-const isReferred = (index: CareIndex, entry: CarePatient): boolean =>
+export const isReferred = (index: CareIndex, entry: CarePatient): boolean =>
   clinicalPeriods(index, entry).some(({ referral, untilMs }) => referral && untilMs !== null);
 
 /** Whether a search is the first of a chart's history, and can wait. A referral may be urgent. */
