@@ -16,3 +16,15 @@ it('a further Patient without a date of birth does not make a child an adult', a
   const urgent = await add(world, 'gp', pulse(55));
   expect(await listed(await world.as('gp'))).toEqual([['urgent-value', urgent]]);
 });
+
+it('a team that had only the summary uses her own limits once it has the full record', async () => {
+  using world = await World.open();
+  const { patient } = await world.enrol();
+  const [gp, nurse] = [await world.as('gp'), await world.as('nurse')];
+  await gp.alerts.setLimits(patient, { limits: { '8867-4': { low: 45, high: 110 } } });
+  await world.admit('nurse', 'ward', 'summary');
+  await nurse.alerts.writerLimits(patient);
+  await world.admit('nurse', 'ward');
+  const urgent = await add(world, nurse, pulse(115));
+  expect(await listed(gp)).toEqual([['urgent-value', urgent]]);
+});
