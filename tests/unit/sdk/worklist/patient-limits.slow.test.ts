@@ -8,6 +8,17 @@ async function correctToInfant(world: World): Promise<void> {
   await chart.update(entry!, { ...entry!.resource, birthDate: ago(100).slice(0, 10) });
 }
 
+it('running clients and devices follow a corrected date of birth', async () => {
+  using world = await World.open();
+  await world.enrol();
+  const watch = await world.device('gp');
+  const write = async () => [await add(world, 'gp', pulse(55)), await add(world, watch, pulse(55))];
+  await write();
+  await correctToInfant(world);
+  const urgent = await write();
+  expect(await listed(await world.as('gp'))).toContainEqual(['urgent-value', ...urgent.toSorted()]);
+});
+
 it('a further Patient without a date of birth does not make a child an adult', async () => {
   using world = await World.open();
   await world.enrol();
