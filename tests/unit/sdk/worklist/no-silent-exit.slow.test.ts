@@ -165,6 +165,11 @@ describe('a new version', () => {
     using world = await World.open();
     await world.assign('alice');
     const id = await add(world, 'alice', potassium(5.4, { issued: ago(0) }));
+    const unchecked = await add(
+      world,
+      'alice',
+      potassium(5, { code: { text: 'T41' }, referenceRange: undefined }),
+    );
     world.wait(100);
     const alice = await world.as('alice');
     const pat = await world.as('pat');
@@ -174,7 +179,7 @@ describe('a new version', () => {
     await alice.records.label((await alice.alerts.toReview({ patient: world.patient })).hits, [
       'study-heart',
     ]);
-    await expectListed(world, 'alice', results(id));
+    await expectListed(world, 'alice', results(id, unchecked));
   });
 
   it('withdraws her message only if she or a doctor writes it', async () => {
