@@ -11,6 +11,7 @@ import {
   TextField,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useOnLock } from '../../state/use-on-lock.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCredentials } from './use-credentials.ts';
@@ -22,6 +23,7 @@ export function Page() {
   const { name } = useCredentials();
   const [shown, setShown] = useState<OutputOf<'account.createRecoveryCode'>>();
   const show = useAction('account.createRecoveryCode');
+  useOnLock(() => setShown(undefined));
   const reveal = async (): Promise<void> => setShown(await show.run(undefined));
   return (
     <PageLayout title={t('account.recovery.title')} lead={t('account.recovery.lead')}>
@@ -55,6 +57,7 @@ function Practice() {
   const [code, setCode] = useState('');
   const [outcome, setOutcome] = useState<boolean>();
   const practise = useAction('account.checkRecoveryCode');
+  useOnLock(() => setCode(''));
   const submit = async (): Promise<void> => {
     setOutcome(await practise.run({ code }));
     setCode('');

@@ -4,6 +4,7 @@ import { FocusOnMount, FormWizard, Loading, Notice, PageLayout } from '../../des
 import { navigate } from '../../router/location.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useOnLock } from '../../state/use-on-lock.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
@@ -40,6 +41,8 @@ export function RegisterPage({ kind }: { kind: RegistrationKind }) {
 
 /** Asks the applicant to save the recovery code before continuing. */
 export function Registered({ made }: { made: OutputOf<'account.submitRegistration'> }) {
+  // The application's page offers to show the code again.
+  useOnLock(follow);
   return (
     <FocusOnMount>
       <PageLayout title={t('public.registered.title')} lead={t('public.registered.lead')}>

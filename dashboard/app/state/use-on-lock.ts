@@ -1,0 +1,10 @@
+import { useLayoutEffect } from 'preact/hooks';
+import { session } from './session.ts';
+
+/** A lock only blurs the page, so a page that holds a recovery code must discard the code itself. */
+export function useOnLock(discard: () => void): void {
+  const isLocked = session.value.kind === 'locked';
+  useLayoutEffect(() => {
+    if (isLocked) discard();
+  }, [isLocked]);
+}

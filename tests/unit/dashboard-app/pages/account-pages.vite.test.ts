@@ -1,0 +1,47 @@
+import { act } from 'preact/test-utils';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { Page as RecoveryPage } from '../../../../dashboard/app/pages/account/recovery-code.tsx';
+import { Registered } from '../../../../dashboard/app/pages/public/register.tsx';
+import { session } from '../../../../dashboard/app/state/session.ts';
+import { mountHook } from './hooks.ts';
+
+const { run, navigate } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn() }));
+vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
+  useAction: (name) => ({ run: (input) => run(name, input) }),
+}));
+vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
+  useCall: (name) =>
+    name === 'mail.getSettings' ? { kind: 'ready', value: { isOffered: true } } : { kind: 'loading' },
+}));
+vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
+vi.mock('../../../../dashboard/app/router/location.ts', () => ({ navigate }));
+
+beforeEach(() => {
+  vi.resetAllMocks();
+  vi.stubGlobal('window', globalThis);
+  vi.stubGlobal('document', {});
+});
+
+const elementsOf = (node) =>
+  [node].flat(Infinity).flatMap((one) => (one?.props ? [one, ...elementsOf(one.props.children)] : []));
+
+/** Mounts one component without its children, which are found by a property. */
+async function mount({ type, props = {} }) {
+  const hook = await mountHook(() => type(props));
+  const find = (prop) => elementsOf(hook.current).findLast((one) => prop in one.props);
+  const fire = (prop, value?) => act(async () => await find(prop).props[prop](value));
+  return { find, fire, unmount: hook.unmount };
+}
+
+it('discards a shown recovery code when the page locks', async () => {
+  session.value = { kind: 'signed-in', person: { id: '1' } };
+  run.mockResolvedValue({ code: 'ABCD', person: '1' });
+  const page = await mount({ type: RecoveryPage });
+  await mount({ type: Registered, props: { made: { recoveryCode: 'ABCD', person: '1' } } });
+  await page.fire('onConfirmed');
+  expect(page.find('code')).toBeDefined();
+  expect(navigate).not.toHaveBeenCalled();
+  await act(() => void (session.value = { kind: 'locked', reason: 'idle' }));
+  expect(page.find('code')).toBeUndefined();
+  expect(navigate).toHaveBeenCalledWith('/account/application', 'replace');
+});
