@@ -10,6 +10,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useWhileMounted } from '../../state/use-while-mounted.ts';
 import { t } from '../../i18n/translate.ts';
 import { supportsPasskeys, usePasskey } from './webauthn.ts';
 import { PasskeyTrouble } from '../public/passkey-trouble.tsx';
@@ -32,9 +33,10 @@ export function Reauthenticate(props: ReauthenticateProps) {
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const passkey = usePasskey();
   const confirm = useAction('account.reauthenticate');
+  const onConfirmed = useWhileMounted(props.onConfirmed);
   const settle = (isSelf: boolean | undefined): void => {
     setPassphrase('');
-    if (isSelf === true) props.onConfirmed();
+    if (isSelf === true) onConfirmed.current?.();
     if (isSelf === false) setProblems([{ field: 'current', text: t('account.confirm.other') }]);
   };
   const submit = async (): Promise<void> => {

@@ -3,6 +3,7 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import { Page as RecoveryPage } from '../../../../dashboard/app/pages/account/recovery-code.tsx';
 import { Registered } from '../../../../dashboard/app/pages/public/register.tsx';
 import { session } from '../../../../dashboard/app/state/session.ts';
+import { Reauthenticate } from '../../../../dashboard/app/pages/account/reauthenticate.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, navigate } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn() }));
@@ -44,4 +45,19 @@ it('discards a shown recovery code when the page locks', async () => {
   await act(() => void (session.value = { kind: 'locked', reason: 'idle' }));
   expect(page.find('code')).toBeUndefined();
   expect(navigate).toHaveBeenCalledWith('/account/application', 'replace');
+});
+
+it.each([
+  [false, 1],
+  [true, 0],
+])('with the form closed during the passphrase check (%s), confirms %i times', async (isClosed, times) => {
+  const onConfirmed = vi.fn();
+  const form = await mount({ type: Reauthenticate, props: { name: 'erna', onConfirmed } });
+  run.mockImplementation(async () => {
+    if (isClosed) await form.unmount();
+    return true;
+  });
+  await form.fire('onInput', 'seven storks');
+  await form.find('onSubmit').props.onSubmit();
+  expect(onConfirmed).toHaveBeenCalledTimes(times);
 });
