@@ -12,6 +12,7 @@ import {
 } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useWhileMounted } from '../../state/use-while-mounted.ts';
 import type { OnCommitted } from '../../state/use-confirmation.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { ActionStatus } from '../common/action-status.tsx';
@@ -92,6 +93,7 @@ function PatientForm({ detail, onDone }: Props) {
     number: profile?.number ?? '',
     contact: profile?.contact ?? '',
   });
+  const latestMore = useWhileMounted(more);
   const { values, found, hasFailed } = check;
   const isRenamed = (['family', 'given', 'birthDate'] as const).some(
     (field) => values[field].trim() !== profile?.[field],
@@ -104,11 +106,12 @@ function PatientForm({ detail, onDone }: Props) {
     const needsCheck = isRenamed || detail.isUnfindable;
     const answer = needsCheck && !isWarned ? (found ?? (await check.ask())) : found;
     if (needsCheck && !isWarned && answer?.matches.length !== 0) return;
+    if (latestMore.current === undefined) return;
     // Name and birth date must be unique within an institution, so a second patient with the same ones gets
     // no identifiers.
     const isTaken = answer?.matches.some(({ institution }) => institution === detail.home) ?? true;
     const identifiers = isTaken ? [] : (answer?.identifiers ?? []);
-    const corrected = { ...profile, ...values, ...more };
+    const corrected = { ...profile, ...values, ...latestMore.current };
     const saved = await save.run({ id, profile: corrected, ...(needsCheck && { identifiers }) });
     if (saved !== undefined) onDone(saved);
   };

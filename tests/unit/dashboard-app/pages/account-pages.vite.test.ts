@@ -4,6 +4,7 @@ import { Page as RecoveryPage } from '../../../../dashboard/app/pages/account/re
 import { Registered } from '../../../../dashboard/app/pages/public/register.tsx';
 import { session } from '../../../../dashboard/app/state/session.ts';
 import { Reauthenticate } from '../../../../dashboard/app/pages/account/reauthenticate.tsx';
+import { CorrectDetails } from '../../../../dashboard/app/pages/administrator/correct-details.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, navigate } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn() }));
@@ -60,4 +61,23 @@ it.each([
   await form.fire('onInput', 'seven storks');
   await form.find('onSubmit').props.onSubmit();
   expect(onConfirmed).toHaveBeenCalledTimes(times);
+});
+
+it.each([
+  ['cancelled', (form) => form.unmount(), undefined],
+  ['edited', (form) => form.fire('onInput', '555 0100'), '555 0100'],
+])('respects a correction that is %s during its duplicate check', async (_, meanwhile, contact) => {
+  const profile = { family: 'Berg', given: 'Erna', birthDate: '1941-03-02' };
+  const button = await mount({
+    type: CorrectDetails,
+    props: { detail: { id: '1', profile, isUnfindable: true } },
+  });
+  await button.fire('onClick');
+  const form = await mount(button.find('detail'));
+  run.mockImplementationOnce(async () => {
+    await meanwhile(form);
+    return { matches: [], identifiers: [] };
+  });
+  await form.find('onSubmit').props.onSubmit();
+  expect(run.mock.calls[1]?.[1].profile.contact).toBe(contact);
 });
