@@ -17,6 +17,7 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { language, t } from '../../i18n/translate.ts';
+import { plainText } from '../common/typed-text.ts';
 
 type Choice = OutputOf<'mail.getSettings'>;
 
@@ -132,7 +133,7 @@ function Code(props: { address: string; onConfirmed: () => void; onBack: () => v
   const [isWrong, setWrong] = useState(false);
   const confirm = useAction('mail.confirm');
   const submit = async (): Promise<void> => {
-    const digits = code.replaceAll(/\D/g, '');
+    const digits = plainText(code).replaceAll(/\D/g, '');
     const isRight = digits.length === 6 ? await confirm.run({ code: digits }) : false;
     setWrong(isRight === false);
     if (isRight === true) props.onConfirmed();

@@ -5,6 +5,7 @@ import { Registered } from '../../../../dashboard/app/pages/public/register.tsx'
 import { session } from '../../../../dashboard/app/state/session.ts';
 import { Reauthenticate } from '../../../../dashboard/app/pages/account/reauthenticate.tsx';
 import { CorrectDetails } from '../../../../dashboard/app/pages/administrator/correct-details.tsx';
+import { EmailNotificationsPanel } from '../../../../dashboard/app/pages/account/email-notifications.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, navigate } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn() }));
@@ -80,4 +81,17 @@ it.each([
   });
   await form.find('onSubmit').props.onSubmit();
   expect(run.mock.calls[1]?.[1].profile.contact).toBe(contact);
+});
+
+it.each(['123 456', '١٢٣٤٥٦'])('accepts the emailed code typed as %s', async (typed) => {
+  run.mockResolvedValue(false);
+  const panel = await mount({ type: EmailNotificationsPanel });
+  await panel.fire('onClick');
+  const address = await mount(panel.find('choice'));
+  await address.fire('onInput', 'erna@example.org');
+  await address.fire('onSubmit');
+  const code = await mount(address.find('onBack'));
+  await code.fire('onInput', typed);
+  await code.fire('onSubmit');
+  expect(run).toHaveBeenLastCalledWith('mail.confirm', { code: '123456' });
 });
