@@ -1,7 +1,7 @@
 /** Searches a list of patients that the browser already has. */
 import { isTypoOf } from '#client/clinical';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { matchesName } from '../../i18n/name-match.ts';
+import { matchesName, transliterated } from '../../i18n/name-match.ts';
 import { possibleDates } from './typed-date.ts';
 import { plainText } from './typed-text.ts';
 
@@ -57,20 +57,8 @@ function splitsOf(query: string): { date: string; words: string[] }[] {
 
 function hasWord({ name, born, number }: Identity, word: string): boolean {
   const displayed = /^\d+-\p{L}/u.test(word) ? formatPhrase({ date: born }) : '';
-  return matchesName(`${name} ${transliterated(name)} ${born} ${displayed} ${number ?? ''}`, word);
+  return matchesName(`${name} ${born} ${displayed} ${number ?? ''}`, word);
 }
-
-/** Letters as passports and keyboards without them write them. */
-// oxfmt-ignore
-const LETTERS: Readonly<Record<string, string>> = {
-  ä: 'ae', ö: 'oe', ü: 'ue', ß: 'ss', å: 'aa', æ: 'ae', ø: 'oe', œ: 'oe', ł: 'l', đ: 'd', ı: 'i', ة: 'ه', ى: 'ي',
-};
-
-const transliterated = (name: string): string =>
-  name
-    .normalize('NFC')
-    .toLowerCase()
-    .replaceAll(/\P{ASCII}/gu, (letter) => LETTERS[letter] ?? letter);
 
 /** A name without the differences that cannot be heard, such as doubled letters. */
 const asHeard = (word: string): string =>

@@ -151,3 +151,13 @@ describe('dates and numbers', () => {
     expect(dateText(timeMs, 'UTC')).toMatch(/^03-\p{Script=Arabic}+-2026$/u);
   });
 });
+
+it.each([
+  ['Łukasz', 'lukasz'],
+  ['Yılmaz', 'YILMAZ'],
+  ['Strauß', 'strauss'],
+  ['Müller', 'mueller'],
+  ['فاطمة', 'فاطمه'],
+])('%s is found as %s', (name, typed) => {
+  expect(matchesName(name, typed)).toBe(true);
+});
