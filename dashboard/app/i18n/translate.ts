@@ -101,10 +101,14 @@ export function initLanguage(): Language {
   return navigator.language.startsWith('ar') ? 'ar' : 'en';
 }
 
+let lastChosen: Language | undefined;
+
 /** Changes the language once its texts have loaded. */
 export async function chooseLanguage(next: Language): Promise<void> {
+  lastChosen = next;
   if (next === 'ar') arabic = await import('./catalogue-ar.ts');
   if (next === 'pseudo') ({ pseudo } = await import('./pseudo-locale.ts'));
+  if (next !== lastChosen) return;
   language.value = next;
   if (next !== 'pseudo') localStorage.setItem(LANGUAGE_KEY, next);
   document.documentElement.lang = next === 'ar' ? 'ar' : 'en';

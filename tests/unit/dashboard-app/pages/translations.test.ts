@@ -161,3 +161,8 @@ it.each([
 ])('%s is found as %s', (name, typed) => {
   expect(matchesName(name, typed)).toBe(true);
 });
+
+it('keeps the language that was chosen last, while an earlier one still loads', async () => {
+  await Promise.all([chooseLanguage('ar'), chooseLanguage('en')]);
+  expect(language.value).toBe('en');
+});
