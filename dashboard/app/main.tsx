@@ -14,9 +14,12 @@ const root = document.getElementById('app');
 if (root === null) throw new Error('the page has no place for the app');
 interceptLinks(document.documentElement);
 // Avoid top-level await: a language chunk may import this module, which would deadlock.
-void chooseLanguage(initLanguage()).then(() => {
-  resumeAndPersistSession();
-  root.replaceChildren();
-  render(<Shell />, root);
-  registerServiceWorker();
-});
+void chooseLanguage(initLanguage())
+  // If the texts do not load, the page starts in English and the saved preference stays.
+  .catch(() => undefined)
+  .then(() => {
+    resumeAndPersistSession();
+    root.replaceChildren();
+    render(<Shell />, root);
+    registerServiceWorker();
+  });
