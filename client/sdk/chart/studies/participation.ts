@@ -9,7 +9,7 @@ import {
   studyPurpose,
   type Study,
 } from '#client/clinical';
-import { ClientError, errorFor } from '#node/api';
+import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import { createChartContext } from '../../reading/entries/context.ts';
 import { planShare } from '../share.ts';
 import { buildDisplayContext } from '../../records/store/versions.ts';
@@ -63,9 +63,18 @@ export async function accept(
       what: 'only the patient, a guardian or one of her doctors can accept',
     });
   const shares = await client.sharing.given(patient, options);
-  const given = runningUnder(id, shares);
-  let height = given[0]?.parts[0]?.height ?? 0;
-  if (request.status === 'granted' && given.length > 0) return { height };
+  const [newest] = runningUnder(id, shares);
+  if (request.status === 'granted' && newest) {
+    const { issuer, delegate, terms, parts } = newest;
+    const answered = { height: parts[0]?.height ?? 0 };
+    if (!equalBytes(issuer, client.keys.id) || !equalBytes(delegate, request.from)) return answered;
+    const share = { invitation, shares, enrolment: terms?.enrolment ?? '', delegate };
+    return await shareWith(context, share, options).catch((error: unknown) => {
+      // An answer under former keys is not recognised, and the ledger refuses a second one.
+      if (!isLedgerRefusal(error, 'wrong-status')) throw error;
+      return answered;
+    });
+  }
 
   const people = await Promise.all(study.managers.map((manager) => keyrings.person(manager, options)));
   const active = people.flatMap(({ id: one, role, status }) =>
@@ -89,6 +98,28 @@ export async function accept(
     basis: by === 'doctor' ? basis : undefined,
     facts: await readFacts(context, patient, options),
   } satisfies Enrolment);
+  for (const delegate of others)
+    await shareWith(context, { invitation, shares, enrolment, delegate }, options);
+  // The sender's first grant closes the request, so that share comes last.
+  return await shareWith(context, { invitation, shares, enrolment, delegate: request.from }, options);
+}
+
+interface ManagerShare {
+  readonly invitation: Invitation;
+  /** The patient's shares before this answer. */
+  readonly shares: readonly GivenShare[];
+  readonly enrolment: string;
+  readonly delegate: Uint8Array;
+}
+
+/** Gives one manager a share, or the parts that the caller's interrupted answer did not give. */
+async function shareWith(
+  { client, connection }: StudyContext,
+  { invitation: { request, study }, shares, enrolment, delegate }: ManagerShare,
+  options: CallOptions,
+): Promise<{ height: number }> {
+  const now = (): number => connection.clock.now();
+  const { id, patient, from } = request;
   const months = study.from && [...monthsBetween(study.from, monthAt(now())), PERIOD_ALL];
   const terms = {
     categories: study.categories,
@@ -97,18 +128,17 @@ export async function accept(
     includeNew: true,
     ...(months && { months, includeCurrent: true }),
   };
-  const chart = createChartContext(client, { patient }, now);
-  const waiting = others.filter((one) => !given.some(({ delegate }) => equalBytes(delegate, one)));
+  const party = { delegate, ...(equalBytes(delegate, from) && { request: id }) };
   // The request identifies the act. Shares that have ended since an earlier answer must be given anew.
-  const key = `${toHex(id)} ${shares.filter((one) => one.state !== 'running' && enrolmentOf(one)?.request === toHex(id)).length}`;
-  // The sender's grant closes the request, so it comes last: an interrupted answer stays open and can be repeated.
-  for (const party of [
-    ...waiting.map((delegate) => ({ delegate })),
-    { delegate: request.from, request: id },
-  ]) {
-    const plan = await planShare(chart, { ...terms, ...party }, options);
-    ({ height } = await client.sharing.grantInParts({ ...plan, enrolment, key, input: party }, options));
-  }
+  const ended = shares.filter(
+    (one) =>
+      one.state !== 'running' &&
+      equalBytes(one.delegate, delegate) &&
+      enrolmentOf(one)?.request === toHex(id),
+  );
+  const key = `${toHex(id)} ${ended.length}`;
+  const plan = await planShare(createChartContext(client, { patient }, now), { ...terms, ...party }, options);
+  const { height } = await client.sharing.grantInParts({ ...plan, enrolment, key, input: party }, options);
   return { height };
 }
 

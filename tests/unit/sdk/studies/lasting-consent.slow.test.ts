@@ -73,6 +73,8 @@ it('her code and her withdrawal reach every manager after she replaces her keys'
   const { client } = await odile.rotation.replaceKeys({
     recoveryCode: newRecoveryCode(world.network.backend),
   });
+  await client.studies.accept((await client.studies.joined(patient))[0].request);
+  expect(await client.chart().shares()).toHaveLength(1);
   await world.enrol(client, other, { managers: [rita.keys.id] });
   await world.withdraw(client);
   for (const manager of [rita, other])

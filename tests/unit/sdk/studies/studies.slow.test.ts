@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex, wrapRoot } from '#crypto';
-import { studyPurpose } from '#client/clinical';
+import { monthAt, studyPurpose } from '#client/clinical';
 import { Studies } from '../../../../client/sdk/chart/studies/studies.ts';
+import { GrantIssuer } from '../../../../client/sdk/records/sharing/grant-issuer.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { serveNode } from '../../fhir/serve-node.ts';
@@ -376,6 +377,29 @@ describe('consent', () => {
     await expect(failing.studies.accept(request)).rejects.toMatchObject({ code: 'unreachable' });
     await odile.studies[answer](request);
     expect((await odile.chart().shares()).filter(({ state }) => state === 'running')).toHaveLength(running);
+  });
+
+  it('a repeated answer completes the shares that were interrupted between their parts', async () => {
+    // A share without new records has parts of 64 compartments instead of 1,536.
+    const issue = Reflect.get(GrantIssuer.prototype, 'issueInParts');
+    const spy = vi.spyOn(GrantIssuer.prototype, 'issueInParts').mockImplementation(function (init, options) {
+      return issue.call(this, { ...init, includeNew: false }, options);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const { network } = world;
+    const second = await world.researcher();
+    const from = monthAt(network.timeMs - 64 * 31 * DAY_MS);
+    const request = await world.invite(rita, patient, { from, managers: [second.keys.id] });
+    for (const manager of [second, rita]) {
+      const failing = network.clientOver(odile.keys, async (url, init) => {
+        if (String(url).endsWith('/store') && (await manager.sharing.received()).length > 0)
+          throw new TypeError('offline');
+        return await network.fetchOf(0)(url, init);
+      });
+      await expect(failing.studies.accept(request)).rejects.toMatchObject({ code: 'unreachable' });
+    }
+    expect(await odile.studies.accept(request)).toEqual(await odile.studies.accept(request));
+    expect((await odile.chart().shares()).map(({ parts }) => parts.length)).toEqual([2, 2]);
   });
 
   it('refuses invalid terms', async () => {
