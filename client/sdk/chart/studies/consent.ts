@@ -162,6 +162,8 @@ async function standingRefusals(
     const later = sharesOfStudy(shares, study ?? refusal).filter(
       ({ parts, terms, delegate }) =>
         parts.some(({ height }) => height > refusal.height) &&
+        // Joining one study does not lift a refusal of everything else that its researcher asks for.
+        [refusal.key, study?.key].includes(studyKeyOf(terms?.purpose)) &&
         isSameStudy(studyOf(terms?.purpose, delegate), refusal),
     );
     // Guardians have patients' accounts too.

@@ -46,6 +46,10 @@ it('joining another study does not lift a refusal', async () => {
   await expect(world.gp.studies.accept(await askDoctor(rita), { basis: 'written' })).rejects.toMatchObject(
     DECLINED,
   );
+  const plain = { delegate: rita.keys.id, categories: ['condition'], expiresAtMs: world.terms.endsAtMs };
+  await expect(world.gp.chart({ patient }).share({ ...plain, purpose: 'HRESCH' })).rejects.toMatchObject(
+    DECLINED,
+  );
 });
 
 it('a waiver does not override a withdrawal through her doctor', async () => {
