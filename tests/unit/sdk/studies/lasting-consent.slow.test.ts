@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { studyPurpose } from '#client/clinical';
 import { newRecoveryCode } from '../../../../client/sdk/lifecycle/key-rotation/key-replacement.ts';
 import { DAY_MS, recover, wait } from '../support/region.ts';
 import { bundle, exportOf, ODILE, openStudyWorld, PROFILE } from './study-world.ts';
@@ -106,5 +107,15 @@ it('a participant who withdrew and came back is not withdrawn when the study end
   await odile.studies.accept(renewal);
   wait(world.network, 2 * DAY_MS);
   vi.setSystemTime(world.network.timeMs);
-  expect(await rowOf(rita)).toMatchObject({ status: 'ended' });
+  const { person, status } = await rowOf(rita);
+  expect(status).toBe('ended');
+
+  // A code that is no longer listed would say that she has erased her account.
+  const { categories, endsAtMs: expiresAtMs } = world.terms;
+  await odile
+    .chart()
+    .share({ delegate: rita.keys.id, categories, expiresAtMs, purpose: studyPurpose(world.terms) });
+  const { participants } = await exportOf(rita);
+  expect(participants.filter((row) => row.person === person)).toMatchObject([{ status: 'ended' }]);
+  expect(participants.filter((row) => row.person !== person)).toMatchObject([{ stable: 'false' }]);
 });
