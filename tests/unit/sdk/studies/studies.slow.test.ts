@@ -426,6 +426,7 @@ it('a manager who lost her keys invites the participant again, and gets the same
   const recovered = await recover(world.network, rita.keys.id, 'recovered');
   vi.setSystemTime(world.network.timeMs);
   expect(await recovered.studies.list()).toMatchObject({ unreadable: 1 });
+  await expect(exportOf(recovered)).rejects.toThrow('no share of this study can be opened now');
   await world.enrol(odile, recovered);
   expect(await exportOf(recovered)).toMatchObject({ text, report: { complete: true } });
 });
