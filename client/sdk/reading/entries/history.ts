@@ -1,11 +1,13 @@
 /** All versions of one entry. */
-import { toHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
 import { ClientError } from '#node/api';
 import type { Hit } from '../../records/search/search.ts';
+import { replacedIdsOf, replacesKeyword } from '../../records/search/upheld.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
 import { completenessOf, recordGaps, searchGaps } from './gaps.ts';
 import { findPossibleVersions } from './find-current.ts';
+import type { OpenedRecords } from './source.ts';
 import type { Reading } from './read-current.ts';
 import {
   areImportedVersions,
@@ -16,6 +18,8 @@ import {
   withoutRepeats,
 } from '../../records/store/versions.ts';
 import { entryIdOf } from '../../records/store/refiled.ts';
+
+type OpenedVersions = OpenedRecords & { readonly hits: Hit[] };
 
 /**
  * Opens every version of the entry with this record id: the current version first, then the rest from newest
@@ -33,7 +37,20 @@ export async function readHistory(
   );
   const chainOf = (recordId: Uint8Array): Hit[] => chains.get(toHex(recordId)) ?? [];
   if (chainOf(id).length === 0) throw new ClientError('not-found', { what: 'record' });
-  const own = await chart.openAvailable(chainOf(id), options);
+  const reached = new Set(found.hits.map((hit) => entryIdOf(hit)));
+  const withVersions = async (ids: readonly Uint8Array[]): Promise<OpenedVersions> => {
+    const hits = [...new Set(ids.flatMap(chainOf))];
+    const opened = await chart.openAvailable(hits.toSorted(oldestFirst).toReversed(), options);
+    const hasLostEnd = hits.some(({ amendedBy }) => amendedBy && !reached.has(toHex(amendedBy)));
+    const anyOf = hits.map(({ recordId }) => replacesKeyword(recordId));
+    const later = hasLostEnd ? (await chart.find({ anyOf, isByPeople: true }, options)).hits : [];
+    const unlinked = [
+      ...opened.records.flatMap(replacedIdsOf).map((one) => fromHex(one)),
+      ...later.map(({ recordId }) => recordId),
+    ].filter((one) => chainOf(one).some((hit) => !hits.includes(hit)));
+    return unlinked.length === 0 ? { ...opened, hits } : await withVersions([...ids, ...unlinked]);
+  };
+  const own = await withVersions([id]);
   const candidates = await chart.openAvailable(
     await findPossibleVersions(chart, own.records, options),
     options,
@@ -41,14 +58,12 @@ export async function readHistory(
   const imported = candidates.records.filter((other) =>
     own.records.some((one) => areImportedVersions(one, other)),
   );
-  const hits = [...new Set([id, ...imported.map(({ hit }) => hit.recordId)].flatMap(chainOf))];
-  const newestFirst = hits.toSorted(oldestFirst).toReversed();
-  const { records: opened, unavailable } = await chart.openAvailable(newestFirst, options);
+  const importedIds = imported.map(({ hit }) => hit.recordId);
+  const { hits, records: opened, unavailable } = await withVersions([id, ...importedIds]);
   const records = withoutRepeats(opened);
   const corrections = findCorrections(records);
   const current = currentRecords(records).find((record) => !corrections.has(record));
   const { erased } = chart;
-  const reached = new Set(found.hits.map((hit) => entryIdOf(hit)));
   const isCut = hits.some(
     ({ previous }) => previous && !reached.has(toHex(previous)) && !erased.has(toHex(previous)),
   );

@@ -35,6 +35,15 @@ export interface VersionLookup {
  */
 export const replacesKeyword = (recordId: Uint8Array): string => `replaces:${toHex(recordId)}`;
 
+/** The hex id that a `replacesKeyword` names, or undefined for any other keyword. */
+export const replacedIdIn = (keyword: string): string | undefined =>
+  /^replaces:([0-9a-f]{64})$/.exec(keyword)?.[1];
+
+/** The hex ids of the versions that an opened record replaces without a link on the ledger. */
+export const replacedIdsOf = (record: {
+  readonly keywords: readonly { readonly keyword: string }[];
+}): string[] => record.keywords.flatMap(({ keyword }) => replacedIdIn(keyword) ?? []);
+
 /** Appointments are exempt: the patient can change or cancel one, whoever booked it. */
 export const APPOINTMENT_KEYWORD = 'type:appointment';
 

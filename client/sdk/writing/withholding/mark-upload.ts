@@ -7,6 +7,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import { hidesEntry } from '../../records/marks/marks.ts';
 import { withoutContentKeywords } from '../../records/marks/untagged.ts';
+import { replacedIdIn } from '../../records/search/upheld.ts';
 import { placementOfQueued } from '../../records/store/placement.ts';
 import { expandScope } from '../../records/sharing/scope.ts';
 import { isNotesCompartment } from '../../records/sharing/treating-scope.ts';
@@ -32,7 +33,10 @@ export async function markUpload(
   const dependsOnChart = records.some((record, i) => {
     const { mark, amends, origin, loose, isUnlisted } = record;
     if (isSummary(record) || isUnlisted) return false;
-    if (mark === 'restricted' || (amends && hidesEntry(marks.all.get(toHex(amends.recordId))))) return true;
+    const replaced = amends
+      ? [toHex(amends.recordId)]
+      : record.keywords.flatMap((one) => replacedIdIn(one) ?? []);
+    if (mark === 'restricted' || replaced.some((id) => hidesEntry(marks.all.get(id)))) return true;
     const isNamed = (resources[i]?.['id'] ?? origin?.fullUrl ?? loose) !== undefined;
     return hasHidden && (isNamed || mayJoinLine(resources[i]));
   });

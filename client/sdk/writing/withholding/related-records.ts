@@ -30,6 +30,7 @@ import { readKeyRecords } from '../../reading/checkpoint/checked-reading.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { typeKeywords } from '../../records/store/version-keywords.ts';
 import type { Hit } from '../../records/search/search.ts';
+import { replacedIdsOf, replacesKeyword } from '../../records/search/upheld.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { isWithheld, type Marks } from '../../records/marks/marks.ts';
 
@@ -49,8 +50,10 @@ export const isEvidence = (record: OpenedRecord): boolean =>
 
 /** Whether one record corrects the other, or both have the same id at their source. */
 export function areVersions(a: OpenedRecord, b: OpenedRecord): boolean {
-  const corrects = ({ hit }: OpenedRecord, earlier: OpenedRecord): boolean =>
-    hit.previous !== null && toHex(hit.previous) === idOf(earlier);
+  const corrects = (later: OpenedRecord, earlier: OpenedRecord): boolean =>
+    later.hit.previous === null
+      ? replacedIdsOf(later).includes(idOf(earlier))
+      : toHex(later.hit.previous) === idOf(earlier);
   if (corrects(a, b) || corrects(b, a)) return true;
   const [first, second] = [resourceOf(a), resourceOf(b)];
   const key = versionKeyOf(first);
@@ -226,9 +229,17 @@ export class RelatedRecords {
 
   async #versions(records: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
     const linked = new Set(
-      records.flatMap(({ hit }) => [hit.previous, hit.amendedBy].flatMap((id) => (id ? toHex(id) : []))),
+      records
+        .flatMap(({ hit }) => [hit.previous, hit.amendedBy].flatMap((id) => (id ? toHex(id) : [])))
+        .concat(records.flatMap(replacedIdsOf)),
     );
     const versions = linked.size === 0 ? [] : [...(await this.open((id) => linked.has(id)))];
+    const reached = new Set(versions.map(idOf));
+    const anyOf = records.flatMap(({ hit }) =>
+      hit.amendedBy && !reached.has(toHex(hit.amendedBy)) ? replacesKeyword(hit.recordId) : [],
+    );
+    if (anyOf.length > 0)
+      versions.push(...(await this.finder.open(await this.finder.find({ anyOf, isByPeople: true }))));
     // Only their origins link an imported correction to its entry.
     const pairOf = ({ origin }: OpenedRecord): string | undefined =>
       origin?.corrected ?? origin?.correctionOf;

@@ -1,0 +1,43 @@
+/** A patient takes her correction back by erasing it. The ledger cannot link the doctor's next version to it. */
+import { afterAll, expect, it } from 'vitest';
+import { everyWord, found, medicine, message, openScene, SODIUM } from '../withholding/scene.ts';
+
+const scene = await openScene();
+const { own, doctors } = scene;
+const { shared } = await scene.share();
+afterAll(() => scene[Symbol.dispose]());
+
+async function changeAfterErasure(name: string, isWithheld = false) {
+  const first = await doctors.create(medicine(name));
+  const correction = await own.update(first, medicine(name, { status: 'stopped' }));
+  await own.erase(correction);
+  if (isWithheld) await own.withhold(first);
+  const last = await doctors.update(first, medicine(name, { dosage: [{ text: 'half' }] }));
+  return { first, correction, last };
+}
+
+it.each(['first', 'last'] as const)('lists and erases both versions, given the %s', async (given) => {
+  const versions = await changeAfterErasure(`zqerased${given}`);
+  const { entries } = await own.history(versions[given]);
+  expect.soft(entries.map(({ id }) => id)).toEqual([versions.last.recordId, versions.first.recordId]);
+  await own.erase(versions[given]);
+  expect((await found(doctors)).words).not.toContain(`zqerased${given}`);
+});
+
+it('leaves the doctor’s versions when the correction’s erasure is repeated', async () => {
+  const { correction } = await changeAfterErasure('zqrepeated');
+  expect((await own.erase(correction)).erased).toEqual([]);
+});
+
+it.each(['first', 'last', 'before'] as const)('withholds both versions: %s', async (given) => {
+  const versions = await changeAfterErasure(`zqwithheld${given}`, given === 'before');
+  if (given !== 'before') await own.withhold(versions[given]);
+  expect(await everyWord(shared)).not.toContain(`zqwithheld${given}`);
+});
+
+it('leaves the report and the message of a corrected result', async () => {
+  await doctors.import(message(1, SODIUM));
+  const result = (await own.search({ type: 'Observation' })).entries[0]!;
+  const correction = await own.update(result, { ...result.resource, status: 'entered-in-error' });
+  expect(await own.erase(correction)).toMatchObject({ erased: [{ id: correction.recordId }], kept: [] });
+});
