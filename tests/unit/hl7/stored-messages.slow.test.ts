@@ -120,3 +120,17 @@ it('brings back nothing that was erased, whatever its category and month', async
     for (const entry of (await own.search({ type })).entries) await own.erase(entry);
   expect((await (await world.fresh('alice')).chart({ patient }).import(file)).stored).toBe(0);
 });
+
+it('recognises a resend after an erasure by record ids, which is how the pages complete a request', async () => {
+  using scene = await openScene();
+  const { patient, pat, own, doctors } = scene;
+  await doctors.import(message(1, obx()));
+  const { erased } = await own.erase((await own.search({ type: 'Observation' })).entries[0]!, {
+    dryRun: true,
+  });
+  await pat.erasure.erase(
+    patient,
+    erased.map(({ id }) => id),
+  );
+  expect((await doctors.import(message(2, obx()))).stored).toBe(0);
+});

@@ -18,7 +18,7 @@ export async function markErasedMessages(
   const markers = versions.flatMap((version) => {
     if (!copies.some(({ id }) => equalBytes(id, version.hit.recordId))) return [];
     const resource = parseRecordResource(version);
-    return (resource && writeMarkerOf(resource, version.resource)) ?? [];
+    return (resource && (erasureMarkerOf(resource) ?? writeMarkerOf(resource, version.resource))) ?? [];
   });
   for (const { id } of copies.filter(({ kind }) => kind === 'original')) {
     const resource = parseRecordResource(await chart.get(id, options));
