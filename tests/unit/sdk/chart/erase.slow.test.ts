@@ -240,12 +240,16 @@ describe('chart.erase', () => {
       team: practice,
       emergency: false,
     });
-    await write(gp, 'biopsy', 'Procedure', id);
+    for (const name of ['biopsy', 'suture']) await write(gp, name, 'Procedure', id);
     await gp.cards.close(id, { reason: 'duplicate', survivor: erna.keys.id });
     await approvePending(administratorsAt(region, 0)[0]);
     await gp.cards.copyDuplicate(id);
     const { entries } = await erna.chart().search({ type: 'Procedure' });
     expect((await erna.chart().erase(entries[0])).kept).toEqual([{ id, kind: 'duplicate' }]);
+    await erna.erasure.request(id, 'person');
+    wait(region, 31 * DAY_MS);
+    await erna.erasure.erasePerson(id);
+    expect((await erna.chart().erase(entries[1])).kept).toEqual([]);
   });
 });
 
