@@ -1,4 +1,5 @@
 /** Erases a patient's account together with the duplicate records that were merged into it. */
+import { MINUTE_MS } from '#base';
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
   duplicatesErasedWith,
@@ -25,6 +26,9 @@ import { followState } from '../../network/ledger/follow-state.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
+
+/** How far the next block's time can be ahead of the last one's. An idle network commits a block every minute. */
+const BLOCK_GAP_MS_MAX = 3 * MINUTE_MS;
 
 /** A record that was merged into a patient's record and has not been erased. */
 export interface MergedDuplicate {
@@ -62,14 +66,27 @@ export async function erasePerson(
   const closed = await findClosedRecords(connection, patient, options);
   const read = () => readDuplicates(connection, patient, closed, options);
   const duplicates = await read();
+  const { isDue, ownFromMs, timeMs } = await followState(
+    state,
+    (get, block) => ({
+      isDue: mayErase(get, patient, keys.id, block),
+      ownFromMs: erasableFromMs(get, patient, keys.id, block.timeMs) ?? Infinity,
+      timeMs: block.timeMs,
+    }),
+    options,
+  );
+  const held = duplicates.filter(
+    ({ erasure }) => erasure === 'unrequested' || erasure === 'waiting' || (erasure === 'due' && !isDue),
+  );
+  // If the wait has ended since the last block, the ledger would erase the account without its duplicates.
+  if (held.length > 0 && !leaveDuplicates && (isDue || ownFromMs <= timeMs + BLOCK_GAP_MS_MAX)) {
+    await requestErasures(connection, held, options);
+    const ends = (await read()).map((one) => (one.erasure === 'waiting' ? one.fromMs : 0));
+    const fromMs = Math.max(isDue ? 0 : ownFromMs + BLOCK_GAP_MS_MAX, ...ends);
+    throw errorFor('duplicates-waiting', { duplicates: held.length, fromMs });
+  }
   // Erase the duplicates only if the ledger will also accept the erasure of the patient's own account.
-  if (await followState(state, (get, block) => mayErase(get, patient, keys.id, block), options)) {
-    const held = duplicates.filter(({ erasure }) => erasure === 'unrequested' || erasure === 'waiting');
-    if (held.length > 0 && !leaveDuplicates) {
-      await requestErasures(connection, held, options);
-      const fromMs = Math.max(...(await read()).map((one) => (one.erasure === 'waiting' ? one.fromMs : 0)));
-      throw errorFor('duplicates-waiting', { duplicates: held.length, fromMs });
-    }
+  if (isDue) {
     // Erase duplicates first, because the right to erase them ends with the surviving account.
     for (const one of duplicates.filter(({ erasure }) => erasure === 'due').toReversed())
       await submission.submit('person.erase', { patient: one.patient }, options);

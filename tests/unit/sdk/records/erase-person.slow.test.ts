@@ -139,6 +139,20 @@ describe('erasing an account', () => {
     expect(await readable(world, twin)).toEqual(['zqtwin']);
   });
 
+  it('leaves no duplicate behind when a guardian’s wait ends between two blocks', async () => {
+    using world = await openWithPatient(4);
+    await mergeTwin(world);
+    await world.voteRules();
+    await world.appoint('mum', 'gp');
+    const { erasure } = await world.as('mum');
+    await erasure.request(world.patient, 'person');
+    const [{ timeMs }] = await erasure.requests(world.patient);
+    world.network.timeMs = timeMs + 7 * DAY_MS - 30_000;
+    world.wait(0);
+    world.network.timeMs += 40_000;
+    await expect(erasure.erasePerson(world.patient)).rejects.toMatchObject(WAITING);
+  });
+
   it('lets a guardian complete both erasures with one call', async () => {
     using world = await openWithPatient(4);
     const twin = await mergeTwin(world);
