@@ -229,6 +229,22 @@ it('a later import moves an appointment off the worklist, and onto it', async ()
   expect(counts).toEqual([1, 0, 1]);
 });
 
+it('undoing an import returns the appointment that it cancelled to a running worklist', async () => {
+  const { worklist } = await world.as('alice');
+  world.wait(3);
+  const visit = atSource({
+    resourceType: 'Appointment',
+    start: ago(-0.5),
+    end: ago(-0.51),
+    participant: [{ status: 'accepted' }],
+  });
+  await maria.import(visit.file(1, { status: 'booked' }));
+  await maria.import(visit.file(2, { status: 'cancelled' }));
+  expect((await worklist.list({ kinds: ['appointment'] })).items).toHaveLength(0);
+  await maria.undoImport();
+  expect((await worklist.list({ kinds: ['appointment'] })).items).toHaveLength(1);
+});
+
 describe("a source's next version of an entry that a doctor has changed", () => {
   const reaction = (text: string) => ({ reaction: [{ manifestation: [{ text }] }] });
   const note = [{ text: 'Reviewed' }];
