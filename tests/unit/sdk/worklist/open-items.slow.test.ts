@@ -204,3 +204,14 @@ it('lists one patient’s referral for a team that has only her summary', async 
   for (const query of [{}, { patient }])
     expect((await worklist.list(query)).items).toMatchObject([{ kind: 'referral' }]);
 });
+
+it('lets no device’s silence close a reading that waits for review', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const reading = await add(world, await world.device(), { ...pulse(192), ...UNMAPPED });
+  world.wait(4);
+  expect((await listed(await world.as('alice'))).toSorted((a, b) => b.length - a.length)).toEqual([
+    results(reading),
+    ['silent-device'],
+  ]);
+});
