@@ -215,3 +215,12 @@ it('lets no device’s silence close a reading that waits for review', async () 
     ['silent-device'],
   ]);
 });
+
+it('shows a ward the older urgent value that acknowledging a device’s silence would close', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const urgent = ['urgent-value', await add(world, await world.device(), pulse(192))];
+  world.wait(20);
+  await world.refer('pat', 'ward');
+  await expectListed(world, 'nurse', urgent);
+});
