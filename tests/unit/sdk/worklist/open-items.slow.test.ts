@@ -224,3 +224,17 @@ it('shows a ward the older urgent value that acknowledging a device’s silence 
   await world.refer('pat', 'ward');
   await expectListed(world, 'nurse', urgent);
 });
+
+it('gives a nurse who joins a second ward its older items about a patient of both', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  await world.setLeads('dialysis', ['chief']);
+  await world.hire('chief', 'dialysis', 'night');
+  await world.refer('pat', 'dialysis');
+  const urgent = ['urgent-value', await add(world, 'pat', potassium(7.5))];
+  world.wait(30);
+  await world.refer('pat', 'ward');
+  expect(await listed(await world.as('nurse'))).toEqual([]);
+  await world.hire('chief', 'dialysis', 'nurse');
+  await expectListed(world, 'nurse', urgent);
+});
