@@ -238,3 +238,19 @@ it('gives a nurse who joins a second ward its older items about a patient of bot
   await world.hire('chief', 'dialysis', 'nurse');
   await expectListed(world, 'nurse', urgent);
 });
+
+it('warns before a discharge of an appointment that has only today’s date', async () => {
+  using world = await World.open();
+  const { patient } = await enrolForStay(world);
+  const requestedPeriod = [{ start: ago(0).slice(0, 10) }];
+  await add(world, 'nurse', {
+    resourceType: 'Appointment',
+    status: 'proposed',
+    requestedPeriod,
+    participant: [{ status: 'accepted' }],
+  });
+  const { worklist } = await world.as('nurse');
+  expect((await worklist.beforeDischarge(patient, await world.team('ward'))).items).toMatchObject([
+    { kind: 'appointment' },
+  ]);
+});
