@@ -254,3 +254,17 @@ it('warns before a discharge of an appointment that has only today’s date', as
     { kind: 'appointment' },
   ]);
 });
+
+it('does not call an admission unused once the program that made it has written a result', async () => {
+  using world = await World.open();
+  const team = await world.team('ward');
+  await (await world.as('chief')).teams.addMembers(team, [await world.id('trainee')], { job: 'program' });
+  const { patient } = await world.enrol('pat', { by: 'trainee', team: 'ward', stay: true });
+  const { worklist } = await world.as('trainee');
+  expect(await worklist.beforeDischarge(patient, team)).toMatchObject({ needsClinician: false });
+  await add(world, 'trainee', potassium(7.5));
+  expect(await worklist.beforeDischarge(patient, team)).toMatchObject({
+    needsClinician: true,
+    complete: false,
+  });
+});
