@@ -1,5 +1,5 @@
 /** An item leaves the worklist only by a clinician's act, on a running client and on one without any stored state. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { deviceAnswer, deviceMonths } from '#client/sdk';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
@@ -267,4 +267,18 @@ it('does not call an admission unused once the program that made it has written 
     needsClinician: true,
     complete: false,
   });
+});
+
+it('names the patient of an open item after an outage', async () => {
+  using world = await World.open();
+  await world.enrol();
+  await add(world, 'gp', potassium(7.5));
+  const { worklist, roster, records } = await world.as('partner');
+  const names = async () => (await worklist.list()).items.map(({ person }) => person.name);
+  const outages = [vi.spyOn(roster, 'details'), vi.spyOn(records, 'named')];
+  for (const spy of outages) spy.mockRejectedValue(new Error('unreachable'));
+  expect(await names()).toEqual(['']);
+  for (const spy of outages) spy.mockRestore();
+  world.wait(0.01);
+  expect(await names()).toEqual(['EXAMPLE, pat']);
 });
