@@ -1,16 +1,42 @@
 /** Recognises imported documents by their contents. */
 import { toHex, webBodies } from '#crypto';
-import type { ImportDocument } from '#client/clinical';
+import { at, binaryContents, objectsOf, type ImportDocument } from '#client/clinical';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
+import type { CopyFinder } from '../../reading/entries/copy-finder.ts';
 import { listAttachedFiles, type AttachedFile } from '../../records/files/attachments.ts';
 import { digestParts, FILE_PART_BYTES, fileIdOf, type FileSource } from '../../records/files/manifest.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 import type { LastImport } from './journal.ts';
 
 /** The hex id under which these contents are stored. */
 export async function identifyFile(source: FileSource, options: CallOptions): Promise<string> {
   const digests = await digestParts(source, webBodies.sha256, () => throwIfAborted(options));
   return toHex(fileIdOf(source.size, FILE_PART_BYTES, digests));
+}
+
+/**
+ * The hex ids of a stored document's contents. A small upload is kept in a Binary, which is opened only if it has one
+ * of these sizes.
+ */
+export async function identifyStored(
+  finder: CopyFinder,
+  record: OpenedRecord,
+  sizes: ReadonlySet<unknown>,
+  options: CallOptions,
+): Promise<string[]> {
+  const files = listAttachedFiles([record]).map(({ file }) => file);
+  const contents = objectsOf(parseRecordResource(record)?.['content']);
+  if (files.length > 0 || !contents.some((one) => sizes.has(at(one, 'attachment', 'size')))) return files;
+  const ids = new Set((await finder.files([record])).map(({ id }) => toHex(id)));
+  const binaries = ids.size === 0 ? [] : await finder.find({ keywords: ['type:Binary'], isByPeople: true });
+  const hits = binaries.filter((hit) => ids.has(toHex(hit.recordId)) && !isReplaced(hit));
+  for (const binary of await finder.open(hits, { isCached: false })) {
+    const source = binaryContents(parseRecordResource(binary));
+    if (source) files.push(await identifyFile(source, options));
+  }
+  return files;
 }
 
 /** The stored files of an import, apart from these documents. */

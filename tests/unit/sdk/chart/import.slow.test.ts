@@ -154,6 +154,15 @@ describe('chart.import', () => {
     expect(await allergies(chart)).toEqual(['Latex']);
   });
 
+  it('recognises a small uploaded letter in a folder, so that no copy escapes its withholding', async () => {
+    const chart = (await openClinic()).maria.chart();
+    await chart.withhold(await chart.addDocument(new File(['Dear Dr Ek'], 'letter.txt')));
+    expect(await chart.import(folder({ 'a.txt': 'Dear Dr Ek', 'b.txt': 'Dear Dr Wu' }))).toMatchObject({
+      stored: 1,
+      alreadyPresent: 1,
+    });
+  });
+
   it('sends no entry that it could not first write to the journal', async () => {
     const { maria, network } = await openClinic();
     const left = watchAnchors(network);
