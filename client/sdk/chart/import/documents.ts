@@ -1,11 +1,17 @@
 /** Recognises imported documents by their contents. */
-import { toHex, webBodies } from '#crypto';
+import { fromHex, toHex, webBodies } from '#crypto';
 import { at, binaryContents, objectsOf, type ImportDocument } from '#client/clinical';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import type { CopyFinder } from '../../reading/entries/copy-finder.ts';
 import { listAttachedFiles, type AttachedFile } from '../../records/files/attachments.ts';
-import { digestParts, FILE_PART_BYTES, fileIdOf, type FileSource } from '../../records/files/manifest.ts';
+import {
+  digestParts,
+  FILE_PART_BYTES,
+  fileIdOf,
+  manifestKeyword,
+  type FileSource,
+} from '../../records/files/manifest.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 import type { LastImport } from './journal.ts';
@@ -27,6 +33,12 @@ export async function identifyStored(
   options: CallOptions,
 ): Promise<string[]> {
   const files = listAttachedFiles([record]).map(({ file }) => file);
+  const [first] = files;
+  // An undo erases a file's contents, but leaves a corrected version of its entry.
+  if (first !== undefined && record.hit.previous !== null) {
+    const manifests = await finder.find({ keywords: [manifestKeyword(fromHex(first))] });
+    if (manifests.length === 0) return [];
+  }
   const contents = objectsOf(parseRecordResource(record)?.['content']);
   if (files.length > 0 || !contents.some((one) => sizes.has(at(one, 'attachment', 'size')))) return files;
   const ids = new Set((await finder.files([record])).map(({ id }) => toHex(id)));

@@ -351,6 +351,18 @@ describe('chart.undoImport', () => {
     ]);
   });
 
+  it('lets a file be imported again, although a corrected title has outlived the undo', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const input = folder({ 'scan.bin': new Uint8Array(99) });
+    await chart.import(input);
+    const [entry] = (await chart.search({ type: 'DocumentReference' })).entries;
+    await chart.update(entry, { ...entry.resource, description: 'Knee' });
+    await chart.undoImport();
+    expect(await chart.import(input)).toMatchObject({ stored: 1 });
+    expect(await chart.import(input)).toMatchObject({ stored: 0, skipped: [] });
+    expect(await (await chart.export()).openFiles()).toMatchObject({ bytes: 99, missing: 0 });
+  });
+
   it('does not restore a record that the import both stored and withdrew', async () => {
     const { maria } = await openClinic();
     const chart = maria.chart();
