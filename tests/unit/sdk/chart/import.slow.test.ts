@@ -363,6 +363,18 @@ describe('chart.undoImport', () => {
     expect(await (await chart.export()).openFiles()).toMatchObject({ bytes: 99, missing: 0 });
   });
 
+  it('erases a record that a later undo has restored, and reports no change that was erased', async () => {
+    const { maria } = await openClinic();
+    const [chart, journal] = [maria.chart(), newJournal()];
+    await chart.import(bundle(allergy('Latex'), allergy('Egg')), { journal });
+    const [egg] = (await chart.search({ text: 'egg' })).entries;
+    await chart.erase(await chart.update(egg, { ...egg.resource, criticality: 'high' }));
+    await chart.import(deletion('Latex'));
+    expect(await chart.undoImport()).toMatchObject({ restored: 1 });
+    expect(await chart.undoImport({ journal })).toMatchObject({ erased: 1, changedSince: 0 });
+    expect(await storedIds(maria)).toEqual([]);
+  });
+
   it('does not restore a record that the import both stored and withdrew', async () => {
     const { maria } = await openClinic();
     const chart = maria.chart();
