@@ -44,6 +44,8 @@ export interface ImportSource {
    * first bytes.
    */
   readonly fingerprint: string;
+  /** A digest of the first bytes of a folder's files, whose fingerprint in stored journals covers only their sizes. */
+  readonly sample?: () => Promise<string>;
   readonly name: string;
   readonly open: (options: Omit<OpenRecordsOptions, 'name'>) => Promise<OpenedFile>;
 }
@@ -51,6 +53,7 @@ export interface ImportSource {
 const FILES_MAX = 100_000;
 const STREAM_BYTES_MAX = 64 * 1024 * 1024;
 const FINGERPRINT_BYTES = 64 * 1024;
+const SAMPLED_FILES = 16;
 
 const fingerprintOf = (...parts: Uint8Array[]): string => toHex(sha256(concatBytes(...parts))).slice(0, 16);
 
@@ -71,8 +74,16 @@ export async function toImportSource(
   return {
     name,
     fingerprint: fingerprintOf(utf8([...source.data, ...source.documents].map(({ size }) => size).join())),
+    sample: () => sampleOf(source),
     open: (options) => openFolder(source, { ...options, ...fixed }),
   };
+}
+
+async function sampleOf({ data, documents }: SortedFolder): Promise<string> {
+  const heads: Uint8Array[] = [];
+  for (const file of [...data, ...documents.flatMap(({ files }) => files)].slice(0, SAMPLED_FILES))
+    if (file.seekable) heads.push(await file.seekable.read(0, Math.min(file.size, FINGERPRINT_BYTES)));
+  return fingerprintOf(...heads);
 }
 
 async function toRereadable(input: ImportInput): Promise<FileSource | SortedFolder> {

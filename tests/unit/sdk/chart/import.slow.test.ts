@@ -375,6 +375,14 @@ describe('chart.undoImport', () => {
     expect(await storedIds(maria)).toEqual([]);
   });
 
+  it('tells two folders apart whose files have the same sizes', async () => {
+    const chart = (await openClinic()).maria.chart();
+    for (const name of ['Egg', 'Soy', 'Egg'])
+      await chart.import(folder({ 'a.json': JSON.stringify(bundle(allergy(name))) }));
+    await chart.undoImport();
+    expect(await allergies(chart)).toEqual(['Soy']);
+  });
+
   it('does not restore a record that the import both stored and withdrew', async () => {
     const { maria } = await openClinic();
     const chart = maria.chart();
