@@ -163,6 +163,18 @@ describe('chart.import', () => {
     });
   });
 
+  it('reports no failure when it resumes with the whole of a truncated file', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const whole = utf8(JSON.stringify(bundle(allergy('Latex'), allergy('Peanut'))));
+    let resume;
+    const onProgress = ({ report }) => void (resume = report);
+    await expect(chart.import(whole.slice(0, -30), { onProgress })).rejects.toMatchObject({
+      code: 'breaks-off',
+    });
+    const { stored, alreadyPresent, failure } = await chart.import(whole, { resume });
+    expect([stored, alreadyPresent, failure]).toEqual([1, 1, undefined]);
+  });
+
   it('sends no entry that it could not first write to the journal', async () => {
     const { maria, network } = await openClinic();
     const left = watchAnchors(network);
