@@ -175,6 +175,13 @@ describe('chart.import', () => {
     expect([stored, alreadyPresent, failure]).toEqual([1, 1, undefined]);
   });
 
+  it('fails with the SDK’s error when a preview is aborted', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const stop = new AbortController();
+    const options = { signal: stop.signal, onProgress: () => stop.abort() };
+    await expect(chart.previewImport(pulseTable(9), options)).rejects.toMatchObject({ code: 'aborted' });
+  });
+
   it('sends no entry that it could not first write to the journal', async () => {
     const { maria, network } = await openClinic();
     const left = watchAnchors(network);
