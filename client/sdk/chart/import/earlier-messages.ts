@@ -2,16 +2,20 @@
  * Loads the resources stored from earlier HL7 files, so that a later file can add to their reports or cancel
  * them.
  */
+import { toHex } from '#crypto';
 import { HL7_ID_PREFIX, originOf, parseResource, textOf, type Resource } from '#client/clinical';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import { currentRecords, findCorrections, parseRecordResource } from '../../records/store/versions.ts';
 
-/** @param resumed the name of a file whose import is being resumed, and which must be read as it was the first time */
+/**
+ * @param resumed a file whose import is being resumed, and which must be read as it was the first time. `earlierIds` are
+ * the records of earlier files with its name.
+ */
 export async function loadEarlierMessages(
   records: ChartRecords,
-  resumed: string | undefined,
+  resumed: { readonly name: string; readonly earlierIds: ReadonlySet<string> } | undefined,
   options: CallOptions,
 ): Promise<Resource[]> {
   // Every HL7 original has this keyword in its type, and a message's results are filed in the same
@@ -27,7 +31,10 @@ export async function loadEarlierMessages(
   const isEarlier = (record: OpenedRecord): boolean => {
     const resource = parseRecordResource(record);
     const { file } = originOf(resource);
-    const isResumed = resumed !== undefined && (file === resumed || file?.startsWith(`${resumed}/`) === true);
+    const isResumed =
+      resumed !== undefined &&
+      (file === resumed.name || file?.startsWith(`${resumed.name}/`) === true) &&
+      !resumed.earlierIds.has(toHex(record.hit.recordId));
     return textOf(resource?.['id'])?.startsWith(HL7_ID_PREFIX) === true && !isResumed;
   };
   const earlier = (await records.open(hits, options)).filter(isEarlier);

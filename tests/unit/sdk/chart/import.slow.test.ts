@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { toHex, utf8 } from '#crypto';
+import { openRecords } from '#client/clinical';
 import { emptyProfile } from '#client/sdk';
 import { byTier } from '../../../tier.ts';
 import { failureCode, openClinic, registerAndApprove, resourceTexts } from '../support/clinic.ts';
@@ -180,6 +181,27 @@ describe('chart.import', () => {
     const stop = new AbortController();
     const options = { signal: stop.signal, onProgress: () => stop.abort() };
     await expect(chart.previewImport(pulseTable(9), options)).rejects.toMatchObject({ code: 'aborted' });
+  });
+
+  it('cancels a result of last night’s HL7 file when it resumes one with the same name', async () => {
+    const [chart, journal] = [(await openClinic()).maria.chart(), newJournal()];
+    const night = (day, status, ...results) => {
+      const segments = [
+        `MSH|^~\\&|LAB|EAST|||2026031${day}0900+0000||ORU^R01|m${day}|P|2.5`,
+        'PID|1||7^^^EAST^MR||Berg^Maria||19710314|F',
+        `OBR|1||F1|2823-3^Potassium^LN|||202603110800+0000${'|'.repeat(18)}${status}`,
+      ];
+      return new File([[...segments, ...results, ''].join('\r')], 'results.hl7');
+    };
+    await chart.import(night(1, 'F', 'OBX|1|NM|2823-3^Potassium^LN||4.1|mmol/L|||||F'), { journal });
+    const { items } = await openRecords(night(2, 'X').stream(), {
+      name: 'results.hl7',
+      subject: 'Patient/p1',
+    });
+    const [{ checkpoint }] = await Array.fromAsync(items);
+    await chart.import(night(2, 'X'), { journal, resume: { checkpoint } });
+    const { entries } = await chart.search({ type: 'Observation' });
+    expect(entries.map(({ resource }) => resource.status)).toEqual(['cancelled']);
   });
 
   it('sends no entry that it could not first write to the journal', async () => {
