@@ -167,10 +167,11 @@ async function* openUnreplaced(
 ): AsyncGenerator<RecordContent> {
   const wanted = withoutRepeatedHits(hits).filter((hit) => !isReplaced(hit));
   for (const [i, batch] of chunks(wanted, spool.batchSize).entries()) {
-    // A copy is opened again, because its merge may have been undone since.
-    const spooled = batch
-      .map((hit) => spool.load(hit))
-      .map((one) => (one?.origin?.duplicate ? undefined : one));
+    const spooled = batch.map((hit) => {
+      const one = spool.load(hit);
+      // A copy is opened again, because its merge may have been undone since. A saved hit lacks later corrections.
+      return one === undefined || one.origin?.duplicate ? undefined : { ...one, hit };
+    });
     const fresh = batch.filter((_, at) => spooled[at] === undefined);
     const before = i * spool.batchSize + batch.length - fresh.length;
     const onProgress: CallOptions['onProgress'] = (step) =>

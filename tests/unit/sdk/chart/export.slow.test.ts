@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { referencesIn } from '#client/clinical';
+import { MemorySpool } from '#client/sdk';
 import { failureCode, openClinic } from '../support/clinic.ts';
 import { administratorsAt, openRegion } from '../support/region.ts';
 import {
@@ -111,6 +112,16 @@ describe('chart.export', () => {
       const { found: files } = await exported.openFiles();
       expect((await exported.bundle({ files })).entry.at(-1).resource.data).toBe(btoa('Dear colleague'));
     }
+  });
+
+  it('links a correction that was made after its entry was spooled', async () => {
+    const { maria, alice } = await openClinic();
+    const [chart, spool] = [maria.chart(), new MemorySpool()];
+    const allergy = { resourceType: 'AllergyIntolerance', code: { text: 'Latex' } };
+    const entry = await alice.chart({ patient: maria.keys.id }).create(allergy);
+    await chart.export({}, { spool });
+    await chart.refute(entry);
+    expect(await textOf(await chart.export({}, { spool }))).toContain('correctionOf');
   });
 
   it('rejects an unsupported scope', async () => {
