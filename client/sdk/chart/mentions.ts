@@ -20,13 +20,18 @@ import { textTermsOf, withWordForms } from '../reading/text/entry-text.ts';
 import { idOf } from '../reading/text/text-listing.ts';
 import { isWithheld } from '../records/marks/marks.ts';
 import type { Hit } from '../records/search/search.ts';
+import { isNotesCompartment, NOTES_CATEGORY } from '../records/sharing/treating-scope.ts';
 import type { OpenedRecord } from '../records/store/open-record.ts';
 import { buildDisplayContext, isReplaced, parseRecordResource } from '../records/store/versions.ts';
 
 const LISTED_MAX = 64;
 const NAMES_MAX = 4;
 const WORDS_MAX = 6;
-const categories = CATEGORIES.filter((name) => !['administrative', 'emergency', 'other'].includes(name));
+const categories = CATEGORIES.filter((name) => name !== 'administrative');
+
+/** The emergency summary only repeats the chart. The notes in its category reach shares of documents. */
+const isSummary = ({ compartment }: Hit): boolean =>
+  compartment.category === NOTES_CATEGORY && !isNotesCompartment(compartment);
 
 /** @param withheld the ids of the records that go with the entry */
 export async function findMentions(
@@ -48,7 +53,7 @@ export async function findMentions(
   const marks = await client.records.marks({ patient: await chart.source.patient(options) }, options);
   const own = new Set(withheld.map((one) => toHex(one)));
   const hits = uniqueBy(found, idOf).filter(
-    (hit) => !own.has(idOf(hit)) && !isWithheld(marks, hit.recordId) && !isReplaced(hit),
+    (hit) => !own.has(idOf(hit)) && !isWithheld(marks, hit.recordId) && !isReplaced(hit) && !isSummary(hit),
   );
   const { records, unavailable } = await chart.openAvailable(hits.slice(0, LISTED_MAX), options);
   const entries = [...(await entriesOf(context, records, options)).values()];

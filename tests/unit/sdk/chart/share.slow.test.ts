@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { CATEGORIES, consentRecord, monthsBetween } from '#client/clinical';
+import { noteRecords } from '../../../../client/sdk/records/files/documents.ts';
 import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
 import { Records } from '../../../../client/sdk/records/store/records.ts';
 import { NOVEMBER, openClinic, registerAndApprove } from '../support/clinic.ts';
@@ -247,4 +248,19 @@ describe("the patient's copy of a share's terms", () => {
     await describeAs(maria, ['survey']);
     expect((await listOnNewDevice())[0]?.terms).toMatchObject({ scope, purpose: 'PATRQT', isExact: false });
   });
+});
+
+it('lists the unsorted entries and the summary team’s notes that mention a withheld entry', async () => {
+  const { maria } = await openClinic();
+  const [chart, patient, code] = [maria.chart(), maria.keys.id, { text: 'Syphilis' }];
+  const note = { patient, title: 'Visit', date: '2026-03-14', text: 'Syphilis', isSummaryScope: true };
+  await maria.emergencies.optIn({ patient });
+  await maria.records.upload({ patient, records: noteRecords(maria, note) });
+  await chart.create({ resourceType: 'Basic', code });
+  const entry = await chart.create({ resourceType: 'Condition', code });
+  const { mentions } = await chart.withhold(entry, { withMentions: true, dryRun: true });
+  expect(mentions.entries.map(({ resource }) => resource.resourceType).toSorted()).toEqual([
+    'Basic',
+    'DocumentReference',
+  ]);
 });
