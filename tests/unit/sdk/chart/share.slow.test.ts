@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { CATEGORIES, consentRecord, monthsBetween } from '#client/clinical';
+import { choosesWholeHistory } from '../../../../client/sdk/chart/share-scope.ts';
 import { noteRecords } from '../../../../client/sdk/records/files/documents.ts';
 import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
 import { Records } from '../../../../client/sdk/records/store/records.ts';
@@ -263,4 +264,15 @@ it('lists the unsorted entries and the summary team’s notes that mention a wit
     'Basic',
     'DocumentReference',
   ]);
+});
+
+it.each([
+  [['2026-03'], true],
+  [['2026-01', '2026-02', '2026-03'], true],
+  [['2026-01', '2026-03'], false],
+  [['2026-02'], false],
+  [[], false],
+])('tells whether %j and all earlier months are the whole history in March', (months, isWhole) => {
+  const scope = { categories: [], months: [...months, 'all'], includeEarlier: true };
+  expect(choosesWholeHistory(scope, Date.UTC(2026, 2, 15))).toBe(isWhole);
 });
