@@ -48,7 +48,7 @@ export function NowField(props: {
 /** The value of a `NowField` with time, as a FHIR dateTime with this browser's offset. */
 export function timeOrNow(value: string | null, nowMs: number): string {
   const seconds = String(new Date(nowMs).getSeconds()).padStart(2, '0');
-  return withLocalOffset(value ?? `${localNow(nowMs)}:${seconds}`);
+  return value === null ? withLocalOffset(`${localNow(nowMs)}:${seconds}`, nowMs) : withLocalOffset(value);
 }
 
 /** The value of a `NowField` without time, as a FHIR date. */

@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { dateOrToday, isNowOrPast, timeOrNow } from '../../../../dashboard/app/pages/common/now-field.tsx';
 import { localNow } from '../../../../dashboard/app/pages/common/parse-input.ts';
 import {
@@ -43,6 +43,13 @@ describe('a time field', () => {
     expect(Date.parse(timeOrNow(null, nowMs))).toBe(nowMs);
     expect(Date.parse(timeOrNow('2026-11-22T10:30', nowMs))).toBe(new Date('2026-11-22T10:30').getTime());
     expect(dateOrToday(null, nowMs)).toBe(localNow(nowMs).slice(0, 10));
+  });
+
+  it('tells the two occurrences of an hour apart when the clocks go back', () => {
+    vi.stubEnv('TZ', 'Europe/Berlin');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    for (const time of ['2026-10-25T02:10:05+02:00', '2026-10-25T02:10:05+01:00'])
+      expect(timeOrNow(null, Date.parse(time))).toBe(time);
   });
 
   it('rejects a time that is incomplete or in the future', () => {
