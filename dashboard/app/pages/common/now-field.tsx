@@ -56,4 +56,4 @@ export const dateOrToday = (value: string | null, nowMs: number): string => valu
 
 /** False for a value that is incomplete or in the future. */
 export const isNowOrPast = (value: string | null): boolean =>
-  value === null || (value !== '' && value <= localNow(Date.now() + AHEAD_MS_MAX));
+  value === null || Date.parse(value.includes('T') ? value : `${value}T00:00`) <= Date.now() + AHEAD_MS_MAX;

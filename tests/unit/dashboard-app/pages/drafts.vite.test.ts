@@ -55,6 +55,7 @@ describe('a time field', () => {
   it('rejects a time that is incomplete or in the future', () => {
     const tomorrow = localNow(Date.now() + 86_400_000);
     expect([null, localNow(Date.now()), '', tomorrow].map(isNowOrPast)).toEqual([true, true, false, false]);
+    expect(['2020-03-04', '20201-03-04', '20201-03-04T10:00'].map(isNowOrPast)).toEqual([true, false, false]);
   });
 });
 
