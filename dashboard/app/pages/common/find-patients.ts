@@ -57,7 +57,8 @@ function splitsOf(query: string): { date: string; words: string[] }[] {
 
 function hasWord({ name, born, number }: Identity, word: string): boolean {
   const displayed = /^\d+-\p{L}/u.test(word) ? formatPhrase({ date: born }) : '';
-  return matchesName(`${name} ${born} ${displayed} ${number ?? ''}`, word);
+  const unspaced = number?.replaceAll(/\s/g, '') ?? '';
+  return matchesName(`${name} ${born} ${displayed} ${unspaced}`, word);
 }
 
 /** A name without the differences that cannot be heard, such as doubled letters. */

@@ -59,6 +59,11 @@ it('the filters narrow the list, and former patients are listed separately', () 
   ]);
 });
 
+it('the search matches a number without its spaces', () => {
+  const patient = { name: 'BERG, Anna', born: '', number: '943 476 5919' };
+  expect(findPatients([patient], '9434765919', (one) => one).found).toEqual([patient]);
+});
+
 it('the search matches part of a name or number', () => {
   const found = (query: string): string[] =>
     findPatients(rows, query, ({ person }) => person).found.map(({ id }) => id);
