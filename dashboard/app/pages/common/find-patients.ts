@@ -48,6 +48,8 @@ function splitsOf(query: string): { date: string; words: string[] }[] {
       const text = words.slice(from, from + count).join(' ');
       // The date parser skips unknown words, and here they are names. A month is a date's only word.
       if (!/\d/.test(text) || (text.match(/(?<![\d\p{L}])\p{L}+/gu) ?? []).length > 1) continue;
+      // A word before a whole date is a name, even if it is also a weekday, as Sam and Sun are.
+      if (/^\p{L}+ \d+\D+\d+\D+\d/u.test(text)) continue;
       for (const date of possibleDates(text)) splits.push({ date, words: words.toSpliced(from, count) });
     }
   // Beside a date, a short number is its day or month, and must not match a digit of something else.

@@ -85,6 +85,7 @@ it.each([
       '١٩٥٨',
     ],
   ],
+  ['not', ['Sam 4/3/1958', 'Sun 1958-03-04']],
   ['as similar', ['Muler', 'Mülelr', 'Miller 4.3.1958', 'Jurgne']],
   [
     'not',
