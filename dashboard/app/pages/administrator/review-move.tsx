@@ -75,9 +75,11 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
   const act = useAction('administrator.acceptMove');
   const duplicateCheck = useDuplicateCheck(detail);
   const [isBlind, setBlind] = useState(false);
+  const { found, hasFailed } = duplicateCheck;
+  // Identities are unique within an institution, so a namesake can be accepted only without identifiers.
+  const isNamesake = found?.matches.some(({ institution }) => institution === detail.destination) === true;
   /** The identifiers from the check; none if it failed and the administrator continues without it. */
-  const identifiers =
-    duplicateCheck.found?.identifiers ?? (isBlind && duplicateCheck.hasFailed ? [] : undefined);
+  const identifiers = isNamesake || (isBlind && hasFailed) ? [] : found?.identifiers;
   const { id, isStopped, isDue, receiveFromMs } = detail;
   if (isStopped) {
     return <Notice tone="halt" {...titleAndText('administrator.move.stopped')} />;
@@ -93,6 +95,7 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
       <Panel title={t('administrator.move.does')}>
         <p>{t('administrator.move.does.text')}</p>
         <p class="soft">{t('administrator.move.refuse')}</p>
+        {isNamesake ? <Notice tone="wait" text={t('administrator.move.namesake')} /> : null}
         <ErrorMessage error={act.error} />
         {isDue ? (
           <div class="actions">

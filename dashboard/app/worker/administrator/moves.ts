@@ -112,6 +112,8 @@ function moveTo(get: Get, home: Uint8Array, id: Uint8Array): (Move & { patient: 
 
 /** A patient who wants to move here, with the details sent to this institution. */
 export interface MoveDetail extends ApplicantRow {
+  /** The name of this institution. */
+  destination: string;
   askedHeight: number;
   receiveFromMs: number;
   isDue: boolean;
@@ -133,6 +135,7 @@ export async function getMove(context: WorkerContext, { id: text }: { id: string
   ]);
   return {
     ...(await applicantRow(client, { ...patient, timeMs }, options)),
+    destination: institutionDisplayName(client, home.id),
     askedHeight,
     receiveFromMs,
     isDue: !isCurrentInstitution(client, patient.home) || head.time >= receiveFromMs,

@@ -100,6 +100,7 @@ describe("a patient's move in the dashboard", () => {
     });
     expect(await administratorCalls['administrator.getMove'](south, { id })).toMatchObject({
       profile: PROFILE,
+      destination: 'institution 2',
       isStopped: false,
     });
     const seen = await administratorCalls['administrator.listPendingMoves'](north);

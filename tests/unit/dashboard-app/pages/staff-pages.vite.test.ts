@@ -1,0 +1,58 @@
+import { toChildArray, type ComponentChildren } from 'preact';
+import { act } from 'preact/test-utils';
+import { beforeAll, expect, it, vi } from 'vitest';
+import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
+import { MovePage } from '../../../../dashboard/app/pages/administrator/review-move.tsx';
+import { mountHook } from './hooks.ts';
+
+const { run, useCall } = vi.hoisted(() => ({
+  run: vi.fn(),
+  useCall: vi.fn(),
+}));
+vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction: () => ({ run }) }));
+vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({ useCall }));
+vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: vi.fn() }));
+vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '' } }));
+vi.mock('../../../../dashboard/app/state/profile.ts', () => ({ actingFor: { value: '' } }));
+
+beforeAll(async () => {
+  await loadStaffTexts();
+  vi.stubGlobal('document', {});
+});
+
+interface Part {
+  type: (props: object) => unknown;
+  props: Record<string, unknown>;
+}
+
+const partsOf = (tree: unknown): Part[] =>
+  toChildArray(tree as ComponentChildren).flatMap((node) =>
+    typeof node === 'object' ? [node as unknown as Part, ...partsOf(node.props.children)] : [],
+  );
+const find = (tree: unknown, name: string): Part => partsOf(tree).find(({ type }) => type.name === name)!;
+/** Calls a function among a component's props. */
+const invoke = ({ props }: Part, name: string, input?: unknown): unknown =>
+  (props[name] as (input: unknown) => unknown)(input);
+const fire = (part: Part, name: string, input?: unknown) =>
+  act(async () => void (await invoke(part, name, input)));
+/** Runs one component, without the components inside it. */
+const mount = ({ type, props }: Part) => mountHook(() => type(props));
+const loaded = (tree: unknown, value: unknown): unknown =>
+  invoke(find(tree, 'CallResult'), 'children', value);
+
+it.each([
+  ['South', []],
+  ['East', ['tag']],
+])('a move to South with a namesake at %s is accepted with the tags %j', async (institution, identifiers) => {
+  const page = await mountHook(() => MovePage({ id: 'pia' }));
+  const panel = await mount(find(page.current, 'MoveRequestPanel'));
+  const profile = { family: 'Berg', given: 'Pia', birthDate: '1961-03-09' };
+  const detail = { id: 'pia', role: 'patient', profile, destination: 'South', isDue: true };
+  const form = await mount(find(loaded(panel.current, detail), 'Signature'));
+  run.mockResolvedValueOnce({ identifiers: ['tag'], matches: [{ institution }] });
+  await act(
+    (find(form.current, 'DuplicateCheck').props['duplicateCheck'] as { ask: () => Promise<void> }).ask,
+  );
+  await fire(find(form.current, 'Button'), 'onClick');
+  expect(run).toHaveBeenLastCalledWith({ id: 'pia', identifiers });
+});
