@@ -153,7 +153,9 @@ function VoteForm({
   if (detail.state !== 'pending') {
     return <Notice title={t('administrator.decide.over')}>{t('administrator.decide.over.text')}</Notice>;
   }
+  const isBusy = act.isRunning || duplicateCheck?.action.isRunning === true;
   const submit = async (): Promise<void> => {
+    if (isBusy) return;
     const found: FieldError[] = [
       ...fieldErrorIf(choice === undefined, 'choice', t('administrator.decide.choice.missing')),
       ...fieldErrorIf(
@@ -215,7 +217,7 @@ function VoteForm({
         <SubmitRow
           label={t('administrator.decide.submit')}
           kind={choice === 'refuse' ? 'danger' : 'primary'}
-          isBusy={act.isRunning || duplicateCheck?.action.isRunning === true}
+          isBusy={isBusy}
         />
       </Form>
     </Panel>

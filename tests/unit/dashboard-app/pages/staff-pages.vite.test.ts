@@ -3,6 +3,7 @@ import { act } from 'preact/test-utils';
 import { beforeAll, expect, it, vi } from 'vitest';
 import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { MovePage } from '../../../../dashboard/app/pages/administrator/review-move.tsx';
+import { Page as ApplicationPage } from '../../../../dashboard/app/pages/administrator/review-application.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, useCall } = vi.hoisted(() => ({
@@ -55,4 +56,19 @@ it.each([
   );
   await fire(find(form.current, 'Button'), 'onClick');
   expect(run).toHaveBeenLastCalledWith({ id: 'pia', identifiers });
+});
+
+it('an application is not approved while its duplicate check runs', async () => {
+  useCall.mockReturnValue({ kind: 'loading' });
+  const page = await mountHook(() => ApplicationPage({ parameters: {} }));
+  const detail = { role: 'patient', state: 'pending', profile: null, approvals: 0, needed: 1 };
+  const application = await mount(find(loaded(page.current, detail), 'Application'));
+  const { type, props } = find(application.current, 'VoteForm');
+  const duplicateCheck = { action: { isRunning: true }, ask: vi.fn() };
+  const form = await mount({ type, props: { ...props, duplicateCheck } });
+  run.mockClear();
+  await fire(find(form.current, 'RadiosField'), 'onChange', 'approve');
+  await fire(find(form.current, 'Form'), 'onSubmit');
+  await fire(find(form.current, 'Form'), 'onSubmit');
+  expect(run).not.toHaveBeenCalled();
 });
