@@ -32,7 +32,13 @@ export function Page() {
   return (
     <PageLayout isWide title={t('auditor.export.title')} lead={t('auditor.export.lead')}>
       <Panel title={t('auditor.export.events')}>
-        <FilterFields form={form} onChange={setForm} />
+        <FilterFields
+          form={form}
+          onChange={(next) => {
+            if (next.name !== '' && next.concerning !== form.concerning) setPatient(undefined);
+            setForm(next);
+          }}
+        />
         <CallResult state={events} what={t('administrator.reading')}>
           {(page) => <EventCount page={page} older={null} />}
         </CallResult>
@@ -52,7 +58,7 @@ export function Page() {
           name="proof-patient"
           label={t('auditor.export.patient')}
           hint={t('auditor.export.patient.hint')}
-          value={patient ?? form.name}
+          value={patient ?? (form.name || form.concerning)}
           onInput={setPatient}
         />
         <div class="actions">

@@ -4,6 +4,7 @@ import { beforeAll, expect, it, vi } from 'vitest';
 import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { MovePage } from '../../../../dashboard/app/pages/administrator/review-move.tsx';
 import { Page as ApplicationPage } from '../../../../dashboard/app/pages/administrator/review-application.tsx';
+import { Page as ExportPage } from '../../../../dashboard/app/pages/auditor/export.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, useCall } = vi.hoisted(() => ({
@@ -71,4 +72,13 @@ it('an application is not approved while its duplicate check runs', async () => 
   await fire(find(form.current, 'Form'), 'onSubmit');
   await fire(find(form.current, 'Form'), 'onSubmit');
   expect(run).not.toHaveBeenCalled();
+});
+
+it('an auditor exports the history of the patient who was chosen last', async () => {
+  const page = await mountHook(ExportPage);
+  await fire(find(page.current, 'TextField'), 'onInput', 'aaaaaaaa');
+  const filter = find(page.current, 'FilterFields');
+  await fire(filter, 'onChange', { ...(filter.props['form'] as object), concerning: 'bb', name: 'Pia Berg' });
+  await fire(partsOf(page.current).filter(({ type }) => type.name === 'DownloadButton')[2]!, 'file');
+  expect(run).toHaveBeenLastCalledWith({ format: 'proof', patient: 'bb' });
 });
