@@ -12,6 +12,7 @@ import {
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { minuteText } from '../../i18n/format.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -30,7 +31,14 @@ export function Page() {
       <CallResult state={state} what={t('administrator.reading')}>
         {({ people, sinceMs, proof }) =>
           sinceMs === null || people.length === 0 ? (
-            <EmptyState {...titleAndText('auditor.activity.empty')} />
+            <EmptyState
+              title={
+                sinceMs === null
+                  ? t('auditor.activity.empty')
+                  : t('auditor.activity.empty.since', { time: minuteText(sinceMs) })
+              }
+              text={t('auditor.activity.empty.text')}
+            />
           ) : (
             <>
               <p role="status">

@@ -5,6 +5,7 @@ import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { MovePage } from '../../../../dashboard/app/pages/administrator/review-move.tsx';
 import { Page as ApplicationPage } from '../../../../dashboard/app/pages/administrator/review-application.tsx';
 import { Page as ExportPage } from '../../../../dashboard/app/pages/auditor/export.tsx';
+import { Page as ActivityPage } from '../../../../dashboard/app/pages/auditor/activity.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, useCall } = vi.hoisted(() => ({
@@ -81,4 +82,10 @@ it('an auditor exports the history of the patient who was chosen last', async ()
   await fire(filter, 'onChange', { ...(filter.props['form'] as object), concerning: 'bb', name: 'Pia Berg' });
   await fire(partsOf(page.current).filter(({ type }) => type.name === 'DownloadButton')[2]!, 'file');
   expect(run).toHaveBeenLastCalledWith({ format: 'proof', patient: 'bb' });
+});
+
+it('an empty list of readers says which period it covers', async () => {
+  const page = await mountHook(ActivityPage);
+  const shown = loaded(page.current, { people: [], sinceMs: new Date(2020, 2, 4, 10).getTime() });
+  expect(find(shown, 'EmptyState').props['title']).toContain('04-Mar-2020');
 });
