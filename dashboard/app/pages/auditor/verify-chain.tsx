@@ -108,6 +108,8 @@ function Verified({ report }: { report: Report }) {
 }
 
 function Nodes({ report }: { report: Report }) {
+  // The replay may have stopped long before the newest block.
+  const height = Math.max(report.height, report.nodes.find(({ isSelf }) => isSelf)?.heard ?? 0);
   return (
     <Table
       caption={t('auditor.nodes.title')}
@@ -143,7 +145,7 @@ function Nodes({ report }: { report: Report }) {
         {
           label: t('auditor.nodes.heard'),
           cell: ({ heard, isConnected, isSelf }) => (
-            <NodeStatusTag heard={heard} isIn={isConnected || isSelf} height={report.height} />
+            <NodeStatusTag heard={heard} isIn={isConnected || isSelf} height={height} />
           ),
         },
       ]}

@@ -6,6 +6,7 @@ import { MovePage } from '../../../../dashboard/app/pages/administrator/review-m
 import { Page as ApplicationPage } from '../../../../dashboard/app/pages/administrator/review-application.tsx';
 import { Page as ExportPage } from '../../../../dashboard/app/pages/auditor/export.tsx';
 import { Page as ActivityPage } from '../../../../dashboard/app/pages/auditor/activity.tsx';
+import { Page as ChainPage } from '../../../../dashboard/app/pages/auditor/verify-chain.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, useCall } = vi.hoisted(() => ({
@@ -88,4 +89,18 @@ it('an empty list of readers says which period it covers', async () => {
   const page = await mountHook(ActivityPage);
   const shown = loaded(page.current, { people: [], sinceMs: new Date(2020, 2, 4, 10).getTime() });
   expect(find(shown, 'EmptyState').props['title']).toContain('04-Mar-2020');
+});
+
+it("after a partial replay, nodes are compared with this node's height", async () => {
+  const nodes = [
+    { heard: 900, isSelf: true },
+    { heard: 500, isConnected: true },
+  ];
+  run.mockResolvedValueOnce({ isWhole: false, height: 100, tookMs: 1, laterRounds: 0, nodes });
+  const page = await mountHook(ChainPage);
+  await fire(find(page.current, 'Button'), 'onClick');
+  const report = await mount(find(page.current, 'Verified'));
+  const table = await mount(find(report.current, 'Nodes'));
+  const columns = find(table.current, 'Table').props['columns'] as { cell: (row: unknown) => Part }[];
+  expect(columns.at(-1)!.cell(nodes[1]).props).toMatchObject({ heard: 500, height: 900 });
 });
