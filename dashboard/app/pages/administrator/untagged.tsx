@@ -15,7 +15,9 @@ type Outcome = Exclude<CheckOutcome, { kind: 'limit' }>;
 
 /** Patients whose duplicate check failed at the desk, and one button that finishes those checks. */
 export function Page() {
-  const state = useCall('administrator.listUntagged', undefined);
+  // Patients who need a manual decision stay on the node's list, and would fill every later page.
+  const [except, setExcept] = useState<string[]>([]);
+  const state = useCall('administrator.listUntagged', { except });
   return (
     <PageLayout title={t('administrator.untagged.title')} lead={t('administrator.untagged.lead')}>
       <CallResult state={state} what={t('administrator.reading')}>
@@ -23,7 +25,7 @@ export function Page() {
           list.rows.length === 0 ? (
             <EmptyState title={t('administrator.untagged.none')} />
           ) : (
-            <Checks {...list} onMore={state.reload} />
+            <Checks {...list} onMore={() => setExcept([...except, ...list.rows.map(({ id }) => id)])} />
           )
         }
       </CallResult>

@@ -9,9 +9,9 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 const SHOWN_MAX = 100;
 
 /** The newest patients who need a check, and how many more there are. */
-export async function listUntagged(context: WorkerContext) {
+export async function listUntagged(context: WorkerContext, { except } = { except: [] as string[] }) {
   const { client, options } = callerOf(context);
-  const ids = await client.identities.untagged(options);
+  const ids = (await client.identities.untagged(options)).filter((id) => !except.includes(toHex(id)));
   const rows = await mapConcurrently(ids.slice(0, SHOWN_MAX), async (id) => {
     const profile = await profileOf(context, id);
     return { id: toHex(id), name: profile === null ? '' : listedName(profile) };

@@ -7,6 +7,7 @@ import { Page as ApplicationPage } from '../../../../dashboard/app/pages/adminis
 import { Page as ExportPage } from '../../../../dashboard/app/pages/auditor/export.tsx';
 import { Page as ActivityPage } from '../../../../dashboard/app/pages/auditor/activity.tsx';
 import { Page as ChainPage } from '../../../../dashboard/app/pages/auditor/verify-chain.tsx';
+import { Page as UntaggedPage } from '../../../../dashboard/app/pages/administrator/untagged.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, useCall } = vi.hoisted(() => ({
@@ -103,4 +104,11 @@ it("after a partial replay, nodes are compared with this node's height", async (
   const table = await mount(find(report.current, 'Nodes'));
   const columns = find(table.current, 'Table').props['columns'] as { cell: (row: unknown) => Part }[];
   expect(columns.at(-1)!.cell(nodes[1]).props).toMatchObject({ heard: 500, height: 900 });
+});
+
+it('the next duplicate checks leave out the patients who were just checked', async () => {
+  useCall.mockReturnValue({ reload: vi.fn() });
+  const page = await mountHook(UntaggedPage);
+  await fire(find(loaded(page.current, { rows: [{ id: 'aa' }], more: 1 }), 'Checks'), 'onMore');
+  expect(useCall).toHaveBeenLastCalledWith('administrator.listUntagged', { except: ['aa'] });
 });
