@@ -56,6 +56,10 @@ export function Page() {
   // Hide the summary when its emergency access ends.
   const opened = mine.some((row) => isOpen(row) && row.id === lastOpened?.id) ? lastOpened : undefined;
   const asked = rows.find(({ requestedHeight }) => requestedHeight === height);
+  // The form returns when its request has lapsed or ended.
+  useEffect(() => {
+    if (asked !== undefined && !isMoving(asked)) setHeight(undefined);
+  }, [asked?.phase]);
   const list = (title: string, some: readonly EmergencyRow[]) =>
     some.length === 0 ? null : (
       <Panel title={title}>
