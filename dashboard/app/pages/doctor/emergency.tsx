@@ -70,7 +70,7 @@ export function Page() {
               row={row}
               isMine={row.doctor === me}
               isShown={row.id === opened?.id}
-              onOpened={(content) => setOpened(content && { id: row.id, patient: row.patient, content })}
+              onOpened={(content) => setOpened({ id: row.id, patient: row.patient, content })}
               onEnded={noting(setEndedHeight)}
             />
           ))}
@@ -145,14 +145,17 @@ interface EmergencyItemProps {
   isMine: boolean;
   /** Whether this access's summary is shown at the top of the page. */
   isShown: boolean;
-  onOpened: (content: EmergencyOpened | undefined) => void;
+  onOpened: (content: EmergencyOpened) => void;
   onEnded: (height?: number) => void;
 }
 
 function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyItemProps) {
   const end = useAction('doctor.endEmergencyAsDoctor');
   const open = useAction('doctor.openEmergencyAsDoctor');
-  const show = async (): Promise<void> => onOpened(await open.run({ id: row.id }));
+  const show = async (): Promise<void> => {
+    const content = await open.run({ id: row.id });
+    if (content !== undefined) onOpened(content);
+  };
   const phase = PHASES.find((each) => each === row.phase);
   const stop = async (): Promise<void> => {
     const done = await end.run({ id: row.id });
