@@ -55,9 +55,13 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
     text: '',
     hours: '4',
   });
-  const values = { ...form.values, patient };
-  const change = ({ patient: next, ...part }: Partial<Values>): void =>
-    next === undefined ? form.set(part) : setPatient(next);
+  const [pickedName, setPickedName] = useState('');
+  const values = { ...form.values, patient, name: pickedName || form.values.name };
+  const change = ({ patient: next, ...part }: Partial<Values>): void => {
+    if (next === undefined) return form.set(part);
+    setPatient(next);
+    setPickedName(part.name ?? '');
+  };
   /** The patient's description, set once the answers are valid. */
   const [about, setAbout] = useState<string>();
   const account = useCredentials();
@@ -137,7 +141,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
       <PatientPicker
         isEmergency
         patient={values.patient}
-        onChange={(patient) => set({ patient })}
+        onChange={(patient, name) => set({ patient, name })}
         naming={{ value: values.name, onInput: (name) => set({ name }), hint }}
       />
       <div role="status">{values.patient === '' ? null : <NoSummaryNotice patient={values.patient} />}</div>
