@@ -46,7 +46,8 @@ export function PatientPicker(props: {
     .filter((row) => text.trim() !== '' || props.isOwnOnly || !hasChart(row))
     .slice(0, SHOWN_MAX);
   const isCard = isWholeCard(text);
-  const choose = (id: string, name = known.find((row) => row.id === id)?.person.name ?? ''): void => {
+  const nameOf = (id: string): string => known.find((row) => row.id === id)?.person.name ?? '';
+  const choose = (id: string, name = nameOf(id)): void => {
     setText(id);
     onChange(id, name);
   };
@@ -62,7 +63,8 @@ export function PatientPicker(props: {
         value={chosen !== undefined && text === patient ? chosen.name : text}
         onInput={(next) => {
           setText(next);
-          onChange(parseAccountNumber(next), '');
+          const id = parseAccountNumber(next);
+          onChange(id, nameOf(id));
         }}
         lengthMax={SCANNED_LENGTH_MAX}
       />
