@@ -27,6 +27,7 @@ import {
   isCurrent,
   isInFilter,
   onlyWard,
+  recordPath,
   type ListedPatient,
   type PatientFilter,
 } from './patient-list.ts';
@@ -35,8 +36,6 @@ import { PatientTable } from './patient-table.tsx';
 import { usePatients, valueOf, type Patients } from './use-patients.ts';
 import { LoadFailure } from '../common/load-failure.tsx';
 import { findPatients } from '../common/find-patients.ts';
-
-const openPatient = (id: string): void => navigate(`/doctor/patients/${id}`);
 
 /** The combined patient list and search box for doctors, nurses and receptionists. */
 export function Page() {
@@ -56,6 +55,10 @@ export function Page() {
   const choose = (next: PatientFilter): void => {
     setQuery('');
     navigate(`/doctor/patients?filter=${next}`, 'replace');
+  };
+  const openPatient = (id: string): void => {
+    const shared = rows.find((row) => row.id === id && row.shares.some(({ state }) => state === 'running'));
+    navigate((shared && recordPath(shared)) ?? `/doctor/patients/${id}`);
   };
   const accountNumber = parseAccountNumber(query);
   const numbered = rows.filter(({ id }) => id === accountNumber);
@@ -116,7 +119,11 @@ export function Page() {
           </div>
           {listsEnded || isSearching ? <OlderShares ended={ended} /> : null}
           {isSearching ? (
-            <Strangers query={query} accountNumber={shown.length === 0 ? accountNumber : ''} />
+            <Strangers
+              query={query}
+              accountNumber={shown.length === 0 ? accountNumber : ''}
+              onFound={openPatient}
+            />
           ) : null}
         </>
       )}
@@ -177,7 +184,8 @@ function MissingNames({ rows, teams }: { rows: readonly ListedPatient[]; teams: 
 }
 
 /** The fallback search across the whole network, which is rate-limited. */
-function Strangers({ query, accountNumber }: { query: string; accountNumber: string }) {
+function Strangers(props: { query: string; accountNumber: string; onFound: (patient: string) => void }) {
+  const { query, accountNumber, onFound } = props;
   return (
     <section class="stack" aria-labelledby="strangers">
       <h2 id="strangers">{t('doctor.patients.stranger')}</h2>
@@ -186,7 +194,7 @@ function Strangers({ query, accountNumber }: { query: string; accountNumber: str
         <Link to={`/doctor/patients/${accountNumber}`}>{t('doctor.patients.stranger.number')}</Link>
       )}
       <div>
-        <PatientSearch typed={query} onFound={({ id }) => openPatient(id)} />
+        <PatientSearch typed={query} onFound={({ id }) => onFound(id)} />
       </div>
       {isStaff() ? null : (
         <p>
