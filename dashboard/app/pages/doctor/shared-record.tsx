@@ -86,7 +86,7 @@ function Share({ share }: { share: SharedChartView }) {
 
 /** One line with the share's issuer and end, which opens its purpose and scope. The issuer's message stays in view. */
 function Terms({ share, statesLimit }: { share: SharedGrant; statesLimit: boolean }) {
-  const { home, issuerContact, message, purpose, expiresAtMs, periods } = share;
+  const { home, issuerContact, message, purpose, expiresAtMs, periods, state } = share;
   const scope = share.isWholeHistory
     ? [
         `${categoryNames(share.categories)}: ${t('sharing.months.whole')}`,
@@ -96,7 +96,9 @@ function Terms({ share, statesLimit }: { share: SharedGrant; statesLimit: boolea
   const label = [
     t('doctor.granted.from', { name: issuerText(share), home }),
     t(share.mayTreat ? 'sharing.access.treat' : 'sharing.access.read'),
-    t('doctor.granted.ends', { time: minuteText(expiresAtMs) }),
+    state === 'revoked' || state === 'keys-changed'
+      ? t(`sharing.state.${state}`)
+      : t('doctor.granted.ends', { time: minuteText(expiresAtMs) }),
   ];
   return (
     <>
