@@ -11,6 +11,7 @@ import { useCommit } from '../../state/use-confirmation.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
 import { Ago } from '../alerts/alert-value.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { LoadFailure } from '../common/load-failure.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { HomeNotices } from '../desk/home-notices.tsx';
 import { PendingActs } from '../team/pending-acts.tsx';
@@ -114,6 +115,12 @@ function UnreadRows({ count }: { count: number }) {
 
 function CorrectionRows() {
   const state = useCall('doctor.listCorrections', undefined);
+  if (state.kind === 'failed')
+    return (
+      <li class="list-row">
+        <LoadFailure of={state} />
+      </li>
+    );
   return (
     <>
       {(state.kind === 'ready' ? state.value : []).map(({ patient, name, record, category, timeMs }) => (
