@@ -12,7 +12,7 @@ const WORKERS = Math.max(2, availableParallelism() - 1);
 /** Long tests measure memory or change the process, so each gets a process of its own. */
 const LONG = 'tests/{unit,property}/**/*.long.test.ts';
 /** Tests that only Vite can load: they use JSX, the worker's address or a mocked module. */
-const VITE = 'tests/unit/**/*.vite.test.ts';
+const VITE = 'tests/unit/**/*.vite{,.slow}.test.ts';
 /** End-to-end tests that run their nodes in the test's own process, and use neither the package nor the pages. */
 const WITHOUT_BUILD = 'tests/e2e/{care-teams,emergency,erasure,recovery}.test.ts';
 /** The files of one worker share their modules, because loading them costs more than most tests do. */

@@ -1,0 +1,156 @@
+import { signal } from '@preact/signals';
+import { toChildArray, type VNode } from 'preact';
+import { act } from 'preact/test-utils';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
+import { PrintableCard } from '../../../../dashboard/app/pages/desk/printable-card.tsx';
+import { EmergencyForm } from '../../../../dashboard/app/pages/doctor/emergency-form.tsx';
+import { Page as EmergencyPage } from '../../../../dashboard/app/pages/doctor/emergency.tsx';
+import { PatientPicker } from '../../../../dashboard/app/pages/doctor/patient-picker.tsx';
+import { Page as PatientsPage } from '../../../../dashboard/app/pages/doctor/patients.tsx';
+import { Page as SharedPage } from '../../../../dashboard/app/pages/doctor/shared-record.tsx';
+import { TaskPanels } from '../../../../dashboard/app/pages/doctor/task-panels.tsx';
+import { navigate } from '../../../../dashboard/app/router/location.ts';
+import { session } from '../../../../dashboard/app/state/session.ts';
+import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
+import { mountHook } from './hooks.ts';
+
+const states = signal<Record<string, object>>({});
+const run = vi.fn();
+vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
+  useCall: (name: string) => ({ kind: 'loading', reload: () => {}, ...states.value[name] }),
+}));
+vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction: () => ({ run }) }));
+vi.mock('../../../../dashboard/app/state/use-decision.ts', () => ({ useReloadUntilDecided: () => {} }));
+vi.mock('../../../../dashboard/app/router/location.ts', () => ({
+  currentQuery: { value: '' },
+  navigate: vi.fn(),
+}));
+vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: async () => undefined }));
+// These are never rendered here, and take seconds to load.
+vi.mock('../../../../dashboard/app/design/icon.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/design/plot/plot.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
+vi.mock('../../../../dashboard/app/pages/record/patient-chart.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/pages/record/patient-summary.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/pages/entry/add-menu.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/pages/doctor/request-list.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/pages/doctor/patient-table.tsx', () => ({ PatientTable: () => null }));
+
+beforeEach(async () => {
+  states.value = {};
+  run.mockReset();
+  vi.stubGlobal('window', globalThis);
+  vi.stubGlobal('document', new EventTarget());
+  await loadStaffTexts();
+});
+
+const answer = (name: string, value: unknown) =>
+  act(() => void (states.value = { [name]: { kind: 'ready', value } }));
+const elements = (tree): VNode[] =>
+  toChildArray(tree).flatMap((one) =>
+    typeof one === 'object' ? [one, ...elements(one.props.children)] : [],
+  );
+const find = (tree, component: string) => elements(tree).find(({ type }) => type.name === component);
+const mount = (element) => mountHook(() => element.type(element.props));
+
+const patient = 'ab'.repeat(32);
+const person = { name: 'HOLM, Nils', born: '1941-03-02' };
+const share = { id: 'g', patient, person, state: 'running' };
+const emergencyIs = (phase: string) =>
+  answer('doctor.listDoctorEmergencies', {
+    rows: [{ id: 'e', doctor: '', patient, reason: 'BTG', requestedHeight: 7, phase }],
+  });
+
+it.each(['lapsed', 'over'])('a doctor can ask again when an emergency request is %s', async (phase) => {
+  const page = await mountHook(EmergencyPage);
+  await act(() => find(page.current, 'EmergencyForm').props.onAsked(7));
+  await emergencyIs('waiting');
+  expect(find(page.current, 'EmergencyForm')).toBeUndefined();
+  await emergencyIs(phase);
+  expect(find(page.current, 'EmergencyForm')).toBeDefined();
+});
+
+it('the emergency summary stays on screen if opening it again fails, until the access ends', async () => {
+  await emergencyIs('open');
+  const page = await mountHook(EmergencyPage);
+  const item = await mount(find(page.current, 'EmergencyItem'));
+  for (const outcome of [{ records: [] }, undefined]) {
+    run.mockResolvedValue(outcome);
+    await act(async () => find(item.current, 'Button').props.onClick());
+    expect(find(page.current, 'Opened')).toBeDefined();
+  }
+  await emergencyIs('over');
+  expect(find(page.current, 'Opened')).toBeUndefined();
+});
+
+it('an emergency request names the patient who was picked from the list, and nobody else', async () => {
+  const form = await mountHook(() => EmergencyForm({ onAsked: () => {} }));
+  const questions = await mount(find(form.current, 'Questions'));
+  for (const [id, name] of [
+    [patient, person.name],
+    ['cd'.repeat(32), ''],
+  ]) {
+    await act(() => find(questions.current, 'PatientPicker').props.onChange(id, name));
+    expect(find(form.current, 'Questions').props.values).toMatchObject({ patient: id, name });
+  }
+});
+
+it('the picker names a listed patient whose account number is pasted', async () => {
+  await answer('doctor.listSharedWithMe', [share]);
+  const onChange = vi.fn();
+  const picker = await mountHook(() => PatientPicker({ patient: '', onChange }));
+  await act(() => find(picker.current, 'TextField').props.onInput(patient));
+  expect(onChange).toHaveBeenCalledWith(patient, person.name);
+});
+
+it.each([
+  ['running', '/doctor/shared/g'],
+  ['over', `/doctor/patients/${patient}`],
+])('the card of a patient whose share is %s opens %s', async (state, path) => {
+  await answer('doctor.listSharedWithMe', [{ ...share, state }]);
+  const page = await mountHook(PatientsPage);
+  await act(() => find(page.current, 'TextField').props.onInput(`PHR1${'A'.repeat(112)}`));
+  find(page.current, 'CardHolder').props.onFound(patient);
+  expect(navigate).toHaveBeenLastCalledWith(path);
+});
+
+it('a stopped share does not say that it lasts until its planned end', async () => {
+  const stopped = {
+    ...share,
+    state: 'revoked',
+    issuer: patient,
+    issuerName: '',
+    home: 'North',
+    purpose: 'TREAT',
+    expiresAtMs: 0,
+    others: [],
+    categories: [],
+    periods: [],
+  };
+  const page = await mountHook(() => SharedPage({ parameters: {} }));
+  const body = await mount(find(page.current, 'CallResult').props.children(stopped));
+  const terms = await mount(find(body.current, 'Terms'));
+  const { label } = find(terms.current, 'Disclosure').props;
+  expect(label).toContain(t('sharing.state.revoked'));
+  expect(label).not.toContain('until');
+});
+
+it('the worklist says when its corrections fail to load', async () => {
+  countedTasks.value = { '/doctor/corrections': 1 };
+  states.value = { 'doctor.listCorrections': { kind: 'failed' } };
+  const panels = await mountHook(() => TaskPanels({ jobs: 0 }));
+  const tasks = await mount(find(panels.current, 'CallResult').props.children({}));
+  const rows = await mount(find(tasks.current, 'CorrectionRows'));
+  expect(find(rows.current, 'LoadFailure')).toBeDefined();
+});
+
+it("a card's secret is not in the document while the page is locked", () => {
+  const code = () => find(PrintableCard({ card: 'PHR1', name: '', home: '' }), 'QrCode');
+  const before = session.value;
+  session.value = { kind: 'locked', name: 'Alice', reason: 'idle' };
+  const whileLocked = code();
+  session.value = before;
+  expect(whileLocked).toBeUndefined();
+  expect(code()).toBeDefined();
+});
