@@ -111,8 +111,11 @@ function readingGrounds({ doctors, covers, guardians, teams, shares, emergencies
 }
 
 function isLastCarer({ doctors, teams, covers }: AccessView, row: object): boolean {
-  const carers = [...doctors.filter(({ reads }) => reads), ...teams.filter(({ scope }) => scope === 'full')];
-  const [only, ...others] = carers.length > 0 ? carers : covers;
+  const carers = [
+    ...doctors.filter(({ reads }) => reads),
+    ...teams.filter(({ members }) => members.some(({ reads, job }) => reads === 'full' && job !== 'program')),
+  ];
+  const [only, ...others] = carers.length > 0 ? carers : covers.filter(({ reads }) => reads);
   return only === row && others.length === 0;
 }
 

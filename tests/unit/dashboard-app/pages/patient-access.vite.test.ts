@@ -1,0 +1,73 @@
+import { act } from 'preact/test-utils';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { Doctors } from '../../../../dashboard/app/pages/patient/access/doctors.tsx';
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
+import { mountHook } from './hooks.ts';
+
+const { useAction, useCall } = vi.hoisted(() => ({ useAction: vi.fn(), useCall: vi.fn() }));
+vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction }));
+vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({ useCall }));
+vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
+vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '/patient' } }));
+vi.mock('../../../../dashboard/app/pages/record/patient-summary.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/pages/sharing/preview-button.tsx', () => ({ PreviewButton: 'button' }));
+vi.mock('../../../../dashboard/app/pages/messaging/consult.tsx', () => ({ useUnreadConsults: () => ({}) }));
+vi.mock('../../../../dashboard/app/i18n/translate.ts', async (original) => ({
+  ...(await original<object>()),
+  t: (key, facts = {}) => [key, ...Object.values(facts)].join(' '),
+}));
+
+beforeEach(() => {
+  useAction.mockReturnValue({});
+  useCall.mockReturnValue({ kind: 'loading', reload: vi.fn() });
+  vi.stubGlobal('window', globalThis);
+  vi.stubGlobal('document', {});
+});
+
+const elementsOf = (node) =>
+  [node]
+    .flat(Infinity)
+    .flatMap((one) => (one?.props ? [one, ...elementsOf([one.props.children, one.props.end])] : []));
+/** Finds an element by its component's name or its text. */
+const find = (node, name: string) =>
+  elementsOf(node).find(({ type, props }) => type.name === name || props.children === name);
+const mount = ({ type, props }) => mountHook(() => type(props));
+
+/** The warning in the confirmation that the components in `path` lead to. */
+async function warning(type, rows: object, ...path: string[]): Promise<string | undefined> {
+  const none = {
+    doctors: [],
+    covers: [],
+    guardians: [],
+    teams: [],
+    shares: [],
+    emergencies: [],
+    barredTeams: [],
+  };
+  const list = { ...none, hasTeams: true, dormantTeam: null, emergencyAccess: { kind: 'live' }, ...rows };
+  let element = { type, props: { ward: '', list } };
+  for (const name of [...path, 'RemainingAccess']) element = find((await mount(element)).current, name);
+  return elementsOf((await mount(element)).current).at(-1)?.props.children;
+}
+
+const alice = { id: 'a', name: 'Alice', job: 'doctor', reads: 'full', status: 'active', untilMs: null };
+const bob = { ...alice, id: 'b', name: 'Bob' };
+const ward = {
+  id: 'w',
+  name: 'Ward',
+  scope: 'full',
+  sinceMs: 0,
+  untilMs: null,
+  canBar: true,
+  members: [bob],
+  dependsOn: [],
+};
+
+it.each([
+  ['a doctor', bob, false],
+  ['a suspended doctor', { ...bob, reads: null }, true],
+  ['a program', { ...bob, job: 'program' }, true],
+])('judges whether a doctor is the last carer beside a team with only %s', async (_, member, isLast) => {
+  const rows = { doctors: [alice], teams: [{ ...ward, members: [member] }] };
+  expect(await warning(Doctors, rows, 'Doctor', 'EndAccess')).toBe(isLast ? t('access.end.last') : undefined);
+});
