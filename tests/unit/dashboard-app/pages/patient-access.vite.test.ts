@@ -1,6 +1,7 @@
 import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { Doctors } from '../../../../dashboard/app/pages/patient/access/doctors.tsx';
+import { Shares } from '../../../../dashboard/app/pages/patient/access/shares.tsx';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -70,4 +71,16 @@ it.each([
 ])('judges whether a doctor is the last carer beside a team with only %s', async (_, member, isLast) => {
   const rows = { doctors: [alice], teams: [{ ...ward, members: [member] }] };
   expect(await warning(Doctors, rows, 'Doctor', 'EndAccess')).toBe(isLast ? t('access.end.last') : undefined);
+});
+
+it('names a manager who keeps another share after a withdrawal from the study', async () => {
+  const [first, second] = [alice, bob].map(({ id, name }) => ({
+    id,
+    delegate: id,
+    delegateName: name,
+    invitation: { id: 'study' },
+  }));
+  const other = { ...second, id: 'other', invitation: undefined };
+  expect(await warning(Shares, { shares: [first, second] }, 'EndShare')).toBeUndefined();
+  expect(await warning(Shares, { shares: [first, second, other] }, 'EndShare')).toContain('Bob');
 });

@@ -110,23 +110,23 @@ function readingGrounds({ doctors, covers, guardians, teams, shares, emergencies
   ];
 }
 
-function isLastCarer({ doctors, teams, covers }: AccessView, row: object): boolean {
+function leavesNoCarer({ doctors, teams, covers }: AccessView, rows: readonly object[]): boolean {
   const carers = [
     ...doctors.filter(({ reads }) => reads),
     ...teams.filter(({ members }) => members.some(({ reads, job }) => reads === 'full' && job !== 'program')),
   ];
-  const [only, ...others] = carers.length > 0 ? carers : covers.filter(({ reads }) => reads);
-  return only === row && others.length === 0;
+  const inCharge: readonly object[] = carers.length > 0 ? carers : covers.filter(({ reads }) => reads);
+  return inCharge.length > 0 && inCharge.every((one) => rows.includes(one));
 }
 
-/** Warns that ending `row` leaves no carer, or that some of its people keep access from another source. */
-export function RemainingAccess({ list, row }: { list: AccessView; row: object }) {
+/** Warns that ending `rows` leaves no carer, or that some of their people keep access from another source. */
+export function RemainingAccess({ list, rows }: { list: AccessView; rows: readonly object[] }) {
   const grounds = readingGrounds(list);
-  const people = new Set(grounds.filter((one) => one.row === row).map(({ id }) => id));
-  const others = grounds.filter((one) => one.row !== row && people.has(one.id));
+  const people = new Set(grounds.filter((one) => rows.includes(one.row)).map(({ id }) => id));
+  const others = grounds.filter((one) => !rows.includes(one.row) && people.has(one.id));
   const names = new Set(others.map(({ name, text }) => `${name} (${text})`));
   const warnings = [
-    ...(isLastCarer(list, row) ? [t('access.end.last')] : []),
+    ...(leavesNoCarer(list, rows) ? [t('access.end.last')] : []),
     ...(names.size > 0 ? [t('access.end.remains', { names: listText([...names]) })] : []),
   ];
   return warnings.length === 0 ? null : (
@@ -152,7 +152,7 @@ export function EndAccess({ ward, list, kind, row, children, ...button }: EndAcc
       <p>{t('access.end.does', { name: button.name })}</p>
       <p>{t('access.end.not')}</p>
       {children}
-      <RemainingAccess list={list} row={row} />
+      <RemainingAccess list={list} rows={[row]} />
     </AskFirst>
   );
 }

@@ -46,7 +46,7 @@ export function Emergencies({ ward, list, onDone }: SectionProps) {
               >
                 <p>{t('access.end.emergency')}</p>
                 <p>{t('sharing.revoke.not')}</p>
-                <RemainingAccess list={list} row={row} />
+                <RemainingAccess list={list} rows={[row]} />
               </AskFirst>
             }
           />

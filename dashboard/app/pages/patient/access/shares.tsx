@@ -58,6 +58,7 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
 
 function EndShare({ ward, list, row, onDone }: SectionProps & { row: GrantRow }) {
   const [isAsking, setAsking] = useState(false);
+  const shares = list.shares.filter((one) => groupOf(one) === groupOf(row));
   const question = {
     name: nameOf(row),
     call: 'patient.revokeShare',
@@ -73,7 +74,7 @@ function EndShare({ ward, list, row, onDone }: SectionProps & { row: GrantRow })
       >
         <p>{t('study.withdraw.does')}</p>
         <p>{t('study.withdraw.not')}</p>
-        <RemainingAccess list={list} row={row} />
+        <RemainingAccess list={list} rows={shares} />
       </AskFirst>
     );
   return (
@@ -87,7 +88,7 @@ function EndShare({ ward, list, row, onDone }: SectionProps & { row: GrantRow })
       </Button>
       {isAsking ? (
         <RevokeDialog {...question} onClose={() => setAsking(false)}>
-          <RemainingAccess list={list} row={row} />
+          <RemainingAccess list={list} rows={shares} />
         </RevokeDialog>
       ) : null}
     </>
@@ -95,10 +96,11 @@ function EndShare({ ward, list, row, onDone }: SectionProps & { row: GrantRow })
 }
 
 const nameOf = ({ delegateName, delegate }: GrantRow): string => personNameText(delegateName, delegate);
+const groupOf = ({ invitation, id }: GrantRow): string => invitation?.id ?? id;
 
 /** Shows a study as one row, with the names of all its data managers. */
 function byInvitation<Row extends GrantRow & { obstacle?: string | null }>(rows: readonly Row[]): Row[] {
-  return [...Map.groupBy(rows, (row) => row.invitation?.id ?? row.id).values()].flatMap((same) => {
+  return [...Map.groupBy(rows, groupOf).values()].flatMap((same) => {
     const first = same.find(({ state, obstacle }) => state === 'running' && !obstacle) ?? same[0];
     return first?.invitation ? { ...first, delegateName: listText(same.map(nameOf)) } : same;
   });
