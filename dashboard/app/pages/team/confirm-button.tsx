@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { Button } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
@@ -29,6 +30,7 @@ const BUTTON_KINDS = {
 export function ConfirmButton<N extends CallName>({
   action,
   subject,
+  children,
   ...call
 }: {
   action: keyof typeof BUTTON_KINDS;
@@ -36,6 +38,8 @@ export function ConfirmButton<N extends CallName>({
   call: N;
   input: InputOf<N>;
   onDone: (output: OutputOf<N>) => void;
+  /** Any further consequences. */
+  children?: ComponentChildren;
 }) {
   const [isOpen, setOpen] = useState(false);
   const values = { name: subject?.name ?? '', number: shortId(subject?.id ?? '') };
@@ -58,6 +62,7 @@ export function ConfirmButton<N extends CallName>({
           onClose={() => setOpen(false)}
         >
           <p>{t(`team.${action}.text`, values)}</p>
+          {children}
         </ConfirmDialog>
       ) : null}
     </>

@@ -63,7 +63,7 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
     }),
     /** Whether the network has teams and cards. */
     hasTeams,
-    teams: teams.map(({ team, scope, ground, sinceMs, untilMs, members, whoCanEnd, canBar }) => ({
+    teams: teams.map(({ team, scope, ground, sinceMs, untilMs, members, whoCanEnd, canBar, ...source }) => ({
       ...teamOf(team),
       scope,
       ground,
@@ -72,6 +72,8 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
       members: members.map((one) => ({ ...named(one), job: one.job })).toSorted(byName),
       whoCanEnd,
       canBar,
+      /** The teams whose referrals, or the doctor whose emergency, let this team in. */
+      dependsOn: (ground === 'emergency' ? [source.openedBy] : source.referrers).map((id) => toHex(id)),
     })),
     dormantTeam: dormantTeam && { ...teamOf(dormantTeam.team), canBar: dormantTeam.canBar },
     barredTeams: barredTeams.map(teamOf),

@@ -2,6 +2,7 @@ import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { Doctors } from '../../../../dashboard/app/pages/patient/access/doctors.tsx';
 import { Shares } from '../../../../dashboard/app/pages/patient/access/shares.tsx';
+import { Teams } from '../../../../dashboard/app/pages/patient/access/teams.tsx';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -83,4 +84,16 @@ it('names a manager who keeps another share after a withdrawal from the study', 
   const other = { ...second, id: 'other', invitation: undefined };
   expect(await warning(Shares, { shares: [first, second] }, 'EndShare')).toBeUndefined();
   expect(await warning(Shares, { shares: [first, second, other] }, 'EndShare')).toContain('Bob');
+});
+
+it.each([
+  ['the only team', { teams: [ward] }, 'access.end.last'],
+  [
+    'the team that referred to the other',
+    { teams: [ward, { ...ward, id: 'x', dependsOn: ['w'] }] },
+    'access.end.last',
+  ],
+  ['the team of a doctor in charge', { teams: [ward], doctors: [bob] }, 'Bob'],
+])('warns before barring %s', async (_, rows, text) => {
+  expect(await warning(Teams, rows, 'CaringTeam', 'Bar')).toContain(text);
 });

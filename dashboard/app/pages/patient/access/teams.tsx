@@ -9,7 +9,7 @@ import { personNameText } from '../../common/name-text.ts';
 import { ConfirmButton } from '../../team/confirm-button.tsx';
 import { TeamField, teamText } from '../../team/team-fields.tsx';
 import { textFor } from '../ward-text.ts';
-import { AccessRow, EndAccess, type AccessView, type SectionProps } from './access-row.tsx';
+import { AccessRow, EndAccess, RemainingAccess, type AccessView, type SectionProps } from './access-row.tsx';
 import { useNetworkTeams } from '../../team/network-teams.tsx';
 
 type Team = AccessView['teams'][number];
@@ -69,7 +69,8 @@ export function Teams(section: SectionProps) {
   );
 }
 
-function Bar({ ward, onDone, team }: SectionProps & { team: { id: string; name: string } }) {
+function Bar({ ward, list, onDone, team }: SectionProps & { team: { id: string; name: string } }) {
+  const ended = list.teams.filter(({ id, dependsOn }) => id === team.id || dependsOn.includes(team.id));
   return (
     <ConfirmButton
       action="bar"
@@ -77,7 +78,9 @@ function Bar({ ward, onDone, team }: SectionProps & { team: { id: string; name: 
       call="team.barTeam"
       input={{ patient: ward, team: team.id }}
       onDone={onDone}
-    />
+    >
+      <RemainingAccess list={list} rows={ended} />
+    </ConfirmButton>
   );
 }
 
