@@ -3,6 +3,7 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import { Doctors } from '../../../../dashboard/app/pages/patient/access/doctors.tsx';
 import { Shares } from '../../../../dashboard/app/pages/patient/access/shares.tsx';
 import { Teams } from '../../../../dashboard/app/pages/patient/access/teams.tsx';
+import { Emergencies } from '../../../../dashboard/app/pages/patient/access/emergencies.tsx';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -96,4 +97,12 @@ it.each([
   ['the team of a doctor in charge', { teams: [ward], doctors: [bob] }, 'Bob'],
 ])('warns before barring %s', async (_, rows, text) => {
   expect(await warning(Teams, rows, 'CaringTeam', 'Bar')).toContain(text);
+});
+
+it.each([
+  [['b'], false],
+  [[], true],
+])('says whether an emergency doctor keeps a team that depends on %j', async (dependsOn, isKept) => {
+  const rows = { doctors: [alice], emergencies: [bob], teams: [{ ...ward, dependsOn }] };
+  expect((await warning(Emergencies, rows)) !== undefined).toBe(isKept);
 });

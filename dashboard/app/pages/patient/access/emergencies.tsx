@@ -46,7 +46,10 @@ export function Emergencies({ ward, list, onDone }: SectionProps) {
               >
                 <p>{t('access.end.emergency')}</p>
                 <p>{t('sharing.revoke.not')}</p>
-                <RemainingAccess list={list} rows={[row]} />
+                <RemainingAccess
+                  list={list}
+                  rows={[row, ...list.teams.filter(({ dependsOn }) => dependsOn.includes(row.id))]}
+                />
               </AskFirst>
             }
           />
