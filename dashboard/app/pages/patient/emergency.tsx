@@ -158,9 +158,9 @@ function Accesses({ patient, view, reload }: SectionProps) {
       <CommitNotice height={height} />
       <ActionStatus of={review} />
       <ul class="lines">
-        {view.accesses.map(({ id, doctorName, reason, text, phase, verdict, mayReview, timeMs }) => (
+        {view.accesses.map(({ id, doctor, doctorName, reason, text, phase, verdict, mayReview, timeMs }) => (
           <li key={id}>
-            <span class="line-title">{personNameText(doctorName, id)}</span>
+            <span class="line-title">{personNameText(doctorName, doctor)}</span>
             <span class="line-facts">
               <Time atMs={timeMs} />
               <span>{purposeName(reason)}</span>

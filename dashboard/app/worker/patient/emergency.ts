@@ -23,6 +23,7 @@ export interface EmergencyView {
   institutions: number;
   accesses: {
     id: string;
+    doctor: string;
     doctorName: string;
     reason: string;
     /** The doctor's reason; null if it cannot be decrypted. */
@@ -90,6 +91,7 @@ export async function getEmergencySettings(
     accesses: found
       .map((one, i) => ({
         id: toHex(one.id),
+        doctor: toHex(one.doctor),
         doctorName: who(one.doctor).name,
         reason: one.reason,
         text: texts[i] ?? null,

@@ -4,6 +4,7 @@ import { Doctors } from '../../../../dashboard/app/pages/patient/access/doctors.
 import { Shares } from '../../../../dashboard/app/pages/patient/access/shares.tsx';
 import { Teams } from '../../../../dashboard/app/pages/patient/access/teams.tsx';
 import { Emergencies } from '../../../../dashboard/app/pages/patient/access/emergencies.tsx';
+import { Page as EmergencyPage } from '../../../../dashboard/app/pages/patient/emergency.tsx';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -105,4 +106,17 @@ it.each([
 ])('says whether an emergency doctor keeps a team that depends on %j', async (dependsOn, isKept) => {
   const rows = { doctors: [alice], emergencies: [bob], teams: [{ ...ward, dependsOn }] };
   expect((await warning(Emergencies, rows)) !== undefined).toBe(isKept);
+});
+
+async function emergencySection(name: string, accesses: object[] = []) {
+  const page = await mount({ type: EmergencyPage, props: { parameters: {} } });
+  const view = { setting: { kind: 'deposit' }, accesses };
+  return await mount(find(find(page.current, 'CallResult').props.children(view), name));
+}
+
+it('shows an unnamed emergency doctor by her account number', async () => {
+  const list = await emergencySection('Accesses', [
+    { id: 'e1', doctor: 'd1', doctorName: '', reason: 'ETREAT' },
+  ]);
+  expect(find(list.current, t('clinical.unnamed', { id: 'd1' }))).toBeDefined();
 });
