@@ -1,4 +1,5 @@
 import '../record/record.css';
+import { useState } from 'preact/hooks';
 import {
   Button,
   CommitNotice,
@@ -89,9 +90,13 @@ function Choice({ patient, view, reload }: SectionProps) {
   const { height, onDone } = useCommit(reload);
   const { kind, threshold, canBeLive } = view.setting;
   const isOn = kind !== 'off';
-  const act = async (action: typeof optIn): Promise<void> => onDone(await action.run({ patient }));
+  const [wasOptOut, setOptOut] = useState(false);
+  const act = async (action: typeof optIn): Promise<void> => {
+    setOptOut(action === optOut);
+    onDone(await action.run({ patient }));
+  };
   const running = [optIn, optOut].find(({ isRunning }) => isRunning);
-  const error = optIn.error ?? optOut.error;
+  const { error } = wasOptOut ? optOut : optIn;
   return (
     <Panel title={textFor(patient, 'patient.emergency.state')}>
       <p>
@@ -115,7 +120,7 @@ function Choice({ patient, view, reload }: SectionProps) {
       ) : null}
       {running === undefined ? null : <ProgressBar step={running.step} label={t('design.commit.waiting')} />}
       <ErrorMessage error={error} />
-      <CommitNotice height={height} />
+      <CommitNotice height={running || error ? undefined : height} />
       <div class="actions">
         {/* An emergency access that is already open keeps using the previously prepared data. */}
         {kind === 'live' ||

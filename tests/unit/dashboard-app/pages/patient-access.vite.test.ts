@@ -120,3 +120,21 @@ it('shows an unnamed emergency doctor by her account number', async () => {
   ]);
   expect(find(list.current, t('clinical.unnamed', { id: 'd1' }))).toBeDefined();
 });
+
+it('reports only the last change of the emergency setting', async () => {
+  useAction.mockImplementation((name) =>
+    name === 'patient.enableEmergencyAccess'
+      ? { run: vi.fn(), error: 'failed' }
+      : { run: () => ({ height: 7 }) },
+  );
+  const choice = await emergencySection('Choice');
+  const press = async (label: string) => {
+    await act(async () => await find(choice.current, label).props.onClick());
+    return [
+      find(choice.current, 'ErrorMessage').props.error,
+      find(choice.current, 'CommitNotice').props.height,
+    ];
+  };
+  expect(await press('patient.emergency.take')).toEqual([undefined, 7]);
+  expect(await press('patient.emergency.renew')).toEqual(['failed', undefined]);
+});
