@@ -57,7 +57,12 @@ export function EnrolDevice({ patient, onDone }: { patient: string; onDone: () =
           <QrCode text={code.code} />
           <CopyCode code={code.code} label={t('patient.devices.code')} />
           <p class="soft">{t('patient.devices.code.until', { time: minuteText(code.expiresAtMs) })}</p>
-          <Answer patient={patient} onDone={done} />
+          <div class="actions">
+            <Button kind="secondary" isBusy={invite.isRunning} onClick={() => void ask()}>
+              {t('patient.devices.invite.again')}
+            </Button>
+          </div>
+          <Answer key={code.code} patient={patient} onDone={done} />
         </div>
       )}
       <ActionStatus of={invite} />

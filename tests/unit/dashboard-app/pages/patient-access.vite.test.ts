@@ -5,6 +5,7 @@ import { Shares } from '../../../../dashboard/app/pages/patient/access/shares.ts
 import { Teams } from '../../../../dashboard/app/pages/patient/access/teams.tsx';
 import { Emergencies } from '../../../../dashboard/app/pages/patient/access/emergencies.tsx';
 import { Page as EmergencyPage } from '../../../../dashboard/app/pages/patient/emergency.tsx';
+import { EnrolDevice } from '../../../../dashboard/app/pages/patient/enrol-device.tsx';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -137,4 +138,13 @@ it('reports only the last change of the emergency setting', async () => {
   };
   expect(await press('patient.emergency.take')).toEqual([undefined, 7]);
   expect(await press('patient.emergency.renew')).toEqual(['failed', undefined]);
+});
+
+it('replaces a device code that has expired', async () => {
+  const codes = ['old', 'new'];
+  useAction.mockReturnValue({ run: () => ({ code: codes.shift(), expiresAtMs: 0 }) });
+  const panel = await mount({ type: EnrolDevice, props: { patient: '' } });
+  for (const label of ['patient.devices.invite', 'patient.devices.invite.again'])
+    await act(async () => await find(panel.current, label).props.onClick());
+  expect(find(panel.current, 'CopyCode').props.code).toBe('new');
 });
