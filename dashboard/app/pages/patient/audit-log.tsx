@@ -68,7 +68,7 @@ export function Page({ parameters }: PageProps) {
                   checks={automaticChecks(view.rows)}
                   isWhole={view.older === 0}
                 />
-                <ShowMore older={view.older} onMore={() => setLimit(2 * view.rows.length)} />
+                <ShowMore older={view.older} onMore={() => setLimit(2 * Math.max(limit, view.rows.length))} />
                 {view.older === 0 ? <ProofStatus {...view.proof} /> : null}
               </>
             )}

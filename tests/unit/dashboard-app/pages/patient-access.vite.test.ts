@@ -6,6 +6,7 @@ import { Teams } from '../../../../dashboard/app/pages/patient/access/teams.tsx'
 import { Emergencies } from '../../../../dashboard/app/pages/patient/access/emergencies.tsx';
 import { Page as EmergencyPage } from '../../../../dashboard/app/pages/patient/emergency.tsx';
 import { EnrolDevice } from '../../../../dashboard/app/pages/patient/enrol-device.tsx';
+import { Page as AuditPage } from '../../../../dashboard/app/pages/patient/audit-log.tsx';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -147,4 +148,11 @@ it('replaces a device code that has expired', async () => {
   for (const label of ['patient.devices.invite', 'patient.devices.invite.again'])
     await act(async () => await find(panel.current, label).props.onClick());
   expect(find(panel.current, 'CopyCode').props.code).toBe('new');
+});
+
+it('asks for more of the access history when half of its entries are hidden marks', async () => {
+  const page = await mount({ type: AuditPage, props: { parameters: {} } });
+  const view = { rows: Array.from({ length: 50 }, () => ({})), older: 9 };
+  await act(find(find(page.current, 'CallResult').props.children(view), 'ShowMore').props.onMore);
+  expect(useCall).toHaveBeenLastCalledWith('patient.getAuditLog', { limit: 200, patient: '' });
 });
