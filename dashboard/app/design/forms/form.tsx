@@ -1,4 +1,4 @@
-import { createContext, type ComponentChildren, type ComponentProps } from 'preact';
+import { createContext, type ComponentChildren, type ComponentProps, type Ref } from 'preact';
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
@@ -25,6 +25,7 @@ export function Form(props: {
   problems?: readonly FieldError[];
   /** Removes the usual spacing between fields. */
   isCompact?: boolean;
+  element?: Ref<HTMLFormElement>;
   children: ComponentChildren;
 }) {
   const { problems = [] } = props;
@@ -33,7 +34,12 @@ export function Form(props: {
     props.onSubmit();
   };
   return (
-    <form class={props.isCompact === true ? undefined : 'stack'} noValidate onSubmit={submit}>
+    <form
+      ref={props.element ?? null}
+      class={props.isCompact === true ? undefined : 'stack'}
+      noValidate
+      onSubmit={submit}
+    >
       <ErrorSummary problems={problems} />
       <FormProblems.Provider value={problems}>{props.children}</FormProblems.Provider>
     </form>

@@ -1,6 +1,7 @@
-import { useContext, useState } from 'preact/hooks';
+import { useContext, useRef, useState } from 'preact/hooks';
 import { createContext, type ComponentChildren } from 'preact';
 import { DraftNotice, Form, SubmitRow, type ButtonKind, type FieldError } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { FormState } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
@@ -35,10 +36,17 @@ interface DraftFormProps<N extends CallName, V> {
   children: ComponentChildren;
 }
 
+/** A browser reports a half-typed date as a blank, and the year "25" as 0025. */
+const dateErrors = (form: HTMLFormElement | null): FieldError[] =>
+  Array.from(form?.querySelectorAll<HTMLInputElement>('input[type^=date]') ?? [])
+    .filter(({ validity, value }) => validity.badInput || /^0|^\d{5}/.test(value))
+    .map(({ id }) => ({ field: id, text: t('entry.date.incomplete') }));
+
 /** A form that is sent with one worker call. Its draft is kept until that call succeeds. */
 export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
   const { form } = props;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
+  const element = useRef<HTMLFormElement>(null);
   const heading = useContext(FormHeading);
   const send = useAction(props.call, { title: props.title ?? heading ?? props.action, draft: form.name });
   const mayProceed = async (): Promise<boolean> => {
@@ -47,7 +55,11 @@ export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
     return late.length === 0;
   };
   const submit = async (): Promise<void> => {
-    const found = props.check();
+    const dates = dateErrors(element.current);
+    const found = [
+      ...dates,
+      ...props.check().filter(({ field }) => dates.every((one) => one.field !== field)),
+    ];
     setProblems(found);
     if (found.length > 0) return;
     const { id, nowMs } = await form.sending();
@@ -58,7 +70,7 @@ export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
     props.onSent(sent, input);
   };
   return (
-    <Form isCompact onSubmit={submit} problems={problems}>
+    <Form isCompact element={element} onSubmit={submit} problems={problems}>
       <DraftNotice restored={form.restored} onDiscard={form.clear} />
       {props.children}
       <ActionStatus of={send} working={props.working} />
