@@ -16,8 +16,6 @@ type Entry = OutputOf<'entry.readAppointment'>;
 /** The values as typed; the start is in local time, without a zone. */
 type Typed = Record<keyof Entry, string>;
 
-const MINUTES_MAX = 24 * 60;
-
 /** The form for a new or existing appointment. */
 export function AppointmentForm(props: ChartFormProps) {
   // Default to the signed-in doctor, since doctors usually book their own appointments.
@@ -57,7 +55,7 @@ function problemsOf({ what, start, minutes }: Typed, before: string): FieldError
   return [
     ...fieldErrorIf(what.trim() === '', 'what', t('entry.appointment.what.missing')),
     ...fieldErrorIf(Number.isNaN(startMs) || !isAhead, 'start', t('entry.appointment.start.wrong')),
-    ...(Number.isInteger(length) && length > 0 && length <= MINUTES_MAX
+    ...(Number.isInteger(length) && length > 0
       ? []
       : [{ field: 'minutes', text: t('entry.appointment.minutes.wrong') }]),
   ];
