@@ -6,6 +6,7 @@ import { useDraft } from '../../state/use-draft.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
+import { useKeepUnsent } from './keep-unsent.ts';
 import type { FormResult } from '../../worker/record/write-records.ts';
 import { PendingWriteNotice } from '../common/pending-write.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -84,6 +85,7 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
   const { grant, name, after } = props;
   const form = useDraft(`advice:${grant}`, { text: '' });
   const { text } = form.values;
+  const keepUnsent = useKeepUnsent(form);
   const [isSent, setSent] = useState(false);
   const field = `advice-${grant.slice(0, 16)}`;
   return (
@@ -92,7 +94,8 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
       form={form}
       check={() => fieldErrorIf(text.trim() === '', field, t('contact.text.missing'))}
       input={(submission) => ({ grant, text, after, submission })}
-      onSent={() => {
+      onSent={(_, input) => {
+        keepUnsent(input.text);
         setSent(true);
         props.onSent();
       }}

@@ -3,6 +3,7 @@ import { CommitNotice, fieldErrorIf, TextArea } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import { DraftForm } from '../common/draft-form.tsx';
+import { useKeepUnsent } from './keep-unsent.ts';
 
 /** Maximum length of a message, in characters. */
 const LENGTH_MAX = 4_000;
@@ -20,6 +21,7 @@ export function MessageForm(props: {
   const { person, patient, role, answers } = props;
   const form = useDraft(`message:${patient}${person}`, { text: '' });
   const { text } = form.values;
+  const keepUnsent = useKeepUnsent(form);
   const [height, setHeight] = useState<number>();
   const type = (typed: string): void => {
     form.set({ text: typed });
@@ -32,7 +34,8 @@ export function MessageForm(props: {
         form={form}
         check={() => fieldErrorIf(text.trim() === '', 'message', t('contact.text.missing'))}
         input={(submission) => ({ person, patient, text, answers, submission })}
-        onSent={(sent) => {
+        onSent={(sent, input) => {
+          keepUnsent(input.text);
           setHeight(sent.height);
           props.onSent();
         }}
