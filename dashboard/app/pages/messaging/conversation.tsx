@@ -48,7 +48,12 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
                 <Colleague key={one.id} {...one} />
               ))}
               {ready.messages.length === 0 && state.kind === 'ready' && state.isPart ? null : (
-                <Messages conversation={ready} name={name} onOlder={() => setCount(count + SHOWN)} />
+                <Messages
+                  conversation={ready}
+                  name={name}
+                  showsOlder={count > SHOWN}
+                  onOlder={() => setCount(count + SHOWN)}
+                />
               )}
               {isDoctor ? <NoReply about={about} messages={ready.messages} onDone={onChange} /> : null}
             </>
@@ -135,7 +140,12 @@ function authorText({ author, name }: MessageView): string {
   return author === 'patient' ? name || t('contact.by.patient') : t('contact.by.guardian');
 }
 
-function Messages(props: { conversation: ConversationView; name: string; onOlder: () => void }) {
+function Messages(props: {
+  conversation: ConversationView;
+  name: string;
+  showsOlder: boolean;
+  onOlder: () => void;
+}) {
   const { messages, left, isComplete, isOpen } = props.conversation;
   const gap = isComplete ? null : <Notice tone="wait" text={t('contact.incomplete')} />;
   if (messages.length === 0)
@@ -155,6 +165,7 @@ function Messages(props: { conversation: ConversationView; name: string; onOlder
           text: one.text || t('contact.file'),
         }))}
         name={props.name}
+        startsAtOldest={props.showsOlder}
       />
     </>
   );

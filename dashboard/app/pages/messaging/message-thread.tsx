@@ -20,13 +20,17 @@ export interface ThreadMessage {
 export function MessageThread(props: {
   messages: readonly ThreadMessage[];
   name: string;
+  /** Stays at the top until a new message arrives. */
+  startsAtOldest?: boolean;
   below?: (one: ThreadMessage) => ComponentChildren;
 }) {
   const { messages, name } = props;
   const list = useRef<HTMLDivElement>(null);
+  const newest = messages.at(-1)?.id;
+  const seen = useRef(props.startsAtOldest ? newest : undefined);
   useLayoutEffect(() => {
-    if (list.current !== null) list.current.scrollTop = list.current.scrollHeight;
-  }, [messages.at(-1)?.id]);
+    if (list.current !== null && newest !== seen.current) list.current.scrollTop = list.current.scrollHeight;
+  }, [newest]);
   return (
     // The thread scrolls, so it must be focusable. Screen readers announce new messages.
     <div class="talk" ref={list} role="log" tabIndex={0} aria-label={t('contact.with', { name })}>
