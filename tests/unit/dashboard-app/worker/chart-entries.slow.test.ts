@@ -197,3 +197,11 @@ it.each([
 ])('the medicine %s matches an allergy to %s: %s', (medicine, allergen, isMatch) => {
   expect(matchesAllergen(medicine, allergen)).toBe(isMatch);
 });
+
+it.each([
+  ['Haemolysed', 'Haemolysed'],
+  ['About 4', 'About 4 mmol/L'],
+])('the result %j is stored as %j', (value, valueString) => {
+  const by = { id: 'a', subject: 'Patient/b', author: '', isProfessional: true, now: effective };
+  expect(chartEntryResource({ ...POTASSIUM, value }, by)).toMatchObject({ valueString });
+});
