@@ -284,7 +284,9 @@ describe('a ward round', () => {
 
   it('timestamps an entry at save time if the time field was not edited, even in a restored draft', async () => {
     const page = await windowOf('doctor');
-    await button(page, uiText('entry.another')).click();
+    // The menu also opens the form whose confirmation is still shown.
+    await button(page, uiText('clinical.add')).click();
+    await page.getByRole('menuitem', { name: uiText('entry.menu.reading') }).click();
     await page.locator('#oxygen').fill('96');
     await navigateAndWait(page, '/about');
     await navigateAndWait(page, `${chart}?form=reading`);

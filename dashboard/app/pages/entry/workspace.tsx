@@ -126,6 +126,16 @@ function Content({ chart, open: { form, record, row, close } }: { chart: ChartLo
     setSaved(undefined);
     document.getElementById('workspace-title')?.focus();
   };
+  const mayReopen = saved !== undefined && record + row === '';
+  useEffect(() => {
+    if (!mayReopen) return;
+    // A link to this form changes no address, so the router would leave the confirmation in place.
+    const reopen = ({ target }: MouseEvent): void => {
+      if (target instanceof Element && target.closest('a')?.href === location.href) addAnother();
+    };
+    document.addEventListener('click', reopen);
+    return () => document.removeEventListener('click', reopen);
+  }, [mayReopen]);
   if (saved !== undefined)
     return (
       <FocusOnMount>
