@@ -48,7 +48,7 @@ export interface ConversationView {
   colleagues: PhoneRow[];
   /** The number of older messages that were found but not opened. */
   left: number;
-  /** All messages up to this height were found. */
+  /** Messages up to this height may be marked as read. Zero while one of them cannot be fetched. */
   height: number;
   isComplete: boolean;
 }
@@ -92,7 +92,7 @@ export async function getConversation(
       })),
       colleagues: treating.filter((one) => !found.doctors.some(({ id }) => toHex(id) === one.id)),
       left: found.older,
-      height: found.height,
+      height: found.missing.some(({ reason }) => reason === 'unavailable') ? 0 : found.height,
       isComplete: found.complete,
     };
   };

@@ -70,6 +70,13 @@ describe('messages between a patient and her doctor', () => {
     expect(await waiting()).toEqual([0, 1]);
     await send(alice, patient, 'With food, not with milk.', (await read(alice, patient)).messages.at(-1).id);
     expect(await waiting()).toEqual([1, 0]);
+    // A reply that did not open has not been read.
+    const whole = await clinic.maria.messages.conversation();
+    const outage = vi.spyOn(clinic.maria.messages, 'conversation');
+    outage.mockResolvedValue({ ...whole, messages: [], missing: [{ reason: 'unavailable' }] } as never);
+    await messagingCalls['contact.markRead'](maria, await read(maria, doctor));
+    outage.mockRestore();
+    expect(await waiting()).toEqual([1, 0]);
     const { messages, height, isOpen } = await read(maria, doctor, 2);
     expect([messages.map(({ isOwn }) => isOwn), isOpen]).toEqual([[true, false], true]);
     await messagingCalls['contact.markRead'](maria, { person: doctor, height });
