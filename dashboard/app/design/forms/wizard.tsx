@@ -70,11 +70,13 @@ export function FormWizard<V>(props: {
   const next = async (): Promise<void> => {
     setLooking(true);
     const found = (await step?.check(values)) ?? [];
+    let to = at + 1;
+    // A later answer may have been edited, and then left with Back.
+    if (isChecking && found.length === 0) while ((await steps[to]?.check(values))?.length === 0) to += 1;
     setLooking(false);
     setProblems(found);
     if (found.length > 0) return;
-    if (isChecking) go(steps.length);
-    else go(at + 1);
+    go(to);
     if (at + 1 >= steps.length) setChecking(true);
   };
   const submit = (event: SubmitEvent): void => {

@@ -1,0 +1,60 @@
+import { act } from 'preact/test-utils';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
+import { FormWizard } from '../../../../dashboard/app/design/forms/wizard.tsx';
+import { mountHook } from './hooks.ts';
+
+/** The state of each call, by its name. */
+const calls = vi.hoisted(() => new Map());
+vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
+  useAction: (name) => ({ ...calls.get(name) }),
+}));
+vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
+  useCall: (name) => ({ ...calls.get(name) }),
+}));
+vi.mock('../../../../dashboard/app/state/use-check.ts', () => ({
+  useCheck: (name) => ({ ...calls.get(name) }),
+}));
+vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
+vi.mock('../../../../dashboard/app/router/location.ts', () => ({}));
+
+beforeEach(async () => {
+  calls.clear();
+  vi.stubGlobal('window', new EventTarget());
+  vi.stubGlobal('document', {});
+  vi.stubGlobal('history', { pushState: vi.fn() });
+  await loadDeferredTexts();
+});
+
+const elementsOf = (node) =>
+  [node].flat(Infinity).flatMap((one) => (one?.props ? [one, ...elementsOf(one.props.children)] : []));
+
+/** Mounts one component without its children, which are found by a property. */
+async function mount({ type, props = {} }) {
+  const hook = await mountHook(() => type(props));
+  const find = (prop) => elementsOf(hook.current).findLast((one) => one.props[prop] !== undefined);
+  const fire = (prop, value?) =>
+    act(async () => {
+      await find(prop).props[prop](value);
+      await new Promise(setImmediate);
+    });
+  return { find, fire };
+}
+
+it.each([
+  ['long enough', true],
+  ['x', false],
+])('after an answer is changed to "%s" and left with Back, offers to submit: %s', async (text, isOffered) => {
+  const fields = ({ set }) => ({ props: { set } });
+  const steps = [
+    { fields, check: () => [] },
+    { fields, check: (values) => (values.text.length < 5 ? [{ field: 'text' }] : []) },
+  ];
+  const form = await mount({ type: FormWizard, props: { steps, initial: { text: 'first' }, startAt: 1 } });
+  await form.fire('onSubmit', new Event('submit'));
+  await form.fire('onChange', 1);
+  await form.fire('set', { text });
+  await form.fire('onBack');
+  await form.fire('onSubmit', new Event('submit'));
+  expect(form.find('values') !== undefined).toBe(isOffered);
+});
