@@ -138,7 +138,7 @@ function Others(props: { at: number; isBusy?: boolean; onBack: () => void; onCan
         </Button>
       ) : null}
       {onCancel === undefined ? null : (
-        <Button kind="quiet" onClick={onCancel}>
+        <Button kind="quiet" disabled={isBusy ?? false} onClick={onCancel}>
           {t('design.cancel')}
         </Button>
       )}

@@ -100,7 +100,7 @@ function CodeForm({
         </Notice>
       )}
       <SubmitRow label={t('public.recover.action')} isBusy={unlock.isRunning}>
-        <Button kind="quiet" onClick={() => navigate('/recover')}>
+        <Button kind="quiet" disabled={unlock.isRunning} onClick={() => navigate('/recover')}>
           {t('design.cancel')}
         </Button>
       </SubmitRow>

@@ -2,6 +2,7 @@ import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { FormWizard } from '../../../../dashboard/app/design/forms/wizard.tsx';
+import { Page as RecoverWithCode } from '../../../../dashboard/app/pages/public/recover-with-code.tsx';
 import { mountHook } from './hooks.ts';
 
 /** The state of each call, by its name. */
@@ -57,4 +58,13 @@ it.each([
   await form.fire('onBack');
   await form.fire('onSubmit', new Event('submit'));
   expect(form.find('values') !== undefined).toBe(isOffered);
+});
+
+it.each([
+  ['an application', FormWizard, 'onBack'],
+  ['a recovery code', RecoverWithCode, 'onResult'],
+])('does not offer to cancel %s that is being sent', async (_, type, part) => {
+  calls.set('account.unlockWithRecoveryCode', { isRunning: true });
+  const page = await mount({ type, props: { steps: [], isBusy: true, onCancel: vi.fn() } });
+  expect((await mount(page.find(part))).find('onClick').props.disabled).toBe(true);
 });
