@@ -31,7 +31,9 @@ export function Page() {
         onChoose={([file]) => setChosen(file && { file })}
       />
       {verify.isRunning ? <Loading what={t('public.verify.working')} /> : null}
-      {verify.error === undefined ? null : (
+      {verify.error === undefined ? null : verify.error.code === 'unreachable' ? (
+        <ErrorMessage error={verify.error} onRetry={() => setChosen(chosen && { ...chosen })} />
+      ) : (
         <>
           <Notice tone="halt" title={t('public.verify.not')} />
           <ErrorMessage error={verify.error} />

@@ -3,6 +3,7 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { FormWizard } from '../../../../dashboard/app/design/forms/wizard.tsx';
 import { Page as RecoverWithCode } from '../../../../dashboard/app/pages/public/recover-with-code.tsx';
+import { Page as VerifyProof } from '../../../../dashboard/app/pages/public/verify-proof.tsx';
 import { mountHook } from './hooks.ts';
 
 /** The state of each call, by its name. */
@@ -67,4 +68,12 @@ it.each([
   calls.set('account.unlockWithRecoveryCode', { isRunning: true });
   const page = await mount({ type, props: { steps: [], isBusy: true, onCancel: vi.fn() } });
   expect((await mount(page.find(part))).find('onClick').props.disabled).toBe(true);
+});
+
+it.each([
+  ['unreachable', undefined],
+  ['proof-invalid', 'This file failed verification'],
+])('after the error %s, gives a proof the verdict %s', async (code, verdict) => {
+  calls.set('account.checkUploadedProof', { error: { code } });
+  expect((await mount({ type: VerifyProof })).find('tone')?.props.title).toBe(verdict);
 });
