@@ -27,6 +27,7 @@ interface Ward {
 
 function LockedWard({ patient, name }: Ward) {
   const state = useCall('ward.hasOpenAlerts', { patient });
+  if (state.kind === 'failed') return state.error.code === 'no-access' ? null : <LoadFailure of={state} />;
   return state.kind === 'ready' && state.value ? (
     <Notice tone="halt" title={t('urgent.hidden', { name })}>
       <p>

@@ -4,6 +4,7 @@ import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { FormWizard } from '../../../../dashboard/app/design/forms/wizard.tsx';
 import { Page as RecoverWithCode } from '../../../../dashboard/app/pages/public/recover-with-code.tsx';
 import { Page as VerifyProof } from '../../../../dashboard/app/pages/public/verify-proof.tsx';
+import { WardNews } from '../../../../dashboard/app/pages/patient/ward-news.tsx';
 import { mountHook } from './hooks.ts';
 
 /** The state of each call, by its name. */
@@ -76,4 +77,12 @@ it.each([
 ])('after the error %s, gives a proof the verdict %s', async (code, verdict) => {
   calls.set('account.checkUploadedProof', { error: { code } });
   expect((await mount({ type: VerifyProof })).find('tone')?.props.title).toBe(verdict);
+});
+
+it('tells a guardian without keys that a ward’s alerts failed to load', async () => {
+  const wards = [{ patient: 'ab', patientName: 'Ida', state: 'active', hasKeys: false }];
+  calls.set('patient.listGuardians', { kind: 'ready', value: { wards } });
+  calls.set('ward.hasOpenAlerts', { kind: 'failed', error: { code: 'unreachable' } });
+  const news = await mount({ type: WardNews });
+  expect((await mount(news.find('patient'))).find('of')).toBeDefined();
 });
