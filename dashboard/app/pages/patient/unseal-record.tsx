@@ -25,6 +25,7 @@ export function Page() {
   const [height, setHeight] = useState<number | null>();
   const isDone = height !== undefined;
   const [replacement, setReplacement] = useState<Replacement>(null);
+  const [isNew, setNew] = useState(false);
   const done: Done = (at, card = null) => {
     setReplacement(card);
     setHeight(at);
@@ -34,7 +35,7 @@ export function Page() {
     <PageLayout title={t('sealed.title')} lead={t('sealed.lead')}>
       <div role="status">
         {isDone ? (
-          <Notice tone="good" title={t('sealed.done')}>
+          <Notice tone="good" title={t(isNew ? 'sealed.anew.done' : 'sealed.done')}>
             <Link to="/patient">{t('sealed.home')}</Link>
           </Notice>
         ) : null}
@@ -48,7 +49,15 @@ export function Page() {
       <CallResult state={state}>
         {(view) =>
           view.isSealed ? (
-            <UnsealOptions view={view} onDone={done} onRefresh={state.reload} />
+            <UnsealOptions
+              view={view}
+              onDone={done}
+              onStartedAnew={(at) => {
+                setNew(true);
+                done(at);
+              }}
+              onRefresh={state.reload}
+            />
           ) : isDone ? null : (
             <Notice tone="good" {...titleAndText('sealed.open')}>
               <Link to="/patient">{t('sealed.home')}</Link>
@@ -62,7 +71,12 @@ export function Page() {
   );
 }
 
-function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () => void }) {
+function UnsealOptions(props: {
+  view: SealedView;
+  onDone: Done;
+  onStartedAnew: Done;
+  onRefresh: () => void;
+}) {
   const { view, onDone, onRefresh } = props;
   const { recoveredMs, shares, canStartAnew } = view;
   if (view.claim !== null)
@@ -93,7 +107,7 @@ function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () =>
       {view.hasDeposit ? <DepositForm canStartAnew={canStartAnew} onDone={onDone} /> : null}
       <Helpers view={view} onRefresh={onRefresh} />
       <OldCodeForm canStartAnew={canStartAnew} onDone={onDone} />
-      {canStartAnew ? <StartNewRecord onDone={onDone} /> : null}
+      {canStartAnew ? <StartNewRecord onDone={props.onStartedAnew} /> : null}
     </>
   );
 }

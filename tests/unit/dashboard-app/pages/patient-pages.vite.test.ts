@@ -5,6 +5,7 @@ import { FormWizard } from '../../../../dashboard/app/design/forms/wizard.tsx';
 import { Page as RecoverWithCode } from '../../../../dashboard/app/pages/public/recover-with-code.tsx';
 import { Page as VerifyProof } from '../../../../dashboard/app/pages/public/verify-proof.tsx';
 import { WardNews } from '../../../../dashboard/app/pages/patient/ward-news.tsx';
+import { Page as UnsealRecord } from '../../../../dashboard/app/pages/patient/unseal-record.tsx';
 import { mountHook } from './hooks.ts';
 
 /** The state of each call, by its name. */
@@ -85,4 +86,12 @@ it('tells a guardian without keys that a ward’s alerts failed to load', async 
   calls.set('ward.hasOpenAlerts', { kind: 'failed', error: { code: 'unreachable' } });
   const news = await mount({ type: WardNews });
   expect((await mount(news.find('patient'))).find('of')).toBeDefined();
+});
+
+it('does not call an abandoned record unlocked', async () => {
+  const value = { isSealed: true, claim: null, recoveredMs: null, shares: 0, canStartAnew: true };
+  calls.set('patient.getSealedStatus', { kind: 'ready', value, reload: vi.fn() });
+  const page = await mount({ type: UnsealRecord });
+  await (await mount(page.find('state').props.children(value))).fire('onDone', 7);
+  expect(page.find('tone').props.title).toContain('Your old record stays locked');
 });
