@@ -6,6 +6,7 @@ import { Page as RecoverWithCode } from '../../../../dashboard/app/pages/public/
 import { Page as VerifyProof } from '../../../../dashboard/app/pages/public/verify-proof.tsx';
 import { WardNews } from '../../../../dashboard/app/pages/patient/ward-news.tsx';
 import { Page as UnsealRecord } from '../../../../dashboard/app/pages/patient/unseal-record.tsx';
+import { SkippedRowsTable } from '../../../../dashboard/app/pages/patient/import/skipped-rows.tsx';
 import { mountHook } from './hooks.ts';
 
 /** The state of each call, by its name. */
@@ -94,4 +95,15 @@ it('does not call an abandoned record unlocked', async () => {
   const page = await mount({ type: UnsealRecord });
   await (await mount(page.find('state').props.children(value))).fire('onDone', 7);
   expect(page.find('tone').props.title).toContain('Your old record stays locked');
+});
+
+it.each([
+  [{ line: 2, part: 'a.ndjson' }, 'a.ndjson, Line 2'],
+  [{ line: 3, part: 'a.csv', about: { column: 'Weight' } }, 'a.csv, Line 3, Weight'],
+  [{ line: 3, about: { column: 'Weight', count: 4 } }, 'Weight'],
+  [{ line: 1, about: { column: 'empty.csv' } }, 'empty.csv'],
+])('locates the skipped item %j at "%s"', async (row, place) => {
+  const list = await mount({ type: SkippedRowsTable, props: { rows: [row] } });
+  const [{ cell }] = (await mount(list.find('rows'))).find('columns').props.columns;
+  expect(cell(row).props?.children).toBe(place);
 });

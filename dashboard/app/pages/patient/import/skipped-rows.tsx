@@ -49,6 +49,14 @@ export function SkippedRowsTable({ rows }: { rows: readonly SkippedRow[] }) {
   );
 }
 
+/** The file, line and column. A remark on a whole file, a heading or several values has no line. */
+function placeText({ line, part, about: { column, count = 1 } = {} }: SkippedRow): string {
+  const hasLine = column === undefined || (line > 1 && count === 1);
+  return listText(
+    [part ?? '', hasLine ? t('patient.import.line', { line }) : '', column ?? ''].filter(Boolean),
+  );
+}
+
 function Reasons({ rows }: { rows: readonly SkippedRow[] }) {
   if (rows.length === 0) return null;
   return (
@@ -60,12 +68,7 @@ function Reasons({ rows }: { rows: readonly SkippedRow[] }) {
         {
           label: t('patient.import.place'),
           isHead: true,
-          cell: ({ line, about, part }) =>
-            about?.column === undefined ? (
-              t('patient.import.line', { line })
-            ) : (
-              <Literal>{part ?? about.column}</Literal>
-            ),
+          cell: (row) => <Literal>{placeText(row)}</Literal>,
         },
         {
           label: t('patient.import.reason'),
