@@ -7,6 +7,7 @@ import { Page as VerifyProof } from '../../../../dashboard/app/pages/public/veri
 import { WardNews } from '../../../../dashboard/app/pages/patient/ward-news.tsx';
 import { Page as UnsealRecord } from '../../../../dashboard/app/pages/patient/unseal-record.tsx';
 import { SkippedRowsTable } from '../../../../dashboard/app/pages/patient/import/skipped-rows.tsx';
+import { ImportQuestions } from '../../../../dashboard/app/pages/patient/import/import-questions.tsx';
 import { mountHook } from './hooks.ts';
 
 /** The state of each call, by its name. */
@@ -106,4 +107,14 @@ it.each([
   const list = await mount({ type: SkippedRowsTable, props: { rows: [row] } });
   const [{ cell }] = (await mount(list.find('rows'))).find('columns').props.columns;
   expect(cell(row).props?.children).toBe(place);
+});
+
+it('offers the people of every file in an import', async () => {
+  const leftOut = [
+    ['Ann', 'Bo'],
+    ['Bo', '2'],
+  ].map((choices) => ({ code: 'person-missing', about: { choices } }));
+  const overview = { leftOut, people: [{ id: 'p1', name: 'Ann Roth', isTaken: false }] };
+  const form = await mount({ type: ImportQuestions, props: { overview, answers: {} } });
+  expect(form.find('choices').props.choices.map(({ value }) => value)).toEqual(['p1', 'Ann', 'Bo', '2']);
 });

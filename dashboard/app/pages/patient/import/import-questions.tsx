@@ -47,7 +47,10 @@ export const isPatientUnambiguous = (
 function openQuestions(overview: ImportOverview, answers: ImportAnswers): OpenQuestions {
   const { leftOut, people, failure } = overview;
   const has = (code: string): boolean => leftOut.some((left) => left.code === code);
-  const inTable = leftOut.find(({ code }) => code === 'person-missing')?.about?.choices ?? [];
+  const inTables = leftOut.flatMap(({ code, about }) =>
+    code === 'person-missing' ? (about?.choices ?? []) : [],
+  );
+  const undecided = isPatientUnambiguous(overview, answers) ? [] : people;
   const isStrange = failure?.code === 'no-time-column' || failure?.code === 'no-measure-column';
   return {
     zone: has('zone-missing'),
@@ -64,21 +67,21 @@ function openQuestions(overview: ImportOverview, answers: ImportAnswers): OpenQu
         )
       : [],
     chosen: selectPeople(people).map(({ id }) => id),
-    people:
-      inTable.length > 0
-        ? inTable.map((value) => ({ value, label: value }))
-        : isPatientUnambiguous(overview, answers)
-          ? []
-          : people.map((one) => ({
-              value: one.id,
-              label: listText(
-                [
-                  importedPersonName(people, one),
-                  one.born ?? '',
-                  one.isOther === true ? t('patient.import.not-you') : '',
-                ].filter(Boolean),
-              ),
-            })),
+    people: [
+      ...undecided.map((one) => ({
+        value: one.id,
+        label: listText(
+          [
+            importedPersonName(people, one),
+            one.born ?? '',
+            one.isOther === true ? t('patient.import.not-you') : '',
+          ].filter(Boolean),
+        ),
+      })),
+      ...[...new Set(inTables)]
+        .filter((value) => !undecided.some(({ id }) => id === value))
+        .map((value) => ({ value, label: value })),
+    ],
   };
 }
 
