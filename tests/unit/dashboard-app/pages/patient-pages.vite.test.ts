@@ -8,6 +8,7 @@ import { WardNews } from '../../../../dashboard/app/pages/patient/ward-news.tsx'
 import { Page as UnsealRecord } from '../../../../dashboard/app/pages/patient/unseal-record.tsx';
 import { SkippedRowsTable } from '../../../../dashboard/app/pages/patient/import/skipped-rows.tsx';
 import { ImportQuestions } from '../../../../dashboard/app/pages/patient/import/import-questions.tsx';
+import { ImportFile } from '../../../../dashboard/app/pages/patient/import/import-file.tsx';
 import { mountHook } from './hooks.ts';
 
 /** The state of each call, by its name. */
@@ -117,4 +118,14 @@ it('offers the people of every file in an import', async () => {
   const overview = { leftOut, people: [{ id: 'p1', name: 'Ann Roth', isTaken: false }] };
   const form = await mount({ type: ImportQuestions, props: { overview, answers: {} } });
   expect(form.find('choices').props.choices.map(({ value }) => value)).toEqual(['p1', 'Ann', 'Bo', '2']);
+});
+
+const importPage = { type: ImportFile, props: { chart: { base: '/patient', chartRef: { patient: '' } } } };
+
+it('drops the error of an import when another file is chosen', async () => {
+  calls.set('patient.importFile', { error: { code: 'unreachable' } });
+  const page = await mount(importPage);
+  expect(page.find('error')).toBeDefined();
+  await page.fire('onChoose', [{ webkitRelativePath: '' }]);
+  expect(page.find('error')).toBeUndefined();
 });

@@ -52,10 +52,13 @@ function useImport(patient: string) {
   const [file, answers, overview] = [input?.file, input?.answers ?? {}, preview.answer];
   const [report, setReport] = useState<BrowserImportReport>();
   const [undone, setUndone] = useState<UndoneImport>();
+  const [earlierErrors, setEarlierErrors] = useState<readonly unknown[]>([]);
+  const errors = [preview.error, take.error, undo.error].filter((error) => !earlierErrors.includes(error));
   const inspect = (chosen: Chosen, given: ImportAnswers): void =>
     setInput({ patient, file: chosen, answers: given });
   const choose = (chosen: Chosen | undefined): void => {
     setInput(chosen && { patient, file: chosen, answers: {} });
+    setEarlierErrors([take.error, undo.error]);
     setReport(undefined);
     setUndone(undefined);
   };
@@ -72,7 +75,21 @@ function useImport(patient: string) {
     setUndone(done);
     if (done !== undefined) setReport(undefined);
   };
-  return { preview, take, undo, file, answers, overview, report, undone, inspect, choose, store, takeBack };
+  return {
+    preview,
+    take,
+    undo,
+    errors,
+    file,
+    answers,
+    overview,
+    report,
+    undone,
+    inspect,
+    choose,
+    store,
+    takeBack,
+  };
 }
 
 /** Imports a file: shows a preview and any questions, stores the records, and offers to undo. */
@@ -105,7 +122,7 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
       )}
       {take.isRunning ? <Running step={take.step} /> : null}
       {undo.isRunning ? <ProgressBar step={undo.step} label={t('patient.import.undoing')} /> : null}
-      {[preview, take, undo].map(({ error }, i) => (
+      {one.errors.map((error, i) => (
         <ErrorMessage key={i} error={error} />
       ))}
       {report === undefined || take.isRunning ? null : (
