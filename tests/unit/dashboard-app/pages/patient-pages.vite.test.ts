@@ -129,3 +129,17 @@ it('drops the error of an import when another file is chosen', async () => {
   await page.fire('onChoose', [{ webkitRelativePath: '' }]);
   expect(page.find('error')).toBeUndefined();
 });
+
+it.each([
+  [false, 1],
+  [true, 0],
+])('with an undo running (%s), starts %i imports', async (isRunning, times) => {
+  const run = vi.fn();
+  calls.set('patient.importFile', { run });
+  calls.set('patient.undoBrowserImport', { isRunning });
+  calls.set('patient.previewImport', { answer: { records: 1, people: [] } });
+  const page = await mount(importPage);
+  await page.fire('onChoose', [{ webkitRelativePath: '' }]);
+  await page.fire('onSubmit');
+  expect(run).toHaveBeenCalledTimes(times);
+});

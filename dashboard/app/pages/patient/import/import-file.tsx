@@ -210,7 +210,8 @@ function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; o
   );
 }
 
-const isReady = ({ overview, answers, report }: ReturnType<typeof useImport>): boolean =>
+const isReady = ({ overview, answers, report, undo }: ReturnType<typeof useImport>): boolean =>
+  !undo.isRunning &&
   isPatientUnambiguous(overview, answers) &&
   overview !== undefined &&
   overview.records > 0 &&
