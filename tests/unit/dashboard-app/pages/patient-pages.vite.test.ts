@@ -143,3 +143,9 @@ it.each([
   await page.fire('onSubmit');
   expect(run).toHaveBeenCalledTimes(times);
 });
+
+it('counts the skipped items of a preview that lists only some', async () => {
+  calls.set('patient.previewImport', { answer: { people: [], leftOut: [{ line: 1 }], leftOutCount: 300 } });
+  const preview = await mount((await mount(importPage)).find('overview'));
+  expect(preview.find('rows').props.rows).toEqual([{ label: 'Not imported', value: '300' }]);
+});

@@ -10,6 +10,7 @@ import {
   Form,
   Notice,
   ProgressBar,
+  SummaryList,
   type FieldError,
 } from '../../../design/index.ts';
 import { filePersonIds, selectPeople, type ImportAnswers, type ImportOverview } from '#client/clinical';
@@ -191,6 +192,7 @@ function Example() {
 function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; overview: ImportOverview }) {
   const { file } = one;
   const isAsking = file !== undefined && !one.take.isRunning && hasQuestions(overview, one.answers);
+  const listed = overview.leftOut.reduce((sum, { about }) => sum + (about?.count ?? 1), 0);
   // After an undo, its confirmation gets the focus instead.
   const Box = one.undone === undefined ? FocusOnMount : Fragment;
   return (
@@ -206,6 +208,11 @@ function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; o
       <FileKinds kinds={overview.kinds} />
       <DocumentList documents={overview.documents} count={overview.documentCount} />
       {isAsking && overview.records === 0 ? null : <SkippedRowsTable rows={overview.leftOut} />}
+      {overview.leftOutCount > listed ? (
+        <SummaryList
+          rows={[{ label: t('patient.import.rejected'), value: numberText(overview.leftOutCount) }]}
+        />
+      ) : null}
     </Box>
   );
 }
