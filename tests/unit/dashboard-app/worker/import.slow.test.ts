@@ -60,6 +60,12 @@ it('the page stores the records of a truncated file, reports where it ends, and 
   expect([report.withdrawn, report.stored, await struck()]).toEqual([1, 0, 1]);
   await patientCalls['patient.undoBrowserImport'](context, report);
   expect(await struck()).toBe(0);
+
+  // The page must ask before it takes another account's entries.
+  const foreign = { ...condition(1), subject: { reference: `Patient/${'ab'.repeat(32)}` } };
+  const file = new File([JSON.stringify(foreign)], 'other.json');
+  const { people } = await patientCalls['patient.previewImport'](context, { file });
+  expect(people).toMatchObject([{ isTaken: false }]);
 });
 
 it('a document that was imported together with its attachment displays the attachment', async () => {
