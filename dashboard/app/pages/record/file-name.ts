@@ -38,7 +38,7 @@ const INERT_SUFFIXES = [
 /** Turns a title into a file name, so that its author cannot control where the file is saved. */
 const plainName = (title: string): string =>
   title
-    .replaceAll(/[^\p{L}\p{N} ._-]/gu, '_')
+    .replaceAll(/[^\p{L}\p{M}\p{N} ._-]/gu, '_')
     .replace(/^[. ]+/u, '')
     .slice(0, 100) || 'document';
 

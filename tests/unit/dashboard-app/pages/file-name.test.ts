@@ -3,6 +3,7 @@ import { fileName } from '../../../../dashboard/app/pages/record/file-name.ts';
 
 it.each([
   ['Letter', 'application/rtf', 'Letter.rtf'],
+  ['ملخّص', 'application/pdf', 'ملخّص.pdf'],
   ['Scan.JPEG', 'image/jpeg', 'Scan.JPEG'],
   ['night.edf', 'application/octet-stream', 'night.edf'],
   ['Letter', 'text/xml', 'Letter.xml.txt'],
