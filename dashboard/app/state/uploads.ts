@@ -72,7 +72,7 @@ export function resumeUploadWithFile(id: string, file: File): boolean {
 
 /** Loads the unfinished uploads of earlier visits. */
 export async function restoreUploads(): Promise<void> {
-  const left = await rememberedUploads();
+  const left = await rememberedUploads().catch(() => []);
   const known = new Set(uploads.peek().map(({ id }) => id));
   const more = [...left]
     .filter(([id]) => !known.has(id))

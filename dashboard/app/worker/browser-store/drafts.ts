@@ -1,6 +1,6 @@
-import { draftKeys, draftSlot, toHex, utf8, type DraftKeys, type PersonKeys } from '#crypto';
+import { CryptoError, draftKeys, draftSlot, toHex, utf8, type DraftKeys, type PersonKeys } from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
-import { SEALED_STORES } from './database.ts';
+import { NoStorageError, SEALED_STORES } from './database.ts';
 import { openRow, putRow, removeRow, rowsOf, sealRow } from './sealed-rows.ts';
 
 /** A form's values, by field name. */
@@ -68,15 +68,16 @@ export const draftCalls = {
     }
   },
 
-  /** Null if there is no draft, or these keys cannot decrypt it. */
+  /** Null if there is no draft, or these keys cannot decrypt it. Rejects if the storage fails. */
   'draft.load': async (context: WorkerContext, { form }: { form: string }): Promise<FormDraft | null> => {
     const keys = keysOf(context);
     try {
       await evictDrafts(toHex(keys.owner));
       const draft = await openRow('drafts', keys, form);
       return draft === undefined ? null : { values: valuesOf(draft.value), savedAtMs: draft.savedAtMs };
-    } catch {
-      return null;
+    } catch (error) {
+      if (error instanceof NoStorageError || error instanceof CryptoError) return null;
+      throw error;
     }
   },
 

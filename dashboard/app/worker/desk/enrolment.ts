@@ -134,7 +134,9 @@ export async function forgetEnrolment(
  */
 function updateKept(context: WorkerContext, change: (kept: Enrolment[]) => Enrolment[]) {
   const update = async () => {
-    const draft = await draftCalls['draft.load'](context, { form: DRAFT });
+    const draft = await draftCalls['draft.load'](context, { form: DRAFT }).catch(() => undefined);
+    // An unread draft may hold the only copy of a card, so it must not be replaced.
+    if (draft === undefined) return { enrolments: [] as Enrolment[], isKept: false };
     const kept = JSON.parse(draft?.values['enrolments'] ?? '[]') as Enrolment[];
     const enrolments = change(kept.filter(({ startedAtMs }) => Date.now() < startedAtMs + KEPT_MS));
     if (enrolments.length === 0) {

@@ -3,6 +3,8 @@ import { toHex } from '#crypto';
 import { STATE } from '#consensus/ledger';
 import { createClient } from '#client/sdk';
 import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
+import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
+import { listKeptEnrolments } from '../../../../dashboard/app/worker/desk/enrolment.ts';
 import { listAllergens } from '../../../../dashboard/app/worker/entry/entries.ts';
 import { openBrowserJournal } from '../../../../dashboard/app/worker/patient/import-journal.ts';
 import { outboxCalls } from '../../../../dashboard/app/worker/record/outbox.ts';
@@ -99,4 +101,16 @@ it('does not replace an undo journal that it cannot read', async () => {
   await (await openBrowserJournal(maria, 'export.zip', true)).append(lines);
   using _failure = failReads();
   await expect(openBrowserJournal(maria, 'export.zip', true)).rejects.toThrow('storage');
+});
+
+it('keeps the cards of enrolments that it cannot read', async () => {
+  using _ = useBrowserStorage(new Map());
+  const page = fakeWorkerContext((await openClinic()).alice, 'doctor');
+  const [form, kept] = ['desk/enrolments', [{ cardRoot: '01', startedAtMs: Date.now() }]];
+  await draftCalls['draft.save'](page, { form, values: { enrolments: JSON.stringify(kept) } });
+  {
+    using _failure = failReads();
+    await listKeptEnrolments(page);
+  }
+  expect(await listKeptEnrolments(page)).toEqual(kept);
 });
