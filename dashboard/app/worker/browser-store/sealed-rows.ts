@@ -1,6 +1,7 @@
 /** Drafts, keyrings and read marks are stored alike: as rows that are sealed under the keys of one account. */
 
 import { draftSlot, openDraft, sealDraft, toHex, type DraftKeys } from '#crypto';
+import type { StoreStep } from '#client/sdk';
 import { storeRequest, type SealedRow, type SealedStore } from './database.ts';
 
 /** @throws CryptoError `too-large` */
@@ -16,8 +17,14 @@ export const getRow = (store: SealedStore, slot: string): Promise<SealedRow | un
 export const putRow = (store: SealedStore, row: SealedRow): Promise<unknown> =>
   storeRequest(store, [{ kind: 'put', row }]);
 
+/** The slot of a large row's box. Its row has no owner, so that listing the owner's rows does not load it. */
+export const apartSlot = (slot: string): string => `${slot}/apart`;
+
+export const deletionSteps = (slot: string): StoreStep[] =>
+  [slot, apartSlot(slot)].map((key) => ({ kind: 'delete', key }));
+
 export const removeRow = (store: SealedStore, slot: string): Promise<unknown> =>
-  storeRequest(store, [{ kind: 'delete', key: slot }]);
+  storeRequest(store, deletionSteps(slot));
 
 export const rowsOf = (store: SealedStore, owner: string): Promise<SealedRow[]> =>
   storeRequest<SealedRow[]>(store, [{ kind: 'range', index: 'owner', first: owner, last: owner }]);

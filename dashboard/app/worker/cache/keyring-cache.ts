@@ -10,8 +10,16 @@ import {
 } from '#crypto';
 import { VIEW_PREFIX, type CachedKeys, type KeyringCache } from '#client/sdk';
 import type { SealedRow } from '../browser-store/database.ts';
-import { getRow, openRowBytes, putRow, removeRow, rowsOf, sealRow } from '../browser-store/sealed-rows.ts';
-import { apartSlot, changeRows, isExpired } from './keyring-rows.ts';
+import {
+  apartSlot,
+  getRow,
+  openRowBytes,
+  putRow,
+  removeRow,
+  rowsOf,
+  sealRow,
+} from '../browser-store/sealed-rows.ts';
+import { changeRows, isExpired } from './keyring-rows.ts';
 
 /**
  * All of a user's rows are read at once. A larger row is listed with an empty box, and loaded separately when

@@ -5,12 +5,9 @@
 import { DAY_MS, HOUR_MS } from '#base';
 import type { StoreStep } from '#client/sdk';
 import { storeRequest, type SealedRow } from '../browser-store/database.ts';
+import { apartSlot, deletionSteps } from '../browser-store/sealed-rows.ts';
 
 const KEPT_MS = 30 * DAY_MS;
-const APART = '/apart';
-
-/** The slot of a large row's box. Its row has no owner, so that listing the owner's rows does not load it. */
-export const apartSlot = (slot: string): string => slot + APART;
 
 export const isExpired = ({ savedAtMs }: SealedRow): boolean => Date.now() - savedAtMs > KEPT_MS;
 
@@ -19,7 +16,7 @@ export async function changeRows(stored: readonly SealedRow[], deleted: readonly
   if (stored.length + deleted.length === 0) return;
   await storeRequest('keyrings', [
     ...stored.map((row): StoreStep => ({ kind: 'put', row })),
-    ...deleted.flatMap((slot) => [slot, apartSlot(slot)]).map((key): StoreStep => ({ kind: 'delete', key })),
+    ...deleted.flatMap(deletionSteps),
   ]);
 }
 
@@ -38,9 +35,9 @@ export async function deleteExpiredRows(): Promise<void> {
     // Owners are hex.
     { kind: 'range', index: 'owner', first: '0', last: 'g' },
   ]);
-  const current = new Set(owned.flatMap((row) => (isExpired(row) ? [] : row.slot)));
+  const current = new Set(owned.flatMap((row) => (isExpired(row) ? [] : [row.slot, apartSlot(row.slot)])));
   await changeRows(
     [],
-    slots.filter((slot) => !current.has(slot.replace(APART, ''))),
+    slots.filter((slot) => !current.has(slot)),
   );
 }

@@ -221,3 +221,12 @@ it("a doctor's home page searches a chart for changes only after somebody has wr
   }
   vi.useRealTimers();
 });
+
+it('deletes a large keyring with its owner’s other rows', async () => {
+  const { keys } = (await openClinic()).bob;
+  await browserKeyringCache(keys).keep('large', new Uint8Array(20_000));
+  const boxes = () => [...rows.values()].filter(({ owner }) => owner === '').length;
+  const before = boxes();
+  await dropKeyrings(keys);
+  expect(boxes()).toBe(before - 1);
+});
