@@ -1,7 +1,7 @@
 import { CryptoError, draftKeys, draftSlot, toHex, utf8, type DraftKeys, type PersonKeys } from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
-import { NoStorageError, SEALED_STORES } from './database.ts';
-import { openRow, putRow, removeRow, rowsOf, sealRow } from './sealed-rows.ts';
+import { NoStorageError, SEALED_STORES, type SealedRow } from './database.ts';
+import { openRow, ownedRows, putRow, removeRow, rowsOf, sealRow } from './sealed-rows.ts';
 
 /** A form's values, by field name. */
 export type DraftValues = Readonly<Record<string, string>>;
@@ -40,9 +40,15 @@ export async function findUnsentDrafts({ root, id }: PersonKeys): Promise<Unsent
   return count === 0 ? undefined : { owner, count };
 }
 
+const isExpired = ({ savedAtMs }: SealedRow): boolean => Date.now() - savedAtMs > DRAFT_AGE_MAX_MS;
+
+export async function deleteExpiredDrafts(): Promise<void> {
+  for (const { slot } of (await ownedRows('drafts')).filter(isExpired)) await removeRow('drafts', slot);
+}
+
 async function evictDrafts(owner: string): Promise<void> {
   const mine = (await rowsOf('drafts', owner)).toSorted((a, b) => b.savedAtMs - a.savedAtMs);
-  const old = mine.filter(({ savedAtMs }, i) => i >= DRAFTS_MAX || Date.now() - savedAtMs > DRAFT_AGE_MAX_MS);
+  const old = mine.filter((row, i) => i >= DRAFTS_MAX || isExpired(row));
   for (const { slot } of old) await removeRow('drafts', slot);
 }
 

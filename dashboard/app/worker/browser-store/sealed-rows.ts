@@ -29,6 +29,10 @@ export const removeRow = (store: SealedStore, slot: string): Promise<unknown> =>
 export const rowsOf = (store: SealedStore, owner: string): Promise<SealedRow[]> =>
   storeRequest<SealedRow[]>(store, [{ kind: 'range', index: 'owner', first: owner, last: owner }]);
 
+/** Everybody's rows. The range covers all owners, because they are hex. */
+export const ownedRows = (store: SealedStore): Promise<SealedRow[]> =>
+  storeRequest<SealedRow[]>(store, [{ kind: 'range', index: 'owner', first: '0', last: 'g' }]);
+
 /** Undefined when there is no such row. Rejects when these keys do not open it. */
 export async function openRowBytes(
   store: SealedStore,

@@ -5,7 +5,8 @@
 import { DAY_MS, HOUR_MS } from '#base';
 import type { StoreStep } from '#client/sdk';
 import { storeRequest, type SealedRow } from '../browser-store/database.ts';
-import { apartSlot, deletionSteps } from '../browser-store/sealed-rows.ts';
+import { deleteExpiredDrafts } from '../browser-store/drafts.ts';
+import { apartSlot, deletionSteps, ownedRows } from '../browser-store/sealed-rows.ts';
 
 const KEPT_MS = 30 * DAY_MS;
 
@@ -28,16 +29,14 @@ export function keepDeletingExpiredRows(): void {
   setInterval(run, HOUR_MS);
 }
 
-/** Deletes everybody's expired rows, and boxes whose row is gone. It needs no keys, so it reaches people who have left. */
+/** Deletes everybody's expired rows and drafts, and boxes whose row is gone. It needs no keys, so it reaches people who have left. */
 export async function deleteExpiredRows(): Promise<void> {
   const slots = await storeRequest<string[]>('keyrings', [{ kind: 'keys' }]);
-  const owned = await storeRequest<SealedRow[]>('keyrings', [
-    // Owners are hex.
-    { kind: 'range', index: 'owner', first: '0', last: 'g' },
-  ]);
+  const owned = await ownedRows('keyrings');
   const current = new Set(owned.flatMap((row) => (isExpired(row) ? [] : [row.slot, apartSlot(row.slot)])));
   await changeRows(
     [],
     slots.filter((slot) => !current.has(slot)),
   );
+  await deleteExpiredDrafts();
 }

@@ -4,6 +4,7 @@ import { STATE } from '#consensus/ledger';
 import { createClient } from '#client/sdk';
 import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
 import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
+import { deleteExpiredRows } from '../../../../dashboard/app/worker/cache/keyring-rows.ts';
 import { listKeptEnrolments } from '../../../../dashboard/app/worker/desk/enrolment.ts';
 import { listAllergens } from '../../../../dashboard/app/worker/entry/entries.ts';
 import { openBrowserJournal } from '../../../../dashboard/app/worker/patient/import-journal.ts';
@@ -113,4 +114,16 @@ it('keeps the cards of enrolments that it cannot read', async () => {
     await listKeptEnrolments(page);
   }
   expect(await listKeptEnrolments(page)).toEqual(kept);
+});
+
+it('deletes a draft after 14 days, even if its author never returns', async () => {
+  const aged = (days: number) => ({
+    slot: `${days}`,
+    owner: 'ab',
+    savedAtMs: Date.now() - days * 86_400_000,
+  });
+  const drafts = new Map([13, 15].map((days) => [`${days}`, aged(days)]));
+  using _ = useBrowserStorage(new Map([['drafts', drafts]]));
+  await deleteExpiredRows();
+  expect([...drafts.keys()]).toEqual(['13']);
 });
