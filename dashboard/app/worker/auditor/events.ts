@@ -15,11 +15,11 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 /** The groups of related event kinds, in the order in which the filter shows them. */
 export const EVENT_GROUPS = {
   people: /^(person|guardianship|cover|recovery)\./,
-  care: /^(assignment|keyring|device)\./,
-  records: /^record\./,
+  care: /^(assignment|cover|care|team|roster|card|alert|device|keyring|key|reshare)\./,
+  records: /^(record|checkpoint)\./,
   sharing: /^grant\./,
   // Reading an emergency summary creates no event, so the countersignature counts as the access.
-  access: /^access\.|^emergency\.countersign$/,
+  access: /^access\.|^key\.request$|^emergency\.countersign$/,
   emergency: /^emergency\./,
   evidence: /^evidence\./,
 } as const;

@@ -189,6 +189,25 @@ describe('auditor worker calls', () => {
     expect((await page({ toMs: clinic.network.timeMs + 1 })).found).toBe(all.total);
   });
 
+  it.each([
+    ['care.open', 'care'],
+    ['team.change', 'care'],
+    ['card.block', 'care'],
+    ['alert.limits', 'care'],
+    ['key.request', 'access'],
+    ['checkpoint.set', 'records'],
+  ])('finds %s among the events of type %s', async (kind, group) => {
+    const auditor = clinic.network.client(clinic.alice.keys);
+    const { entries } = await auditor.chain.events({ limit: 1 });
+    vi.spyOn(auditor.chain, 'eventsIn').mockResolvedValue({
+      entries: [{ ...entries[0], kind }],
+      next: null,
+      total: 1,
+    });
+    const input = { filter: { ...EVERYTHING, groups: [group] }, shown: 1 };
+    expect(await auditorCalls['auditor.getEventPage'](contextOf(auditor), input)).toMatchObject({ found: 1 });
+  });
+
   it('exports a table with a row for each event and no spreadsheet formulas', async () => {
     const input = { format: 'csv', filter: EVERYTHING } as const;
     const { bytes, count } = await auditorCalls['auditor.exportAuditorFile'](contextOf(clinic.alice), input);
