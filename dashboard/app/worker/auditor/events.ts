@@ -155,9 +155,10 @@ function eventMatcher(filter: EventFilter, range: EventRange): (row: EventRow) =
   const isNumber = /^[0-9a-f]{4,64}$/.test(wanted);
   const concerns = ({ transaction, grant, emergency, sender, patient, subject }: EventRow): boolean => {
     const people = filter.isSigner ? [sender] : [sender, patient, subject].filter((who) => who !== null);
-    if (!isNumber) return people.some(({ name }) => name !== '' && matchesName(name, wanted));
-    return [transaction, grant, emergency, ...people.map(({ id }) => id)].some((id) =>
-      id?.startsWith(wanted),
+    if (people.some(({ name }) => name !== '' && matchesName(name, wanted))) return true;
+    return (
+      isNumber &&
+      [transaction, grant, emergency, ...people.map(({ id }) => id)].some((id) => id?.startsWith(wanted))
     );
   };
   return (row) =>

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { ClientError, type PhrClient } from '#client/sdk';
+import { ClientError, emptyProfile, type PhrClient } from '#client/sdk';
 import { safeHarborFindings, studyPurpose } from '#client/clinical';
 import { defaultShare, withRecipient } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { parseScannedCards } from '../../../../dashboard/app/pages/researcher/patient-cards.ts';
@@ -206,6 +206,17 @@ describe('auditor worker calls', () => {
     });
     const input = { filter: { ...EVERYTHING, groups: [group] }, shown: 1 };
     expect(await auditorCalls['auditor.getEventPage'](contextOf(auditor), input)).toMatchObject({ found: 1 });
+  });
+
+  it('finds a name that consists of hex digits', async () => {
+    const { network, administrators } = await openClinic();
+    const ebba = network.client(network.person('ebba'));
+    const profile = { ...emptyProfile, family: 'Lind', given: 'Ebba' };
+    await ebba.people.register({ role: 'doctor', home: network.nodes[0]!.id, profile });
+    const input = { filter: { ...EVERYTHING, concerning: 'Ebba' }, shown: 1 };
+    expect(await auditorCalls['auditor.getEventPage'](contextOf(administrators[0]), input)).toMatchObject({
+      found: 1,
+    });
   });
 
   it('exports a table with a row for each event and no spreadsheet formulas', async () => {
