@@ -31,6 +31,8 @@ export interface ReplayReport {
   readonly signed: ReadonlyMap<string, { readonly count: number; readonly last: number }>;
   /** Blocks proposed, by validator index in the header. */
   readonly proposers: ReadonlyMap<number, number>;
+  /** Blocks proposed, by the validator's hex id. An index changes with the members. @internal */
+  readonly proposed: ReadonlyMap<string, number>;
 }
 
 /**
@@ -42,6 +44,7 @@ export class ChainReplay {
   readonly #client: Pick<NetworkClient, 'backend' | 'chain' | 'chainId' | 'genesis'>;
   readonly #events: ReplayedEvent[] = [];
   readonly #proposers = new Map<number, number>();
+  readonly #proposed = new Map<string, number>();
   readonly #signed = new Map<string, { count: number; last: number }>();
   #state: LedgerState;
   #newest: CertifiedBlock | undefined;
@@ -110,6 +113,7 @@ export class ChainReplay {
     this.#newest = block;
     this.#transactions += block.transactions.length;
     this.#proposers.set(proposer, (this.#proposers.get(proposer) ?? 0) + 1);
+    this.#proposed.set(toHex(reporter), (this.#proposed.get(toHex(reporter)) ?? 0) + 1);
     for (const id of block.signers.map(toHex))
       this.#signed.set(id, { count: (this.#signed.get(id)?.count ?? 0) + 1, last: height });
     const { min, max } = this.#signers;
@@ -133,6 +137,7 @@ export class ChainReplay {
       laterRounds: this.#laterRounds,
       signed: this.#signed,
       proposers: this.#proposers,
+      proposed: this.#proposed,
     };
   }
 }

@@ -1,5 +1,4 @@
 import { toHex } from '#crypto';
-import { validatorsOf } from '#consensus/ledger';
 import { ChainReplay, ClientError, type CallOptions } from '#client/sdk';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
@@ -48,23 +47,23 @@ async function isReplayed(replay: ChainReplay, options: CallOptions): Promise<bo
   }
 }
 
-/** Replays the ledger, and reports the result and what each institution signed. */
+/** Replays the ledger, and reports the result and what each current member signed. */
 export async function replayAndReport(context: WorkerContext): Promise<ChainReport> {
   const { client, options } = callerOf(context);
   const startMs = performance.now();
   const replay = new ChainReplay(client);
   const [isWhole, status] = await Promise.all([isReplayed(replay, options), client.status(options)]);
   const { report } = replay;
-  const validators = validatorsOf(client.genesis);
-  const nodes = validators.map(({ id }, index): NodeReport => {
+  const validators = (await client.consortium.roster(options)).filter(({ isMember }) => isMember);
+  const nodes = validators.map(({ id, name }): NodeReport => {
     const text = toHex(id);
     const reported = status.validators.find((one) => one.id === text);
     const { count = 0, last = 0 } = report.signed.get(text) ?? {};
     return {
       id: text,
-      name: reported?.name ?? text.slice(0, 8),
+      name,
       signed: count,
-      proposed: report.proposers.get(index) ?? 0,
+      proposed: report.proposed.get(text) ?? 0,
       lastSigned: last,
       heard: reported?.height ?? null,
       isConnected: reported?.connected ?? false,

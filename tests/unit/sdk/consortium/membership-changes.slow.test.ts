@@ -13,6 +13,8 @@ import {
   type PhrClient,
 } from '#client/sdk';
 import { MEMBERS_TRUST_MS } from '../../../../client/sdk/network/ledger/member-history.ts';
+import { replayAndReport } from '../../../../dashboard/app/worker/auditor/verify-chain.ts';
+import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { failureCode, NOVEMBER, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 import {
   administratorOf,
@@ -90,6 +92,11 @@ describe('a client whose consortium changes', () => {
     expect(roster.map(({ index, isMember }) => [index, isMember])).toEqual(
       [1, 2, 3, 4, 5].map((i) => [i, toHex(roster[i - 1]!.id) !== toHex(network.nodes[0]!.id)]),
     );
+    const { nodes } = await replayAndReport(fakeWorkerContext(administrator(1, 0)));
+    expect(nodes.map(({ name }) => name)).toEqual(
+      roster.flatMap(({ name, isMember }) => (isMember ? name : [])),
+    );
+    expect(nodes.some(({ proposed }) => proposed > 0)).toBe(true);
     const administrators = [1, 2].map((k) => network.person(`administrator ${k} of fifth`));
     expect(roster.at(-1)).toMatchObject({ name: 'fifth', id: fifth.id });
     // Compare ids, because the proofs of possession are random.
