@@ -1,6 +1,7 @@
 import { toHex } from '#crypto';
 import {
   ClientError,
+  findErasedPatients,
   isInCharge,
   listedName,
   loadCachedView,
@@ -159,9 +160,15 @@ export async function namesOfPatients(
   const others = ids.filter((id) => !own.has(id));
   if (others.length === 0) return own;
   const { client } = context.signedIn();
-  const [known, asked] = await Promise.all([namesInShares(context, others), askedPatients(client)]);
-  // Save again, because a view that is not saved for a month expires.
-  if (asked.length > 0) saveCachedView(client, ASKED, asked);
+  const [known, stored] = await Promise.all([namesInShares(context, others), askedPatients(client)]);
   const found = searched(client);
+  const remembered = new Map([...stored, ...found]);
+  const unchecked = others.filter((id) => remembered.has(id) && !known.has(id));
+  const erased = await findErasedPatients(client, unchecked.map(parseHexId), { signal: context.signal });
+  for (const id of erased) found.delete(id);
+  // The view is read again, because a request may have added a name meanwhile.
+  const asked = (await askedPatients(client)).filter(([id]) => !erased.has(id));
+  // Save again, because a view that is not saved for a month expires.
+  if (stored.length > 0) saveCachedView(client, ASKED, asked);
   return new Map([...asked, ...found, ...known, ...own]);
 }

@@ -1,9 +1,12 @@
 /** Daily pages skip ended shares. None that runs may be skipped, and the ended ones must be there on request. */
 import { expect, it, vi } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { createClient, flushCachedViews } from '#client/sdk';
+import { createClient, flushCachedViews, loadCachedView } from '#client/sdk';
 import { listEndedShares } from '../../../../dashboard/app/worker/doctor/ended-shares.ts';
-import { namesOfPatients } from '../../../../dashboard/app/worker/doctor/known-patients.ts';
+import {
+  namesOfPatients,
+  rememberRequestedPatient,
+} from '../../../../dashboard/app/worker/doctor/known-patients.ts';
 import { getSharedGrant, listSharedWithMe } from '../../../../dashboard/app/worker/doctor/shared-with-me.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
@@ -92,6 +95,8 @@ it('lists ended shares on request, newest first, and forgets the name of an eras
     ...(await listEndedShares(page, { limit: 4 })).rows.map(({ person }) => person.name),
   ];
   expect(await names()).toEqual(Array(5).fill('KELLER, Maria'));
+  await rememberRequestedPatient(bob, patient, 'Maria Keller');
   await pat.erasure.erasePerson(world.patient);
   expect(await names()).toEqual(Array(5).fill(''));
+  expect(await loadCachedView(bob, 'asked 1')).toEqual([]);
 });
