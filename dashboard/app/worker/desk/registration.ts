@@ -176,10 +176,16 @@ export const setChartName = transaction(
     );
     const index = resources.findIndex((resource) => isOwner(resource, patient));
     const [stored, amends] = [resources[index], hits[index]];
-    const otherNames = objectsOf(stored?.['name']).filter(({ use }) => use !== 'official');
-    const name = [{ use: 'official', family: family.trim(), given: [given.trim()] }, ...otherNames];
+    const { text: _narrative, ...kept }: Record<string, unknown> = stored ?? {};
+    const names = objectsOf(kept['name']);
+    const { prefix, suffix } = names.find(({ use }) => use === 'official') ?? {};
+    const otherNames = names.filter(({ use }) => use !== 'official');
+    const name = [
+      { use: 'official', family: family.trim(), given: [given.trim()], prefix, suffix },
+      ...otherNames,
+    ];
     return await client.createResource(
-      { resourceType: 'Patient', id, ...stored, name, birthDate },
+      { resourceType: 'Patient', id, ...kept, name, birthDate },
       { ...options, patient, ...(amends && { amends }) },
     );
   },

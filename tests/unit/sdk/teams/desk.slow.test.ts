@@ -95,6 +95,19 @@ it.each([
   },
 );
 
+it('a corrected name keeps its suffix, and loses the old narrative', async () => {
+  const { desk, gp } = region;
+  const { patient } = await desk.cards.enrol(enrolment());
+  const find = () => gp.searchResources({ patient, type: 'Patient', categories: ['demographics'] });
+  const { resources, hits } = await find();
+  const name = { use: 'official', family: 'Burg', given: ['Erna'], suffix: ['Jr'] };
+  const text = { status: 'generated', div: '<div xmlns="http://www.w3.org/1999/xhtml">Erna Burg</div>' };
+  await gp.createResource({ ...resources[0], name: [name], text }, { patient, amends: hits[0] });
+  await deskCalls['desk.setChartName'](fakeWorkerContext(gp), { ...ERNA, patient: toHex(patient) });
+  const [corrected] = (await find()).resources;
+  expect([corrected.name, corrected.text]).toEqual([[{ ...name, family: 'Berg' }], undefined]);
+});
+
 it('a patient who claims her account cannot replace the keys that her card approved until she has her record', async () => {
   const { network, desk } = region;
   const { patient, card } = await desk.cards.enrol(enrolment());
