@@ -117,7 +117,8 @@ export async function getPatientBanner(
   if (input.rightsFirst)
     context.part({ ...identityBanner({ name: '', born: '' }), grounds, acts, isSummary });
   const indexed = (await savedCareIndex(chart.client)).find(input.patient);
-  const listed = indexed?.named?.person;
+  // The list stops refreshing this name once the patient is in a roster.
+  const listed = indexed?.facts.periods.some(({ roster }) => roster) ? undefined : indexed?.named?.person;
   // In an outage, the team's roster names a patient whose record does not open.
   const fromRoster = (error: unknown): PatientIdentityView => {
     if (indexed === undefined || !(error instanceof ClientError) || error.reason !== 'no-quorum') throw error;

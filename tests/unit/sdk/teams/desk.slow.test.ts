@@ -1,10 +1,11 @@
 import { afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { toHex, utf8 } from '#crypto';
-import { knownPatients, resourceRecord } from '#client/sdk';
+import { currentCareIndex, knownPatients, resourceRecord } from '#client/sdk';
 import { fileUrlOf } from '../../../../client/sdk/records/files/manifest.ts';
 import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
 import { deskCalls } from '../../../../dashboard/app/worker/desk/calls.ts';
 import { getClaimStep } from '../../../../dashboard/app/worker/desk/claim-step.ts';
+import { getPatientBanner } from '../../../../dashboard/app/worker/doctor/patients.ts';
 import { loadKeyInformation } from '../../../../dashboard/app/worker/record/key-information.ts';
 import { patientChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
@@ -106,6 +107,20 @@ it('a corrected name keeps its suffix, and loses the old narrative', async () =>
   await deskCalls['desk.setChartName'](fakeWorkerContext(gp), { ...ERNA, patient: toHex(patient) });
   const [corrected] = (await find()).resources;
   expect([corrected.name, corrected.text]).toEqual([[{ ...name, family: 'Berg' }], undefined]);
+});
+
+it('the banner shows a corrected name, not one that the list read before she was in a roster', async () => {
+  const gp = newTab(region.gp);
+  const [page, patient] = [
+    fakeWorkerContext(gp, 'doctor'),
+    toHex((await gp.cards.enrol(enrolment())).patient),
+  ];
+  (await currentCareIndex(gp)).find(patient).named = {
+    version: '',
+    person: { name: 'BERG, Erna', born: '' },
+  };
+  await deskCalls['desk.setChartName'](page, { ...ERNA, family: 'Lund', patient });
+  expect(await getPatientBanner(page, { patient })).toMatchObject({ name: 'LUND, Erna' });
 });
 
 it('a patient who claims her account cannot replace the keys that her card approved until she has her record', async () => {
