@@ -1,7 +1,7 @@
 import '../record/record.css';
 import { Button, CommitNotice, Link, Literal, PageLayout, Panel, Tag } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { navigate } from '../../router/location.ts';
+import { usePageNavigate } from '../../router/use-page-navigate.ts';
 import { patientBase } from '../../router/profile-paths.ts';
 import type { PageProps } from '../../router/route.ts';
 import { lastPerson } from '../../state/session.ts';
@@ -15,6 +15,7 @@ import { personNameText } from '../common/name-text.ts';
 
 /** Lists the user's own profile and the profiles of the user's wards. */
 export function Page({ parameters: { patient: current = '' } }: PageProps) {
+  const navigate = usePageNavigate();
   const state = useCall('patient.listGuardians', undefined);
   const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
   const ownName = lastPerson.value?.name ?? '';

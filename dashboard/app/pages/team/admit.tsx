@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { fieldErrorIf, Form, Notice, PageLayout, SubmitRow, type FieldError } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { navigate } from '../../router/location.ts';
+import { usePageNavigate } from '../../router/use-page-navigate.ts';
 import { useAction } from '../../state/use-action.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { PatientDetails } from '../desk/patient-details.tsx';
@@ -21,6 +21,7 @@ export function Page() {
 
 function AdmitForm({ team, isReceptionist }: { team: string; isReceptionist: boolean }) {
   const [admitted, setAdmitted] = useState<string>();
+  const navigate = usePageNavigate();
   const admit = useAction('team.admit');
   const [card, setCard] = useState('');
   const [problems, setProblems] = useState<FieldError[]>([]);

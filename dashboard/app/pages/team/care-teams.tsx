@@ -12,7 +12,7 @@ import { ConfirmButton } from './confirm-button.tsx';
 import { CoverPanel } from './cover.tsx';
 import { ReferralActions, ReferralDetails } from './referral.tsx';
 import { DischargeButton } from './discharge-button.tsx';
-import { navigate } from '../../router/location.ts';
+import { usePageNavigate } from '../../router/use-page-navigate.ts';
 
 type Care = OutputOf<'team.getCare'>;
 
@@ -101,6 +101,7 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
 
 /** The patient's recent referrals, each with its letter and its answer. */
 function ChartReferrals({ care: { patient, periods, canRefer } }: { care: Care }) {
+  const navigate = usePageNavigate();
   const state = useCall('team.listChartReferrals', { patient });
   return (
     <CallResult state={state}>

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { Button, Dialog, LevelTag, Link, List, ListRow, Literal, Notice } from '../../design/index.ts';
 import { recentTimeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { navigate } from '../../router/location.ts';
+import { usePageNavigate } from '../../router/use-page-navigate.ts';
 import { isReceptionist, isStaff } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DischargeView } from '../../worker/team/ending-care.ts';
@@ -34,6 +34,7 @@ export function DischargeButton(props: DischargeProps) {
 
 /** The confirm button appears only together with the open items. */
 function DischargeDialog({ patient, team, action, name, onClose }: DischargeProps & { onClose: () => void }) {
+  const navigate = usePageNavigate();
   const state = useCall('team.getDischarge', { patient, team });
   const title = t(`team.${action}`);
   if (state.kind !== 'ready' || state.value.needsClinician)

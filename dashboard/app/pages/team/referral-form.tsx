@@ -10,7 +10,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
-import { navigate } from '../../router/location.ts';
+import { usePageNavigate } from '../../router/use-page-navigate.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall, useInitialCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
@@ -67,6 +67,7 @@ const EMPTY = {
 };
 
 function Fields({ patient, choices, homeTeams, isHomeDoctor, onSaved }: FieldsProps) {
+  const navigate = usePageNavigate();
   const form = useDraft(`referral:${patient}`, EMPTY);
   const about = { title: t('team.refer.title'), draft: form.name };
   const refer = useAction('team.writeReferral', about);

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { Button, Literal, Notice, Panel } from '../../../design/index.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
-import { navigate } from '../../../router/location.ts';
+import { usePageNavigate } from '../../../router/use-page-navigate.ts';
 import { useAction } from '../../../state/use-action.ts';
 import { useCall } from '../../../state/use-call.ts';
 import type { GuardianRow } from '../../../worker/patient/guardians.ts';
@@ -46,6 +46,7 @@ export function Guardians(section: SectionProps) {
 
 function Guardian({ row, ...section }: SectionProps & { row: AccessView['guardians'][number] }) {
   const { ward, onDone } = section;
+  const navigate = usePageNavigate();
   const [proposal, setProposal] = useState<Proposal>();
   const { state, obstacle, isReader } = row;
   const name = personNameText(row.name, row.id);

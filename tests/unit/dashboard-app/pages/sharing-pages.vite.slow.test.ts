@@ -1,0 +1,59 @@
+import { act } from 'preact/test-utils';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { currentPath } from '../../../../dashboard/app/router/location.ts';
+import { Page as AdmitPage } from '../../../../dashboard/app/pages/team/admit.tsx';
+import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
+import { mountHook } from './hooks.ts';
+
+const { run, navigate, answers } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn(), answers: {} }));
+vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction: () => ({ run }) }));
+vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
+  useCall: (name) => ({ kind: 'ready', value: answers[name] }),
+}));
+vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: async () => null }));
+vi.mock('../../../../dashboard/app/state/persist-storage.ts', () => ({ requestPersistentStorage() {} }));
+vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
+vi.mock('../../../../dashboard/app/router/location.ts', () => ({
+  navigate,
+  currentPath: { value: '' },
+  currentQuery: { value: '' },
+}));
+
+await loadStaffTexts();
+
+beforeEach(() => {
+  vi.resetAllMocks();
+  vi.stubGlobal('window', globalThis);
+  vi.stubGlobal('document', new EventTarget());
+});
+
+/** Mounts a component together with the named ones inside it. Elements are found by a property. */
+async function mount(type, props, ...inner: string[]) {
+  const expand = (node) =>
+    [node].flat(Infinity).flatMap((one) => {
+      if (!one?.props) return [];
+      const { children, state } = one.props;
+      if (inner.includes(one.type.name)) return expand(one.type(one.props));
+      return [
+        one.props,
+        ...expand(typeof children === 'function' ? children(state?.value, null, {}) : children),
+      ];
+    });
+  const hook = await mountHook(() => expand(type(props)));
+  return (prop, value?) => hook.current.findLast((one) => (value ? one[prop] === value : prop in one));
+}
+
+it.each([
+  ['/doctor/admit', 1],
+  ['/doctor/patients/other', 0],
+])('with the user at %s when an admission ends, opens the chart %i times', async (path, times) => {
+  currentPath.value = '/doctor/admit';
+  const find = await mount(AdmitPage, {}, 'AdmitForm');
+  run.mockImplementation(async () => {
+    currentPath.value = path;
+    return 'admitted';
+  });
+  await act(() => find('onInput').onInput('card'));
+  await act(() => find('onSubmit').onSubmit());
+  expect(navigate).toHaveBeenCalledTimes(times);
+});
