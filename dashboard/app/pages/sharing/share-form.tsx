@@ -1,7 +1,7 @@
 import { calendarDay } from '#base';
 import './share-form.css';
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import {
   Button,
   DateField,
@@ -34,6 +34,7 @@ import {
   PRESET_NAMES,
   presetScope,
   toShareInput,
+  withoutTreatment,
   withRecipient,
   withTreatment,
   type ShareValues,
@@ -184,10 +185,18 @@ function Recipient({ people, finder, values, set, nowMs }: ChoiceProps & Omit<Of
 }
 
 function Access({ values, set, nowMs }: ChoiceProps) {
-  const [proposed, setProposed] = useState<readonly string[]>([]);
+  const [widening, setWidening] = useState<{ before: ShareValues; proposed: string[] }>();
+  useLayoutEffect(() => {
+    if (!values.mayTreat) setWidening(undefined);
+  }, [values.mayTreat]);
+  const proposed = widening?.proposed ?? [];
   const choose = (access: string): void => {
-    const next = access === 'treat' ? withTreatment(values, nowMs) : { ...values, mayTreat: false };
-    setProposed([...proposed, ...next.categories.filter((name) => !values.categories.includes(name))]);
+    if (access !== 'treat') return set(withoutTreatment(values, widening?.before ?? values, proposed));
+    const next = withTreatment(values, nowMs);
+    setWidening({
+      before: values,
+      proposed: next.categories.filter((name) => !values.categories.includes(name)),
+    });
     set(next);
   };
   // The boxes may be folded away, so the ones that this choice has ticked are named here.

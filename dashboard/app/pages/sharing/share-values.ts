@@ -165,6 +165,19 @@ export function withTreatment(scope: ShareScope, nowMs: number): ShareScope {
   };
 }
 
+/** Undoes `withTreatment`, which widened `before` and ticked `proposed`. The user's own changes since then stay. */
+export function withoutTreatment(
+  scope: ShareScope,
+  before: ShareScope,
+  proposed: readonly string[],
+): ShareScope {
+  const { from, to, withUndated, includeCurrent, includeNew, purpose } = before;
+  const unticked = scope.categories.filter((name) => proposed.includes(name));
+  const others = (names: string[]): string[] => names.filter((name) => !unticked.includes(name));
+  const ticks = { categories: others(scope.categories), onceTicked: others(scope.onceTicked) };
+  return { ...scope, ...ticks, from, to, withUndated, includeCurrent, includeNew, purpose, mayTreat: false };
+}
+
 /** The narrowest widening of the form's choice that has these places. */
 export function including(values: ShareValues, needs: readonly NeededPlace[], nowMs: number): ShareValues {
   const isChosen = ({ month }: NeededPlace): boolean =>

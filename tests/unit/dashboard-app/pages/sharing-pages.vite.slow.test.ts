@@ -2,6 +2,7 @@ import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { currentPath } from '../../../../dashboard/app/router/location.ts';
 import { Page as AdmitPage } from '../../../../dashboard/app/pages/team/admit.tsx';
+import { ShareForm } from '../../../../dashboard/app/pages/sharing/share-form.tsx';
 import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -56,4 +57,21 @@ it.each([
   await act(() => find('onInput').onInput('card'));
   await act(() => find('onSubmit').onSubmit());
   expect(navigate).toHaveBeenCalledTimes(times);
+});
+
+const NOBODY = { people: [], search: null };
+const mountShareForm = () =>
+  mount(ShareForm, { sharer: 'patient', patient: '', recipients: NOBODY }, 'Access', 'Presets');
+
+it('takes back what treatment added to a share when it becomes read-only again', async () => {
+  const find = await mountShareForm();
+  const choose = async (access: string) => {
+    await act(() => find('name', 'access').onChange(access));
+    return find('input').input;
+  };
+  const { input } = find('input');
+  const treating = await choose('treat');
+  await act(() => find('name', 'message').onInput('Hello'));
+  expect(await choose('read')).toEqual({ ...input, message: 'Hello' });
+  expect(await choose('treat')).toEqual({ ...treating, message: 'Hello' });
 });
