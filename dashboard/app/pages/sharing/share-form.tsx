@@ -75,10 +75,10 @@ export function ShareForm(props: ShareFormProps) {
   const request = query.get('request') ?? undefined;
   const named = listed.find(({ id }) => id === query.get('to'));
   const [nowMs] = useState(Date.now);
-  const form = useDraft(
-    `share:${props.patient}:${request ?? named?.id ?? ''}`,
-    withRecipient(defaultShare(nowMs), listed, named?.id ?? '', nowMs),
-  );
+  const form = useDraft(`share:${props.patient}:${request ?? named?.id ?? ''}`, {
+    ...withRecipient(defaultShare(nowMs), listed, named?.id ?? '', nowMs),
+    chosenUntil: '',
+  });
   const [errors, setErrors] = useState<readonly FieldError[]>([]);
   const { values, set, bind } = form;
   const { people: recipients, finder } = useOfferedPeople(props.recipients, [values.delegate]);
@@ -120,6 +120,7 @@ export function ShareForm(props: ShareFormProps) {
           <ShareScopeFields values={values} set={set} nowMs={nowMs} errors={errors} isOpen={isStudy} />
           <DateField
             {...bind('until')}
+            onInput={(until) => set({ until, chosenUntil: until })}
             label={t('sharing.new.until')}
             min={calendarDay(nowMs, 1)}
             max={calendarDay(nowMs, DAYS_MAX)}
@@ -232,7 +233,7 @@ function CoverHint() {
   );
 }
 
-function Presets(props: ChoiceProps & Pick<ShareFormProps, 'sharer'>) {
+function Presets(props: ChoiceProps & Pick<ShareFormProps, 'sharer'> & { values: { chosenUntil: string } }) {
   const { sharer, values, set, nowMs } = props;
   // Cover is not offered here: doctors arrange it for all patients at once on the Cover page.
   const offered = PRESET_NAMES.filter((name) => name !== 'cover' || sharer === 'patient');
@@ -245,7 +246,9 @@ function Presets(props: ChoiceProps & Pick<ShareFormProps, 'sharer'>) {
         onChange={(name) => {
           const scope = presetScope(name, nowMs);
           // An end date that the user chose survives a change of preset.
-          const isDefault = PRESET_NAMES.some((each) => presetScope(each, nowMs).until === values.until);
+          const isDefault =
+            values.until !== values.chosenUntil &&
+            PRESET_NAMES.some((each) => presetScope(each, nowMs).until === values.until);
           set(isDefault ? scope : { ...scope, until: values.until });
         }}
         choices={offered.map((value) => ({

@@ -1,5 +1,6 @@
 import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
+import { calendarDay } from '#base';
 import { currentPath } from '../../../../dashboard/app/router/location.ts';
 import { Page as AdmitPage } from '../../../../dashboard/app/pages/team/admit.tsx';
 import { ShareForm } from '../../../../dashboard/app/pages/sharing/share-form.tsx';
@@ -74,4 +75,12 @@ it('takes back what treatment added to a share when it becomes read-only again',
   await act(() => find('name', 'message').onInput('Hello'));
   expect(await choose('read')).toEqual({ ...input, message: 'Hello' });
   expect(await choose('treat')).toEqual({ ...treating, message: 'Hello' });
+});
+
+it.each([13, 14])('keeps a chosen end of a share after %i days when the preset changes', async (days) => {
+  const find = await mountShareForm();
+  const until = calendarDay(find('nowMs').nowMs, days);
+  await act(() => find('name', 'until').onInput(until));
+  await act(() => find('name', 'preset').onChange('everything'));
+  expect(find('name', 'until').value).toBe(until);
 });
