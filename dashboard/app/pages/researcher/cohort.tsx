@@ -31,6 +31,10 @@ export function measureText(code: string, name: string): string {
   return `${isTranslated ? measurementName(code) : name}, ${code}`;
 }
 
+/** Two decimals would show a troponin of 0.004 as 0. */
+const statisticText = (value: number): string =>
+  Math.abs(value) >= 10 ? numberText(value) : numberText(Number(value.toPrecision(4)), 8);
+
 const columns = (): DataTableColumn<Row>[] => [
   {
     label: t('researcher.cohort.person'),
@@ -64,6 +68,6 @@ const columns = (): DataTableColumn<Row>[] => [
     label: t(`researcher.cohort.${statistic}`),
     isNumber: true,
     sort: (row) => row[statistic],
-    cell: (row) => <Literal>{numberText(row[statistic])}</Literal>,
+    cell: (row) => <Literal>{statisticText(row[statistic])}</Literal>,
   })),
 ];

@@ -4,6 +4,7 @@ import { calendarDay } from '#base';
 import { currentPath } from '../../../../dashboard/app/router/location.ts';
 import { Page as AdmitPage } from '../../../../dashboard/app/pages/team/admit.tsx';
 import { ShareForm } from '../../../../dashboard/app/pages/sharing/share-form.tsx';
+import { Cohort } from '../../../../dashboard/app/pages/researcher/cohort.tsx';
 import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -83,4 +84,9 @@ it.each([13, 14])('keeps a chosen end of a share after %i days when the preset c
   await act(() => find('name', 'until').onInput(until));
   await act(() => find('name', 'preset').onChange('everything'));
   expect(find('name', 'until').value).toBe(until);
+});
+
+it.each([0.004, 1.015, 120.25])('shows a cohort’s value of %d', (highest) => {
+  const { columns } = Cohort({ rows: [{}] }).props;
+  expect(columns.at(-1).cell({ highest }).props.children).toBe(String(highest));
 });
