@@ -24,7 +24,7 @@ import { studyCategoryName, termsRows } from '../sharing/invitation.tsx';
 import { statusRows } from './studies.tsx';
 import { participantText } from './participant.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
-import { partialDateText } from '../../i18n/format.ts';
+import { briefMonthsText } from '../sharing/share-period.ts';
 
 type Study = OutputOf<'researcher.listStudies'>['studies'][number];
 type Shared = Study['shared'][number];
@@ -163,7 +163,7 @@ const columns = (): DataTableColumn<Shared>[] => [
     label: t('researcher.shared.when'),
     cell: ({ months, incompleteLists }) => (
       <>
-        {exportMonthsText(months)}
+        <Literal>{briefMonthsText(months) || '–'}</Literal>
         {incompleteLists.length === 0 ? null : (
           <div>
             <strong>{t('researcher.lists.row', { names: categoryNames(incompleteLists) })}</strong>
@@ -183,17 +183,3 @@ const columns = (): DataTableColumn<Shared>[] => [
     cell: ({ state }) => <Tag tone={TONES[state]}>{t(`researcher.state.${state}`)}</Tag>,
   },
 ];
-
-/** Describes the months in words, e.g. `Oct 2026 to Nov 2026, and what has no date`. */
-function exportMonthsText(months: readonly string[]): string {
-  const dated = months.filter((month) => month !== 'all').toSorted();
-  const [first] = dated;
-  const last = dated.at(-1);
-  const hasUndated = months.includes('all');
-  if (first === undefined || last === undefined) return t('researcher.months.undated');
-  const range =
-    first === last
-      ? t('researcher.months.one', { month: partialDateText(first) })
-      : t('researcher.months.range', { first: partialDateText(first), last: partialDateText(last) });
-  return hasUndated ? t('researcher.months.and-undated', { range }) : range;
-}

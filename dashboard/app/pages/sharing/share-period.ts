@@ -71,7 +71,8 @@ export function recordedPeriodLines(terms: ShareTerms & { isWholeHistory?: boole
   return common.length === 0 ? further : [briefMonthsText(common), ...further];
 }
 
-function briefMonthsText(months: readonly string[]): string {
+/** Like `exactMonthsText`, unless the sorted months have too many gaps to name. */
+export function briefMonthsText(months: readonly string[]): string {
   const dated = months.filter((month) => month !== 'all');
   if (new Set(dated.map((month, i) => numberOf(month) - i)).size <= PERIODS_NAMED_MAX)
     return exactMonthsText(months);

@@ -5,6 +5,7 @@ import { currentPath } from '../../../../dashboard/app/router/location.ts';
 import { Page as AdmitPage } from '../../../../dashboard/app/pages/team/admit.tsx';
 import { ShareForm } from '../../../../dashboard/app/pages/sharing/share-form.tsx';
 import { Cohort } from '../../../../dashboard/app/pages/researcher/cohort.tsx';
+import { Page as StudyPage } from '../../../../dashboard/app/pages/researcher/study.tsx';
 import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -89,4 +90,16 @@ it.each([13, 14])('keeps a chosen end of a share after %i days when the preset c
 it.each([0.004, 1.015, 120.25])('shows a cohort’s value of %d', (highest) => {
   const { columns } = Cohort({ rows: [{}] }).props;
   expect(columns.at(-1).cell({ highest }).props.children).toBe(String(highest));
+});
+
+it.each([
+  [['2019-03', '2026-10'], 'March 2019, October 2026'],
+  [[], '–'],
+])('tells a researcher that the months %j are shared', async (months, text) => {
+  const share = { months, incompleteLists: [] };
+  answers['researcher.listStudies'] = { studies: [{ protocol: 'P-1', participants: [], shared: [share] }] };
+  const find = await mount(StudyPage, { parameters: { protocol: 'P-1' } }, 'StudyDetails', 'OwnShares');
+  expect(find('columns').columns[2].cell(share).props.children[0]).toMatchObject({
+    props: { children: text },
+  });
 });
