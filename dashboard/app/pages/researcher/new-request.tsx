@@ -89,7 +89,8 @@ function RequestForm({ known, choices }: { known: readonly Study[]; choices: Peo
       categories: values.categories,
       from: values.from || undefined,
       endsAtMs: new Date(`${values.until}T23:59:00`).getTime(),
-      managers: [values.second, values.third].filter((id) => id !== ''),
+      // A draft can name somebody whom the form does not show.
+      managers: [values.second, values.third].filter((id) => offered.people.some((one) => one.id === id)),
     };
     const same = { study, to: doctor?.id ?? '' };
     void form.sending();

@@ -6,6 +6,7 @@ import { Page as AdmitPage } from '../../../../dashboard/app/pages/team/admit.ts
 import { ShareForm } from '../../../../dashboard/app/pages/sharing/share-form.tsx';
 import { Cohort } from '../../../../dashboard/app/pages/researcher/cohort.tsx';
 import { Page as StudyPage } from '../../../../dashboard/app/pages/researcher/study.tsx';
+import { Page as InvitePage } from '../../../../dashboard/app/pages/researcher/new-request.tsx';
 import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { mountHook } from './hooks.ts';
 
@@ -102,4 +103,20 @@ it.each([
   expect(find('columns').columns[2].cell(share).props.children[0]).toMatchObject({
     props: { children: text },
   });
+});
+
+async function mountInvitation() {
+  answers['researcher.listStudies'] = { studies: [] };
+  answers['patient.listShareRecipients'] = {
+    ...NOBODY,
+    people: [{ id: 'shown', name: 'Ada', home: 'North' }],
+  };
+  return await mount(InvitePage, {}, 'WithColleagues', 'RequestForm');
+}
+
+it('names no data manager in an invitation whom its form does not show', async () => {
+  const find = await mountInvitation();
+  const { initial, onSubmit } = find('steps');
+  await act(() => onSubmit({ ...initial, second: 'gone', third: 'shown', cards: 'a'.repeat(64) }));
+  expect(find('requests').requests[0].study.managers).toEqual(['shown']);
 });
