@@ -120,3 +120,11 @@ it('names no data manager in an invitation whom its form does not show', async (
   await act(() => onSubmit({ ...initial, second: 'gone', third: 'shown', cards: 'a'.repeat(64) }));
   expect(find('requests').requests[0].study.managers).toEqual(['shown']);
 });
+
+it.each([
+  ['phr-2026', 'capital letter'],
+  ['A1', '3 or more'],
+])('says why %s is no protocol number', async (protocol, reason) => {
+  const { steps, initial } = (await mountInvitation())('steps');
+  expect(JSON.stringify(steps[0].check({ ...initial, protocol }))).toContain(reason);
+});
