@@ -1,8 +1,9 @@
 import { Literal, Panel, PatientBanner, Time } from '../../design/index.ts';
 import type { SummaryView } from '../../worker/record/patient-summary.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { KeyInformationSections } from './key-information.tsx';
-import { ResourceRow } from './resource-row.tsx';
+import { ResourceRow, ResourceTags } from './resource-row.tsx';
 
 /**
  * A patient summary: the patient's identity (unless the page already shows it), its date, and the key
@@ -43,6 +44,9 @@ export function PatientSummarySheet({
             {others.map((read, i) => (
               <li key={i}>
                 <ResourceRow read={read} />
+                <span class="line-facts">
+                  <Literal>{formatPhrase(read.time)}</Literal> <ResourceTags read={read} />
+                </span>
               </li>
             ))}
           </ul>

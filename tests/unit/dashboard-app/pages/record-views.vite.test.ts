@@ -1,0 +1,50 @@
+import { h } from 'preact';
+import { beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { createRecordContext } from '#client/clinical';
+import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
+import { resourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
+import { PatientSummarySheet } from '../../../../dashboard/app/pages/record/patient-summary.tsx';
+import { mountHook } from './hooks.ts';
+
+const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
+vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({
+  call: (name, input) => new Promise((resolve) => calls.push({ name, input, resolve })),
+}));
+vi.mock('../../../../dashboard/app/router/location.ts', async () => {
+  const { signal } = await import('@preact/signals');
+  return { currentPath: signal('/'), currentQuery: signal('') };
+});
+
+beforeAll(() => loadDeferredTexts());
+beforeEach(() => {
+  calls.length = 0;
+  vi.stubGlobal('window', globalThis);
+  vi.stubGlobal('document', new EventTarget());
+  vi.stubGlobal('location', new URL('http://localhost/'));
+});
+
+/** The text of a tree. Its components share the hooks of the caller. */
+function textOf(node): string {
+  if (Array.isArray(node)) return node.map(textOf).join('');
+  if (node == null || typeof node === 'boolean') return '';
+  if (typeof node !== 'object') return String(node);
+  const { type, props } = node;
+  return textOf(typeof type === 'function' && !type.Consumer ? type(props) : props.children);
+}
+
+const mount = (component, props) => mountHook(() => textOf(h(component, props)));
+const shown = async (component, props): Promise<string> => (await mount(component, props)).current;
+const viewOf = (resource) =>
+  resourceDisplayView(resource, createRecordContext([resource], { nowMs: Date.UTC(2026, 0) }));
+const result = (text: string, value: number, flag = 'N') => ({
+  code: { text },
+  valueQuantity: { value, unit: 'mmol/L' },
+  interpretation: [{ coding: [{ code: flag }] }],
+});
+const observation = { resourceType: 'Observation', status: 'final', effectiveDateTime: '2019-03-04' };
+
+it('dates and flags the results of a summary', async () => {
+  const others = [viewOf({ ...observation, ...result('Potassium', 6.9, 'HH') })];
+  const summary = { asOfMs: null, banner: {}, sections: [], others };
+  expect(await shown(PatientSummarySheet, { summary, isAlone: false })).toMatch(/6\.9.*04-Mar-2019.*Urgent/);
+});
