@@ -32,13 +32,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { Trend } from './measurements/trend.tsx';
 import { UncheckedList } from './measurements/unchecked-list.tsx';
-import {
-  hasSeveralResults,
-  ResourceTags,
-  ResourceTitle,
-  resourceTitleText,
-  ResourceValue,
-} from './resource-row.tsx';
+import { ResourceTags, ResourceTitle, resourceTitleText, TaggedValue } from './resource-row.tsx';
 import { EraseRecord, ErasureOutcome } from './erase-record.tsx';
 import { WithholdRecord } from './withhold-record.tsx';
 import { RecordActions } from './record-actions.tsx';
@@ -232,6 +226,7 @@ const isText = (value: string): boolean => value.length > GLANCE_LENGTH_MAX || v
 /** The finding, in large type. */
 function Finding({ read }: { read: ResourceDisplayView }) {
   const value = formatPhrase(inOwnUnit(read));
+  const isReport = read.type === 'DiagnosticReport' && read.parts.length > 1;
   return (
     <div class={read.struck === null ? 'finding' : 'finding is-struck'}>
       {value === '' ? null : HAS_FINDING.test(read.type) && !isText(value) ? (
@@ -248,7 +243,7 @@ function Finding({ read }: { read: ResourceDisplayView }) {
           ))}
         </ul>
       )}
-      {hasSeveralResults(read) || (read.flags.length === 0 && read.unchecked === undefined) ? null : (
+      {isReport || (read.flags.length === 0 && read.unchecked === undefined) ? null : (
         <p>
           <ResourceTags read={read} />
         </p>
@@ -298,7 +293,7 @@ function ReportParts({ rows, base }: { rows: RecordView['behind']; base: string 
           {rows.map(({ id, read }) =>
             read === null ? null : (
               <ListRow key={id} title={<ResourceTitle read={read} />} to={`${base}/records/${id}`}>
-                <ResourceValue read={read} isExcerpt /> <ResourceTags read={read} />
+                <TaggedValue read={read} />
               </ListRow>
             ),
           )}

@@ -2,15 +2,7 @@ import './list.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
 import { authorNamePhrase } from '#client/clinical';
-import {
-  categoryIcon,
-  List,
-  ListRow,
-  Literal,
-  OutdatedMark,
-  ResultFlags,
-  type IconName,
-} from '../../design/index.ts';
+import { categoryIcon, List, ListRow, Literal, OutdatedMark, type IconName } from '../../design/index.ts';
 import type { RecordListRow } from '../../worker/record/record-list.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { partialDateText } from '../../i18n/format.ts';
@@ -21,7 +13,7 @@ import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { DeviceRow } from './measurements/device-row.tsx';
 import { UncheckedList } from './measurements/unchecked-list.tsx';
-import { hasSeveralResults, ResourceTags, ResourceTitle, ResourceValue } from './resource-row.tsx';
+import { ResourceTitle, TaggedValue } from './resource-row.tsx';
 import { MatchedSentences } from './text-search.tsx';
 
 /** `unmatched`: the words of a search that this record lacks. */
@@ -147,16 +139,7 @@ function RecordRow({ row, base }: { row: Row; base: string }) {
         )
       }
     >
-      {read === null ? undefined : hasSeveralResults(read) ? (
-        <>
-          <ResultFlags flags={read.flags} /> <ResourceValue read={read} isExcerpt />{' '}
-          <ResourceTags read={{ ...read, flags: [] }} />
-        </>
-      ) : (
-        <>
-          <ResourceValue read={read} isExcerpt /> <ResourceTags read={read} />
-        </>
-      )}
+      {read === null ? undefined : <TaggedValue read={read} />}
     </ListRow>
   );
 }

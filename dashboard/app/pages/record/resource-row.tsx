@@ -73,11 +73,27 @@ export function ResourceTags({
 }
 
 /**
- * Whether the resource is a report with several results. Its flags cover all of them, so they must not be
+ * Whether the resource is a report or a panel with several results. Its flags cover all of them, so they must not be
  * shown after the last one.
  */
-export const hasSeveralResults = ({ type, parts }: ResourceDisplayView): boolean =>
-  type === 'DiagnosticReport' && parts.length > 1;
+const hasSeveralResults = ({ type, value, parts }: ResourceDisplayView): boolean =>
+  type === 'Observation'
+    ? parts.length > (formatPhrase(value) === '' ? 1 : 0)
+    : type === 'DiagnosticReport' && parts.length > 1;
+
+/** The value and the tags of a row in a list. */
+export function TaggedValue({ read }: { read: ResourceDisplayView }) {
+  return hasSeveralResults(read) ? (
+    <>
+      <ResultFlags flags={read.flags} /> <ResourceValue read={read} isExcerpt />{' '}
+      <ResourceTags read={{ ...read, flags: [] }} />
+    </>
+  ) : (
+    <>
+      <ResourceValue read={read} isExcerpt /> <ResourceTags read={read} />
+    </>
+  );
+}
 
 /** Formats the value and its components on one line. */
 export function resourceValueText(read: ResourceDisplayView): string {

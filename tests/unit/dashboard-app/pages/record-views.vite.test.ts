@@ -4,6 +4,7 @@ import { createRecordContext } from '#client/clinical';
 import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { resourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { PatientSummarySheet } from '../../../../dashboard/app/pages/record/patient-summary.tsx';
+import { RecordsByDay } from '../../../../dashboard/app/pages/record/records-by-day.tsx';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -47,4 +48,17 @@ it('dates and flags the results of a summary', async () => {
   const others = [viewOf({ ...observation, ...result('Potassium', 6.9, 'HH') })];
   const summary = { asOfMs: null, banner: {}, sections: [], others };
   expect(await shown(PatientSummarySheet, { summary, isAlone: false })).toMatch(/6\.9.*04-Mar-2019.*Urgent/);
+});
+
+const listed = (row: object) =>
+  shown(RecordsByDay, {
+    base: '',
+    rows: [{ id: '1', category: 'laboratory', series: null, excerpt: '', writerName: '', ...row }],
+  });
+
+it('puts the flag of a panel beside the value that has it', async () => {
+  const component = [result('Potassium', 6.9, 'HH'), result('Sodium', 140)];
+  const text = await listed({ read: viewOf({ ...observation, code: { text: 'Electrolytes' }, component }) });
+  expect(text).toMatch(/Urgent.*6\.9 mmol\/L \([^)]*high\); Sodium: 140/);
+  expect(text).not.toMatch(/140.*high/);
 });
