@@ -28,7 +28,10 @@ export function RecordsByDay(props: {
 }) {
   const { rows, base, label = t('record.list.list'), children } = props;
   // A Binary is shown with the document that refers to it, and a copy of readings with their other record.
-  const listed = rows.filter(({ read, series }) => read?.type !== 'Binary' && series?.readings !== 0);
+  const listed = rows
+    .filter(({ read, series }) => read?.type !== 'Binary' && series?.readings !== 0)
+    // Readings that may be another patient's need their own row, for its warning and its link.
+    .map((row) => (row.read?.mayBeOtherPatient ? { ...row, series: null } : row));
   const days = [...Map.groupBy(listed, ({ read }) => dayOf(read))];
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (

@@ -62,3 +62,11 @@ it('puts the flag of a panel beside the value that has it', async () => {
   expect(text).toMatch(/Urgent.*6\.9 mmol\/L \([^)]*high\); Sodium: 140/);
   expect(text).not.toMatch(/140.*high/);
 });
+
+it("warns of device readings that may be another patient's", async () => {
+  const series = { code: '8867-4', readings: 2, extremes: [[{ value: 60 }, { value: 170 }]], flags: [] };
+  const read = viewOf(observation);
+  expect(await listed({ series, read })).toContain('Device readings');
+  const doubted = { ...read, head: { word: 'other-patient' }, mayBeOtherPatient: true };
+  expect(await listed({ series, read: doubted })).toContain('another patient');
+});
