@@ -5,6 +5,7 @@ import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { resourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { PatientSummarySheet } from '../../../../dashboard/app/pages/record/patient-summary.tsx';
 import { RecordsByDay } from '../../../../dashboard/app/pages/record/records-by-day.tsx';
+import { ObservationTable } from '../../../../dashboard/app/pages/record/measurements/observation-table.tsx';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -69,4 +70,11 @@ it("warns of device readings that may be another patient's", async () => {
   expect(await listed({ series, read })).toContain('Device readings');
   const doubted = { ...read, head: { word: 'other-patient' }, mayBeOtherPatient: true };
   expect(await listed({ series, read: doubted })).toContain('another patient');
+});
+
+it('shows the early warning score of a set that has only one number', async () => {
+  const values = [{ code: '9279-1', record: '1', numbers: [{ value: 30 }], flags: [] }];
+  const news2 = { total: 8, isComplete: false, findings: ['unresponsive', 'oxygen'] };
+  const sets = [{ timeMs: 0, hasClockTime: true, values, news2 }];
+  expect(await shown(ObservationTable, { sets, earlier: 0, latest: [], base: '' })).toContain('at least 8');
 });

@@ -47,7 +47,7 @@ export function ObservationTable(props: {
     props.latest.some(({ record }) => record === set.values[0]?.record) &&
     props.sets.every((other) => other === set || !valueOf(other, set.values[0]?.code ?? ''));
   const sets = props.sets.filter((set) => signsOf([set]).length > 0 && !isAlone(set));
-  if (sets.length * signsOf(sets).length < 2) return null;
+  if (sets.length * signsOf(sets).length < 2 && !sets[0]?.news2) return null;
   const shown = sets.slice(0, tables * SETS_A_TABLE);
   return (
     <Panel title={t('record.observations')} icon="vital-signs">
