@@ -42,7 +42,9 @@ export function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; 
  * The resource's title. The `[Mass/volume]` in a LOINC name is dropped, since the value's unit says the same.
  */
 export const resourceTitleText = ({ head, type }: ResourceDisplayView): string =>
-  type === 'Observation' ? formatPhrase(head).replace(/ \[[^\]]+\](?= in )/, '') : formatPhrase(head);
+  type === 'Observation'
+    ? formatPhrase(head).replace(/ \[(?:[^\]]+\/(?:volume|mass|time|area)|Presence)\](?= in )/i, '')
+    : formatPhrase(head);
 
 /** The resource's title, struck through if it is void. */
 export function ResourceTitle({ read }: { read: ResourceDisplayView }) {

@@ -85,5 +85,7 @@ describe('the page of a result', () => {
     const read = { type: 'Observation', head } as ResourceDisplayView;
     expect(resourceTitleText(read)).toBe('Potassium in Serum or Plasma');
     expect(resourceTitleText({ ...read, type: 'Condition' })).toBe(head);
+    for (const kept of ['Platelet [Entitic mean volume] in Blood', 'Rubella [IgM] in serum'])
+      expect(resourceTitleText({ ...read, head: kept })).toBe(kept);
   });
 });
