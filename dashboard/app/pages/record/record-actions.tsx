@@ -32,10 +32,12 @@ const TYPED_FORMS: typeof FORMS = {
   FamilyMemberHistory: 'family',
   Procedure: 'operation',
 };
-/** Types that have an "entered in error" status in FHIR. */
+/** Clinical types that have an "entered in error" status in FHIR. */
 const STRUCK = new Set(
-  `AllergyIntolerance Appointment CarePlan Condition Device DeviceUseStatement DiagnosticReport DocumentReference Encounter
-  FamilyMemberHistory Flag Immunization MedicationRequest MedicationStatement Observation Procedure RelatedPerson ServiceRequest`.split(
+  `AllergyIntolerance Appointment CarePlan CareTeam ClinicalImpression Condition Consent DetectedIssue Device DeviceRequest
+  DeviceUseStatement DiagnosticReport DocumentReference Encounter EpisodeOfCare FamilyMemberHistory Flag ImagingStudy
+  Immunization Media MedicationAdministration MedicationDispense MedicationRequest MedicationStatement NutritionOrder
+  Observation Procedure QuestionnaireResponse RelatedPerson RiskAssessment ServiceRequest VisionPrescription`.split(
     /\s+/,
   ),
 );
@@ -72,8 +74,10 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
     (category) => category === view.category || (isOwn && type === 'DocumentReference'),
   );
   if (reader === 'colleague' && (!isTreated || type === 'Appointment')) return null;
+  const isShareTerms = type === 'Consent' && view.category === 'administrative';
+  const mayStrike = STRUCK.has(type) && !isShareTerms;
   // A team with the summary scope can correct only its own entries.
-  if (!(rights.canCorrect || isOwn) || !(STRUCK.has(type) || isDoubted)) return null;
+  if (!(rights.canCorrect || isOwn) || !(mayStrike || isDoubted)) return null;
   if (isStaff() && type.startsWith('Medication')) return null;
   if (height !== undefined) return <CommitNotice height={height} />;
   const locator = { ...chartRef, record };

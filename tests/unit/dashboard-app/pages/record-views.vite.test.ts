@@ -6,6 +6,7 @@ import { resourceDisplayView } from '../../../../dashboard/app/worker/record/res
 import { PatientSummarySheet } from '../../../../dashboard/app/pages/record/patient-summary.tsx';
 import { RecordsByDay } from '../../../../dashboard/app/pages/record/records-by-day.tsx';
 import { ObservationTable } from '../../../../dashboard/app/pages/record/measurements/observation-table.tsx';
+import { RecordActions } from '../../../../dashboard/app/pages/record/record-actions.tsx';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -77,4 +78,22 @@ it('shows the early warning score of a set that has only one number', async () =
   const news2 = { total: 8, isComplete: false, findings: ['unresponsive', 'oxygen'] };
   const sets = [{ timeMs: 0, hasClockTime: true, values, news2 }];
   expect(await shown(ObservationTable, { sets, earlier: 0, latest: [], base: '' })).toContain('at least 8');
+});
+
+it.each([
+  ['MedicationAdministration', 'medication', true],
+  ['MedicationDispense', 'medication', true],
+  ['ImagingStudy', 'document', true],
+  ['Consent', 'document', true],
+  ['Consent', 'administrative', false],
+])('offers to strike a %s filed under %s: %s', async (resourceType, category, isOffered) => {
+  const read = viewOf({ resourceType });
+  const view = { id: '1', rights: { canCorrect: true }, category, read };
+  const text = await shown(RecordActions, {
+    chart: { reader: 'doctor', chartRef: {}, base: '' },
+    view,
+    read,
+  });
+  expect(text.includes('entered in error')).toBe(isOffered);
+  expect(viewOf({ resourceType, status: 'entered-in-error' }).struck).not.toBeNull();
 });
