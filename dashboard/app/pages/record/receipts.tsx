@@ -3,6 +3,7 @@ import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OpeningReceipts, SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { listText } from '../../i18n/locale.ts';
+import { isPrinting } from '../../i18n/relative-time.ts';
 import { t } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
 
@@ -20,6 +21,8 @@ export function ShareReceipts({ grant, known }: { grant: string; known?: SharedG
   const share = loaded.kind === 'ready' ? loaded.value : known;
   const opened = useCall('doctor.watchOpenings', { grant });
   if (share === undefined || opened.kind !== 'ready' || opened.value.count === 0) return null;
+  // Reading the signal renews the time below when printing starts.
+  void isPrinting.value;
   const { home, threshold } = share;
   const reader = session.value.kind === 'signed-in' ? session.value.person : undefined;
   return (

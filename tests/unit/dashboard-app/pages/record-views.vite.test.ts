@@ -1,4 +1,5 @@
 import { h } from 'preact';
+import { act } from 'preact/test-utils';
 import { beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { createRecordContext } from '#client/clinical';
 import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
@@ -7,6 +8,8 @@ import { PatientSummarySheet } from '../../../../dashboard/app/pages/record/pati
 import { RecordsByDay } from '../../../../dashboard/app/pages/record/records-by-day.tsx';
 import { ObservationTable } from '../../../../dashboard/app/pages/record/measurements/observation-table.tsx';
 import { RecordActions } from '../../../../dashboard/app/pages/record/record-actions.tsx';
+import { ShareReceipts } from '../../../../dashboard/app/pages/record/receipts.tsx';
+import { isPrinting } from '../../../../dashboard/app/i18n/relative-time.ts';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -96,4 +99,17 @@ it.each([
   });
   expect(text.includes('entered in error')).toBe(isOffered);
   expect(viewOf({ resourceType, status: 'entered-in-error' }).struck).not.toBeNull();
+});
+
+it('stamps a printed share with the time of printing', async () => {
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2020, 5, 15));
+  const known = { issuer: 'a', issuerName: 'Alice', home: 'North', threshold: 2 };
+  const page = await mountHook(() => ShareReceipts({ grant: '1', known: known as never }));
+  await act(async () => calls[0]!.resolve({ count: 1, height: 1, receipts: [], liars: [], refusals: [] }));
+  now.mockReturnValue(Date.UTC(2021, 5, 15));
+  await act(() => void (isPrinting.value = true));
+  const text = await shown(() => page.current, {});
+  isPrinting.value = false;
+  now.mockRestore();
+  expect(text).toContain('Jun-2021');
 });
