@@ -10,12 +10,17 @@ import type { ChartLocation } from './chart-location.ts';
 
 const SHOWN_FIRST = 3;
 
+/** The only clinical entries under `emergency` are the notes of writers who lack the keys of `document`. */
+const listedCategory = (category: string): string => (category === 'emergency' ? 'document' : category);
+
 /** Says which of the clinicians' entries were erased, without their content. An empty `category` means all. */
 export function RemovedEntries({ chart, category = '' }: { chart: ChartLocation; category?: string }) {
   const state = useCall('record.listRemovedEntries', chart.chartRef);
   if (state.kind === 'failed') return <Notice tone="wait" text={t('record.removed.unknown')} />;
   const groups =
-    state.kind === 'ready' ? state.value.filter((one) => [one.category, ''].includes(category)) : [];
+    state.kind === 'ready'
+      ? state.value.filter((one) => [listedCategory(one.category), ''].includes(category))
+      : [];
   if (groups.length === 0) return null;
   const older = groups.slice(SHOWN_FIRST);
   return (
@@ -37,7 +42,7 @@ function Groups({ groups }: { groups: readonly RemovedGroup[] }) {
       {groups.map(({ author, category, writtenMs, erasedMs, isOlderVersion, count }, i) => (
         <li key={i}>
           {t(isOlderVersion ? 'record.removed.versions' : 'record.removed.entries', {
-            category: categoryName(category),
+            category: categoryName(listedCategory(category)),
             count,
             who: formatPhrase(authorNamePhrase(author)),
             written: dayText(writtenMs),

@@ -10,6 +10,7 @@ import { ObservationTable } from '../../../../dashboard/app/pages/record/measure
 import { RecordActions } from '../../../../dashboard/app/pages/record/record-actions.tsx';
 import { ShareReceipts } from '../../../../dashboard/app/pages/record/receipts.tsx';
 import { isPrinting } from '../../../../dashboard/app/i18n/relative-time.ts';
+import { RemovedEntries } from '../../../../dashboard/app/pages/record/removed-entries.tsx';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -112,4 +113,11 @@ it('stamps a printed share with the time of printing', async () => {
   isPrinting.value = false;
   now.mockRestore();
   expect(text).toContain('Jun-2021');
+});
+
+it('lists the erased note of a treating colleague among the documents', async () => {
+  const page = await mount(RemovedEntries, { chart: { chartRef: { patient: '' } }, category: 'document' });
+  const author = { kind: 'doctor', name: 'Bob' };
+  await act(async () => calls[0]!.resolve([{ author, category: 'emergency', writtenMs: 0, count: 1 }]));
+  expect(page.current).toMatch(/ocuments.*1 entry/);
 });
