@@ -45,7 +45,7 @@ import { StoredFileDownload } from './stored-file.tsx';
 import { fileName } from './file-name.ts';
 import { LetterText } from './letter.tsx';
 import { TextLines } from './text-lines.tsx';
-import { referenceRangeText } from './measurements/reference-range.ts';
+import { referenceRangeRow } from './measurements/reference-range.ts';
 import { PatientSummarySheet } from './patient-summary.tsx';
 import { inOwnUnit } from './measurements/other-units.ts';
 import { isStaff } from '../../state/session.ts';
@@ -313,10 +313,10 @@ function writerText({ isOwn, writer, writerName, writerRole, read }: RecordView)
 }
 
 function rowsOf(record: RecordView) {
-  const { read, category, anchoredMs, json } = record;
-  const usual = read?.type === 'Observation' ? referenceRangeText(json) : '';
+  const { read, category, anchoredMs } = record;
+  const range = read?.type === 'Observation' ? referenceRangeRow(record) : undefined;
   return [
-    usual !== '' && { label: t('record.results.usual'), value: <Literal>{usual}</Literal> },
+    range !== undefined && { label: range.label, value: <Literal>{range.text}</Literal> },
     {
       label: t('record.when'),
       value:

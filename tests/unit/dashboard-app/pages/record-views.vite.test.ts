@@ -1,7 +1,7 @@
 import { h } from 'preact';
 import { act } from 'preact/test-utils';
 import { beforeAll, beforeEach, expect, it, vi } from 'vitest';
-import { createRecordContext } from '#client/clinical';
+import { createRecordContext, rangeScopePhrase } from '#client/clinical';
 import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { resourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { PatientSummarySheet } from '../../../../dashboard/app/pages/record/patient-summary.tsx';
@@ -11,6 +11,7 @@ import { RecordActions } from '../../../../dashboard/app/pages/record/record-act
 import { ShareReceipts } from '../../../../dashboard/app/pages/record/receipts.tsx';
 import { isPrinting } from '../../../../dashboard/app/i18n/relative-time.ts';
 import { RemovedEntries } from '../../../../dashboard/app/pages/record/removed-entries.tsx';
+import { referenceRangeRow } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -120,4 +121,19 @@ it('lists the erased note of a treating colleague among the documents', async ()
   const author = { kind: 'doctor', name: 'Bob' };
   await act(async () => calls[0]!.resolve([{ author, category: 'emergency', writtenMs: 0, count: 1 }]));
   expect(page.current).toMatch(/ocuments.*1 entry/);
+});
+
+it.each([
+  [{}, 'Usual range≥ 2 ng/mL'],
+  [{ type: { coding: [{ code: 'normal' }] } }, 'Usual range≥ 2 ng/mL'],
+  [{ type: { text: 'Toxic' } }, 'Range≥ 2 ng/mL (Toxic)'],
+  [{ appliesTo: [{ text: 'Pregnant' }] }, 'Range≥ 2 ng/mL (Pregnant)'],
+  [{ age: { high: { value: 12, unit: 'years' } } }, '12 years)'],
+])('says what a range with %j is for', async (more, expected) => {
+  const resource = { ...observation, referenceRange: [{ low: { value: 2, unit: 'ng/mL' }, ...more }] };
+  const row = referenceRangeRow({
+    json: JSON.stringify(resource),
+    rangeScope: rangeScopePhrase(resource, 'en'),
+  });
+  expect(row && row.label + row.text).toContain(expected);
 });
