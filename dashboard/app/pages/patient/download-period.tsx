@@ -115,7 +115,7 @@ export function PeriodPage({
                 <RecordRows
                   list={{ ...list, rows }}
                   base={patientBase(patient)}
-                  onEarlier={() => setCount(Math.max(count, list.rows.length) + ROWS_PER_REQUEST)}
+                  onEarlier={() => setCount(Math.max(count, list.reached) + ROWS_PER_REQUEST)}
                 />
               )}
             </>

@@ -13,7 +13,6 @@ import {
 import { TabShown } from '../../design/tab-shown.ts';
 import { completeQueryYear } from '#client/clinical';
 import { currentPath, currentQuery } from '../../router/location.ts';
-import { useCall } from '../../state/use-call.ts';
 import type { RecordListRow, RecordListView } from '../../worker/record/record-list.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -22,6 +21,7 @@ import { UnreadFiles, UnsearchedText } from './text-search.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { RemovedEntries } from './removed-entries.tsx';
 import { RecordRows, RECORDS_PER_PAGE } from './record-rows.tsx';
+import { useRecordPages } from './use-record-pages.ts';
 import type { ChartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
 import clinical from '../../i18n/en/clinical.json' with { type: 'json' };
@@ -88,13 +88,12 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
   const { chart, category, words = '' } = props;
   const left = lastSearchIn(chart.base);
   const isReturn = left?.words === words && left.category === category;
-  const [count, setCount] = useState(isReturn ? left.count : RECORDS_PER_PAGE);
   const input = {
     ...chart.chartRef,
     categories: category === '' ? [] : [category],
     keywords: words === '' ? [] : [words],
   };
-  const state = useCall('record.buildRecordList', { ...input, count });
+  const { state, count, showEarlier } = useRecordPages(input, isReturn ? left.count : RECORDS_PER_PAGE);
   const isLong = useIsReadingLongLog(state);
   useReturnToSearch({ base: chart.base, words, category, count }, state.kind === 'ready' && !state.isPart);
   return (
@@ -117,7 +116,7 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
               <RecordRows
                 list={category + words === '' ? withoutPaperwork(list) : list}
                 base={chart.base}
-                onEarlier={() => setCount(Math.max(count, list.rows.length) + RECORDS_PER_PAGE)}
+                onEarlier={showEarlier}
               />
             ) : (
               <NothingFound list={list} chart={chart} isSearch={words !== ''} />

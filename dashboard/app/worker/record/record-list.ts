@@ -64,6 +64,8 @@ export interface RecordListView extends SearchNotes, TextCoverageView {
   isReadingText?: true;
   /** Older records that were found but are not among these rows. */
   left: number;
+  /** The `count` that these rows exhaust. A report's row stands for many records. */
+  reached: number;
   proof: ProofView;
   /** Whether the search was complete. */
   isComplete: boolean;
@@ -175,7 +177,7 @@ async function listMatches(
   };
   const listOf = async (
     sentences?: ReadonlyMap<OpenedRecord, Phrase[]>,
-  ): Promise<Pick<RecordListView, 'rows' | 'left' | 'proof' | 'isComplete'>> => {
+  ): Promise<Pick<RecordListView, 'rows' | 'left' | 'reached' | 'proof' | 'isComplete'>> => {
     const displayContext = await loadDisplayContext(chart, records);
     const entries = foldReports(withoutRepeatedReadings(records), displayContext);
     const plain = await recordRows(chart, records, displayContext, entries);
@@ -192,6 +194,7 @@ async function listMatches(
       isComplete: proof.gap === undefined,
       rows,
       left: frame.left + all.length - rows.length,
+      reached: rows.length < all.length ? rows.length : hits.length + textHits.length,
     };
   };
   const records: OpenedRecord[] = [];

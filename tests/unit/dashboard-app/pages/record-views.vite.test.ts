@@ -12,6 +12,7 @@ import { ShareReceipts } from '../../../../dashboard/app/pages/record/receipts.t
 import { isPrinting } from '../../../../dashboard/app/i18n/relative-time.ts';
 import { RemovedEntries } from '../../../../dashboard/app/pages/record/removed-entries.tsx';
 import { referenceRangeRow } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
+import { useRecordPages } from '../../../../dashboard/app/pages/record/use-record-pages.ts';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -136,4 +137,14 @@ it.each([
     rangeScope: rangeScopePhrase(resource, 'en'),
   });
   expect(row && row.label + row.text).toContain(expected);
+});
+
+it('keeps the rows while earlier ones load, and asks for more records than are open', async () => {
+  const hook = await mountHook(() => useRecordPages({ patient: '' }, 60));
+  await act(async () => calls[0]!.resolve({ rows: ['report'], reached: 300, left: 5, coming: 0 }));
+  await act(() => hook.current.showEarlier());
+  expect(calls[1]!.input).toMatchObject({ count: 360 });
+  expect(hook.current.state).toMatchObject({ value: { rows: ['report'], coming: 5 } });
+  await act(async () => calls[1]!.resolve({ rows: ['report', 'older'], coming: 0 }));
+  expect(hook.current.state).toMatchObject({ value: { rows: ['report', 'older'], coming: 0 } });
 });

@@ -85,7 +85,8 @@ describe('the list of a long record on a new device', () => {
     const newest = await recordCalls['record.newestRecordRows'](context, { patient: '', count: COUNT });
     expect(newest).toHaveLength(3);
     seen.resolve();
-    const { rows, isComplete } = await whole;
+    const { rows, isComplete, reached } = await whole;
+    expect(reached).toBe(rows.length);
     expect([rows.length, isComplete]).toEqual([2 * UPLOADS + 5, true]);
     const ids = rows.map(({ id }) => id);
     expect(newest.map(({ id }) => ids.indexOf(id)).toSorted()).toEqual([0, 1, 2]);
