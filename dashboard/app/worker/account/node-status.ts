@@ -7,17 +7,18 @@ let known: NodeStatus | undefined;
 /**
  * Fetches an unvalidated response from the node that serves this page.
  *
- * @throws ClientError `unreachable` if the node is down or too busy
+ * @throws ClientError `unreachable` if the node is down or too busy, or its answer breaks off
  */
 export async function fetchFromNode(path: string, signal: AbortSignal): Promise<unknown> {
   const response = await fetch(`${globalThis.location.origin}/api/v1${path}`, {
     signal,
     cache: 'no-store',
   }).catch(() => undefined);
+  const isServed = response !== undefined && response.status !== 429 && response.status < 500;
+  const answer: unknown = isServed ? await response.json().catch(() => undefined) : undefined;
   signal.throwIfAborted();
-  if (response === undefined || response.status === 429 || response.status >= 500)
-    throw new ClientError('unreachable');
-  return response.json();
+  if (answer === undefined) throw new ClientError('unreachable');
+  return answer;
 }
 
 /** The node's unverified status, fetched once for the life of the worker. */
