@@ -58,9 +58,11 @@ export async function unlockWithRecoveryCode(
   const chart = await client.people.myself({ signal });
   if (chart?.role !== 'patient') return await activateAccount(context, client.keys, {}, 'running session');
   // Another key change would prevent a recovered guardian from restoring wards with the old code or deposit.
-  const hasLockedWard = (await client.rotation.remaining({ signal })).some(({ kind }) => kind === 'record');
+  const hasLockedWard = async () =>
+    (await client.rotation.remaining({ signal })).some(({ kind }) => kind === 'record');
+  // The obstacle comes first, because a suspended account cannot list its remaining tasks.
   const obstacle =
-    (await client.rotation.obstacle({ signal })) ?? (hasLockedWard ? 'record-sealed' : undefined);
+    (await client.rotation.obstacle({ signal })) ?? ((await hasLockedWard()) ? 'record-sealed' : undefined);
   if (obstacle !== undefined)
     return { ...(await activateAccount(context, client.keys, {}, 'running session')), obstacle };
   const replacement = await replacementOf(client, signal);
