@@ -38,7 +38,7 @@ export interface ApplicationStatusView {
 
 /**
  * Generates keys, submits the application, and stores the wrapped root at the node. After a failure the keys
- * are kept, and a retry continues from the failed step.
+ * are kept, and a retry with the same details continues from the failed step.
  */
 export async function submitRegistration(
   context: WorkerContext,
@@ -46,7 +46,9 @@ export async function submitRegistration(
 ): Promise<RegistrationResult> {
   const { account, signal } = context;
   const { backend } = await getServingNode(signal);
-  account.draft ??= { keys: derivePersonKeys(backend, backend.random(32)), isRegistered: false };
+  const application = JSON.stringify([input.role, input.home, input.profile]);
+  if (account.draft?.application !== application) account.draft = undefined;
+  account.draft ??= { keys: derivePersonKeys(backend, backend.random(32)), application, isRegistered: false };
   const { draft } = account;
   const client = await createWorkerClient(context, draft.keys);
   const step = (done: number) => context.progress({ what: 'anchored', done, total: 3 });

@@ -7,6 +7,8 @@ import type { LockReason, SessionView } from '../rpc/protocol.ts';
 /** The keys of an unfinished application, which a retry reuses. */
 export interface PendingRegistration {
   readonly keys: PersonKeys;
+  /** The role, institution and profile as JSON. These keys can never apply with any others. */
+  readonly application: string;
   isRegistered: boolean;
 }
 
