@@ -88,10 +88,9 @@ export async function alertsAmong(context: WorkerContext, people: readonly Uint8
   const alerts = await findAlerts(context, people);
   const heights = alerts.flatMap((alert) => (alert.kind === 'suspension' ? alert.height : []));
   const timeOf = await blockTimesAt(context.signedIn().client, heights, { signal: context.signal });
-  // A suspension can last for years; it is urgent only while it is new.
-  return alerts.filter(
-    (alert) => alert.kind !== 'suspension' || Date.now() < timeOf(alert.height) + OBJECTION_WINDOW_MS,
-  );
+  // A suspension can last for years; it is urgent only while it is new. One whose block is unavailable may be new.
+  const isOld = (timeMs: number): boolean => timeMs > 0 && Date.now() >= timeMs + OBJECTION_WINDOW_MS;
+  return alerts.filter((alert) => alert.kind !== 'suspension' || !isOld(timeOf(alert.height)));
 }
 
 export function isSuspendedOrErasing(get: Get, id: Uint8Array): boolean {

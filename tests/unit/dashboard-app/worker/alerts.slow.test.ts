@@ -156,6 +156,9 @@ it('lets a suspended patient put a recovery on hold, which blocks the new keys u
   const { network, one, two, her, doctor, id, person } = scene;
   await one.people.suspend(id);
   expect(scene.mailed()).toEqual(['maria', 'alice']);
+  const outage = vi.spyOn(scene.alice.chain, 'block').mockRejectedValue(new Error('unavailable'));
+  expect(await alertsOf(doctor)).toMatchObject([{ kind: 'suspension', person }]);
+  outage.mockRestore();
   expect(await alertsOf(doctor)).toMatchObject([{ kind: 'suspension', person }]);
   const recovered = await scene.startRecovery();
   expect(await alertsOf(her)).toMatchObject([{ kind: 'recovery', objection: 'hold', mayEndorse: false }]);
