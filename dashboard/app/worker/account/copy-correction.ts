@@ -1,4 +1,4 @@
-import { updateOwner, type PhrClient } from '#client/sdk';
+import { copyProfile, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { PAGE_ENTRIES } from '../people/lists.ts';
 
@@ -15,12 +15,12 @@ export function copyCorrectionLater({ account }: Pick<WorkerContext, 'account'>)
 }
 
 /** Copies an administrator's correction of the patient's details into the record. */
-async function copyCorrection(client: PhrClient): Promise<void> {
+export async function copyCorrection(client: PhrClient): Promise<void> {
   const { entries } = await client.people.acts(client.keys.id, { limit: PAGE_ENTRIES, withoutChain: true });
   // Ignore the profile update that follows a recovery. It only re-encrypts the same details, and must not
   // overwrite a newer name in the record.
-  const isCorrected = entries.some(
+  const correction = entries.find(
     ({ kind }, i) => kind === 'person.correct' && entries[i + 1]?.kind !== 'recovery.finish',
   );
-  if (isCorrected) await updateOwner(client);
+  if (correction) await copyProfile(client, correction.height, {});
 }
