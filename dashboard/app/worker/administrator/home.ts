@@ -44,9 +44,13 @@ export async function getAdministratorHome(context: WorkerContext): Promise<Admi
   ]);
   const isMine = (approvals: readonly Uint8Array[]): boolean =>
     approvals.some((one) => equalBytes(one, client.keys.id));
+  const applied = counts?.[PERSON_ROLES.indexOf('administrator')]
+    ? (await client.people.listedIds([id], ['administrator'], options).catch(unconfirmed)).entries
+    : [];
+  const unlisted = appointedAt(client, id).filter((one) => !applied.some((other) => equalBytes(other, one)));
   const registered = PERSON_ROLES.map((role, i): [string, number] => [
     role,
-    (counts?.[i] ?? 0) + (role === 'administrator' ? appointedAt(client, id).length : 0),
+    (counts?.[i] ?? 0) + (role === 'administrator' ? unlisted.length : 0),
   ]);
   return {
     institution: name,

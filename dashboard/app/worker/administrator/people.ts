@@ -179,9 +179,12 @@ export async function searchPeople(
     (await Promise.all((await readPeople(caller, ids)).map(match))).filter((row) => row !== undefined);
   if (/^[0-9a-f]{64}$/.test(text))
     return { people: await matchesAmong([parseHexId(text)]), next: 0, older: 0 };
+  const inRoster = appointedAt(client, home);
+  const matchOthers = async (person: Person): Promise<PersonRow | undefined> =>
+    inRoster.some((id) => equalBytes(id, person.id)) ? undefined : await match(person);
   const [found, appointed] = await Promise.all([
-    scanPeople(caller, { homes: [home], roles, skip, match }),
-    matchesAmong(skip === 0 ? appointedAt(client, home) : []),
+    scanPeople(caller, { homes: [home], roles, skip, match: matchOthers }),
+    matchesAmong(skip === 0 ? inRoster : []),
   ]);
   return { ...found, people: [...found.people, ...appointed] };
 }

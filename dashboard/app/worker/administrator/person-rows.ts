@@ -92,7 +92,7 @@ export async function peopleAt(
   return { people: [...registered, ...appointed], older };
 }
 
-/** The administrators who never registered, and are therefore on no list of the directory. */
+/** The administrators in the roster. The directory lists only those of them who applied. */
 export const appointedAt = (client: PhrClient, home: Uint8Array): Uint8Array[] =>
   (findInstitution(client, home)?.administrators ?? []).map(personIdOf);
 
