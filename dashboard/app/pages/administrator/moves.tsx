@@ -85,8 +85,14 @@ function Moves({
         {
           label: t('administrator.moves.due'),
           sort: ({ receiveFromMs }) => receiveFromMs,
-          cell: ({ isDue, receiveFromMs }) =>
-            isDue ? t(`administrator.moves.due.${isComing ? 'now' : 'left'}`) : <Time atMs={receiveFromMs} />,
+          cell: ({ isDue, isStopped, receiveFromMs }) => {
+            if (isStopped) return t('administrator.move.stopped');
+            return isDue ? (
+              t(`administrator.moves.due.${isComing ? 'now' : 'left'}`)
+            ) : (
+              <Time atMs={receiveFromMs} />
+            );
+          },
         },
       ]}
     />

@@ -36,6 +36,8 @@ export interface MoveRow {
   receiveFromMs: number;
   /** The three-day waiting period is over, or the patient's institution has left the network. */
   isDue: boolean;
+  /** Whether the patient is suspended or has an account recovery in progress. Either blocks the move. */
+  isStopped: boolean;
 }
 
 export interface MovesView {
@@ -52,7 +54,7 @@ export async function listPendingMoves(
   const { client, options } = callerOf(context);
   const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
   const row = (
-    move: Move,
+    move: OpenMove,
     from: Uint8Array,
     { name, other }: { name: string; other: Uint8Array },
   ): Omit<MoveRow, 'askedMs'> => ({
@@ -62,6 +64,7 @@ export async function listPendingMoves(
     height: move.height,
     receiveFromMs: move.receiveFromMs,
     isDue: !isCurrentInstitution(client, from) || head.time >= move.receiveFromMs,
+    isStopped: move.isStopped,
   });
   const asked = await followState(
     client,
@@ -82,10 +85,13 @@ export async function listPendingMoves(
   );
   const { people: ours, older } = await peopleWithEvent(client, home.id, 'move', { ...options, limit });
   const proven = await client.read(
-    ours.map(({ id }) => stateKeys.move(id)),
+    ours.flatMap(({ id }) => [stateKeys.move(id), stateKeys.recovery(id)]),
     options,
   );
-  const wishes = ours.flatMap(({ id }) => readMove(proven.get, id) ?? []);
+  const wishes = ours.flatMap((patient) => {
+    const move = readMove(proven.get, patient.id);
+    return move ? openMove(move, patient, readRecovery(proven.get, patient.id)) : [];
+  });
   const people = wishes.map(({ person }) => person);
   const who = await lookUpPeople(client, people, options);
   const leaving = wishes.map((move) => row(move, home.id, { name: who(move.person).name, other: move.home }));
@@ -103,11 +109,20 @@ export async function listPendingMoves(
   };
 }
 
+type OpenMove = Move & Pick<MoveRow, 'isStopped'> & { patient: Person };
+
+const openMove = (move: Move, patient: Person, recovery: { status: string } | undefined): OpenMove => ({
+  ...move,
+  patient,
+  isStopped: patient.status !== 'active' || recovery?.status === 'open',
+});
+
 /** A patient's open request to move to this institution, with the profile that she sent it. */
-function moveTo(get: Get, home: Uint8Array, id: Uint8Array): (Move & { patient: Person }) | undefined {
+function moveTo(get: Get, home: Uint8Array, id: Uint8Array): OpenMove | undefined {
   const move = readMove(get, id);
-  const patient = move && equalBytes(move.home, home) ? readPerson(get, id) : undefined;
-  return move && patient && { ...move, patient: { ...patient, profile: move.profile } };
+  if (move === undefined || !equalBytes(move.home, home)) return undefined;
+  const [patient, recovery] = [readPerson(get, id), readRecovery(get, id)];
+  return patient && openMove(move, { ...patient, profile: move.profile }, recovery);
 }
 
 /** A patient who wants to move here, with the details sent to this institution. */
@@ -128,18 +143,15 @@ export async function getMove(context: WorkerContext, { id: text }: { id: string
   const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
   const found = await followState(client, (get) => moveTo(get, home.id, id), options);
   if (found === undefined) throw new ClientError('not-found', { what: 'wish to move here' });
-  const { patient, height: askedHeight, receiveFromMs } = found;
-  const [timeMs, proven] = await Promise.all([
-    appliedAtMs(client, patient, options),
-    client.read([stateKeys.recovery(id)], options),
-  ]);
+  const { patient, height: askedHeight, receiveFromMs, isStopped } = found;
+  const timeMs = await appliedAtMs(client, patient, options);
   return {
     ...(await applicantRow(client, { ...patient, timeMs }, options)),
     destination: institutionDisplayName(client, home.id),
     askedHeight,
     receiveFromMs,
     isDue: !isCurrentInstitution(client, patient.home) || head.time >= receiveFromMs,
-    isStopped: patient.status !== 'active' || readRecovery(proven.get, id)?.status === 'open',
+    isStopped,
   };
 }
 

@@ -56,7 +56,7 @@ export async function countPeopleTasks(
   const reinstated = (halfReinstated.find(lacksMyVote) ?? halfReinstated[0])?.id;
   return {
     isPartial: [moves.older, proposed.older, recoveries.older, older].some((count) => count !== 0),
-    moves: tally(moves.coming, ({ isDue }) => isDue),
+    moves: tally(moves.coming, ({ isDue, isStopped }) => isDue && !isStopped),
     guardians: tally(proposed.rows, ({ isProposedByMe, needsConsent }) => !isProposedByMe && !needsConsent),
     recovery: tally(
       recoveries.rows,

@@ -145,6 +145,11 @@ describe("a patient's move in the dashboard", () => {
       isStopped: true,
       isDue: true,
     });
+    const [tasks, { leaving }] = [
+      await administratorCalls['administrator.countPeopleTasks'](south),
+      await administratorCalls['administrator.listPendingMoves'](north),
+    ];
+    expect([tasks.moves, leaving]).toMatchObject([{ due: 0, later: 1 }, [{ isStopped: true }]]);
     expect(
       await failureCode(administratorCalls['administrator.acceptMove'](south, { id, identifiers: [] })),
     ).toBe('person-not-active');
