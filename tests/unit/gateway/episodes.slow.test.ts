@@ -287,6 +287,29 @@ describe('a brief episode', () => {
     expect([await episodes(), await episodes('results')]).toEqual([[['160 5 160 continuing']], []]);
   });
 
+  it('is shown once to a colleague with two shares', async () => {
+    await live(PULSE, ...RUN);
+    await settle();
+    const months = ['all', '2026-11'];
+    const bob = await colleague(months);
+    await fixture.maria.sharing.grant({
+      patient,
+      delegate: bob.keys.id,
+      categories: ['vital-signs', 'laboratory'],
+      months,
+      expiresAtMs: now() + DAY_MS,
+    });
+    const grants = (await bob.sharing.currentReceived({})).map(({ id }) => toHex(id));
+    const records = (await work('results'))[0].records.map((id) => toHex(id));
+    expect(
+      await openResultsToReview(fakeWorkerContext(bob, 'doctor'), {
+        patient: toHex(patient),
+        records,
+        grants,
+      }),
+    ).toMatchObject({ settled: [{ records }], left: 0 });
+  });
+
   it('stays urgent in a record that also holds another episode, or under limits that it no longer reaches', async () => {
     await settle();
     await upload(PULSE, [...RUN, [5, 35]]);

@@ -55,9 +55,10 @@ export async function openResultsToReview(
     // Only the records that were asked for are marked, although an episode may have gained more since.
     const { alerts = [] } =
       wanted.size === 0 ? {} : await chart.client.alerts.list({ ...source, sinceMs }, chart.options);
+    const shown = new Set(settled.flatMap((alert) => alert.records));
     for (const alert of alerts.filter(({ isSettled }) => isSettled).map(alertView)) {
       const asked = alert.records.filter((id) => records.includes(id));
-      if (asked.length > 0) settled.push({ ...alert, records: asked, grant });
+      if (asked.some((id) => !shown.has(id))) settled.push({ ...alert, records: asked, grant });
     }
     const lastMs = hits.slice(0, Math.max(0, RESULTS_SHOWN_MAX - results.length)).at(-1)?.timeMs ?? Infinity;
     const together = hits.filter(({ timeMs }) => timeMs >= lastMs).slice(0, RESULTS_OPENED_MAX);
