@@ -84,6 +84,11 @@ describe('at a shared computer', () => {
       Date.now = now;
     });
     for (const page of [first, second]) await page.getByText(uiText('shell.locked.idle')).waitFor();
+    const dialogFilter = await first.locator('main').evaluate((main) => {
+      const dialog = main.appendChild(document.createElement('dialog'));
+      return getComputedStyle(dialog).filter;
+    });
+    expect(dialogFilter).toContain('blur');
     await context.setOffline(false);
     await expect.poll(statusOfSession).toBe(401);
 
