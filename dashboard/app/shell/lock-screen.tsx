@@ -27,7 +27,10 @@ export function LockScreen({ reason }: { reason: LockReason }) {
       class="dialog lock"
       ref={box}
       aria-labelledby="locked-title"
+      closedby="none"
       onCancel={(event) => event.preventDefault()}
+      // A browser without `closedby` ignores the cancellation of a repeated Escape.
+      onClose={() => box.current?.showModal()}
     >
       <h2 id="locked-title">
         <Icon name={isSwitch ? 'switch' : 'lock'} />{' '}

@@ -89,6 +89,7 @@ describe('at a shared computer', () => {
       return getComputedStyle(dialog).filter;
     });
     expect(dialogFilter).toContain('blur');
+    for (let i = 0; i < 4; i += 1) await second.keyboard.press('Escape');
     await context.setOffline(false);
     await expect.poll(statusOfSession).toBe(401);
 
