@@ -1,9 +1,9 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Button, Icon, Literal, Notice } from '../design/index.ts';
 import { UnlockForm } from '../pages/public/unlock-form.tsx';
-import { redirectAfterSignIn } from '../pages/public/after-sign-in.ts';
+import { navigate } from '../router/location.ts';
 import { endSession } from '../state/end-session.ts';
-import { lastPerson } from '../state/session.ts';
+import { homePath, lastPerson, session } from '../state/session.ts';
 import { lockedUpdates } from '../state/tasks.ts';
 import type { LockReason } from '../worker/rpc/protocol.ts';
 import { t } from '../i18n/translate.ts';
@@ -22,6 +22,15 @@ export function LockScreen({ reason }: { reason: LockReason }) {
     if (box.current?.open === false) box.current.showModal();
     box.current?.querySelector<HTMLElement>('input:not([hidden])')?.focus();
   }, [isSwitch]);
+  // The sign-in may also happen in another tab.
+  useLayoutEffect(
+    () =>
+      session.subscribe((now) => {
+        if (now.kind === 'signed-in' && now.person.id !== previous?.id)
+          navigate(homePath(now.person), 'replace');
+      }),
+    [],
+  );
   return (
     <dialog
       class="dialog lock"
@@ -52,9 +61,6 @@ export function LockScreen({ reason }: { reason: LockReason }) {
         key={isSwitch}
         account={isSwitch ? undefined : previous?.account}
         submitLabel={t(isSwitch ? 'shell.sign-in' : 'shell.locked.action')}
-        onResult={(result) => {
-          if (result.kind === 'in' && result.person.id !== previous?.id) redirectAfterSignIn(result);
-        }}
       />
       <div class="actions lock-exits">
         {isSwitch ? null : (
