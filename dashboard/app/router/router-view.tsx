@@ -30,6 +30,7 @@ export function RouterView() {
   );
   useEffect(() => {
     if (match === undefined) setDocumentTitle(t('shell.not-found.title'));
+    else if (access === 'other-role') setDocumentTitle(t('shell.not-yours.title'));
     else if (access !== 'open') setDocumentTitle(t('shell.sign-in'));
   });
   if (match === undefined) return <NotFound />;
