@@ -126,8 +126,12 @@ export function watchTasks(): void {
   consultRevision.subscribe(soon);
   document.addEventListener('visibilitychange', soon);
   urgentAlerts.subscribe(notifyOfNewAlerts);
-  session.subscribe(({ kind }) => {
-    if (kind === 'signed-out') [countedTasks.value, areCountsPartial.value] = [{}, false];
-    else soon();
+  session.subscribe((next) => {
+    const isKept =
+      next.kind === 'signed-in'
+        ? next.person.id === person
+        : next.kind === 'locked' && next.reason !== 'switch';
+    if (!isKept) [person, countedTasks.value, areCountsPartial.value] = ['', {}, false];
+    if (next.kind !== 'signed-out') soon();
   });
 }
