@@ -5,6 +5,7 @@ import { navigate } from '../router/location.ts';
 import { endSession } from '../state/end-session.ts';
 import { homePath, lastPerson, session } from '../state/session.ts';
 import { lockedUpdates } from '../state/tasks.ts';
+import { alertCountAtLock } from '../state/worklist.ts';
 import type { LockReason } from '../worker/rpc/protocol.ts';
 import { t } from '../i18n/translate.ts';
 
@@ -52,6 +53,7 @@ export function LockScreen({ reason }: { reason: LockReason }) {
         </p>
       )}
       <div class="stack" aria-live="polite">
+        {alertCountAtLock.value > 0 ? <Notice tone="halt" title={t('shell.locked.waiting')} /> : null}
         <Updates />
         {lockedUpdates.value?.isStopped ? (
           <Notice tone="halt" title={t('shell.locked.stopped')} text={t('shell.locked.unknown')} />

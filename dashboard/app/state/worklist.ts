@@ -16,11 +16,6 @@ export const isWorklistStale = computed(
     (worklist.value.isStale === true || connectionState.value === 'lost' || liveState.value === 'lost'),
 );
 
-// Clear patient names and values as soon as the keys are gone.
-session.subscribe(({ kind }) => {
-  if (kind !== 'signed-in') worklist.value = undefined;
-});
-
 export interface ChartAlert {
   chart: ChartWork;
   alert: AlertView;
@@ -34,6 +29,16 @@ export const urgentAlerts = computed((): ChartAlert[] =>
     .flatMap((chart) => chart.alerts.map((alert) => ({ chart, alert })))
     .toSorted((a, b) => b.alert.lastMs - a.alert.lastMs),
 );
+
+/** The number of open alerts when the page locked. They may have arrived after the user walked away. */
+export const alertCountAtLock = signal(0);
+
+session.subscribe((now) => {
+  if (now.kind !== 'locked' || !['idle', 'ended'].includes(now.reason)) alertCountAtLock.value = 0;
+  else alertCountAtLock.value ||= urgentAlerts.value.length;
+  // Clear patient names and values as soon as the keys are gone.
+  if (now.kind !== 'signed-in') worklist.value = undefined;
+});
 
 /** The ledger acknowledges whole records, so alerts that share a record can only be acknowledged together. */
 export const alertGroups = computed(() => {
