@@ -23,9 +23,10 @@ const TEMPORARY: ReadonlySet<string> = new Set(['unreachable', 'timed-out', 'abo
 
 /** The time of the last activity in any tab. It is never in the future, even if the clock was set back. */
 export function lastActivityAcrossTabs(ownMs: number): number {
-  const others = Math.min(Number(localStorage.getItem(TOUCHED)), Date.now());
-  if (ownMs > others) localStorage.setItem(TOUCHED, String(ownMs));
-  return Math.max(ownMs, others);
+  const storedMs = Number(localStorage.getItem(TOUCHED));
+  const lastMs = Math.min(Math.max(ownMs, storedMs), Date.now());
+  if (lastMs !== storedMs) localStorage.setItem(TOUCHED, String(lastMs));
+  return lastMs;
 }
 
 async function resumeSession(): Promise<void> {
