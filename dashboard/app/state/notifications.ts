@@ -16,8 +16,8 @@ export async function setNotificationsEnabled(isOn: boolean): Promise<boolean> {
 /** The text never names a patient or a value, because others may see the screen. */
 export function showNotification(body = t('shell.waiting', { count: totalTaskCount() })): void {
   if (!notificationsEnabled() || (!document.hidden && document.hasFocus())) return;
-  // The tag merges the notifications of all tabs.
-  const words = { body, tag: NOTIFY_STORAGE_KEY };
+  // The tag merges the notifications of all tabs. Without `renotify`, a new one would replace the last silently.
+  const words = { body, tag: NOTIFY_STORAGE_KEY, renotify: true };
   try {
     new Notification(t('shell.name'), words).addEventListener('click', () => window.focus());
   } catch {
