@@ -48,6 +48,10 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
     channel.postMessage('details');
     keepDetails();
   };
+  const watchLeader = (): void => {
+    window.clearTimeout(silence);
+    if (stream === undefined) silence = window.setTimeout(() => wait(true), LEADER_SILENCE_MAX_MS);
+  };
   const hear = ({ kind, data }: StreamMessage): void => {
     if (kind === 'status' || kind === 'beat') queueMicrotask(announceNeeds);
     if (kind === 'session') listener.onSessionEnded(data.includes('closed'));
@@ -55,8 +59,7 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
     else if (kind === 'advice') listener.onConsult();
     else listener.onConnection(kind === 'lost' ? 'lost' : 'connected');
     if (kind === 'status') listener.onStatus(JSON.parse(data) as NodeStatus);
-    window.clearTimeout(silence);
-    if (stream === undefined) silence = window.setTimeout(() => wait(true), LEADER_SILENCE_MAX_MS);
+    watchLeader();
   };
   const lead = (): Promise<never> => {
     window.clearTimeout(silence);
@@ -90,6 +93,7 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
   });
   const reopen = (): void => (stream === undefined ? channel.postMessage('reopen') : stream.reopen());
   effect(announceNeeds);
+  watchLeader();
   wait(false);
   // Reopening gives a new tab the current state, since the node sends it to every new stream.
   reopen();
