@@ -65,12 +65,17 @@ function releasedLines(last: LastImportView | undefined, name: string): string[]
   return lines.length > 0 ? lines : ['undone'];
 }
 
+interface BrowserJournal extends ImportJournal {
+  /** Whether it ended with a finished undo when it was opened. Another undo would erase an earlier import. */
+  readonly isUndone: boolean;
+}
+
 /** @param isImporting makes this file the last import once it writes a line */
 export async function openBrowserJournal(
   client: PhrClient,
   name: string,
   isImporting = false,
-): Promise<ImportJournal> {
+): Promise<BrowserJournal> {
   const table = new SealedTable<string[]>(client, { store: browserOfflineStore, kind: 'import-page' });
   const readPage = async (id: string): Promise<string[] | undefined> =>
     (inMemory(client).get(id) as string[] | undefined) ?? (await table.list(id)).get(id);
@@ -83,6 +88,7 @@ export async function openBrowserJournal(
   for (const id of stored.pages) if ((await readPage(id)) === undefined) stored = { pages: [], lines: [] };
   let isAnnounced = !isImporting;
   return {
+    isUndone: stored.lines.at(-1) === 'undone',
     async *read() {
       for (const id of stored.pages) {
         const page = await readPage(id);

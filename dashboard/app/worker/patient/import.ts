@@ -39,6 +39,8 @@ export interface LastImport {
 /** For at least this many records, WebAssembly saves more time than its download takes. */
 const FAST_GROUP_RECORDS_MIN = 64;
 
+const NOTHING_UNDONE = { erased: 0, restored: 0, changedSince: 0, earlierImports: 0 };
+
 /** Tabs share the journals, so access is serialised with a lock. */
 const inTurn = async <T>(name: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> =>
   await ('locks' in navigator ? navigator.locks.request(`import/${name}`, { signal }, work) : work());
@@ -87,11 +89,14 @@ export async function lastImport({ signedIn, signal }: WorkerContext): Promise<L
   const { client } = signedIn();
   const last = await loadLastImport(client);
   if (last === undefined || last.isUndone) return null;
+  const journal = await openBrowserJournal(client, last.name);
+  if (journal.isUndone) return null;
   const { countLastImport } = await loadUndo();
-  const count = await countLastImport(client, await openBrowserJournal(client, last.name), { signal });
+  const count = await countLastImport(client, journal, { signal });
   return count === undefined ? null : { name: last.name, atMs: last.atMs, count };
 }
 
+/** Repeating this call, after a failure or in another tab, erases nothing more. */
 export async function undoBrowserImport(
   context: WorkerContext,
   { name }: { name: string },
@@ -99,11 +104,14 @@ export async function undoBrowserImport(
   const access = ownChartAccess(context);
   const { signal } = context;
   return await inTurn(name, signal, async () => {
-    const undone = await chartOf(access).undoImport({
-      journal: await openBrowserJournal(access.client, name),
-      signal,
-      onProgress: (step) => context.progress({ what: 'erased', ...step }),
-    });
+    const journal = await openBrowserJournal(access.client, name);
+    const undone = journal.isUndone
+      ? { ...NOTHING_UNDONE, height: (await access.client.head({ signal })).height }
+      : await chartOf(access).undoImport({
+          journal,
+          signal,
+          onProgress: (step) => context.progress({ what: 'erased', ...step }),
+        });
     await closeLastImport(access.client, name);
     return undone;
   });

@@ -273,6 +273,29 @@ it('an import can be undone from another device if the tab was closed while a bl
   expect(await storedIds(clinic.maria)).toEqual(before);
 });
 
+it('repeating an undo whose last step failed keeps the earlier import of the same name', async () => {
+  const [clinic, views] = [await openClinic(), new Map()];
+  const client = devicesOf(clinic, views)();
+  const context = contextOf(client);
+  const importRows = (count: number) =>
+    patientCalls['patient.importFile'](context, { file: new File([pulseTable(count)], 'pulse.csv') });
+  await importRows(2);
+  const before = await storedIds(clinic.maria);
+  const report = await importRows(3);
+  const undo = () => patientCalls['patient.undoBrowserImport'](context, report);
+  let isLost = true;
+  vi.mocked(client.account).keepView.mockImplementation(async (name, bytes) => {
+    if (isLost && name === 'last-import') throw new Error('connection lost');
+    views.set(name, bytes);
+  });
+  await expect(undo()).rejects.toThrow('connection lost');
+  isLost = false;
+  const offered = await patientCalls['patient.lastImport'](context);
+  await undo();
+  expect(await storedIds(clinic.maria)).toEqual(before);
+  expect(offered).toBeNull();
+});
+
 it('the last import made by release 0.3.0 can be undone, and the file can then be imported again', async () => {
   const clinic = await openClinic();
   const file = new File([pulseTable(3)], 'pulse.csv');
