@@ -76,13 +76,13 @@ export async function findEmergencies(
   const { entries, older } = await client.emergencies.newest({ ...options, ...init });
   const people = entries.flatMap(({ emergency: { doctor, patient } }) => [doctor, patient]);
   const { get } = await client.read(people.map(stateKeys.person), options);
-  const concerns = entries.flatMap(({ emergency }) => {
+  const concerns = entries.flatMap(({ emergency, duty }) => {
     const [doctor, patient] = [readPerson(get, emergency.doctor), readPerson(get, emergency.patient)];
     if (doctor === undefined || patient === undefined) return [];
     const may = allowedActions(reader, emergency, { doctor, patient });
     // If the doctor and the patient belong to the same institution, a different institution must review the
     // emergency.
-    const isForUs = may.isOurs || (may.review && emergency.reviews.length === 0);
+    const isForUs = may.isOurs || duty === 'review';
     return init.isEverywhere === true || reader.role === 'doctor' || isForUs ? [{ emergency, may }] : [];
   });
   return { concerns, older };

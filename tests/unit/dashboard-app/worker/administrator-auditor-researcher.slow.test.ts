@@ -148,6 +148,24 @@ describe('administrator worker calls', () => {
     const [judged] = (await administratorCalls['administrator.listEmergencies'](first, { limit: 50 })).rows;
     expect(judged?.may.review).toBe(true);
   });
+
+  it('keeps an emergency for outside review after the patient has objected to it', async () => {
+    const { network, maria, alice, administrators } = await openClinic();
+    const patient = maria.keys.id;
+    await maria.emergencies.optIn({ patient });
+    const request = { patient: toHex(patient), reason: 'BTG', text: 'at night', hours: 1 } as const;
+    const { id } = await doctorCalls['doctor.requestEmergency'](contextOf(alice), request);
+    const apply = administratorCalls['administrator.applyEmergencyAction'];
+    for (const act of ['countersign', 'end'] as const)
+      await apply(contextOf(administrators[0]!), { id, act });
+    await patientCalls['patient.reviewEmergency'](contextOf(maria), { id, verdict: 'not-justified' });
+    const at = (node: number) => contextOf(network.client(network.administrators[node]![0]!, { node }));
+    const list = async () =>
+      (await administratorCalls['administrator.listEmergencies'](at(1), { limit: 9 })).rows;
+    expect(await list()).toMatchObject([{ id, may: { review: true } }]);
+    await apply(at(2), { id, act: 'justified' });
+    expect(await list()).toEqual([]);
+  });
 });
 
 describe('auditor worker calls', () => {
