@@ -7,6 +7,7 @@ import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.t
 import { unreadMessages } from '../messaging/unread.ts';
 import { countUnreadConsults, listConsultThreads } from '../messaging/consult.ts';
 import { countRunningEmergencies } from './emergency.ts';
+import { countEndingDevices } from './ending-devices.ts';
 import { unseenEnrolments } from './enrolments.ts';
 import { countWardTasks } from './ward-tasks.ts';
 
@@ -44,12 +45,13 @@ async function waitingFor(
 }
 
 export async function countPatientTasks(context: WorkerContext): Promise<Record<string, number>> {
+  const consults = listConsultThreads(context);
   const [{ emergencies, requests, assignments }, unread, threads, wards, ending, studies] = await Promise.all(
     [
       waitingFor(ownChartAccess(context)),
       unreadMessages(context),
-      listConsultThreads(context),
-      countWardTasks(context),
+      consults,
+      countWardTasks(context, consults),
       countEndingDevices(ownChartAccess(context)),
       unseenEnrolments(ownChartAccess(context)),
     ],
@@ -65,11 +67,4 @@ export async function countPatientTasks(context: WorkerContext): Promise<Record<
     ...(studies.length > 0 && { '/patient/sharing/studies': studies.length }),
     ...wards,
   };
-}
-
-/** The number of devices that will soon be unable to write, or already are. */
-async function countEndingDevices(chart: ChartAccess): Promise<number> {
-  const all = await chart.client.care.devices(chart.patient, chart.options);
-  const active = all.flatMap(({ id, status }) => (status === 'active' ? [id] : []));
-  return active.length === 0 ? 0 : await (await import('./devices.ts')).countEnding(chart, active);
 }

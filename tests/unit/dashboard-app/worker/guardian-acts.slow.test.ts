@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import type { PhrClient } from '#client/sdk';
+import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
 import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
@@ -187,6 +187,23 @@ it('a guardian enables emergency access, is alerted to its use, reads the reason
   expect((await settings()).accesses[0]?.phase).not.toBe('waiting');
   await patientCalls['patient.disableEmergencyAccess'](hers, { patient });
   expect((await settings()).setting.kind).toBe('off');
+});
+
+it('a guardian is told of replies to her shares, and of a ward’s device that is expiring', async () => {
+  const { maria, network } = clinic;
+  const answer = deviceAnswer(
+    network.backend,
+    { chainId: network.chainId, patient: maria.keys.id },
+    network.person('watch'),
+  );
+  await maria.care.enrolDevice({ ...answer, categories: ['vital-signs'], months: ['2026-10'] });
+  const threads = [{ patient: maria.keys.id, unread: 2 }];
+  vi.spyOn(gwen.advice, 'threads').mockResolvedValueOnce(threads as never);
+  expect(await patientCalls['patient.countPatientTasks'](contextOf(gwen))).toMatchObject({
+    '/patient/sharing': 0,
+    [`/patient/wards/${patient}/sharing`]: 2,
+    [`/patient/wards/${patient}/devices`]: 1,
+  });
 });
 
 it('only the guardian can use the guardian pages', async () => {
