@@ -3,6 +3,7 @@ import {
   ClientError,
   lastSeenIdentities,
   mapPerTerm,
+  MEASUREMENT_CATEGORIES,
   type CallOptions,
   type Chart,
   type Hit,
@@ -69,10 +70,12 @@ export class ShareReader {
     this.coverage = coverage;
   }
 
-  /** The current time, or the last shared month if that is earlier. */
+  /** The current time, or the last shared month of measurements if that is earlier. */
   get newestMs(): number {
-    const starts = this.coverage.compartments.map(({ period }) => Date.parse(period) || 0);
-    return Math.min(Date.now(), Math.max(0, ...starts));
+    const starts = this.coverage.compartments
+      .filter(({ category }) => MEASUREMENT_CATEGORIES.includes(category))
+      .map(({ period }) => Date.parse(period) || 0);
+    return Math.min(Date.now(), Math.max(0, ...starts) || Infinity);
   }
 
   /**

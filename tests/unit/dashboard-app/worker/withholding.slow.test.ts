@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
+import { HEART_RATE, measure } from '#client/clinical';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
-import { allergy, medicine, openScene, potassium, wordsIn } from '../../sdk/withholding/scene.ts';
+import { allergy, medicine, now, openScene, potassium, wordsIn } from '../../sdk/withholding/scene.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
 const OWN = { patient: '' };
@@ -69,4 +71,28 @@ it('hides the switch before the vote, and tells the share form', async () => {
   const record = toHex((await scene.own.create(allergy('zqlatex'))).recordId);
   expect((await recordCalls['record.recordView'](her, { ...OWN, record })).withholding.canChange).toBe(false);
   expect(await patientCalls['share.listWithheldCategories'](her, OWN)).toBeNull();
+});
+
+it('plots the measurements of a past month although the share also brings a current medicine', async () => {
+  using scene = await openScene();
+  const { own, bob, world } = scene;
+  await own.create(medicine('zqramipril', { effectiveDateTime: now() }));
+  await own.create(
+    measure(
+      HEART_RATE,
+      { value: 70 },
+      { subject: `Patient/${toHex(scene.patient)}`, effective: '2024-03-10T10:00:00Z' },
+    ),
+  );
+  const { grant } = await own.share({
+    delegate: bob.keys.id,
+    categories: ['vital-signs', 'medication'],
+    months: ['2024-03'],
+    includeCurrent: true,
+    includeNew: false,
+    expiresAtMs: world.now + DAY_MS,
+  });
+  const input = { ...OWN, grant: toHex(grant), code: 'all', days: 92 };
+  const { found } = await recordCalls['record.loadSeriesPlots'](fakeWorkerContext(bob, 'doctor'), input);
+  expect(found).toHaveLength(1);
 });
