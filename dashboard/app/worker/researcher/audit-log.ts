@@ -1,5 +1,9 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
+import { readGrant, readPerson } from '#consensus/ledger';
+import { followState, type KnownValue } from '#client/sdk';
+import { isPresentPatient } from '../directory.ts';
 import { currentInstitutions } from '../institutions.ts';
+import { newestIds } from '../people/lists.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** One of this researcher's entries in a patient's audit list. */
@@ -22,11 +26,22 @@ export async function listResearcherAccesses(
   { limit }: { limit: number },
 ): Promise<{ rows: ResearcherAuditEntry[]; older: number; height: number; signers: number; total: number }> {
   const { client, options } = callerOf(context);
-  const sharing = (await client.studies.list(options)).studies.flatMap(({ protocol, participants }) =>
+  const once = { ...options, known: new Map<string, KnownValue>() };
+  const sharing = (await client.studies.list(once)).studies.flatMap(({ protocol, participants }) =>
     participants.flatMap(({ patient, grants }) => grants.map((grant) => ({ protocol, patient, grant }))),
   );
   const protocolOf = new Map(sharing.map(({ grant, protocol }) => [toHex(grant), protocol]));
-  const patients = [...new Set(sharing.map(({ patient }) => toHex(patient)))];
+  // A share whose terms no longer open is in no study, but its patient still sees the accesses.
+  const others = await followState(
+    client,
+    (get) =>
+      newestIds(get, 'grants-to', client.keys.id, Infinity)
+        .ids.filter((id) => !protocolOf.has(toHex(id)))
+        .flatMap((id) => readGrant(get, id) ?? [])
+        .filter(({ patient }) => isPresentPatient(readPerson(get, patient))),
+    once,
+  );
+  const patients = [...new Set([...sharing, ...others].map(({ patient }) => toHex(patient)))];
   const lists = await Promise.all(
     patients.map(async (patient) => ({
       patient,
