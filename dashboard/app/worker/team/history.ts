@@ -1,7 +1,7 @@
 /** A patient's history of key releases and card uses, from the audit lines that the ledger enforces. */
 import { equalBytes, toHex } from '#crypto';
 import { readAudit, readCare } from '#consensus/ledger';
-import { followState, type NumberedAuditLine } from '#client/sdk';
+import { followState, type NumberedAuditLine, type PhrClient } from '#client/sdk';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 import type { AuditEntryView } from '../patient/audit-entries.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -43,7 +43,9 @@ export async function getKeyHistory(context: WorkerContext, input: WriteTarget) 
   return { keys, card };
 }
 
-const markOf = (patient: Uint8Array): string => `card ${toHex(patient)}`;
+/** Each term has its own mark, because a network that restarts from a backup uses heights again. */
+const markOf = ({ vault: { term } }: PhrClient, patient: Uint8Array): string =>
+  `card ${toHex(patient)}${term ? ` ${term}` : ''}`;
 
 /**
  * The latest card uses that the user has not acknowledged, newest first. `hasMore` is true if there may be
@@ -57,7 +59,7 @@ export async function getNewCardUses(
   const { client, patient, options } = chart;
   const { cardUses, consentCount } = await followState(client, (get) => readCare(get, patient), options);
   if (cardUses.length === 0) return { rows: [], hasMore: false };
-  const seenHeight = (await loadReadMarks(client)).get(markOf(patient))?.height ?? 0;
+  const seenHeight = (await loadReadMarks(client)).get(markOf(client, patient))?.height ?? 0;
   const lines = await followState(
     client,
     (get) =>
@@ -81,7 +83,7 @@ export async function acknowledgeCardUses(
   const { client, patient } = await requireWriteAccess(context, input.patient);
   await saveReadMarks(
     client,
-    new Map([[markOf(patient), { height: input.height, records: 0, unread: 0, newestMs: null }]]),
+    new Map([[markOf(client, patient), { height: input.height, records: 0, unread: 0, newestMs: null }]]),
   );
   return true;
 }

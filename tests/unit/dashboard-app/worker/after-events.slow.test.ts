@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { listResearcherAccesses } from '../../../../dashboard/app/worker/researcher/audit-log.ts';
+import { getCoverOverview } from '../../../../dashboard/app/worker/team/cover.ts';
+import { acknowledgeCardUses, getNewCardUses } from '../../../../dashboard/app/worker/team/history.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
+import { allergyFixture, fakeWorkerContext } from './helpers.ts';
+
+it('needs no cover for a patient who has died, even if her doctor is in no team', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const page = fakeWorkerContext(await world.as('alice'), 'doctor');
+  expect(await getCoverOverview(page)).toMatchObject({ patients: 1 });
+  await world.close('alice', { reason: 'death', survivor: null });
+  expect(await getCoverOverview(page)).toMatchObject({ patients: 0 });
+});
+
+it("lists a researcher's accesses from before her account was recovered", async () => {
+  using world = await World.open();
+  await (await world.as('pat')).createResource(allergyFixture('Latex'));
+  const grant = await world.share('pat', 'rosa', { purpose: 'HRESCH', includeNew: false });
+  await world.read('rosa', { grant });
+  const page = fakeWorkerContext(await world.recover('rosa'), 'researcher');
+  const { rows } = await listResearcherAccesses(page, { limit: 50 });
+  expect(rows[0]).toMatchObject({ kind: 'access.request', patient: toHex(world.patient) });
+});
+
+it('reports a use of a card after a restart from a backup, which uses heights again', async () => {
+  using world = await World.open();
+  const [pat, team, nurse] = [await world.as('pat'), await world.team('ward'), await world.as('nurse')];
+  const page = fakeWorkerContext(pat);
+  const { card } = await pat.cards.issue(world.patient);
+  world.backUp();
+  for (let i = 0; i < 20; i += 1) world.network.commit([]);
+  await acknowledgeCardUses(page, { height: (await nurse.carePeriods.admit({ card, team })).height });
+  expect((await getNewCardUses(page, {})).rows).toEqual([]);
+  await world.restart();
+  const { height } = await nurse.carePeriods.admit({ card, team });
+  expect((await getNewCardUses(page, {})).rows).toMatchObject([{ height }]);
+  await acknowledgeCardUses(page, { height });
+  expect((await getNewCardUses(page, {})).rows).toEqual([]);
+});
