@@ -209,6 +209,8 @@ async function listMatches(
   }
   records.push(...(await openExactMatches(chart, textHits, keywords)));
   await openUnreadColumns(chart, records);
+  // Other lists open whole months.
+  if (keywords.length > 0) await (await import('./related-results.ts')).openRelatedResults(chart, records);
   const key = await readKey();
   // The sources of the key information come with all their versions.
   const known = new Set(key?.records.map(({ hit }) => toHex(hit.recordId)));

@@ -51,6 +51,7 @@ import {
   resourceDisplayView,
   type RecordFacts,
 } from './resource-view.ts';
+import { openRelatedResults } from './related-results.ts';
 import { openReportParts, openUnreadColumns } from './report-parts.ts';
 import { proofAtHeight, withUnavailable, type ProofView } from './proof.ts';
 import { patientSummaryView, type SummaryView } from './patient-summary.ts';
@@ -131,6 +132,7 @@ export async function recordView(
       openVersions(tolerant, opened.origin ? [opened] : []),
       openUnreadColumns(allowingGaps(chart), [opened]),
     ]);
+  await openRelatedResults(chart, [opened], { withPanels: true });
   const displayContext = await loadDisplayContext(chart, [opened, ...behind, ...counterparts]);
   const { isOwn, writerName } = writerFacts(chart, author);
   const facts = recordFacts(chart.client, opened, displayContext);

@@ -1,0 +1,93 @@
+/** Opens the records that give a result its meaning, and the results of a report, for the display context. */
+import { buildDisplayContext, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
+import {
+  codingsOf,
+  isLabResult,
+  LOINC,
+  objectsOf,
+  parentsOf,
+  PERIOD_ALL,
+  textOf,
+  type JsonObject,
+  type RecordContext,
+} from '#client/clinical';
+import { chartOf, type ChartAccess } from './chart-access.ts';
+import { allowingGaps, findHits, openedRecordCache, openHits } from './find-and-open.ts';
+
+/** The number of records that are opened per step, and the number of steps. */
+const STEP = 64;
+const STEPS_MAX = 16;
+
+/**
+ * References are not indexed, so it opens the nearest records of the same month until nothing is missing.
+ * @param withPanels also looks for a result's panel, which can be any Observation
+ */
+export async function openRelatedResults(
+  chart: ChartAccess,
+  records: readonly OpenedRecord[],
+  { withPanels = false } = {},
+): Promise<void> {
+  const results = records.flatMap((record) => {
+    const resource = parseRecordResource(record);
+    const isResult = resource && ['Observation', 'DiagnosticReport'].includes(resource.resourceType);
+    return isResult ? { resource, hit: record.hit } : [];
+  });
+  const untried = new Map<string, Hit[]>();
+  for (let step = 0; step < STEPS_MAX && results.length > 0; step += 1) {
+    const context = buildDisplayContext([...openedRecordCache(chart).values()], undefined);
+    const needs = results.flatMap(({ resource, hit }) =>
+      missingTypes(resource, context, withPanels).map((type) => ({ type, hit })),
+    );
+    const wanted = new Set<Hit>();
+    for (const [type, same] of Map.groupBy(needs, (need) => need.type)) {
+      const hits =
+        untried.get(type) ?? (await findHits(chart, { keywords: [`type:${type}`], isByPeople: true })).hits;
+      const unopened = chartOf(chart).records.unopened(hits);
+      for (const { hit } of same)
+        if (wanted.size < STEP) for (const one of nearest(unopened, hit)) wanted.add(one);
+      untried.set(
+        type,
+        unopened.filter((hit) => !wanted.has(hit)),
+      );
+    }
+    if (wanted.size === 0) return;
+    await openHits(allowingGaps(chart), [...wanted]);
+  }
+}
+
+/** The types of the records that a result or report needs, and that the context lacks. */
+function missingTypes(resource: JsonObject, context: RecordContext, withPanels: boolean): string[] {
+  const types = new Set<string>();
+  const follow = (from: JsonObject, member: string, type: string): JsonObject[] =>
+    objectsOf(from[member]).flatMap((reference) => {
+      const targets = context.candidatesFor(reference, from);
+      if (targets.length === 0 && textOf(reference['reference'])?.startsWith('#') === false) types.add(type);
+      return targets;
+    });
+  const members = new Set([resource]);
+  for (const one of members)
+    for (const member of follow(one, 'result' in one ? 'result' : 'hasMember', 'Observation'))
+      members.add(member);
+  const parents = parentsOf(resource, context);
+  for (const one of [...members, ...parents]) follow(one, 'specimen', 'Specimen');
+  // A LOINC code implies the specimen. For a name such as "Sodium", only the report or panel may give it.
+  const needsParent =
+    resource['resourceType'] === 'Observation' &&
+    parents.length === 0 &&
+    isLabResult(resource) &&
+    codingsOf(resource['code']).every(({ system }) => system !== LOINC);
+  if (needsParent) types.add('DiagnosticReport');
+  if (needsParent && withPanels) types.add('Observation');
+  return [...types];
+}
+
+/** One step of the hits that share the entry's month or block, or have no date. */
+function nearest(hits: readonly Hit[], entry: Hit): Hit[] {
+  const months = [entry.compartment.period, PERIOD_ALL];
+  const by = (member: 'height' | 'sequence', a: Hit, b: Hit): number =>
+    Math.abs(a[member] - entry[member]) - Math.abs(b[member] - entry[member]);
+  return hits
+    .filter(({ compartment, height }) => months.includes(compartment.period) || height === entry.height)
+    .toSorted((a, b) => by('height', a, b) || by('sequence', a, b))
+    .slice(0, STEP);
+}

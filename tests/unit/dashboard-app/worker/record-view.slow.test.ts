@@ -1,0 +1,53 @@
+/** A record's page and the list on a device that has opened nothing else. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import type { Resource } from '#client/clinical';
+import type { Chart } from '#client/sdk';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
+import { fakeWorkerContext } from './helpers.ts';
+
+let world: World;
+let chart: Chart;
+
+beforeAll(async () => {
+  world = await World.open();
+  chart = (await world.as('pat')).chart();
+});
+afterAll(() => world[Symbol.dispose]());
+
+const OWN = { patient: '' };
+const newDevice = async () => fakeWorkerContext(await world.fresh('pat'));
+const create = async (resource: Resource) => toHex((await chart.create(resource)).recordId);
+const view = async (record: string) =>
+  await recordCalls['record.recordView'](await newDevice(), { ...OWN, record });
+const lab = (resourceType: string, id: string, text: string, more: object): Resource => ({
+  resourceType,
+  id,
+  status: 'final',
+  category: [{ coding: [{ code: resourceType === 'Observation' ? 'laboratory' : 'LAB' }] }],
+  code: { text },
+  effectiveDateTime: '2020-03-04',
+  ...more,
+});
+const mmol = (value: number) => ({ valueQuantity: { value, unit: 'mmol/L' } });
+
+it('shows a report with its results, and judges a result by its report, panel and specimen', async () => {
+  await create({ resourceType: 'Specimen', id: 'csf', type: { text: 'Cerebrospinal fluid' } });
+  const ids = [];
+  for (const resource of [
+    lab('Observation', 'na', 'Sodium', mmol(110)),
+    lab('Observation', 'glucose', 'Glucose', { ...mmol(2), specimen: { reference: 'Specimen/csf' } }),
+    lab('DiagnosticReport', 'renal', 'Renal panel', { result: [{ reference: 'Observation/k' }] }),
+    lab('Observation', 'member', 'Potassium', mmol(9)),
+    lab('Observation', 'k', 'Potassium', mmol(6.9)),
+    lab('Observation', 'panel', 'Urine electrolytes', { hasMember: [{ reference: 'Observation/member' }] }),
+    lab('DiagnosticReport', 'urine', 'Urine chemistry', { result: [{ reference: 'Observation/na' }] }),
+  ])
+    ids.push(await create(resource));
+  const pages = await Promise.all(ids.slice(0, 4).map(view));
+  expect(pages.map(({ read }) => read?.flags[0])).toEqual([undefined, undefined, 'critical', undefined]);
+  const query = { ...OWN, keywords: ['type:Observation'], count: 60 };
+  const { rows } = await recordCalls['record.buildRecordList'](await newDevice(), query);
+  expect(rows.filter(({ read }) => read?.flags.length).map(({ id }) => id)).toEqual([ids[4]]);
+});
