@@ -2,7 +2,7 @@ import { toHex, utf8 } from '#crypto';
 import { buildPatientBanner, type Resource } from '#client/clinical';
 import { mapPerClient } from '../../reading/cache/per-client.ts';
 import type { Chart } from '../../chart/chart.ts';
-import { buildDisplayContext, parseRecordResource } from '../../records/store/versions.ts';
+import { buildDisplayContext, currentRecords, parseRecordResource } from '../../records/store/versions.ts';
 import { findListed } from '../../reading/checkpoint/lists.ts';
 import type { TeamworkClient } from '../teamwork-client.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -70,11 +70,15 @@ export async function readPatientName(
   return person;
 }
 
-/** The copy of the patient's account details among these records. */
-export const ownerIn = (records: readonly OpenedRecord[], patient: Uint8Array): Resource | undefined =>
-  records
-    .map((record) => parseRecordResource(record))
-    .find((resource) => resource !== undefined && isOwner(resource, patient));
+/** The copy of the patient's account details among these records. An older version counts only if there is no other. */
+export function ownerIn(records: readonly OpenedRecord[], patient: Uint8Array): Resource | undefined {
+  const copies = records.filter((record) => {
+    const resource = parseRecordResource(record);
+    return resource !== undefined && isOwner(resource, patient);
+  });
+  const owner = currentRecords(copies)[0] ?? copies[0];
+  return owner && parseRecordResource(owner);
+}
 
 export function patientNameIn(records: readonly OpenedRecord[], owner: Resource | undefined): PatientName {
   const displayContext = buildDisplayContext(records, owner);

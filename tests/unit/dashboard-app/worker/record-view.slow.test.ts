@@ -51,3 +51,21 @@ it('shows a report with its results, and judges a result by its report, panel an
   const { rows } = await recordCalls['record.buildRecordList'](await newDevice(), query);
   expect(rows.filter(({ read }) => read?.flags.length).map(({ id }) => id)).toEqual([ids[4]]);
 });
+
+it('flags a value by the corrected date of birth', async () => {
+  const ago = (days: number): string => new Date(world.now - days * DAY_MS).toISOString();
+  const baby = { resourceType: 'Patient', id: toHex(world.patient), birthDate: ago(100).slice(0, 10) };
+  const { recordId } = await chart.create(baby);
+  const record = await create({
+    resourceType: 'Observation',
+    status: 'final',
+    code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
+    effectiveDateTime: ago(1),
+    valueQuantity: { value: 150, unit: '/min' },
+  });
+  const device = await newDevice();
+  const flags = async () => (await recordCalls['record.recordView'](device, { ...OWN, record })).read?.flags;
+  expect(await flags()).toEqual([]);
+  await chart.update(recordId, { ...baby, birthDate: '1960-01-01' });
+  expect(await flags()).toContain('high');
+});
