@@ -201,14 +201,7 @@ async function attachmentsOf(chart: ChartAccess, opened: OpenedRecord): Promise<
   if (json === undefined) return [fileView(mediaType, resource, '')];
   if (json.resourceType === 'Binary') return decodeAttachment(json, '');
   if (isHl7Original(json)) return originalView(json);
-  const others = [
-    json['sourceAttachment'],
-    json['valueAttachment'],
-    ...objectsOf(json['payload']).map((one) => one['contentAttachment']),
-  ];
-  const files = await Promise.all(
-    [...attachmentsIn(json), ...others.flatMap(objectsOf)].map((file) => attached(chart, opened, file)),
-  );
+  const files = await Promise.all(attachmentsIn(json).map((file) => attached(chart, opened, file)));
   // An import's stored text is only the fallback for its original.
   const original = isImportedCda(json) && files.find((views) => views.some(({ letter }) => letter));
   return original || files.flat();

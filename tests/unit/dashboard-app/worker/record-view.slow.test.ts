@@ -69,3 +69,9 @@ it('flags a value by the corrected date of birth', async () => {
   await chart.update(recordId, { ...baby, birthDate: '1960-01-01' });
   expect(await flags()).toContain('high');
 });
+
+it('shows the file of a consent once', async () => {
+  const sourceAttachment = { contentType: 'text/plain', data: btoa('Signed') };
+  const record = await create({ resourceType: 'Consent', status: 'active', sourceAttachment });
+  expect((await view(record)).attachments).toHaveLength(1);
+});
