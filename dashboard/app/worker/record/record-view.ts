@@ -165,15 +165,7 @@ export async function recordView(
     attachments,
     behind: behind.map((one) => recordFacts(chart.client, one, displayContext)),
     alsoSent: await loadAlsoSent(chart, opened, behind),
-    file:
-      json === undefined
-        ? null
-        : referencedFile(json, {
-            category: hit.compartment.category,
-            month: hit.compartment.period,
-            patient: toHex(hit.patient),
-            grant: input.grant ?? '',
-          }),
+    file: json === undefined ? null : referencedFile(opened, input.grant),
     proof: withUnavailable(proof, tolerant),
   };
 }

@@ -1,7 +1,6 @@
 import { MINUTE_MS } from '#base';
-import { at, numberOf, textOf, type JsonObject } from '#client/clinical';
-import { fromHex } from '#crypto';
-import { fileInUrl, type StoredFile } from '#client/sdk';
+import { fromHex, toHex } from '#crypto';
+import { listAttachedFiles, type OpenedRecord, type StoredFile } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf } from './chart-access.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
@@ -24,20 +23,12 @@ export interface FileView {
 }
 
 /** The file that a DocumentReference points to; null if there is none. */
-export function referencedFile(
-  resource: JsonObject,
-  place: Pick<FileView, 'category' | 'month' | 'patient' | 'grant'>,
-): FileView | null {
-  const attachment = at(resource, 'content', 'attachment');
-  const file = fileInUrl(textOf(at(attachment, 'url')) ?? '');
-  if (file === undefined) return null;
-  return {
-    ...place,
-    file,
-    title: textOf(at(attachment, 'title'))?.trim() ?? '',
-    mediaType: textOf(at(attachment, 'contentType')) ?? '',
-    bytes: numberOf(at(attachment, 'size')) ?? 0,
-  };
+export function referencedFile(record: OpenedRecord, grant = ''): FileView | null {
+  const [attached] = listAttachedFiles([record]);
+  if (attached === undefined) return null;
+  const { file, title, contentType: mediaType, size: bytes, category, month } = attached;
+  const patient = toHex(record.hit.patient);
+  return { file, title: title.trim(), mediaType, bytes, category, month, patient, grant };
 }
 
 export interface SaveFileInput extends FileView {

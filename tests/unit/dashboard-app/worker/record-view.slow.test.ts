@@ -75,3 +75,12 @@ it('shows the file of a consent once', async () => {
   const record = await create({ resourceType: 'Consent', status: 'active', sourceAttachment });
   expect((await view(record)).attachments).toHaveLength(1);
 });
+
+it('offers an uploaded file that follows another rendition', async () => {
+  const file = 'ab'.repeat(32);
+  const content = [{ data: btoa('Text') }, { url: `urn:phr-mesh:file:${file}` }].map((attachment) => ({
+    attachment,
+  }));
+  const record = await create({ resourceType: 'DocumentReference', status: 'current', content });
+  expect((await view(record)).file?.file).toBe(file);
+});
