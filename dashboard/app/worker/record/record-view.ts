@@ -1,6 +1,7 @@
 import { decodeRecordHeader, equalBytes, toHex } from '#crypto';
 import {
   buildDisplayContext,
+  correctionChains,
   isReplaced,
   linkKeywords,
   originalOf,
@@ -181,10 +182,10 @@ async function openCounterpart(chart: ChartAccess, opened: OpenedRecord): Promis
   const id = upheld?.isErased === false ? upheld.recordId : (corrects ?? next ?? undefined);
   if (id === undefined) return [];
   const { hits } = await findHits(chart, { isByPeople: true });
-  return await openHits(
-    chart,
-    hits.filter(({ recordId }) => equalBytes(recordId, id)),
-  );
+  const isNamed = ({ recordId }: Hit): boolean => equalBytes(recordId, id);
+  const versions = id === next ? correctionChains(hits).find((chain) => chain.some(isNamed)) : undefined;
+  const current = versions?.find((hit) => !isReplaced(hit));
+  return await openHits(chart, current ? [current] : hits.filter(isNamed));
 }
 
 async function attachmentsOf(chart: ChartAccess, opened: OpenedRecord): Promise<AttachmentView[]> {

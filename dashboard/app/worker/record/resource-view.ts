@@ -128,11 +128,17 @@ export const isImportedCda = (resource: Resource): boolean =>
   xmlOriginalsOf(resource).some((url) => /^Binary\/b-[\da-f]+-xml$/.test(url));
 
 /** Whether this version, or the current one that replaced it, was entered in error. */
-function isRetracted(resource: Resource, { resources }: RecordContext): boolean {
+function isRetracted(resource: Resource, context: RecordContext): boolean {
   const record = authorshipOf(resource)?.record;
   const next =
-    record === undefined ? undefined : resources.find((one) => authorshipOf(one)?.previous === record);
-  return isEnteredInError(next ?? resource);
+    record === undefined
+      ? undefined
+      : context.resources.find((one) => authorshipOf(one)?.previous === record);
+  // The context lacks the versions between this one and the current one.
+  const id = textOf(resource['id']);
+  const current =
+    next ?? (id === undefined ? undefined : context.resolve(`${resource.resourceType}/${id}`, resource));
+  return isEnteredInError(current ?? resource) || (next === undefined && isEnteredInError(resource));
 }
 
 /** More rows than the excerpt of a letter has room for. */

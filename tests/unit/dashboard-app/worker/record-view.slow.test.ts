@@ -84,3 +84,11 @@ it('offers an uploaded file that follows another rendition', async () => {
   const record = await create({ resourceType: 'DocumentReference', status: 'current', content });
   expect((await view(record)).file?.file).toBe(file);
 });
+
+it('folds every version of a note that was entered in error', async () => {
+  const note = { resourceType: 'DocumentReference', id: 'note', status: 'current', description: 'Note' };
+  const first = await chart.create(note);
+  const second = await chart.update(first.recordId, { ...note, description: 'Visit' });
+  await chart.update(second.recordId, { ...note, status: 'entered-in-error' });
+  expect((await view(toHex(first.recordId))).read?.isFolded).toBe(true);
+});
