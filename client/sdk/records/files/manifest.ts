@@ -26,6 +26,7 @@ import { CONTENT_BYTES_MAX } from '../store/content.ts';
 export const FILE_PART_BYTES = 15 * 1024 * 1024 - 8 * 1024;
 /** The size of the largest file: one byte less than 2 GiB, which is FHIR's limit. */
 export const FILE_BYTES_MAX = 2 ** 31 - 1;
+export const MEDIA_TYPE_LENGTH_MAX = 128;
 const PARTS_MAX = 4096;
 const MANIFEST_BYTES_MAX = PARTS_MAX * 96;
 
@@ -143,7 +144,12 @@ export function decodeManifest(bytes: Uint8Array, file: Uint8Array): FileManifes
     const digests = parts.map(({ digest }) => digest);
     if (!equalBytes(fileIdOf(size, partBytes, digests), file))
       throw new CryptoError('encoding', 'another file');
-    return { mediaType: expectText(map.mediaType, 128, 'mediaType'), size, partBytes, parts };
+    return {
+      mediaType: expectText(map.mediaType, MEDIA_TYPE_LENGTH_MAX, 'mediaType'),
+      size,
+      partBytes,
+      parts,
+    };
   } catch (cause) {
     throw new ClientError('record-invalid', { what: 'manifest of a file' }, { cause });
   }

@@ -15,6 +15,7 @@ import {
   fileUrlOf,
   MANIFEST_INDEX,
   manifestKeyword,
+  MEDIA_TYPE_LENGTH_MAX,
   partKeyword,
   partNonceOf,
   REFERENCE_INDEX,
@@ -141,6 +142,10 @@ export class FileUploadTask {
     const { size } = this.#init.source;
     if (!(size >= 1 && size <= FILE_BYTES_MAX))
       throw new ClientError('input-invalid', { what: 'size of the file', bytesMax: FILE_BYTES_MAX });
+    if (this.#init.mediaType.length > MEDIA_TYPE_LENGTH_MAX)
+      throw new ClientError('input-invalid', {
+        what: `mediaType must have at most ${MEDIA_TYPE_LENGTH_MAX} characters`,
+      });
     const digests = await digestParts(
       this.#init.source,
       (bytes) => this.#sha256(bytes),
