@@ -209,4 +209,6 @@ async function* readParts(
     release(new Uint8Array(resource.buffer));
     part += 1;
   }
+  // The reader skips the parts that were erased since the search.
+  if (part < first + wanted.length) throw new ClientError('not-found', { what: 'part of a file' });
 }
