@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { decodeRecordHeader, sha256, toHex } from '#crypto';
 import {
   blobSource,
+  discardDocumentFile,
   fileInUrl,
   type FileProgress,
   type FileSource,
@@ -200,6 +201,40 @@ describe('an interrupted upload', () => {
     paused.resolve();
     await upload;
     expect(wire.blocks).toBeGreaterThan(before);
+  });
+
+  it('is kept by the discarding of an interrupted upload, if another attempt has finished it', async () => {
+    const { maria } = clinic;
+    const [patient, date, bytes] = [maria.keys.id, '2020-03-03', patternedBytes(31, 99)];
+    const details = { title: 'Scan', date, isFile: true };
+    const stop = new AbortController();
+    let file = '';
+    const onProgress = (progress: FileProgress): void => {
+      file = progress.file ?? '';
+      if (progress.committed > 0) stop.abort();
+    };
+    const interrupted = maria.chart().addDocument(bytes, { ...details, onProgress, signal: stop.signal });
+    expect(await failureCode(interrupted)).toBe('aborted');
+    expect(await discardDocumentFile(maria, { patient, file, date }, {})).toMatchObject({ parts: 1 });
+    await maria.chart().addDocument(bytes, details);
+    expect(await discardDocumentFile(maria, { patient, file, date }, {})).toEqual({ parts: 0, height: null });
+  });
+
+  it('fails instead of ending early if it is erased while it is open', async () => {
+    const { maria } = clinic;
+    const { file } = await maria.files.upload(uploadOf(maria, patternedBytes(32, 99)));
+    const place = { patient: maria.keys.id, ...PLACE, file };
+    const stored = await maria.files.open(place);
+    await maria.files.discard(place);
+    expect(await failureCode(contentOf(stored))).toBe('not-found');
+  });
+
+  it('is refused with a media type that no reader would accept', async () => {
+    const { maria } = clinic;
+    const init = uploadOf(maria, patternedBytes(33, 99), {
+      mediaType: 'multipart/related; a='.padEnd(129, 'x'),
+    });
+    expect(await failureCode(maria.files.upload(init))).toBe('input-invalid');
   });
 
   it('can be discarded, and then uploaded again under new record ids', async () => {
