@@ -3,6 +3,7 @@ import { concatBytes, decode, encode, toHex } from '#crypto';
 import { decodeTransaction, signTransaction, type Transaction } from '#consensus/ledger';
 import type { PhrClient, SearchResult } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
+import { PatientLog } from '../../../../client/sdk/records/search/patient-log.ts';
 import { failureCode, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 import { createRecordLog, MemoryRows } from '#testing/fake-record-log.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
@@ -10,6 +11,17 @@ import { fetchUrl } from '../support/fake-responses.ts';
 type Anchor = Record<string, unknown> & { transaction: Uint8Array };
 const anchorIn = (bytes: Uint8Array): Anchor => decode(bytes, 1 << 22) as Anchor;
 const kindOf = (bytes: Uint8Array): string => decodeTransaction(anchorIn(bytes).transaction).transaction.kind;
+
+it('asks again for an erasure that was counted while a request was in flight', () => {
+  const { erasures } = new PatientLog(new Uint8Array(32));
+  erasures.growTo(5, '1 erasures');
+  const [asked] = erasures.missing();
+  erasures.growTo(6, '2 erasures');
+  erasures.take([], asked!);
+  expect(erasures.missing()).toHaveLength(1);
+  erasures.take([], erasures.missing()[0]!);
+  expect(erasures.missing()).toEqual([]);
+});
 
 describe('a node that serves a patient’s record log', () => {
   let clinic: Clinic;
