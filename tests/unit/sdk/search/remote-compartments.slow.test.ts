@@ -88,3 +88,8 @@ it('returns nothing for an erased patient, whose tags the node has deleted', asy
   await maria.erasure.erasePerson(patient);
   expect(await ask()).toBeUndefined();
 });
+
+it('lists the records of all months newest first, as a search on the device does', async () => {
+  const { found } = await search();
+  expect(found.hits).toEqual(found.hits.toSorted((a, b) => b.height - a.height || b.sequence - a.sequence));
+});
