@@ -1,5 +1,4 @@
 /** Opens an emergency under the network key, where the doctor reads the summary scope like any other reader. */
-import { scopeOfCategory } from '#crypto';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import { isQuoted } from '../entries/emergency-reading.ts';
 import {
@@ -23,6 +22,8 @@ import { readSummaryState, type SummaryState } from './summary-audience.ts';
 import { summaryRemainder } from './summary-remainder.ts';
 import { readSummaryStatus } from './summary-status.ts';
 
+const SCOPE_CATEGORIES = [EMERGENCY_COMPARTMENT.category, 'demographics', ...SUMMARY_SOURCE_CATEGORIES];
+
 interface Parts {
   readonly connection: Connection;
   readonly records: Records;
@@ -45,8 +46,7 @@ export async function openSummaryScope(
     readSummaryState(connection, patient, 0, options),
   ]);
   const { category } = EMERGENCY_COMPARTMENT;
-  const categories =
-    status === 'current' ? [category] : [category, 'demographics', ...SUMMARY_SOURCE_CATEGORIES];
+  const categories = status === 'current' ? [category] : SCOPE_CATEGORIES;
   const isAll = [keywords].flat().every((one) => one === '*');
   const found =
     (isAll && access && (await searchSinceCheckpoint(parts, access, categories, options))) ||
@@ -62,11 +62,14 @@ export async function openSummaryScope(
   const isCurrent =
     summary === 'current' ||
     (summary === 'devices' && hits.every(({ compartment }) => compartment.category === category));
-  const { entries, lacking, isLive } =
-    isAll && !isCurrent ? await readLive(chart, options) : { entries: [], lacking: [], isLive: false };
+  const { entries, versions, lacking, isLive } =
+    isAll && !isCurrent
+      ? await readLive(chart, options)
+      : { entries: [], versions: [], lacking: [], isLive: false };
   const all = withCorrectionsMarked(uniqueBy([...entries, ...stored], ({ hit }) => idOf(hit)));
+  const live = { records: all, hits: versions, erased: chart.erased };
   return {
-    records: all.map((record) => (isLive && isSummary(record) ? summaryRemainder(record, all) : record)),
+    records: all.map((record) => (isLive && isSummary(record) ? summaryRemainder(record, live) : record)),
     unavailable: uniqueBy([...unavailable, ...lacking], idOf),
     complete: summary === 'current' && found.complete && isAll,
     summary,
@@ -81,18 +84,20 @@ export async function openSummaryScope(
 async function readLive(
   chart: ChartRecords,
   options: CallOptions,
-): Promise<{ entries: OpenedRecord[]; lacking: readonly Hit[]; isLive: boolean }> {
-  const { records, missing, checkpoint } = await readKeyPart(chart, { part: 'key' }, options);
+): Promise<{ entries: OpenedRecord[]; versions: readonly Hit[]; lacking: readonly Hit[]; isLive: boolean }> {
+  const { records, missing } = await readKeyPart(chart, { part: 'key' }, options);
   // The reading always lacks the keys outside the scope, so only a search inside it shows whether others are missing.
-  const scope = { categories: SUMMARY_SOURCE_CATEGORIES, isByPeople: true };
-  const { complete, gap } = await chart.find(
-    { ...scope, ...(checkpoint && { sinceMs: checkpoint.timeMs + 1 }) },
+  const { hits, complete, gap } = await chart.find(
+    { categories: SCOPE_CATEGORIES, isByPeople: true },
     options,
   );
+  const ids = new Set(hits.map(idOf));
+  const isInside = (hit: Hit): boolean =>
+    ids.has(idOf(hit)) || SCOPE_CATEGORIES.includes(hit.compartment.category);
+  const entries = records.filter((record) => !isQuoted(record) && isInside(record.hit));
   return {
-    entries: records.filter(
-      (record) => !isQuoted(record) && scopeOfCategory(record.hit.compartment.category) === 'summary',
-    ),
+    entries,
+    versions: [...hits, ...entries.map(({ hit }) => hit)],
     lacking: missing.find(({ reason }) => reason === 'unavailable')?.records ?? [],
     isLive:
       (complete || gap === 'duplicate') &&

@@ -1,29 +1,38 @@
 /** Cuts an outdated summary down to what an emergency doctor cannot read in the chart itself. */
-import { scopeOfCategory, utf8 } from '#crypto';
+import { scopeOfCategory, toHex, utf8 } from '#crypto';
 import { at, categoryOf, objectsOf, readEntryAuthorship, textOf, type JsonObject } from '#client/clinical';
-import { idOf, resourcesOf } from '../checkpoint/key-sources.ts';
+import { resourcesOf } from '../checkpoint/key-sources.ts';
 import { isOwner } from '../../records/patient/owner-resource.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { entryIdOf } from '../../records/store/refiled.ts';
+import type { Hit } from '../../records/search/search.ts';
 import { jsonOf } from './summary-document.ts';
 
-/**
- * Keeps the entries from outside the summary scope, the quotes from documents, and the Patient to whom they refer.
- * @param live the current records inside the scope
- */
-export function summaryRemainder(summary: OpenedRecord, live: readonly OpenedRecord[]): OpenedRecord {
+/** The chart as a reader with the summary scope finds it. */
+export interface LiveScope {
+  /** The current records. */
+  readonly records: readonly OpenedRecord[];
+  /** All versions inside the scope, including replaced ones. */
+  readonly hits: readonly Hit[];
+  readonly erased: ReadonlySet<string>;
+}
+
+/** Keeps the entries from outside the summary scope, the quotes from documents, and the Patient to whom they refer. */
+export function summaryRemainder(summary: OpenedRecord, { records, hits, erased }: LiveScope): OpenedRecord {
   const document = jsonOf(summary.resource);
   const [head, patient, ...entries] = objectsOf(document?.['entry']);
   const [composition] = objectsOf(head?.['resource']);
   if (composition === undefined || patient === undefined) return summary;
-  const ids = new Set(live.map(({ hit }) => idOf(hit)));
-  const kept = entries.filter(
-    (entry) =>
-      scopeOfCategory(categoryOf(entry['resource'])) === 'full' &&
-      !ids.has(readEntryAuthorship(entry)?.record ?? ''),
-  );
+  const replaced = hits.flatMap(({ previous, corrects }) => (previous && !corrects ? toHex(previous) : []));
+  const ids = new Set([...hits.map(entryIdOf), ...replaced]);
+  // An entry's type does not say where it is filed, but the oldest summaries name no records.
+  const kept = entries.filter((entry) => {
+    const id = readEntryAuthorship(entry)?.record;
+    return id ? !ids.has(id) && !erased.has(id) : scopeOfCategory(categoryOf(entry['resource'])) === 'full';
+  });
   const urls = new Set(kept.map(({ fullUrl }) => fullUrl));
   const section = objectsOf(composition['section']).map((one) => sectionWith(urls, one));
-  const owner = resourcesOf(live).find((resource) => isOwner(resource, summary.hit.patient));
+  const owner = resourcesOf(records).find((resource) => isOwner(resource, summary.hit.patient));
   const entry = [
     { ...head, resource: { ...composition, section } },
     owner ? { fullUrl: patient['fullUrl'], resource: owner } : patient,

@@ -6,6 +6,7 @@ import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { Options } from '#cli';
 import { toHex } from '#crypto';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
+import { resourceRecord } from '#client/sdk';
 import { EMERGENCY_ACTIONS } from '../../../../cli/commands/emergency.ts';
 import { openEmergencyAsDoctor } from '../../../../dashboard/app/worker/doctor/emergency.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
@@ -104,14 +105,21 @@ it('accepts a summary of release 0.5.0 as complete', async () => {
 });
 
 it('shows no stale line of a summary that is behind', async () => {
-  const { world, chart } = await openChart();
+  const { world, patient, alice, chart } = await openChart();
+  const order = { resourceType: 'ServiceRequest', intent: 'order', code: { text: 'Do not resuscitate' } };
+  const directive = await chart.create({ ...order, status: 'active' }, { summary: 'later' });
+  const outside = { ...resourceRecord(allergyFixture('Peanut')), category: 'other' };
+  await alice.records.upload({ patient, records: [outside] });
   await chart.update(await chart.create(drug('Lithium', '800 mg')), drug('Lithium', '200 mg'), {
     summary: 'later',
   });
   await chart.create(allergyFixture('Latex'), { summary: 'later' });
+  await chart.update(directive, { ...order, status: 'entered-in-error' }, { summary: 'later' });
   const seen = await read(world);
   expectChart(seen);
   for (const text of [...seen.texts, seen.files.join()]) expect(text.match(/\d00 mg/g)).toEqual(['200 mg']);
+  for (const text of seen.texts)
+    expect(text.match(/Peanut|Ordered: Do not resuscitate/g)).toEqual(['Peanut']);
 });
 
 it('warns about an older summary in a deposit, which opens nothing else', async () => {
