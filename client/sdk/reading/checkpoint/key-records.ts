@@ -16,7 +16,7 @@ import { readQuotesOutsideScope } from '../entries/emergency-reading.ts';
 import { completenessOf, recordGaps, searchGaps } from '../entries/gaps.ts';
 import type { Reading } from '../entries/read-current.ts';
 import type { FoundRecords, OpenedRecords, RecordQuery } from '../entries/source.ts';
-import { isReplaced, recordAuthorship } from '../../records/store/versions.ts';
+import { isReplaced } from '../../records/store/versions.ts';
 import { uniqueBy } from '../../network/collections.ts';
 import { findDocumentOriginals } from '../../records/store/document-originals.ts';
 import type { Hit } from '../../records/search/search.ts';
@@ -168,7 +168,14 @@ async function openWhole(
     gap === 'keys-missing' &&
     chart.share === undefined &&
     hits.every(({ compartment }) => scopeOfCategory(compartment.category) === 'summary');
-  const quotes = isSummaryOnly ? await readQuotesOutsideScope(chart, options) : { records: [] };
+  // The banner's hits lack the medicines, which would then seem to lie outside the scope.
+  const inScope =
+    isSummaryOnly && search.part === 'banner'
+      ? (await findSources(chart, 'key', {}, options)).found.hits
+      : hits;
+  const quotes = isSummaryOnly
+    ? await readQuotesOutsideScope(chart, { hits: inScope, records: entries.records }, options)
+    : { records: [] };
   const extracts = await extractor?.readExtracts(chart, extracted, entries.records, options);
   const completeness = completenessOf(
     searchGaps(search),
@@ -184,8 +191,7 @@ async function openWhole(
     ...quotes,
     records: [
       ...uniqueBy([...entries.records, ...originals.records], ({ hit }) => idOf(hit)),
-      // A directive is filed with the conditions too, so it may have been read already.
-      ...quotes.records.filter((quote) => !hits.some((hit) => idOf(hit) === recordAuthorship(quote)?.record)),
+      ...quotes.records,
       ...(extracts?.records ?? []),
     ],
     ...(entries.old.length > 0 && { unopened: entries.old.length }),

@@ -1,6 +1,14 @@
-/** Cuts an outdated summary down to what an emergency doctor cannot read in the chart itself. */
+/** Cuts a summary down to what a reader with the summary scope cannot read in the chart itself. */
 import { scopeOfCategory, toHex, utf8 } from '#crypto';
-import { at, categoryOf, objectsOf, readEntryAuthorship, textOf, type JsonObject } from '#client/clinical';
+import {
+  at,
+  categoryOf,
+  objectsOf,
+  readEntryAuthorship,
+  summaryQuotes,
+  textOf,
+  type JsonObject,
+} from '#client/clinical';
 import { resourcesOf } from '../checkpoint/key-sources.ts';
 import { isOwner } from '../../records/patient/owner-resource.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -40,6 +48,10 @@ export function summaryRemainder(summary: OpenedRecord, { records, hits, erased 
   ];
   return { ...summary, resource: utf8(JSON.stringify({ ...document, entry })) };
 }
+
+/** Whether a summary's Composition quotes from documents. */
+export const hasQuotes = ({ resource }: OpenedRecord): boolean =>
+  summaryQuotes(jsonOf(resource) ?? {}).length > 0;
 
 /** A narrative lists the entries, or says that there are none. Quotes and counts follow the list. */
 function sectionWith(urls: ReadonlySet<unknown>, section: JsonObject): JsonObject {

@@ -57,6 +57,19 @@ it('removes an erased blood group from a summary team’s view', async () => {
   expect(tokensIn((await world.read('nurse')).resources)).toEqual([]);
 });
 
+it('shows a summary team an allergy that only a letter states', async () => {
+  using world = await World.open();
+  const text = { status: 'additional', div: '<div xmlns="http://www.w3.org/1999/xhtml">zqiodine</div>' };
+  const letter = { resourceType: 'Composition', status: 'final', section: [{ title: 'Allergies', text }] };
+  await (await world.as('pat')).createResource(letter);
+  await world.write('pat', 'allergy', 'zqlatex');
+  await world.refer('pat', 'ward', 'summary');
+  expect((await keyInformation(world, 'nurse')).lines.join().match(/zq\w+/g)).toEqual([
+    'zqlatex',
+    'zqiodine',
+  ]);
+});
+
 it('writes no summary for a team that has the full record', async () => {
   using world = await World.open();
   await (await world.as('pat')).createResource(bloodGroup('zqonegative'));
