@@ -17,7 +17,12 @@ import type { Records } from '../../records/store/records.ts';
 import type { Hit, SearchResult } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from './compartment.ts';
-import { hasOtherFormat, isSummary, SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
+import {
+  hasOtherFormat,
+  isSummary,
+  SUMMARY_SOURCE_CATEGORIES,
+  withoutOlderSummaries,
+} from './summary-document.ts';
 import { readSummaryState, type SummaryState } from './summary-audience.ts';
 import { summaryRemainder } from './summary-remainder.ts';
 import { readSummaryStatus } from './summary-status.ts';
@@ -66,7 +71,8 @@ export async function openSummaryScope(
     isAll && !isCurrent
       ? await readLive(chart, options)
       : { entries: [], versions: [], lacking: [], isLive: false };
-  const all = withCorrectionsMarked(uniqueBy([...entries, ...stored], ({ hit }) => idOf(hit)));
+  const kept = isCurrent ? withoutOlderSummaries(stored) : stored;
+  const all = withCorrectionsMarked(uniqueBy([...entries, ...kept], ({ hit }) => idOf(hit)));
   const live = { records: all, hits: versions, erased: chart.erased };
   return {
     records: all.map((record) => (isLive && isSummary(record) ? summaryRemainder(record, live) : record)),

@@ -131,3 +131,15 @@ it('warns about an older summary in a deposit, which opens nothing else', async 
   expectChart(after);
   expect(after.complete).toBe(true);
 });
+
+it('opens only the maintained one of two summaries that were first written concurrently', async () => {
+  using world = await World.open();
+  const [pat, other, { patient }] = [await world.as('pat'), await world.fresh('pat'), world];
+  const entry = await pat.chart().create(allergyFixture('zqold'));
+  await Promise.all([pat, other].map(({ emergencies }) => emergencies.replaceSummary(patient, [])));
+  world.wait(1);
+  await pat.chart().update(entry, allergyFixture('zqnew'));
+  await pat.emergencies.allow(patient);
+  const opened = await world.readEmergency('erik', await world.emergency('erik'));
+  expect(opened).toMatchObject({ tokens: ['zqnew'], complete: true });
+});

@@ -32,7 +32,7 @@ import {
 import { askCurrentHolders } from '../../../keys/threshold/collect-shares.ts';
 import { search, type Hit } from '../../../records/search/search.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from '../compartment.ts';
-import { hasOtherFormat } from '../summary-document.ts';
+import { hasOtherFormat, withoutOlderSummaries } from '../summary-document.ts';
 import { readSummaryStatus } from '../summary-status.ts';
 import { uniqueBy } from '../../../network/collections.ts';
 import { hasEntriesElsewhere } from '../../../records/duplicates/uncopied-entries.ts';
@@ -98,7 +98,7 @@ export async function openDeposit(
   const records = batches.flatMap((batch) => batch.records);
   const status = hasOtherFormat(records) || isElsewhere || unavailable.length > 0 ? 'behind' : summary;
   return {
-    records,
+    records: status === 'current' || status === 'devices' ? withoutOlderSummaries(records) : records,
     unavailable,
     complete: status === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
     summary: status,
