@@ -13,6 +13,7 @@ import {
   type Person,
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
+import { uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import {
   readCountedList,
@@ -42,8 +43,9 @@ export interface EmergencyNoticeOptions extends NewestOptions {
 }
 
 /**
- * Lists the emergencies that concern the caller, newest first. A patient gets her own. A doctor gets those of
- * his patients and those that he requested. An institution's administrators and auditors get those of its
+ * Lists the emergencies that concern the caller, newest first. A patient gets her own and her wards'. A doctor
+ * gets those of his own and covered patients, and those that he requested.
+ * An institution's administrators and auditors get those of its
  * doctors and patients, and those within a single other institution, which outsiders must review. The entries
  * and their completeness are proven. `limit` applies to each underlying list.
  */
@@ -58,11 +60,12 @@ export async function emergencyNotices(
   const lists = await listsFor(connection, reader, options);
   const { entries: ids, older } = await readNewest(connection, lists, options);
   const all = await connection.state.entries(STATE.emergency, ids, options);
+  const isInCare = reader.role === 'doctor' || (reader.role === 'patient' && !options.isEverywhere);
   const found = await followState(
     state,
     (get, { timeMs }) =>
       all.filter(({ doctor, patient }) => {
-        if (reader.role !== 'doctor' || equalBytes(doctor, reader.id)) return true;
+        if (!isInCare || equalBytes(doctor, reader.id)) return true;
         return (
           !options.isOwn &&
           positionsOf(get, patient, { timeMs, person: reader.id, isWanted: shouldNotify }).length > 0
@@ -93,11 +96,12 @@ async function listsFor(
     const institutions = await readCountedList(connection, 'institutions', CONSORTIUM, options);
     return institutions.map((owner) => ({ list: 'emergencies-at', owner }));
   };
+  const ofPatient = (owner: Uint8Array): OwnedList => ({ list: 'emergencies-of', owner });
   if (options.isOwn === true) return role === 'doctor' ? [{ list: 'emergencies-at', owner: home }] : [];
   if (options.isEverywhere === true) return await ofEveryInstitution();
   switch (role) {
     case 'patient':
-      return [{ list: 'emergencies-of', owner: id }];
+      return [id, ...(await readCountedList(connection, 'wards-of', id, options))].map(ofPatient);
     case 'administrator':
     case 'auditor':
       return [
@@ -106,11 +110,12 @@ async function listsFor(
         { list: 'emergencies-about', owner: CONSORTIUM },
       ];
     case 'doctor': {
-      const [patients, teams] = await Promise.all([
+      const [patients, covered, teams] = await Promise.all([
         readCountedList(connection, 'patients-of', id, options),
+        readCountedList(connection, 'covered-by', id, options),
         readCountedList(connection, 'teams-of', id, options),
       ]);
-      const assigned = patients.map((owner): OwnedList => ({ list: 'emergencies-of', owner }));
+      const assigned = uniqueIds([...patients, ...covered]).map(ofPatient);
       // Filter the network's emergencies instead of querying each patient: a practice has thousands of
       // patients.
       if (teams.length > 0) return [...(await ofEveryInstitution()), ...assigned];

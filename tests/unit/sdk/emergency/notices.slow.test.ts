@@ -1,0 +1,21 @@
+/** Who is told of an emergency, and what its doctor is told when it opens nothing. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
+
+let world: World;
+beforeAll(async () => {
+  world = await World.open();
+  await (await world.as('pat')).emergencies.allow(world.patient);
+});
+afterAll(() => world[Symbol.dispose]());
+
+it('lists an emergency for a guardian and a covering doctor, until their time is over', async () => {
+  await world.appoint('dad', 'pat', 2);
+  const cover = { patient: world.patient, doctors: [await world.id('carl')], untilMs: world.now + DAY_MS };
+  await (await world.as('pat')).guardians.cover(cover);
+  await world.emergency('erik');
+  const countFor = async (name: string) => (await (await world.as(name)).emergencies.notices()).length;
+  expect(await Promise.all(['pat', 'dad', 'carl'].map(countFor))).toEqual([1, 1, 1]);
+  world.wait(3);
+  expect(await Promise.all(['pat', 'dad', 'carl'].map(countFor))).toEqual([1, 0, 0]);
+});
