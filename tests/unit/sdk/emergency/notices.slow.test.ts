@@ -1,5 +1,6 @@
 /** Who is told of an emergency, and what its doctor is told when it opens nothing. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { findEmergencies } from '../../../../dashboard/app/worker/emergencies.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 
 let world: World;
@@ -18,4 +19,12 @@ it('lists an emergency for a guardian and a covering doctor, until their time is
   expect(await Promise.all(['pat', 'dad', 'carl'].map(countFor))).toEqual([1, 1, 1]);
   world.wait(3);
   expect(await Promise.all(['pat', 'dad', 'carl'].map(countFor))).toEqual([1, 0, 0]);
+});
+
+it('still asks another institution for its review after the patient has given hers', async () => {
+  const [id, { emergencies }] = [await world.emergency('carl'), await world.as('pat')];
+  await emergencies.end(id);
+  await emergencies.review(id, 'not-justified');
+  const { concerns } = await findEmergencies(world.outsideAdministrator, { limit: 8 }, {});
+  expect(concerns).toMatchObject([{ emergency: { id }, may: { review: true } }]);
 });
