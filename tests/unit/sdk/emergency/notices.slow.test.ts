@@ -1,7 +1,7 @@
 /** Who is told of an emergency, and what its doctor is told when it opens nothing. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { findEmergencies } from '../../../../dashboard/app/worker/emergencies.ts';
-import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
+import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 
 let world: World;
 beforeAll(async () => {
@@ -27,4 +27,10 @@ it('still asks another institution for its review after the patient has given he
   await emergencies.review(id, 'not-justified');
   const { concerns } = await findEmergencies(world.outsideAdministrator, { limit: 8 }, {});
   expect(concerns).toMatchObject([{ emergency: { id }, may: { review: true } }]);
+});
+
+it('does not blame the countersignature after the patient has turned emergency access off', async () => {
+  const id = await world.emergency('bob');
+  await (await world.as('pat')).emergencies.unshare(world.patient);
+  expect(await outcomeOf(world.readEmergency('bob', id))).toBe('no-access: emergency not open');
 });

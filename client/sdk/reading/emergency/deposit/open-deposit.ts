@@ -120,7 +120,9 @@ async function loadReleaseBasis(
 ): Promise<ReleaseBasis> {
   for (;;) {
     const sharing = await connection.state.entry(STATE.sharing, emergency.patient, options);
-    if (emergency.countersignedHeight === null || sharing === undefined) throw errorFor('not-countersigned');
+    if (emergency.countersignedHeight === null) throw errorFor('not-countersigned');
+    // The emergency was under the network key, and the patient has turned that access off.
+    if (sharing === undefined) throw errorFor('emergency-closed');
     const { holders, joined } = await readHolders(connection, sharing, options);
     const { proof, sharesHeight } = await fetchEmergencyProof(connection, emergency, joined, options);
     if (sharing.sharesHeight === sharesHeight) return { sharing, holders, proof };
