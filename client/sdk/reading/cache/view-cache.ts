@@ -109,7 +109,7 @@ async function load(client: ReadingClient, name: string, slot: Slot, mustReachNo
     slot.stored = head === atNode && head?.pages ? undefined : toJson(slot.view);
   }
   if (mustReachNode && outages.length > 0 && !('view' in slot)) throw outages[0];
-  slot.missedAtMs = Date.now();
+  if (outages.length === 0) slot.missedAtMs = Date.now();
 }
 
 /**
