@@ -4,7 +4,6 @@ const PARTS = new Map(
     '%': '%',
     '°C': '°م',
     '°F': '°ف',
-    K: 'كلفن',
     mmHg: 'مم زئبق',
     kPa: 'كيلوباسكال',
     Hz: 'هرتز',
@@ -17,7 +16,6 @@ const PARTS = new Map(
     lb: 'رطل',
     'oz [oz_av]': 'أونصة',
     '[stone_av]': 'ستون',
-    m: 'م',
     'm² m2': 'م²',
     cm: 'سم',
     mm: 'مم',
@@ -44,7 +42,6 @@ const PARTS = new Map(
     breaths: 'نفَس',
     'steps {steps}': 'خطوة',
     drops: 'قطرة',
-    B: 'بايت',
     kB: 'كيلوبايت',
     MB: 'ميغابايت',
     GB: 'غيغابايت',
@@ -57,6 +54,11 @@ const WHOLE = new Map([
   ['/s', 'في الثانية'],
   ['mm[Hg]', 'مم زئبق'],
   ['Cel', '°م'],
+  // In `K/uL`, `m/uL` and `B/min`, these letters mean thousands, millions and beats.
+  ['K', 'كلفن'],
+  ['m', 'م'],
+  ['B', 'بايت'],
+  ['m/s', 'م/ثانية'],
 ]);
 
 /**

@@ -94,6 +94,9 @@ describe('an Arabic line', () => {
       '5 mg/puff',
       '5 Mg',
       '3 m',
+      '7.5 K/uL',
+      '4.6 m/uL',
+      '72 B/min',
       'mg',
       'Creatinine in Hair',
     ];
