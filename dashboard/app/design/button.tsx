@@ -34,8 +34,9 @@ export function Button({
       aria-disabled={isBusy === true}
       disabled={disabled}
       aria-label={label}
-      onClick={() => {
-        if (isBusy !== true) onClick?.();
+      onClick={(event) => {
+        if (isBusy === true) event.preventDefault();
+        else onClick?.();
       }}
     >
       {icon === undefined ? null : <Icon name={icon} />}
