@@ -1,5 +1,5 @@
 import './copy-code.css';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { t } from '../i18n/translate.ts';
 import { Button } from './button.tsx';
 
@@ -9,6 +9,7 @@ import { Button } from './button.tsx';
  */
 export function CopyCode({ code, label, isBare }: { code: string; label: string; isBare?: boolean }) {
   const [outcome, setOutcome] = useState<'copied' | 'failed'>();
+  useEffect(() => setOutcome(undefined), [code]);
   const copy = (): void => {
     navigator.clipboard.writeText(code).then(
       () => setOutcome('copied'),
