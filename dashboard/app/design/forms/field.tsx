@@ -53,7 +53,11 @@ export function HintAndError(props: FieldProps) {
   );
 }
 
-export function FieldWrapper(props: FieldProps & { children: ComponentChildren }) {
+export function FieldWrapper(
+  props: FieldProps & { children: ComponentChildren; value?: string; lengthMax?: number },
+) {
+  // A browser cuts pasted text at the limit without a word.
+  const { value = '', lengthMax = Infinity } = props;
   const isWrong = useFieldError(props) !== undefined;
   return (
     <div class={isWrong ? 'field is-wrong' : 'field'}>
@@ -63,6 +67,11 @@ export function FieldWrapper(props: FieldProps & { children: ComponentChildren }
       </label>
       <HintAndError {...props} />
       {props.children}
+      {value.length < lengthMax ? null : (
+        <p class="field-error" role="alert">
+          {t('design.full')}
+        </p>
+      )}
     </div>
   );
 }
