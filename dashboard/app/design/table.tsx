@@ -118,6 +118,10 @@ function sortRows<R>(
   const sign = sorting.isDown ? -1 : 1;
   return rows.toSorted((a, b) => {
     const [one, other] = [value(a), value(b)];
+    if (typeof one === 'string' && typeof other === 'string') return sign * one.localeCompare(other);
+    // Missing values go last in both directions.
+    if (Number.isNaN(one)) return Number.isNaN(other) ? 0 : 1;
+    if (Number.isNaN(other)) return -1;
     return one < other ? -sign : one > other ? sign : 0;
   });
 }
