@@ -18,6 +18,7 @@ export { LevelTag, type Level } from './level-tag.tsx';
 export { List, ListRow } from './list.tsx';
 export { MenuButton, type MenuItem } from './menu-button.tsx';
 export { Loading, ProgressBar, progressText } from './loading.tsx';
+export { NotPrinted } from './not-printed.tsx';
 export { EmptyState, Notice, Tag, type Tone } from './notice.tsx';
 export { FocusOnMount } from './focus-on-mount.tsx';
 export { OutdatedMark, outdatedOf, OutdatedResult } from './outdated.tsx';

@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { t } from '../i18n/translate.ts';
 import { Button } from './button.tsx';
+import { NotPrinted } from './not-printed.tsx';
 
 export interface DataTableColumn<R> {
   label: string;
@@ -65,6 +66,7 @@ export function Table<R>(props: {
           ))}
         </tbody>
       </table>
+      <NotPrinted count={sorted.length - shown} />
       {sorted.length > shown ? (
         <Button kind="secondary" onClick={() => setShown(shown + pageSize)}>
           {t('design.table.more', { count: sorted.length - shown })}

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { Button, Notice } from '../../design/index.ts';
+import { Button, Notice, NotPrinted } from '../../design/index.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import type { Older } from '../../worker/people/lists.ts';
 
@@ -12,11 +12,14 @@ export function ShowMore({ older, onMore }: { older: Older; onMore: () => void }
   if (older === null) return <UnconfirmedNotice />;
   if (older === 0) return null;
   return (
-    <div class="actions">
-      <Button kind="secondary" onClick={onMore}>
-        {t('design.table.more', { count: older })}
-      </Button>
-    </div>
+    <>
+      <div class="actions">
+        <Button kind="secondary" onClick={onMore}>
+          {t('design.table.more', { count: older })}
+        </Button>
+      </div>
+      <NotPrinted count={older} />
+    </>
   );
 }
 

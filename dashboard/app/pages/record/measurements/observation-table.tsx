@@ -2,7 +2,7 @@
 import './observation-table.css';
 import { useState } from 'preact/hooks';
 import { WEIGHT } from '#client/clinical';
-import { Button, Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
+import { Button, Literal, NotPrinted, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { clockText, dateText, numberText } from '../../../i18n/format.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
@@ -57,6 +57,7 @@ export function ObservationTable(props: {
         ))}
       </UncheckedList>
       {shown.some(({ news2 }) => news2) ? <News2Source /> : null}
+      <NotPrinted count={sets.length - shown.length} />
       {shown.length < sets.length ? (
         <Button kind="quiet" onClick={() => setTables(tables + 1)}>
           {t('design.table.more', { count: sets.length - shown.length })}
