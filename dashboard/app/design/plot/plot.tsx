@@ -44,7 +44,9 @@ export function Plot({ series }: { series: readonly PlotSeries[] }) {
       isCurrent = false;
     };
   }, []);
-  useEffect(() => setZoom(undefined), [series]);
+  // A live refresh brings the same quantities again, and keeps the zoom.
+  const quantities = series.map(({ label, unit }) => label + unit).join();
+  useEffect(() => setZoom(undefined), [quantities]);
   const spanMs = useMemo(() => zoom ?? sharedSpan(series), [series, zoom]);
   // Give each line its own plot. In a shared plot, a diastolic pressure of 125 would fall within the systolic
   // reference range.
