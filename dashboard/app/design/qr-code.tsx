@@ -22,17 +22,19 @@ async function draw(text: string): Promise<Drawn> {
 
 /** A QR code. The same text must be shown beside it for people without a camera. */
 export function QrCode({ text }: { text: string }) {
-  const [drawn, setDrawn] = useState<Drawn>();
+  const [drawn, setDrawn] = useState<Drawn | 'failed'>();
   useEffect(() => {
     let isCurrent = true;
-    void draw(text).then((code) => {
-      if (isCurrent) setDrawn(code);
-    });
+    draw(text).then(
+      (code) => isCurrent && setDrawn(code),
+      () => isCurrent && setDrawn('failed'),
+    );
     return () => {
       isCurrent = false;
     };
   }, [text]);
   if (drawn === undefined) return <div class="qr" />;
+  if (drawn === 'failed') return <div class="qr">{t('design.not-loaded')}</div>;
   return (
     <svg class="qr" viewBox={`0 0 ${drawn.size} ${drawn.size}`} role="img" aria-label={t('design.qr')}>
       <rect width={drawn.size} height={drawn.size} fill="#ffffff" />

@@ -33,16 +33,12 @@ const HEIGHT_MIN = 88;
  */
 export function Plot({ series }: { series: readonly PlotSeries[] }) {
   const [isTable, setTable] = useState(false);
-  const [drawing, setDrawing] = useState<{ Canvas: Canvas }>();
+  const [drawing, setDrawing] = useState<{ Canvas: Canvas } | 'failed'>();
   const [zoom, setZoom] = useState<Span>();
   useEffect(() => {
-    let isCurrent = true;
-    void import('./plot-canvas.tsx').then(({ PlotCanvas }) => {
-      if (isCurrent) setDrawing({ Canvas: PlotCanvas });
-    });
-    return () => {
-      isCurrent = false;
-    };
+    import('./plot-canvas.tsx')
+      .then(({ PlotCanvas }) => setDrawing({ Canvas: PlotCanvas }))
+      .catch(() => setDrawing('failed'));
   }, []);
   // A live refresh brings the same quantities again, and keeps the zoom.
   const quantities = series.map(({ label, unit }) => label + unit).join();
@@ -88,6 +84,8 @@ export function Plot({ series }: { series: readonly PlotSeries[] }) {
         ))
       ) : drawing === undefined ? (
         <Loading />
+      ) : drawing === 'failed' ? (
+        <p class="soft">{t('design.not-loaded')}</p>
       ) : (
         rows.map(({ one, line, isLast }, i) => (
           <Fragment key={i}>
