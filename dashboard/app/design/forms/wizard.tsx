@@ -67,6 +67,8 @@ export function FormWizard<V>(props: {
     setAt(to);
   };
   useBack((to) => setAt((now) => Math.min(now, to)));
+  const latest = useRef({ values, at });
+  latest.current = { values, at };
   const next = async (): Promise<void> => {
     setLooking(true);
     const found = (await step?.check(values)) ?? [];
@@ -74,6 +76,7 @@ export function FormWizard<V>(props: {
     // A later answer may have been edited, and then left with Back.
     if (isChecking && found.length === 0) while ((await steps[to]?.check(values))?.length === 0) to += 1;
     setLooking(false);
+    if (latest.current.values !== values || latest.current.at !== at) return;
     setProblems(found);
     if (found.length > 0) return;
     go(to);
