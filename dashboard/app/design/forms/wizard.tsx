@@ -66,7 +66,10 @@ export function FormWizard<V>(props: {
     setProblems([]);
     setAt(to);
   };
-  useBack((to) => setAt((now) => Math.min(now, to)));
+  useBack((to) => {
+    setProblems([]);
+    setAt((now) => Math.min(now, to));
+  });
   const latest = useRef({ values, at });
   latest.current = { values, at };
   const next = async (): Promise<void> => {
