@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import {
   Button,
   fieldErrorIf,
@@ -112,7 +112,9 @@ function PassphraseForm(props: {
   };
   const { error, step } = replace;
   const isReused = error?.reason === 'passphrase-used';
-  const shown = fieldErrorIf(isReused, 'new-passphrase', t('keys.passphrase.used'));
+  const text = t('keys.passphrase.used');
+  // Each new list of errors takes the focus.
+  const shown = useMemo(() => fieldErrorIf(isReused, 'new-passphrase', text), [isReused, text]);
   const all = problems.length > 0 ? problems : shown;
   const working =
     step === undefined
