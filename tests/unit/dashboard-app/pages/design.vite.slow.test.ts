@@ -1,0 +1,148 @@
+import { signal } from '@preact/signals';
+import { act } from 'preact/test-utils';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { Button, CopyCode, FormWizard, Plot, QrCode, Table } from '../../../../dashboard/app/design/index.ts';
+import { FieldWrapper } from '../../../../dashboard/app/design/forms/field.tsx';
+import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
+import { Page as ReplaceKeys } from '../../../../dashboard/app/pages/account/replace-keys.tsx';
+import { mountHook } from './hooks.ts';
+
+const canvas = vi.hoisted(() => ({ isReachable: true }));
+vi.mock('../../../../dashboard/app/design/plot/plot-canvas.tsx', () => ({
+  get PlotCanvas() {
+    if (!canvas.isReachable) throw new Error('offline');
+    return () => null;
+  },
+}));
+vi.mock('lean-qr', () => Promise.reject(new Error('offline')));
+vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
+  useAction: () => ({ error: { reason: 'passphrase-used' } }),
+}));
+vi.mock('../../../../dashboard/app/pages/account/pending-replacement.ts', () => ({
+  takePendingReplacement: () => ({ name: 'maria' }),
+}));
+vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
+vi.mock('../../../../dashboard/app/router/location.ts', () => ({}));
+
+beforeEach(async () => {
+  canvas.isReachable = true;
+  vi.stubGlobal('window', Object.assign(new EventTarget(), { setTimeout, clearTimeout }));
+  vi.stubGlobal('document', {});
+  vi.stubGlobal('history', { pushState: vi.fn() });
+  await loadDeferredTexts();
+});
+
+const nodesOf = (node) =>
+  [node].flat(Infinity).flatMap((one) => (one?.props ? [one, ...nodesOf(one.props.children)] : [one]));
+
+/** Mounts one component without its children, which are found by a property. */
+async function mount(type, initial = {}) {
+  const props = signal(initial);
+  const hook = await mountHook(() => nodesOf(type(props.value)));
+  const settle = () => act(() => vi.dynamicImportSettled());
+  const find = (prop) => hook.current.findLast((one) => one?.props?.[prop] !== undefined);
+  await settle();
+  return {
+    find,
+    text: () => hook.current.filter((one) => typeof one === 'string').join(' '),
+    update: (next) => act(() => void (props.value = next)),
+    fire: async (prop, value?) => {
+      find(prop).props[prop](value);
+      await settle();
+    },
+  };
+}
+
+it.each([true, false])('a submit button that is busy (%s) stops its form', async (isBusy) => {
+  const click = new Event('click', { cancelable: true });
+  await (await mount(Button, { type: 'submit', isBusy })).fire('onClick', click);
+  expect(click.defaultPrevented).toBe(isBusy);
+});
+
+it('says "Copied" only of the code that was copied', async () => {
+  vi.stubGlobal('navigator', { clipboard: { writeText: vi.fn().mockResolvedValue(undefined) } });
+  const code = await mount(CopyCode, { code: 'first' });
+  await code.fire('onClick');
+  expect(code.text()).toContain('Copied');
+  await code.update({ code: 'second' });
+  expect(code.text()).not.toContain('Copied');
+});
+
+it.each([
+  ['Do no', true],
+  ['Stop', false],
+])('warns that the text "%s" may have been cut: %s', async (value, isWarned) => {
+  const field = await mount(FieldWrapper, { value, lengthMax: 5 });
+  expect(field.text().includes('is full')).toBe(isWarned);
+});
+
+it.each([
+  [[3, Number.NaN, 1, 2], false, '1 2 3 NaN'],
+  [[1, Number.NaN, 3, 2], true, '3 2 1 NaN'],
+  [['Zinc', 'eGFR', 'Östradiol', 'Albumin'], false, 'Albumin eGFR Östradiol Zinc'],
+])('sorts the column %j', async (rows, isDown, sorted) => {
+  const table = await mount(Table, { rows, keyOf: String, columns: [{ cell: String, sort: (row) => row }] });
+  await table.fire('onSort', { at: 0, isDown });
+  expect(table.text()).toBe(sorted);
+});
+
+it('counts the rows that a printed table leaves out', async () => {
+  const table = await mount(Table, { rows: [1, 2, 3], keyOf: String, columns: [], pageSize: 1 });
+  const { type, props } = table.find('count');
+  expect(type(props).props).toEqual({ class: 'print-only', children: '2 more not printed' });
+});
+
+const plotOf = (label: string) => ({
+  series: [{ label, unit: '', timesMs: [1, 9], lines: [{ label, values: [60, 70] }] }],
+});
+
+it('keeps the zoom of a plot through a refresh, but not for another quantity', async () => {
+  const plot = await mount(Plot, plotOf('Pulse'));
+  await plot.fire('onZoom', [2, 4]);
+  await plot.update(plotOf('Pulse'));
+  expect(plot.find('spanMs').props.spanMs).toEqual([2, 4]);
+  await plot.update(plotOf('Weight'));
+  expect(plot.find('spanMs').props.spanMs).toEqual([1, 9]);
+});
+
+it.each([
+  ['plot', Plot],
+  ['QR code', QrCode],
+])('says that a %s could not be loaded', async (_, type) => {
+  canvas.isReachable = false;
+  expect((await mount(type, plotOf('Pulse'))).text()).toContain('couldn’t be loaded');
+});
+
+function mountWizard(check) {
+  const step = { check, fields: ({ set }) => ({ props: { set } }) };
+  return mount(FormWizard, { steps: [step, step], initial: {}, startAt: 1 });
+}
+
+it.each([
+  ['set', 'Step 2 of 3'],
+  ['onBack', 'Step 1 of 3'],
+])('does not go on after a check that %s overtook', async (action, step) => {
+  const { promise, resolve } = Promise.withResolvers();
+  const wizard = await mountWizard(() => promise);
+  await wizard.fire('onSubmit', new Event('submit'));
+  await wizard.fire(action, { passphrase: 'x' });
+  await act(() => (resolve([]), vi.dynamicImportSettled()));
+  expect(wizard.text()).toContain(step);
+});
+
+it('drops the errors of a question on the browser’s Back', async () => {
+  const wizard = await mountWizard(() => [{ field: 'name' }]);
+  await wizard.fire('onSubmit', new Event('submit'));
+  await act(() => void window.dispatchEvent(new Event('popstate')));
+  expect(wizard.find('problems').props.problems).toEqual([]);
+});
+
+it('does not renew the errors, which take the focus, while a refused passphrase is retyped', async () => {
+  const page = await mount(ReplaceKeys);
+  await page.fire('onDone');
+  const { type, props } = page.find('replacement');
+  const form = await mount(type, props);
+  const { problems } = form.find('problems').props;
+  await form.fire('set', { passphrase: 'x' });
+  expect(form.find('problems').props.problems).toBe(problems);
+});
