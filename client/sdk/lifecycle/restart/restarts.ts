@@ -12,7 +12,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import { PERSON_FIELDS, type JournalEntry, type JournalRecord } from '../../network/journal/journal-entry.ts';
 import { findLostRecords, findUnavailable, type LossReason } from '../../network/journal/lost-records.ts';
-import { isJobChange, isOpposite } from '../../network/journal/revocations.ts';
+import { isJobChange, isOpposite, isScopedMark } from '../../network/journal/revocations.ts';
 import {
   JOURNAL_AGE_MS_MAX,
   type JournalRow,
@@ -216,7 +216,7 @@ export class Restarts {
     const unanswered = (await journal.unconfirmed()).filter(({ term }) => term < state.term);
     const describe = (entries: readonly JournalEntry[]): Promise<UndoneChange[]> =>
       mapConcurrently(
-        entries.toSorted((a, b) => a.timeMs - b.timeMs),
+        entries.filter((one) => !isScopedMark(one)).toSorted((a, b) => a.timeMs - b.timeMs),
         async (entry) => {
           const id = idIn(entry.body['grant']);
           const grant = id && (await state.entry(STATE.grant, id, options));

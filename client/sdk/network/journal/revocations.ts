@@ -23,8 +23,10 @@ import {
   stateKeys,
   wasGivenKeys,
   WITHHOLD_RECORDS_MAX,
+  withholds,
   type Bodies,
   type Get,
+  type Mark,
   type TeamJob,
   type TransactionKind,
 } from '#consensus/ledger';
@@ -249,18 +251,17 @@ function inspectMarks(
   body: Bodies['record.withhold'],
   keptHeight: number,
 ): Verdict<Bodies['record.withhold']> {
-  const { patient, automatic } = body;
+  const { patient, grant, automatic } = body;
+  const isMissing = (mark: Mark | undefined): boolean =>
+    grant !== null ? !withholds(mark) : automatic ? mark === undefined : mark !== 'chosen';
   const versions = [...body.records];
   for (const id of versions) {
     const next = STATE.record.read(get, id)?.amendedBy;
     if (next && !versions.some((one) => equalBytes(one, next))) versions.push(next);
   }
   const open = versions
-    .map((id) => ({ id, ...STATE.mark.read(get, patient, patient, id) }))
-    .filter(
-      ({ id, mark }) =>
-        !STATE.record.read(get, id)?.erasedHeight && (automatic ? mark === undefined : mark !== 'chosen'),
-    );
+    .map((id) => ({ id, ...STATE.mark.read(get, patient, grant ?? patient, id) }))
+    .filter(({ id, mark }) => !STATE.record.read(get, id)?.erasedHeight && isMissing(mark));
   const decided = open.map(({ mark, height = 0 }) => (mark === 'lifted' ? height : 0));
   return verdictOn(
     { ...body, records: open.slice(0, WITHHOLD_RECORDS_MAX).map(({ id }) => id) },
@@ -305,6 +306,10 @@ function inspectJobChange(
 /** Whether the entry can give rights to some people while it takes them from others. */
 export const isJobChange = ({ kind }: Pick<JournalEntry, 'kind'>): boolean => kind === 'team.assign';
 
+/** Whether the entry sets marks in a scope of their own, as a withheld line does beside its marks for all shares. */
+export const isScopedMark = ({ kind, body }: JournalEntry): boolean =>
+  kind === 'record.withhold' && body['grant'] instanceof Uint8Array;
+
 export const isRevocation = (entry: Pick<JournalEntry, 'kind' | 'body'>): boolean =>
   isJobChange(entry)
     ? entry.body['job'] === 'receptionist' || entry.body['job'] === 'program'
@@ -321,6 +326,7 @@ export async function inspectRevocation(
 export function isOpposite(revocation: JournalEntry, change: JournalEntry): boolean {
   if (REVOCATIONS[revocation.kind]?.opposites.includes(change.kind) !== true) return false;
   if (isJobChange(revocation) && revocation.body['job'] === change.body['job']) return false;
+  if (isScopedMark(revocation) !== isScopedMark(change)) return false;
   const idsIn = (values: unknown[]): Uint8Array[] => values.flat().filter((one) => one instanceof Uint8Array);
   // An emergency has the id of the transaction that created it.
   const named = idsIn([change.id, ...Object.values(change.body)]);

@@ -102,6 +102,18 @@ describe('a withheld line', () => {
     expect(before).toContain('zqpenicillin');
   });
 
+  it('still takes later repeats after the network is restored from backups', async () => {
+    using scene = await openDischarged();
+    const { world, pat, own, shared, bipolar } = scene;
+    const restore = world.network.backUp();
+    await own.withhold(bipolar, LINE);
+    restore();
+    expect((await pat.restarts.check())?.toRedo).toEqual([]);
+    await own.create(condition('later', 'zqbipolar'));
+    await own.repairShares();
+    expect(await opens(shared)).toBe('zqasthma');
+  });
+
   it('is not what the call does without the option, now or later', async () => {
     using scene = await openDischarged();
     const { own, shared, bipolar } = scene;
