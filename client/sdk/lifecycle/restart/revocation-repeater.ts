@@ -1,5 +1,5 @@
 import { SerialQueue } from '#base';
-import { STATE } from '#consensus/ledger';
+import { STATE, type Bodies } from '#consensus/ledger';
 import { ClientError, ledgerRefusalOf } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -149,7 +149,11 @@ async function send(
         ...options,
         leaveDuplicates: true,
       });
-    else await client.submit(kind, body as never, options);
+    else if (kind === 'record.erase') {
+      const { patient, records } = body as Bodies['record.erase'];
+      // `emergencies.refresh` then erases the summaries that were written since the restart.
+      await client.erasure.erase(patient, records, { ...options, summary: 'later' });
+    } else await client.submit(kind, body as never, options);
     return true;
   } catch (error) {
     const isForbidden = error instanceof ClientError && error.api?.code === 'forbidden';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { decodeCertificate, encodeCertificate, ROUNDS_PER_TERM } from '#consensus';
 import { signKeyChange, STATE, stateKeys } from '#consensus/ledger';
-import { deviceAnswer, openVault, sealVault, type PhrClient } from '#client/sdk';
+import { deviceAnswer, openVault, sealVault, SUMMARY_KEYWORD, type PhrClient } from '#client/sdk';
 import {
   failureCode,
   NOVEMBER,
@@ -252,6 +252,27 @@ describe('a client after an agreed network restart', () => {
       expect(await alice.people.find(maria.keys.id)).toMatchObject({ status });
     },
   );
+
+  it('also erases a summary that quoted the erased entry since the restart', async () => {
+    const { network, maria, alice } = await openClinic();
+    const patient = maria.keys.id;
+    const allergy = (text: string) => ({ resourceType: 'AllergyIntolerance', code: { text } });
+    await maria.emergencies.optIn({ patient });
+    const { recordId } = await maria.createResource(allergy('Latex'));
+    const restore = network.backUp();
+    await maria.erasure.erase(patient, [recordId]);
+    restore();
+    await alice.createResource(allergy('Peanut'), { patient });
+    await maria.restarts.check();
+    const { hits } = await maria.records.search({
+      patient,
+      categories: ['emergency'],
+      months: ['all'],
+      keywords: SUMMARY_KEYWORD,
+    });
+    const summaries = resourceTexts(await maria.records.openAll(hits)).join();
+    expect(['Latex', 'Peanut'].filter((word) => summaries.includes(word))).toEqual(['Peanut']);
+  });
 
   describe('a revocation without an answer', () => {
     /** Maria revokes a share, and her connection breaks before or after the node receives the transaction. */
