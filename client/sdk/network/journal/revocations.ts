@@ -11,6 +11,8 @@ import {
   isPresent,
   isSameId,
   readAssignment,
+  readAudit,
+  readAuditCount,
   readCare,
   readCovers,
   readErasureRequests,
@@ -36,6 +38,8 @@ import { followState } from '../ledger/follow-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { isWrittenSince } from '../ledger/written-since.ts';
+
+const AUDIT_LINES_AT_ONCE = 256;
 
 /**
  * The body to resend; `in-force` if nothing is left to revoke; `superseded` if somebody has made a newer
@@ -203,8 +207,11 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
   },
   'alert.consent': {
     opposites: ['alert.consent'],
-    async inspect(body, { connection: { state }, options }) {
-      return (await state.entry(STATE.notices, body.patient, options))?.isOn === true ? body : 'in-force';
+    async inspect(body, inspection) {
+      const { connection, options } = inspection;
+      if ((await connection.state.entry(STATE.notices, body.patient, options))?.isOn !== true)
+        return 'in-force';
+      return (await isAuditedSince('alert.consent', body.patient, inspection)) ? 'superseded' : body;
     },
   },
   'erasure.cancel': {
@@ -244,6 +251,27 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     },
   },
 };
+
+/** Whether the patient's audit log has a line of this kind after the last block that was kept. */
+async function isAuditedSince(
+  kind: TransactionKind,
+  patient: Uint8Array,
+  { connection: { state }, keptHeight, options }: Inspection,
+): Promise<boolean> {
+  const counted = await state.read([stateKeys.auditCount(patient)], options);
+  for (let end = readAuditCount(counted.get, patient); end > 0; end -= AUDIT_LINES_AT_ONCE) {
+    const positions = Array.from({ length: Math.min(end, AUDIT_LINES_AT_ONCE) }, (_, i) => end - 1 - i);
+    const { get } = await state.read(
+      positions.map((i) => stateKeys.audit(patient, i)),
+      options,
+    );
+    const found = positions
+      .flatMap((i) => readAudit(get, patient, i) ?? [])
+      .find((line) => line.height <= keptHeight || line.kind === kind);
+    if (found) return found.height > keptHeight;
+  }
+  return false;
+}
 
 /** Also marks the corrections that were written since the restart, and the lost records that an import may store again. */
 function inspectMarks(

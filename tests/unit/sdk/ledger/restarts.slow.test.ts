@@ -274,6 +274,17 @@ describe('a client after an agreed network restart', () => {
     expect(['Latex', 'Peanut'].filter((word) => summaries.includes(word))).toEqual(['Peanut']);
   });
 
+  it('leaves alert emails on that another device has turned on since the restart', async () => {
+    const { network, maria } = await openClinic();
+    const patient = maria.keys.id;
+    const restore = network.backUp();
+    for (const isOn of [true, false]) await maria.alerts.setNotices(patient, isOn);
+    restore();
+    await network.client(maria.keys).alerts.setNotices(patient, true);
+    expect(await maria.restarts.check()).toMatchObject({ repeated: [], toRedo: [{ kind: 'alert.consent' }] });
+    expect(STATE.notices.read((key) => network.state.get(key), patient)?.isOn).toBe(true);
+  });
+
   describe('a revocation without an answer', () => {
     /** Maria revokes a share, and her connection breaks before or after the node receives the transaction. */
     async function revokeUnanswered(moment: 'before' | 'after') {
