@@ -35,6 +35,7 @@ import {
 import type { Connection } from '../connection.ts';
 import { CertifiedBlocks, decodeAnyCertified } from '../ledger/certified-blocks.ts';
 import { followState } from '../ledger/follow-state.ts';
+import { isLater } from '../ledger/position.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { isWrittenSince } from '../ledger/written-since.ts';
@@ -57,6 +58,8 @@ interface Inspection {
 interface Revocation<Body> {
   /** Transaction kinds that grant the access that this one revokes. */
   readonly opposites: readonly TransactionKind[];
+  /** Set if a later opposite starts something new, and does not bring back what this one ended. */
+  readonly isFinal?: true;
   inspect(body: Body, inspection: Inspection): Promise<Verdict<Body>>;
 }
 
@@ -199,6 +202,7 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
   },
   'recovery.veto': {
     opposites: ['recovery.start'],
+    isFinal: true,
     async inspect(body, { connection: { state }, keptHeight, options }) {
       const found = await state.entry(STATE.recovery, body.person, options);
       if (found?.status === 'finished') return 'superseded';
@@ -216,6 +220,7 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
   },
   'erasure.cancel': {
     opposites: ['erasure.request'],
+    isFinal: true,
     async inspect(body, { connection: { state }, keptHeight, options }) {
       const { get, header } = await state.read([stateKeys.erasureRequests(body.patient)], options);
       const heights = readErasureRequests(get, body.patient, header?.time ?? 0).map(({ height }) => height);
@@ -353,6 +358,7 @@ export async function inspectRevocation(
 /** Whether `change` grants exactly the access that `revocation` revokes. */
 export function isOpposite(revocation: JournalEntry, change: JournalEntry): boolean {
   if (REVOCATIONS[revocation.kind]?.opposites.includes(change.kind) !== true) return false;
+  if (REVOCATIONS[revocation.kind]?.isFinal && isLater(change, revocation)) return false;
   if (isJobChange(revocation) && revocation.body['job'] === change.body['job']) return false;
   if (isScopedMark(revocation) !== isScopedMark(change)) return false;
   const idsIn = (values: unknown[]): Uint8Array[] => values.flat().filter((one) => one instanceof Uint8Array);

@@ -285,6 +285,21 @@ describe('a client after an agreed network restart', () => {
     expect(STATE.notices.read((key) => network.state.get(key), patient)?.isOn).toBe(true);
   });
 
+  it('cancels an erasure again although another one was requested afterwards', async () => {
+    const { network, maria } = await openClinic();
+    const patient = maria.keys.id;
+    const { recordId } = await write(maria, 'unwanted');
+    await maria.erasure.request(patient, 'person');
+    const restore = network.backUp();
+    await maria.erasure.cancel(patient);
+    await maria.erasure.request(patient, [recordId]);
+    restore();
+    expect(await maria.restarts.check()).toMatchObject({
+      repeated: [{ kind: 'erasure.cancel' }],
+      toRedo: [{ kind: 'erasure.request' }],
+    });
+  });
+
   describe('a revocation without an answer', () => {
     /** Maria revokes a share, and her connection breaks before or after the node receives the transaction. */
     async function revokeUnanswered(moment: 'before' | 'after') {
