@@ -129,7 +129,7 @@ export class Restarts {
     if (newest?.term !== term) return;
     await repeater?.run(term, options);
     await journal.setMark('dismissed', newest);
-    await journal.setMark('pruned', { term: 0, height: 0 });
+    await journal.forgetPruned(term);
     for (const row of await allRows(journal))
       if (row.term < term && isAbandoned(row, restarts)) await journal.delete(row);
     for (const entry of await journal.unconfirmed())
@@ -233,7 +233,7 @@ export class Restarts {
       ),
       repeated: await describe(revocations.filter(({ isRepeated }) => isRepeated)),
       toRedo: await describe([...changes, ...unrepeated, ...unanswered]),
-      isTruncated: isUnreadable || isUndone(await journal.mark('pruned')),
+      isTruncated: isUnreadable || (await journal.pruned()).some(isUndone),
     };
   }
 

@@ -7,7 +7,7 @@ import { DOMAIN, encode, hash, toHex, utf8, type PersonKeys } from '#crypto';
 import { ClientError, isLedgerRefusal, ledgerRefusalOf } from '#node/api';
 import type { Vault } from '../vault/vault.ts';
 import { SealedTable, type OfflineStore } from '../offline/offline-store.ts';
-import { isLater, type Position } from '../ledger/position.ts';
+import type { Position } from '../ledger/position.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { isRevocation } from './revocations.ts';
 
@@ -22,11 +22,14 @@ type Section = keyof typeof SECTIONS;
 /** Pruning reads the whole journal, so it runs with a client's first write and then after this many. */
 const PRUNE_EVERY = 256;
 
-/** The restart that was last dismissed, the one for which all records were checked, and the newest pruned entry. */
-const MARKS = { dismissed: '0', checked: '1', pruned: '2' } as const;
+/** The restart that was last dismissed, and the one for which all records were checked. */
+const MARKS = { dismissed: '0', checked: '1' } as const;
+/** The mark of each term's newest pruned entry has this id, followed by the term unless that is 0. */
+const PRUNED = '2';
 
 /** Hex digits of each number in a row's id: term, height and time. Ids therefore sort in the order of the ledger. */
 const DIGITS = 12;
+const hexOf = (n: number): string => n.toString(16).padStart(DIGITS, '0');
 
 export type JournalPart = 'all' | 'unstored';
 
@@ -105,7 +108,7 @@ export class WriteJournal {
   /** Stores or replaces an entry without pruning. */
   async put(entry: JournalEntry): Promise<void> {
     const section = entry.records ? 'records' : isRevocation(entry) ? 'revocations' : 'changes';
-    const numbers = [entry.term, entry.height, entry.timeMs].map((n) => n.toString(16).padStart(DIGITS, '0'));
+    const numbers = [entry.term, entry.height, entry.timeMs].map(hexOf);
     await this.#entries.put(SECTIONS[section].digit + numbers.join('') + toHex(entry.id).slice(0, 16), entry);
   }
 
@@ -133,6 +136,21 @@ export class WriteJournal {
     await this.#marks.put(MARKS[mark], { term, height });
   }
 
+  /** The newest pruned entry of each term. */
+  async pruned(): Promise<Position[]> {
+    return [...(await this.#marks.list(PRUNED)).values()].flatMap((mark) => mark ?? []);
+  }
+
+  async forgetPruned(beforeTerm: number): Promise<void> {
+    for (const [id, mark] of await this.#marks.list(PRUNED))
+      if ((mark?.term ?? 0) < beforeTerm) await this.#marks.delete(id);
+  }
+
+  async #markPruned({ term, height }: Position): Promise<void> {
+    if ((await this.pruned()).some((mark) => mark.term === term && mark.height >= height)) return;
+    await this.#marks.put(term === 0 ? PRUNED : PRUNED + hexOf(term), { term, height });
+  }
+
   async #prune(newest: JournalEntry): Promise<void> {
     // Entries from before a restart do not expire until the person has seen its report.
     const isReported = (await this.mark('dismissed')).term >= newest.term;
@@ -143,9 +161,8 @@ export class WriteJournal {
         const isOld = newest.timeMs - row.timeMs > JOURNAL_AGE_MS_MAX;
         return bytes > SECTIONS[section].bytesMax || (isOld && (isReported || row.term === newest.term));
       });
-      const [last] = pruned;
-      if (last === undefined) continue;
-      if (isLater(last, await this.mark('pruned'))) await this.setMark('pruned', last);
+      for (const [i, row] of pruned.entries())
+        if (row.term !== pruned[i - 1]?.term) await this.#markPruned(row);
       for (const row of pruned) await this.delete(row);
     }
   }

@@ -421,6 +421,13 @@ describe('a client after an agreed network restart', () => {
       lostRecords: [{ recordId }],
       repeated: [{ kind: 'grant.revoke' }],
     });
+
+    await write(maria(), 'after the restart');
+    offlineStore.boxes.set(`${[...offlineStore.boxes.keys()].at(-1)}0`, new Uint8Array(6 * 1024 * 1024));
+    await write(maria(), 'pushes out both terms');
+    expect(await maria().restarts.check()).toMatchObject({ isTruncated: true, lostRecords: [] });
+    await maria().restarts.dismiss({ term: 1 });
+    expect(await maria().restarts.check({ all: true })).toMatchObject({ isTruncated: false });
   });
 });
 
