@@ -3,6 +3,7 @@ import { toHex, utf8 } from '#crypto';
 import { decodeCertificate, encodeCertificate, ROUNDS_PER_TERM } from '#consensus';
 import { signKeyChange, STATE, stateKeys } from '#consensus/ledger';
 import { deviceAnswer, openVault, sealVault, SUMMARY_KEYWORD, type PhrClient } from '#client/sdk';
+import { journalBody } from '../../../../client/sdk/network/journal/journal-entry.ts';
 import {
   failureCode,
   NOVEMBER,
@@ -299,6 +300,13 @@ describe('a client after an agreed network restart', () => {
       toRedo: [{ kind: 'erasure.request' }],
     });
   });
+
+  it.each(['checkpoint.set', 'team.check', 'team.link'] as const)(
+    'does not ask anybody to redo %s',
+    (kind) => {
+      expect(journalBody(kind, {}, new Uint8Array(32))).toBeUndefined();
+    },
+  );
 
   describe('a revocation without an answer', () => {
     /** Maria revokes a share, and her connection breaks before or after the node receives the transaction. */
