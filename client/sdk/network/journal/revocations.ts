@@ -69,7 +69,8 @@ const verdictOn = <Body>(body: Body, heights: readonly number[], keptHeight: num
 
 const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } = {
   'grant.revoke': {
-    opposites: ['grant.create'],
+    opposites: ['grant.create', 'grant.treat'],
+    isFinal: true,
     async inspect(body, { connection: { state }, options }) {
       const grant = await state.entry(STATE.grant, body.grant, options);
       return grant?.revokedHeight === null ? body : 'in-force';
@@ -104,7 +105,7 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     },
   },
   'device.revoke': {
-    opposites: [],
+    opposites: ['device.enrol', 'device.enrol-for'],
     async inspect(body, { connection: { state }, options }) {
       return (await state.entry(STATE.person, body.device, options))?.status === 'active' ? body : 'in-force';
     },

@@ -208,6 +208,13 @@ describe('a client after an agreed network restart', () => {
     await maria.emergencies.unshare(patient);
     await maria.emergencies.optIn({ patient });
     await maria.sharing.revoke(await share(clinic));
+    const device = network.person('watch');
+    await maria.care.enrolDevice({
+      ...deviceAnswer(network.backend, { chainId: network.chainId, patient }, device),
+      categories: ['vital-signs'],
+      months: [NOVEMBER],
+    });
+    await maria.care.revokeDevice(device.id);
     await share(clinic);
     await maria.rotation.rotate(network.person('new keys'));
     restore();
@@ -215,7 +222,7 @@ describe('a client after an agreed network restart', () => {
     await administrator.care.assign(patient, alice.keys.id);
 
     const report = await maria.restarts.check();
-    expect(kindsOf(report?.repeated)).toEqual(['grant.revoke']);
+    expect(kindsOf(report?.repeated)).toEqual(['grant.revoke', 'device.revoke']);
     expect(kindsOf(report?.toRedo)).toEqual([
       'assignment.end',
       'emergency.unshare',
