@@ -253,7 +253,9 @@ export class Restarts {
       term: state.term,
       restarts: [],
       lostRecords: entries.flatMap((entry) =>
-        (entry.records ?? []).map((one) => lostRecord(entry, one, 'undone')),
+        (entry.records ?? [])
+          .filter(({ isFilePart }) => !isFilePart)
+          .map((one) => lostRecord(entry, one, 'undone')),
       ),
       repeated: [],
       toRedo: entries.filter(({ records }) => records === undefined).map(undoneChange),

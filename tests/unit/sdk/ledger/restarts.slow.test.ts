@@ -374,6 +374,10 @@ describe('a client after an agreed network restart', () => {
     const restore = network.backUp();
     const newcomer = await registerAndApprove(network, 'newcomer', 'patient');
     const { recordId } = await write(newcomer, 'lost');
+    await newcomer.records.upload({
+      patient: newcomer.keys.id,
+      records: [{ ...note('part'), isUnlisted: true }],
+    });
     restore();
     expect(await newcomer.restarts.check()).toMatchObject({
       lostRecords: [{ recordId }],
