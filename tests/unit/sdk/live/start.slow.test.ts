@@ -217,6 +217,19 @@ describe('the maintenance of a started client', () => {
     expect(wire.paths).toEqual([]);
   });
 
+  it('reports a restart once if it happened before the start', async () => {
+    const { network, maria } = await openClinic();
+    network.backUp()();
+    await using timers = useLiveTimers();
+    const { client, wire } = wired(network, maria);
+    const { promise, resolve } = Promise.withResolvers();
+    wire.answer = (path, init) =>
+      promise.then(() => network.fetchOf()(`http://node.test/api/v1${path}`, init));
+    const [events] = await Promise.all([timers.start(client), timers.pass(500).then(resolve)]);
+    await timers.pass(5_000);
+    expect(events.filter(({ kind }) => kind === 'restart')).toHaveLength(1);
+  });
+
   it('reports a restart of the network once, and goes on watching', async () => {
     const { network, maria } = await openClinic();
     const restore = network.backUp();
