@@ -4,11 +4,12 @@ import { CertifiedBlocks, decodeAnyCertified, type CertifiedBlock } from '../led
 import { eventDetails, type ReplayedEvent } from '../ledger/event-details.ts';
 import type { NewestItems, NewestOptions } from '../ledger/counted-list.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
+import { uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { NonEmptyBlock } from '#node/api';
 
-const ID_FIELDS = ['patient', 'person', 'grant', 'request', 'emergency'];
+const ID_FIELDS = ['patient', 'person', 'grant', 'request', 'emergency', 'device'];
 
 /**
  * An event as described by its transaction. Its kind is `unknown` for an action that this version does not
@@ -65,12 +66,15 @@ function summarizeTransaction(
 ): { line: Omit<LedgerEventSummary, 'patient'>; ids: Ids } {
   const { transaction, hash } = decodeAnyCertified(wire);
   const { kind, sender, body } = transaction;
-  const [patient, person = sender, grant, request, emergency] = ID_FIELDS.map((name) => {
+  const [patient, person = sender, grant, request, emergency, device] = ID_FIELDS.map((name) => {
     const id = ({ ...body } as Readonly<Record<string, unknown>>)[name];
     return id instanceof Uint8Array ? id : undefined;
   });
   const line = { kind, height, timeMs, transaction: hash, sender, ...eventDetails(transaction) };
-  return { line, ids: { patient, person, grant, request, emergency } };
+  const unlocked =
+    transaction.kind === 'key.request' ? uniqueIds(transaction.body.items.map((item) => item.patient)) : [];
+  const named = unlocked.length === 1 ? unlocked[0] : patient;
+  return { line, ids: { patient: named, person: device ?? person, grant, request, emergency } };
 }
 
 function keysOf({ patient, person, grant, request, emergency }: Ids): Uint8Array[] {
@@ -90,5 +94,6 @@ function patientOf({ patient, person, grant, request, emergency }: Ids, get: Get
     (request && readRequest(get, request)) ??
     (emergency && readEmergency(get, emergency));
   if (about !== undefined) return about.patient;
-  return readPerson(get, person)?.role === 'patient' ? person : null;
+  const found = readPerson(get, person);
+  return found?.role === 'patient' ? person : (found?.owner ?? null);
 }

@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { changeBucketOf, CHANGED_PATIENTS_MAX, STATE } from '#consensus/ledger';
+import { deviceAnswer } from '#client/sdk';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
+import { openRegion } from '../support/region.ts';
 
 /**
  * Follows one watcher's change list. Each call returns whether the patient changed since the previous call,
@@ -108,4 +110,16 @@ describe.each([4, 5])('the version of a chart under rules %i', (rules) => {
     const third = await versionNow();
     expect([third.records === second.records, third.erasures === second.erasures]).toEqual([false, false]);
   });
+});
+
+it('ledger events name the patient whose keys a doctor unlocks, or whose device she removes', async () => {
+  const { network, gp, patient, write } = await openRegion();
+  await write(gp, 'Suture');
+  const device = network.person('watch');
+  const { keys, signature } = deviceAnswer(network.backend, { chainId: network.chainId, patient }, device);
+  await gp.submit('device.enrol-for', { patient, keys, signature });
+  await gp.submit('device.revoke', { device: device.id });
+  const { entries } = await gp.chain.eventsIn({ patient });
+  const kinds = ['key.request', 'device.revoke'];
+  expect(kinds.map((kind) => entries.find((one) => one.kind === kind)?.patient)).toEqual([patient, patient]);
 });
