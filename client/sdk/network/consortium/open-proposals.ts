@@ -90,6 +90,9 @@ export async function readOpenProposals(
       };
     }
     const applicant = readApplicant(get, id);
+    // Several institutions can propose the same change, and the ledger closes only the proposal that passed.
+    const isMember = members.some((one) => equalBytes(one.id, institution));
+    if (applicant === undefined ? !isMember : isMember) return [];
     if (applicant === undefined) return { ...ballot, kind: 'remove', institution, name };
     const fingerprint = institutionFingerprint(applicant, isDevnetName(genesis.name));
     return { ...ballot, kind: 'admit', institution, name: applicant.name, fingerprint };

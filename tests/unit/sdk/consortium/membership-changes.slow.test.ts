@@ -287,3 +287,11 @@ describe('a client that was offline while the membership changed', () => {
 function indexOf(bytes: Uint8Array, part: Uint8Array): number {
   return Buffer.from(bytes).indexOf(Buffer.from(part));
 }
+
+it('a second proposal to admit an institution is not open once it has joined', async () => {
+  const { consortium } = administratorOf(clinic, 1, 0);
+  await consortium.admit(admissionBody(clinic, 'fifth', fifth, clinic.network.height + 12));
+  expect(await consortium.openProposals()).toHaveLength(1);
+  await admitFifthNode(clinic, fifth);
+  expect(await consortium.openProposals()).toEqual([]);
+});
