@@ -1,6 +1,13 @@
-import { at, isByClinician, xmlOriginalsOf } from '#client/clinical';
+import {
+  at,
+  authorshipOf,
+  isByClinician,
+  isEnteredInError,
+  mayBeOtherPatient,
+  xmlOriginalsOf,
+} from '#client/clinical';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
-import { parseRecordResource } from '../../records/store/versions.ts';
+import { isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 
 /**
  * The newest note by a clinician. A note is plain text without a period (which files have), an origin
@@ -8,14 +15,18 @@ import { parseRecordResource } from '../../records/store/versions.ts';
  */
 export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undefined {
   const notes = records.filter((record) => {
-    const { origin } = record;
+    const { hit, origin } = record;
     const resource = parseRecordResource(record);
     return (
       resource?.resourceType === 'DocumentReference' &&
       resource['status'] === 'current' &&
+      !isReplaced(hit) &&
+      !isEnteredInError(resource) &&
+      !mayBeOtherPatient(resource) &&
       resource['context'] === undefined &&
       at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
       origin?.fullUrl === undefined &&
+      !authorshipOf(resource)?.isImported &&
       xmlOriginalsOf(resource).length === 0 &&
       isByClinician(resource)
     );
