@@ -181,3 +181,14 @@ it("keeps the rest of a ward's row, an entry's page, the access history and a st
   for (const bringBack of restore) bringBack();
   expect(await row()).not.toHaveProperty('isPartial');
 });
+
+it('returns a record that leaves the cache while others are being opened', async () => {
+  using world = await World.open();
+  const chart = (await world.as('pat')).chart();
+  const { source } = chart.records;
+  await chart.create(resourceOf('allergy', 'zqlatex'));
+  const { entries } = await chart.search();
+  const open = source.open.bind(source);
+  source.open = (...args) => open(...args).finally(() => chart.records.forget(entries.map(({ hit }) => hit)));
+  expect((await chart.search()).entries).toHaveLength(entries.length);
+});
