@@ -11,6 +11,7 @@ import {
   findHl7Sources,
   HL7_ID_PREFIX,
   HL7_SOURCE_KEYWORDS,
+  isDocument,
   isFromMessage,
   isGloballyUnique,
   isObject,
@@ -146,10 +147,13 @@ export class CopyFinder {
 
   async extracts(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {
     const ids = new Set(versions.map(({ hit }) => toHex(hit.recordId)));
+    // An unavailable extract must not hold up the erasure of other kinds of entry.
+    const hasDocument = versions.flatMap((record) => parseRecordResource(record) ?? []).some(isDocument);
     return await findExtractCopies(
       this.#records,
       ({ sources }) => sources.some(({ id }) => ids.has(toHex(id))),
       this.#options,
+      hasDocument ? this.gaps : undefined,
     );
   }
 

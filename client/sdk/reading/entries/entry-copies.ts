@@ -9,6 +9,7 @@ import { findExtracts, openExtracts, type StoredExtract } from '../extracts/find
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
+import type { ChartGap } from './gaps.ts';
 import type { FoundRecords, RecordQuery } from './source.ts';
 import { readRefiled } from '../../records/store/refiled.ts';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
@@ -120,17 +121,18 @@ export async function findSummaries(
   );
 }
 
-/** Finds the extracts that pass a test, including outdated ones. */
+/** Finds the extracts that pass a test, including outdated ones. For `gaps`, see `openExtracts`. */
 export async function findExtractCopies(
   records: ChartRecords,
   isWanted: (extract: StoredExtract) => boolean,
   options: CallOptions,
+  gaps?: ChartGap[],
 ): Promise<FoundCopy[]> {
   const hits = await findExtracts(records, options).catch((error: unknown) => {
     if (error instanceof ClientError && error.code === 'record-invalid') return [];
     throw error;
   });
-  const extracts = await openExtracts(records, hits, options);
+  const extracts = await openExtracts(records, hits, options, gaps);
   return copiesOf(
     extracts.filter(isWanted).map(({ hit }) => hit),
     'extract',

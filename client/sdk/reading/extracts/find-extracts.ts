@@ -7,6 +7,7 @@ import { EXTRACT_CATEGORIES, extractSources, monthAt, monthsBetween } from '#cli
 import type { RecordEntry } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { ChartRecords } from '../entries/chart-records.ts';
+import { recordGaps, type ChartGap } from '../entries/gaps.ts';
 import { parseRecordResource } from '../../records/store/versions.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { Hit } from '../../records/search/search.ts';
@@ -32,20 +33,29 @@ export async function findExtracts(chart: ChartRecords, options: CallOptions): P
   return (await chart.find({ ...query, months }, options)).hits;
 }
 
-/** Opens extracts for their upkeep. Nothing of them is shown, so they are neither cached nor logged. */
+/**
+ * Opens extracts for their upkeep. Nothing of them is shown, so they are neither cached nor logged.
+ * @param gaps receives the extracts that the node cannot fetch
+ */
 export async function openExtracts(
   chart: ChartRecords,
   hits: readonly Hit[],
   options: CallOptions,
+  gaps?: ChartGap[],
 ): Promise<StoredExtract[]> {
   if (hits.length === 0) return [];
   try {
-    const { records } = await chart.source.open(hits, { ...options, reports: 'on-disclosure' }, true);
+    const { records, unavailable } = await chart.source.open(
+      hits,
+      { ...options, reports: 'on-disclosure' },
+      true,
+    );
+    gaps?.push(...recordGaps('unavailable', unavailable));
     return await withSources(chart, records, options);
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
     if (hits.length === 1) return [];
-    return (await Promise.all(hits.map((hit) => openExtracts(chart, [hit], options)))).flat();
+    return (await Promise.all(hits.map((hit) => openExtracts(chart, [hit], options, gaps)))).flat();
   }
 }
 

@@ -3,6 +3,7 @@ import { toHex } from '#crypto';
 import { isNotice } from '#client/clinical';
 import type { ChartContext } from '../../reading/entries/context.ts';
 import { findExtractCopies, findSummaries } from '../../reading/entries/entry-copies.ts';
+import type { ChartGap } from '../../reading/entries/gaps.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { parseRecordResource } from '../../records/store/versions.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -15,6 +16,7 @@ export async function withholdQuotes(
   context: MarkContext,
   entries: readonly OpenedRecord[],
   options: CallOptions,
+  gaps?: ChartGap[],
 ): Promise<void> {
   if (entries.length === 0) return;
   const ids = new Set(entries.map(({ hit }) => toHex(hit.recordId)));
@@ -23,6 +25,7 @@ export async function withholdQuotes(
     context.records,
     (one) => !isNotice(parseRecordResource(one)) && one.sources.some(({ id }) => ids.has(toHex(id))),
     options,
+    gaps,
   );
   const patient = await context.records.source.patient(options);
   await setMarks(

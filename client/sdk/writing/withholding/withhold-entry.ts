@@ -122,7 +122,7 @@ export async function markEntry(
     }
     if (mark === 'chosen') {
       await markEvidence(client, marks, originals, options);
-      await withholdQuotes(context, records, options);
+      await withholdQuotes(context, records, options, related.finder.gaps);
     } else {
       await setLine(plan?.released, false);
       const summaries = await survey(await markSummaries(context, options));

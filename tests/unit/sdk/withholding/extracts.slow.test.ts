@@ -170,6 +170,17 @@ it('follows a correction, a retraction and an erasure', async () => {
   expect(await extracted(own)).toBe('');
 });
 
+it('reports an extract that the node cannot fetch when its document is withheld or erased', async () => {
+  using scene = await openScene();
+  await share(scene);
+  const entry = await scene.doctors.create(composition('Allergies', 'zqfirst'));
+  for (const { header } of await findExtracts(scene.own.records, {}))
+    scene.world.network.blocks.delete(String(header));
+  const own = (await scene.world.fresh('pat')).chart();
+  const results = [await own.erase(entry, { dryRun: true }), await own.withhold(entry)];
+  expect(results.map(({ missing }) => missing[0]?.reason)).toEqual(['unavailable', 'unavailable']);
+});
+
 it('follows a later import, which is no correction on the ledger', async () => {
   using scene = await openScene();
   const shared = await share(scene);
