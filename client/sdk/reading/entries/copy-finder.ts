@@ -51,6 +51,8 @@ interface Attachment {
   readonly record: OpenedRecord;
 }
 
+const hitOf = ({ record }: Attachment): Hit => record.hit;
+
 export class CopyFinder {
   /** The reasons why some copies may not have been found. */
   readonly gaps: ChartGap[] = [];
@@ -97,13 +99,13 @@ export class CopyFinder {
     if (attachments.length === 0) return [];
     const others = (await this.#openOthers(ATTACHING_TYPES, versions)).flatMap(attachmentsOf);
     const copies: FoundCopy[] = [];
-    for (const attachment of attachments) {
-      const file = fileInUrl(attachment.url);
-      copies.push(
-        ...(file === undefined
-          ? await this.#binaryOf(attachment, others)
-          : await this.#partsOf(fromHex(file), attachment, others)),
-      );
+    for (const [url, own] of Map.groupBy(attachments, (one) => one.url)) {
+      const file = fileInUrl(url);
+      if (file === undefined) for (const one of own) copies.push(...(await this.#binaryOf(one, others)));
+      else {
+        const users = others.filter((one) => one.url === url);
+        copies.push(...(await this.#partsOf(fromHex(file), own.map(hitOf), users.map(hitOf))));
+      }
     }
     return copies;
   }
@@ -173,20 +175,28 @@ export class CopyFinder {
     return await this.open(hits.filter(({ recordId }) => !ids.has(toHex(recordId))));
   }
 
-  /** Documents of one month that have the same bytes share their parts. */
-  async #partsOf(
-    file: Uint8Array,
-    { url, record }: Attachment,
-    others: readonly Attachment[],
-  ): Promise<FoundCopy[]> {
-    const { category, period } = record.hit.compartment;
-    const find = (keyword: string): Promise<readonly Hit[]> =>
-      this.find({ categories: [category], months: [period], keywords: [keyword] });
-    return copiesOf(
-      [...(await find(manifestKeyword(file))), ...(await find(partKeyword(file)))],
-      'file',
-      others.some((other) => other.url === url && other.record.hit.compartment.period === period),
-    );
+  /**
+   * Documents of one month that have the same bytes share their parts. A document without parts in any of its versions'
+   * months opens those of any month; see `openChartFile`.
+   */
+  async #partsOf(file: Uint8Array, own: readonly Hit[], others: readonly Hit[]): Promise<FoundCopy[]> {
+    const find = async (scope: RecordQuery): Promise<Hit[]> => [
+      ...(await this.find({ ...scope, keywords: [manifestKeyword(file)] })),
+      ...(await this.find({ ...scope, keywords: [partKeyword(file)] })),
+    ];
+    const findBeside = async (versions: readonly Hit[]): Promise<Hit[]> => {
+      const found = versions.map(({ compartment: { category, period } }) =>
+        find({ categories: [category], months: [period] }),
+      );
+      return (await Promise.all(found)).flat();
+    };
+    const theirs = await Promise.all(correctionChains(others).map(findBeside));
+    const used = new Set(theirs.flat().map(({ recordId }) => toHex(recordId)));
+    const isUsed = ({ recordId }: Hit): boolean => used.has(toHex(recordId));
+    const isBorrowed = theirs.some(({ length }) => length === 0);
+    const beside = await findBeside(own);
+    const parts = beside.length > 0 ? beside : (await find({})).filter((hit) => !isUsed(hit));
+    return parts.flatMap((hit) => copiesOf([hit], 'file', isBorrowed || isUsed(hit)));
   }
 
   /**

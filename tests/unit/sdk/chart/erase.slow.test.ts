@@ -153,14 +153,18 @@ describe('chart.erase', () => {
     expect(await words()).toEqual(['kept']);
   });
 
-  it('keeps a file until the last document that uses it is erased', async () => {
-    const first = await uploadFile();
-    const second = await chart.create(documentOf(`urn:phr-mesh:file:${first.file}`, 'b'));
-    expect(kindsOf((await chart.erase(first)).kept)).toEqual(['file', 'file']);
-    expect(await words()).toEqual(['file', 'kept']);
-    await chart.erase(second);
-    expect(await words()).toEqual(['kept']);
-  });
+  it.each([DATE, '2020-03-01T08:00:00Z'])(
+    'keeps a file until its last document, of %s, is erased',
+    async (date) => {
+      const first = await uploadFile();
+      const second = await chart.create({ ...documentOf(`urn:phr-mesh:file:${first.file}`, 'b'), date });
+      await chart.openFile({ file: first.file, category: 'document', month: date.slice(0, 7) });
+      expect(kindsOf((await chart.erase(first)).kept)).toEqual(['file', 'file']);
+      expect(await words()).toEqual(['file', 'kept']);
+      await chart.erase(second);
+      expect(await words()).toEqual(['kept']);
+    },
+  );
 
   it('keeps a Binary with the same id from another hospital', async () => {
     const store = (name) =>
