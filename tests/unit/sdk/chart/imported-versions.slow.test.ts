@@ -95,6 +95,38 @@ async function shareRecentMonths(): Promise<Uint8Array> {
   return (await alice.share({ ...terms, delegate: await world.id('bob') })).grant;
 }
 
+const deletionOf = ({ fullUrl }: { fullUrl: string }): Resource => ({
+  resourceType: 'Bundle',
+  type: 'history',
+  entry: [{ fullUrl, request: { method: 'DELETE', url: fullUrl.split('/fhir/')[1] } }],
+});
+
+describe('a source that neither dates nor numbers its versions', () => {
+  function undatedMedicine() {
+    const source = atSource({
+      resourceType: 'MedicationRequest',
+      intent: 'order',
+      medicationCodeableConcept: { text: `Drug ${serial}` },
+    });
+    return {
+      ...source,
+      send: (status: string) => maria.import(source.file(0, { meta: {}, status })),
+      states: async () => (await source.entries(maria)).map(({ resource }) => resource['status']),
+    };
+  }
+
+  it.each(['before', 'after'])('keeps a stop that arrived %s a deletion that is undone', async (when) => {
+    const [medicine, lines] = [undatedMedicine(), [] as string[]];
+    const journal = { read: () => [...lines], append: (more: readonly string[]) => void lines.push(...more) };
+    await medicine.send('active');
+    if (when === 'before') await medicine.send('stopped');
+    await maria.import(deletionOf(medicine), { journal });
+    if (when === 'after') await medicine.send('stopped');
+    await maria.undoImport({ journal });
+    expect(await medicine.states()).toEqual(['stopped']);
+  });
+});
+
 describe('undoing an import', () => {
   it('with release 0.5.0 makes the earlier version current', async () => {
     const [k, lines] = [potassium(), [] as string[]];
