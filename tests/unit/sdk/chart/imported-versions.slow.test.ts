@@ -115,6 +115,15 @@ describe('a source that neither dates nor numbers its versions', () => {
     };
   }
 
+  it('keeps a stop when the earlier version is labelled', async () => {
+    const medicine = undatedMedicine();
+    await medicine.send('active');
+    const [active] = await medicine.entries(maria);
+    await medicine.send('stopped');
+    await (await world.as('pat')).records.label([active!.hit], ['study-heart']);
+    expect(await medicine.states()).toEqual(['stopped']);
+  });
+
   it.each(['before', 'after'])('keeps a stop that arrived %s a deletion that is undone', async (when) => {
     const [medicine, lines] = [undatedMedicine(), [] as string[]];
     const journal = { read: () => [...lines], append: (more: readonly string[]) => void lines.push(...more) };
