@@ -137,6 +137,19 @@ describe('a source that neither dates nor numbers its versions', () => {
 });
 
 describe('undoing an import', () => {
+  it('addresses a restored message to nobody', async () => {
+    const doctor = toHex(await world.id('alice'));
+    const message = atSource({
+      resourceType: 'Communication',
+      status: 'completed',
+      recipient: [{ reference: `Practitioner/${doctor}` }],
+    });
+    for (const file of [message.file(1), deletionOf(message)]) await maria.import(file);
+    expect(await maria.undoImport()).toMatchObject({ restored: 1 });
+    const query = { patient: world.patient, categories: ['other'], keywords: [`message:${doctor}`] };
+    expect((await (await world.as('pat')).records.search(query)).hits).toHaveLength(0);
+  });
+
   it('with release 0.5.0 makes the earlier version current', async () => {
     const [k, lines] = [potassium(), [] as string[]];
     const journal = { read: () => [...lines], append: (more: readonly string[]) => void lines.push(...more) };
