@@ -9,6 +9,8 @@ import {
   referencesIn,
   type ImportItem,
 } from '#client/clinical';
+import type { Connection } from '../../network/connection.ts';
+import { findUnavailable } from '../../network/journal/lost-records.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Records } from './records.ts';
 import { asHistory, resourceRecord, tryParseResource, type ResourceRecordInit } from './resource-record.ts';
@@ -47,18 +49,20 @@ type RecordReader = Pick<Records, 'anchored' | 'search' | 'openEach'>;
 
 /** Skips the records whose export refers to a record that this patient still has. */
 export async function withoutNamedCopies(
+  connection: Connection,
   reader: RecordReader,
   { patient, records }: { readonly patient: Uint8Array; readonly records: readonly UploadRecord[] },
   options: CallOptions,
 ): Promise<readonly UploadRecord[]> {
-  const named = records.filter(({ copyOf }) => copyOf !== undefined);
-  if (named.length === 0) return records;
-  const ids = named.flatMap(({ copyOf }) => copyOf ?? []);
+  const ids = records.flatMap(({ copyOf }) => copyOf ?? []);
+  if (ids.length === 0) return records;
   const entries = await reader.anchored(ids, options);
-  const copies = new Set(
-    named.filter((_, i) => entries[i]?.erasedHeight === null && equalBytes(entries[i].patient, patient)),
+  const own = ids.filter(
+    (_, i) => entries[i]?.erasedHeight === null && equalBytes(entries[i].patient, patient),
   );
-  return records.filter((record) => !copies.has(record));
+  const lost = await findUnavailable(connection, own, options);
+  const kept = new Set(own.map((id) => toHex(id)).filter((id) => !lost.has(id)));
+  return records.filter(({ copyOf }) => copyOf === undefined || !kept.has(toHex(copyOf)));
 }
 
 /**
@@ -81,6 +85,7 @@ export function namesAccount(records: readonly UploadRecord[], patient: Uint8Arr
  * opened and compared.
  */
 export async function withoutEqualContent(
+  connection: Connection,
   reader: RecordReader,
   { patient, records }: { readonly patient: Uint8Array; readonly records: readonly UploadRecord[] },
   options: CallOptions,
@@ -98,7 +103,10 @@ export async function withoutEqualContent(
       { patient, categories: [category], ...scope, keywords: '*' },
       options,
     );
-    for await (const record of reader.openEach(hits, options)) stored.add(digestOf(record));
+    const ids = hits.map(({ recordId }) => recordId);
+    const lost = await findUnavailable(connection, ids, options);
+    const kept = hits.filter(({ recordId }) => !lost.has(toHex(recordId)));
+    for await (const record of reader.openEach(kept, options)) stored.add(digestOf(record));
   }
   const copies = new Set(compared.filter((record) => stored.has(digestOf(record))));
   return records.filter((record) => !copies.has(record));

@@ -128,6 +128,22 @@ describe('a client after an agreed network restart', () => {
     expect((await importing('kept', 'stranded', 'undone')).anchored).toBe(3);
   });
 
+  it("restores a record without a stored copy from the patient's own export, only once", async () => {
+    const { network, maria } = await openClinic();
+    const subject = { reference: `Patient/${toHex(maria.keys.id)}` };
+    const add = (text: string) =>
+      maria.createResource({ resourceType: 'Condition', subject, code: { text } });
+    const [, stranded] = [await add('Asthma'), await add('Gout')];
+    const bundle = await (await maria.chart().export()).bundle();
+    network.blocks.delete(stranded.header.toString());
+    network.backUp()();
+    const chart = network.client(maria.keys).chart();
+    for (let i = 0; i < 2; i += 1) {
+      await chart.import(bundle);
+      expect((await chart.search({ type: 'Condition' })).entries).toHaveLength(2);
+    }
+  });
+
   it('resends every kind of revocation on its first call, even after a second restart', async () => {
     const clinic = await openClinic();
     const { network, maria, alice, bob } = clinic;
