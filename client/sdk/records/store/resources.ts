@@ -6,6 +6,7 @@ import {
   isObject,
   parseResource,
   RESOURCE_BYTES_MAX,
+  searchableMonth,
   textOf,
   type Resource,
 } from '#client/clinical';
@@ -71,6 +72,8 @@ export async function prepareResource(
   replaced?: () => Promise<Resource | undefined>,
 ): Promise<{ patient: Uint8Array; records: UploadRecord[] }> {
   if (month !== undefined && !MONTH.test(month)) throw invalid('month must be YYYY-MM or all');
+  if (month !== undefined && searchableMonth(month, Date.now()) !== month)
+    throw invalid('month must be from 1900 on, and at most ten years ahead');
   const bytes = encodeInput(input);
   // Parse the bytes again, so that a `Date` is treated as the stored text.
   const resource = parseResource(bytes);

@@ -65,6 +65,10 @@ describe('createResource', () => {
     await expect(clinic.maria.createResource(resource)).rejects.toThrow(message);
   });
 
+  it.each(['1448-01', '2569-01'])('rejects the month %s, which no search reaches', async (month) => {
+    await expect(clinic.maria.createResource(pulse(60), { month })).rejects.toThrow('month must be');
+  });
+
   it('requires a doctor to name the patient and hold the patient’s keys', async () => {
     const { alice, bob } = clinic;
     await expect(alice.createResource(pulse(60))).rejects.toThrow('patient is required');
