@@ -81,7 +81,9 @@ export class IdempotentUploader {
         if (recordId === undefined || entry === undefined) return [];
         // The record has been erased since, so sending it again means storing a new one.
         if (entry.erasedHeight !== null) {
-          one.record = { ...one.record, nonce: this.#connection.backend.random(RECORD_NONCE_BYTES) };
+          const nonce = this.#connection.backend.random(RECORD_NONCE_BYTES);
+          one.record = { ...one.record, nonce };
+          if (one.key !== undefined) this.#nonces.set(one.key, nonce);
           return [];
         }
         const { header, sequence, height } = entry;

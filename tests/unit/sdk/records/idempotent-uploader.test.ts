@@ -60,6 +60,20 @@ it('records whose response was lost are stored once when a program sends them ag
   expect(await count(maria)).toBe(before + 7);
 });
 
+it('a record that was erased between two lost responses is stored once', async () => {
+  const maria = onBadLine(clinic.maria);
+  const [patient, before] = [maria.keys.id, await count(maria)];
+  const send = () => maria.records.upload({ patient, records: wearableReadings(1) });
+  lost = 1;
+  await expect(send()).rejects.toMatchObject({ code: 'unreachable' });
+  const { hits } = await maria.records.search({ patient, categories: CATEGORIES, keywords: '*' });
+  await maria.erasure.erase(patient, [hits[0]!.recordId]);
+  lost = 1;
+  await expect(send()).rejects.toMatchObject({ code: 'unreachable' });
+  await send();
+  expect(await count(maria)).toBe(before + 1);
+});
+
 it('saving a form again after a lost response creates one record, for patients and doctors', async () => {
   const contextOf = (client: PhrClient): WorkerContext =>
     ({
