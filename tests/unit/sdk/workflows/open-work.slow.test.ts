@@ -206,3 +206,18 @@ it('declining does not discharge an admitted patient, and one who has only a car
     reason: 'message-unreadable',
   });
 });
+
+it.each(['full', 'summary'])(
+  'a referral of scope %s loses a letter that was entered in error',
+  async (scope) => {
+    using world = await World.open();
+    const { patient } = await world.enrol();
+    const [gp, nurse] = [await world.as('gp'), await world.as('nurse')];
+    await gp.referrals.send({ patient, team: await world.team('ward'), scope, letter: 'On warfarin' });
+    expect(await tasksOf(nurse)).toMatchObject([{ referral: { letter: 'On warfarin' } }]);
+    const chart = gp.chart({ patient });
+    const [note] = (await chart.search({ type: 'DocumentReference' })).entries;
+    await chart.update(note, { ...note.resource, status: 'entered-in-error' });
+    expect(await tasksOf(nurse)).toMatchObject([{ referral: { letter: '' } }]);
+  },
+);

@@ -15,6 +15,7 @@ import { readThread, sentAs } from '../../messages/thread.ts';
 import {
   describeReferrals,
   findReferrals,
+  findStruckLetters,
   referralQuery,
   returnedRecord,
   type ReferralRecords,
@@ -196,6 +197,8 @@ async function findOpenReferrals(search: TaskSearch, isSummary: boolean): Promis
     if (!(returned ? acts.has('refer') && isSentByUs(one) : isOurs(one))) continue;
     // Describing a referral writes audit lines, so it is repeated only after a change.
     const versions = [...one.requests, one.answer ?? []].flat().map(({ ids }) => ids.at(-1));
+    if (one.status !== 'accepted')
+      versions.push(...(await findStruckLetters(chart, one.requests, found.scope, options)));
     const mark = [one.team, one.status, one.period?.height, entry.facts.erasures, ...versions].join();
     const known = entry.tasks?.referrals?.find((last) => last.mark === mark && !last.isIncomplete);
     const fresh = known ? [] : await describeReferrals(client, chart, { ...found, all: [one] }, options);
