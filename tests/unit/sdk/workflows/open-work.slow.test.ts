@@ -221,3 +221,21 @@ it.each(['full', 'summary'])(
     expect(await tasksOf(nurse)).toMatchObject([{ referral: { letter: '' } }]);
   },
 );
+
+it('a referral stays accepted while a program carries out its Task', async () => {
+  using world = await World.open();
+  const ref = { patient: (await world.enrol()).patient, team: await world.team('ward') };
+  const [gp, nurse] = [await world.as('gp'), await world.as('nurse')];
+  await gp.referrals.send(ref);
+  await nurse.referrals.accept(ref);
+  const chart = nurse.chart({ patient: ref.patient });
+  for (const [status, expected] of [
+    ['in-progress', 'accepted'],
+    ['completed', 'accepted'],
+    ['entered-in-error', 'waiting'],
+  ]) {
+    const [task] = (await chart.search({ type: 'Task' })).entries;
+    await chart.update(task, { ...task.resource, status });
+    expect((await gp.referrals.list(ref)).referrals).toMatchObject([{ status: expected }]);
+  }
+});
