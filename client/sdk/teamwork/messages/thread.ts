@@ -45,7 +45,12 @@ export async function readThread(
     const { entries, gaps } = await openAuthoredEntries(chart, chains.slice(-count), options);
     const messages = entries.filter(isMessage);
     const { unanswered, answeredHeight } = findUnanswered(messages);
-    const isEnough = limit === 'waiting' ? answeredHeight > 0 : messages.length >= limit;
+    // An older message may have been changed since the newest answer.
+    const isSettled = chains
+      .slice(0, -count)
+      .flat()
+      .every((hit) => originalOf(hit).height <= answeredHeight);
+    const isEnough = limit === 'waiting' ? isSettled : messages.length >= limit;
     if (!isEnough && count < chains.length) continue;
     const ids = unanswered.map((one) => sentAs(one).recordId);
     const dismissals = ids.length === 0 ? [] : await client.alerts.acknowledgements(ids, options);

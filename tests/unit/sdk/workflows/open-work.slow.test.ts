@@ -239,3 +239,15 @@ it('a referral stays accepted while a program carries out its Task', async () =>
     expect((await gp.referrals.list(ref)).referrals).toMatchObject([{ status: expected }]);
   }
 });
+
+it('a changed message can be answered after many later ones', async () => {
+  using world = await World.open();
+  const { pat, alice, patient } = await withDoctor(world);
+  const first = await pat.messages.send({}, { text: 'One' });
+  for (let i = 0; i < 8; i++)
+    await alice.chart({ patient }).create(reply(patient, alice.keys.id, `No. ${i}`));
+  await pat.chart().update(first, communication(patient, alice.keys.id, 'Two'));
+  expect(await waitingTexts(pat)).toEqual(['Two']);
+  await alice.messages.send({ patient }, { text: 'Yes' });
+  expect(await waitingTexts(pat)).toEqual([]);
+});
