@@ -100,7 +100,7 @@ export async function copyEntries(
         if (withheldFrom.length > 0 && !marks.isInForce) throw errorFor('study-declined');
         const amends = replacedCopy(context, hit, chainOf.get(hit) ?? [], copies);
         const raisesNotice = notices.isOn && open.get(idOf(hit)) === 'urgent';
-        if (await copyAttachment(client.files, original, { survivor, copy }, options))
+        if (await copyAttachment(client, original, { survivor, copy }, options))
           queued.push({ ...copy, nonce: copies.nonceOf(hit), raisesNotice, ...(amends && { amends }) });
         else result.complete = false;
       }

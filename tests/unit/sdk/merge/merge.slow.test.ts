@@ -181,3 +181,21 @@ it.each(['before', 'after'])(
     expect(events.filter(({ kind }) => kind === 'error')).toEqual([]);
   },
 );
+
+it('copies the file of a document whose date was corrected', async () => {
+  using scene = await openScene();
+  const { patient, twin, gp, write } = scene;
+  const { file } = await write('gp', 'file', 'zqscan');
+  const chart = gp.chart({ patient: twin });
+  const [entry] = (await chart.search({ type: 'DocumentReference' })).entries;
+  await chart.update(
+    entry,
+    { ...entry.resource, status: 'current', date: '2020-03-04T12:00:00Z' },
+    { month: '2020-03' },
+  );
+  await scene.close();
+  expect(await gp.cards.merge(twin)).toMatchObject({ copied: 1, obstacle: null });
+  expect(await gp.files.open({ patient, file, category: 'document', month: '2020-03' })).toMatchObject({
+    size: 6,
+  });
+});
