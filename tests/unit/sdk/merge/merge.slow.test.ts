@@ -199,3 +199,18 @@ it('copies the file of a document whose date was corrected', async () => {
     size: 6,
   });
 });
+
+it("does not close a returned referral with the duplicate's earlier answer", async () => {
+  using scene = await openScene();
+  const { patient, twin, gp, chief, ward: team } = scene;
+  await gp.referrals.send({ patient: twin, team });
+  await chief.referrals.accept({ patient: twin, team });
+  await chief.carePeriods.end(twin, team);
+  await gp.referrals.send({ patient, team, isUrgent: true });
+  await chief.referrals.decline({ patient, team, reason: 'No beds' });
+  await scene.close();
+  await gp.cards.merge(twin);
+  expect((await gp.referrals.list({ patient })).referrals).toMatchObject([
+    { status: 'declined', isUrgent: true, isReturned: true },
+  ]);
+});
