@@ -1,7 +1,7 @@
 /** A patient's details in a team's roster: their source, their encoding and how they are searched. */
 import { CryptoError, decode, encode, equalBytes, expectMap, expectText } from '#crypto';
 import { readWriters } from '#consensus/ledger';
-import { objectsOf, textOf, type Resource } from '#client/clinical';
+import { currentName, medicalRecordNumber, objectsOf, textOf, type Resource } from '#client/clinical';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { DESK_SYSTEM, isOwner, OWNER_RECORD } from '../../records/patient/owner-resource.ts';
@@ -28,15 +28,14 @@ const clip = (value: unknown): string =>
   (textOf(value) ?? '').slice(0, FIELD_LENGTH_MAX).toWellFormed().trim();
 
 export function detailsOf(patient: Resource): PatientDetails {
-  const names = objectsOf(patient['name']);
-  const name = names.find(({ use }) => use === 'official') ?? names[0] ?? {};
-  const numbers = objectsOf(patient['identifier']);
+  const name = currentName(patient, { nowMs: Date.now() }) ?? {};
+  const deskNumber = objectsOf(patient['identifier']).find(({ system }) => system === DESK_SYSTEM);
   const given: unknown[] = Array.isArray(name['given']) ? name['given'] : [];
   return {
     family: clip(name['family'] ?? name['text']),
     given: clip(given.flatMap((one) => textOf(one) ?? []).join(' ')),
     birthDate: clip(patient['birthDate']),
-    number: clip((numbers.find(({ system }) => system === DESK_SYSTEM) ?? numbers[0])?.['value']),
+    number: clip(deskNumber?.['value'] ?? medicalRecordNumber(patient)),
   };
 }
 
