@@ -21,7 +21,7 @@ export interface PatientName {
   number?: string;
 }
 
-/** Cached for the sign-in, keyed by the headers of the records that hold the identity. */
+/** Cached for the sign-in, keyed by the patient and the headers of the records that hold the identity. */
 const identities = mapPerClient<PatientName>();
 
 /** The identities that this sign-in has shown, by hex id, so that unsaved work can be named while offline. */
@@ -55,7 +55,7 @@ export async function readPatientName(
   if (hit === undefined && isFirstLook) return UNNAMED_PATIENT;
   const hits = hit === undefined ? (await findListed(chart().records, 'identity', options)).hits : [hit];
   const people = identities(client);
-  const name = hits.map(({ header }) => header.toString()).join();
+  const name = [toHex(patient), ...hits.map(({ header }) => header.toString())].join();
   const read = async (records: readonly OpenedRecord[]): Promise<Uint8Array> =>
     utf8(JSON.stringify((await nameIn?.(records)) ?? patientNameIn(records, ownerIn(records, patient))));
   const person =

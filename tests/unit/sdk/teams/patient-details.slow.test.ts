@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { detailsOf } from '../../../../client/sdk/teamwork/teams/patient-details.ts';
+import { readPatientName } from '../../../../client/sdk/teamwork/teams/patient-name.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
 
 const numbered = (code: string, value: string) => ({ type: { coding: [{ code }] }, value });
 
@@ -17,4 +19,15 @@ it.each([
   [{ identifier: [{ use: 'old', value: '17' }, { value: '2041' }] }, { number: '2041' }],
 ])('takes the current details of %j', (fields, details) => {
   expect(detailsOf({ resourceType: 'Patient', ...fields })).toMatchObject(details);
+});
+
+it('does not share a name between charts without personal details', async () => {
+  using world = await World.open();
+  const [gp, team] = [await world.as('gp'), await world.team('practice')];
+  for (const name of ['pat', 'dad']) {
+    const { carePeriods, keys } = await world.as(name);
+    await carePeriods.setHomeTeam({ patient: keys.id, team });
+    const nameIn = () => Promise.resolve({ name, born: '' });
+    expect(await readPatientName(gp, keys.id, {}, { nameIn })).toMatchObject({ name });
+  }
 });
