@@ -217,6 +217,10 @@ it.each(['full', 'summary'])(
     expect(await tasksOf(nurse)).toMatchObject([{ referral: { letter: 'On warfarin' } }]);
     const chart = gp.chart({ patient });
     const [note] = (await chart.search({ type: 'DocumentReference' })).entries;
+    const [request] = (await chart.search({ type: 'ServiceRequest' })).entries;
+    expect(request.resource.supportingInfo).toEqual([
+      { reference: `DocumentReference/${String(note.resource.id)}` },
+    ]);
     await chart.update(note, { ...note.resource, status: 'entered-in-error' });
     expect(await tasksOf(nurse)).toMatchObject([{ referral: { letter: '' } }]);
   },
