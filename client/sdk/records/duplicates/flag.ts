@@ -99,8 +99,9 @@ export async function findEarlierCopying(
   const next = newest?.amendedBy && toHex(newest.amendedBy);
   if (!next) return undefined;
   const all = await findFlags(records, survivor, 'type:Flag', options);
+  // Those releases filed a Flag only under `other`. Any other ending is a later merge's, or was entered by hand.
   const [ended] = await records.openAll(
-    all.filter(({ recordId }) => toHex(recordId) === next),
+    all.filter(({ recordId, compartment }) => toHex(recordId) === next && compartment.category === 'other'),
     unlogged(options),
   );
   if (!ended || ended.keywords.some(({ keyword }) => keyword === RECEIPTS_KEYWORD)) return undefined;

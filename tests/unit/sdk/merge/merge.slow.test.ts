@@ -70,6 +70,17 @@ it('warns in both charts while the closure awaits approval, and copies neither a
   expect(await activeAlerts(gp, patient)).toBe(0);
 });
 
+it('keeps the gap when a doctor ends the alert by hand', async () => {
+  using scene = await openScene();
+  const { world, patient, gp, write } = scene;
+  await write('chief', 'allergy', 'zqpenicillin');
+  await scene.close();
+  const chart = gp.chart({ patient });
+  const [alert] = (await chart.search({ type: 'Flag' })).entries;
+  await chart.update(alert, { ...alert.resource, status: 'inactive' });
+  expect(await world.read(gp)).toMatchObject(GAP);
+});
+
 it('moves open work, and does not bring back closed work', async () => {
   using scene = await openScene();
   const { world, patient, twin, gp, chief, write, workOf } = scene;
