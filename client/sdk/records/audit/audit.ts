@@ -187,8 +187,11 @@ async function* readAuditPages(
       // The first line was added between the two reads.
       if (count === 0 && total > 0) continue;
     }
+    // A segment's proof has no room for the acts of all its lines.
+    const allActKeys = auditActKeys(lines);
+    const acts = allActKeys.length > actKeys.length ? (await state.read(allActKeys, options)).get : get;
     yield {
-      lines: lines.map((line) => withAct(line, get)),
+      lines: lines.map((line) => withAct(line, acts)),
       segment: { ...answer.evidence, first, count },
       total,
       height,

@@ -68,4 +68,17 @@ describe('an exported audit', () => {
       expect(() => verify(withGrants(...wrong))).toThrow(ClientError);
     }
   });
+
+  it('lists the act of every line, also beyond those that one segment proves', async () => {
+    const { maria } = clinic;
+    const patient = maria.keys.id;
+    const acts = Array.from({ length: 64 }, (_, i) =>
+      i % 2 ? 'record.stop-withholding' : 'record.withhold',
+    );
+    const body = { patient, records: [new Uint8Array(32)], grant: null };
+    for (const act of acts)
+      await maria.submit('record.withhold', { ...body, isWithheld: act === 'record.withhold' });
+    const { lines } = await maria.audit.whoHasSeen(patient);
+    expect(lines.slice(-acts.length).map(({ act }) => act)).toEqual(acts);
+  });
 });
