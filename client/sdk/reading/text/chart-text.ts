@@ -20,6 +20,7 @@ import { chunks } from '../../network/collections.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { isReplaced } from '../../records/store/versions.ts';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import { recordGaps, type ChartGap, type UnreadFile } from '../entries/gaps.ts';
 import type { FoundRecords } from '../entries/source.ts';
@@ -198,9 +199,10 @@ export class ChartText {
     return found;
   }
 
-  /** The files of which the search could read nothing, or only a part. */
+  /** The current entries' files of which the search could read nothing, or only a part. */
   get unreadFiles(): UnreadFile[] {
-    return this.#texts.flatMap(({ hit, text }) =>
+    const current = this.#texts.filter(({ hit }) => !isReplaced(hit));
+    return current.flatMap(({ hit, text }) =>
       text.unread
         .filter(({ isAbsent }) => !isAbsent || !this.#hasUnopenedFiles)
         .map(({ title, isPartly }) => ({ entry: hit, title, isPartly })),

@@ -230,6 +230,8 @@ describe('a search of the text', () => {
   it('names a scan, and loses only the records that it cannot fetch', async () => {
     const { patient, network } = world;
     await chart.addDocument(new File([pdfFile([''])], 'scan.pdf'), { title: 'Old notes' });
+    const [scan] = (await chart.search({ type: 'DocumentReference', text: 'old' })).entries;
+    await chart.update(scan, { ...scan.resource, description: 'Paper notes' });
     const raw = {
       ...resourceRecord(letter('', '')),
       resource: utf8('Dictated: tinnitus'),
