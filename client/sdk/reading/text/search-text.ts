@@ -63,7 +63,8 @@ export async function searchEmergencyText(reading: EmergencyReading, query: Char
   const context = buildDisplayContext(reading.records, undefined, { urls: reading.urls });
   const exact = textTermsOf({ keywords: [query.text || '*'] });
   const [found, unreadFiles] = [new Map<OpenedRecord, Phrase[]>(), [] as UnreadFile[]];
-  for (const record of reading.records) {
+  const { limit: _, ...scope } = query;
+  for (const record of searchEmergency(reading, scope, () => true).records) {
     const resource = shownResource(record);
     // The entries of the summary carry its keywords instead of their own.
     const keywords = keywordsOf(resource, {
