@@ -1,5 +1,5 @@
 import { encode, toHex, utf8 } from '#crypto';
-import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
+import { ClientError, recordedBy, type CallOptions, type PhrClient } from '#client/sdk';
 import { auditEventsOf, csvCell, encodeResource } from '#client/clinical';
 import { parseHexId } from '../directory.ts';
 import { allInstitutions } from '../institutions.ts';
@@ -83,7 +83,7 @@ async function exportFhir(
   for (const patient of new Set(rows.flatMap((row) => row.patient?.id ?? []))) {
     for await (const row of client.audit.eachLine(parseHexId(patient), options)) {
       if (!wanted.has(toHex(row.transaction))) continue;
-      for (const event of auditEventsOf(row, { patient, chainId }))
+      for (const event of auditEventsOf({ ...row, recordedBy: recordedBy(row.kind) }, { patient, chainId }))
         parts.push(encodeResource(event), utf8('\n'));
     }
   }

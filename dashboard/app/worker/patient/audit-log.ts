@@ -1,5 +1,12 @@
 import { toHex } from '#crypto';
-import { auditCsvWithRecipients, auditRange, ClientError, verifyAudit, type NodeRefusal } from '#client/sdk';
+import {
+  auditCsvWithRecipients,
+  auditRange,
+  ClientError,
+  recordedBy,
+  verifyAudit,
+  type NodeRefusal,
+} from '#client/sdk';
 import { institutionDisplayName, lookUpPeople } from '../directory.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -102,7 +109,9 @@ export async function exportAuditLog(
   const network = { patient: toHex(patient), chainId: toHex(client.chainId) };
   const recipients = await client.audit.recipients(patient, list.lines, options);
   const events = list.lines.flatMap((line, i) =>
-    auditEventsOf({ ...line, recipient: recipients[i] }, network).map((event) => JSON.stringify(event)),
+    auditEventsOf({ ...line, recordedBy: recordedBy(line.kind), recipient: recipients[i] }, network).map(
+      (event) => JSON.stringify(event),
+    ),
   );
   return {
     name: 'who-has-seen-my-data.ndjson',

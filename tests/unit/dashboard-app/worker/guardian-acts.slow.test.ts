@@ -125,6 +125,14 @@ it("a guardian reads and saves the patient’s access history, in which only the
   expect(new TextDecoder().decode(bytes)).toContain(transaction);
 });
 
+it('exported AuditEvents say who vouches for each line', async () => {
+  const { bytes } = await patientCalls['patient.exportAuditLog'](contextOf(gwen), {
+    patient,
+    format: 'fhir',
+  });
+  expect(new TextDecoder().decode(bytes)).toContain('{"type":"recordedBy","valueString":"ledger"}');
+});
+
 it("a guardian can accept a doctor, which gives the doctor access, and can end the doctor's care", async () => {
   const { bob, maria, administrators } = clinic;
   const input = { patient, doctor: idOf(bob) };
