@@ -8,7 +8,7 @@ import { connectAsync } from 'mqtt';
 
 interface Answer {
   readonly next?: number;
-  readonly error?: { readonly code: string };
+  readonly error?: { readonly code: string; readonly facts?: { readonly next?: number } };
 }
 
 const [sourceFile = '', url = ''] = process.argv.slice(2);
@@ -44,5 +44,7 @@ async function overMqtt(): Promise<Answer> {
 
 // Only the gateway's answer confirms that the reading is stored. Without one, send the same message again.
 const answer = await (url.startsWith('http') ? overHttp() : overMqtt());
+// After a lost answer, the gateway refuses the used counter as `replayed`, and names the next one.
+const next = answer.next ?? answer.error?.facts?.next;
+if (next !== undefined) writeFileSync(counterFile, String(next));
 if (answer.next === undefined) throw new Error(`refused: ${answer.error?.code}`);
-writeFileSync(counterFile, String(answer.next));

@@ -1,0 +1,59 @@
+/** The examples after a failure, with a scripted SDK. The end-to-end tests run them on real nodes. */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type RequestListener } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { WAIT_MS } from '../../tier.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'phr-example-failures-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+cpSync(new URL('../../../examples', import.meta.url), folder, { recursive: true });
+const write = (file: string, text: string): void => writeFileSync(join(folder, file), text, { mode: 0o755 });
+const run = (...words: string[]) =>
+  promisify(execFile)(process.execPath, words, { cwd: folder, env: { PATH: folder }, timeout: WAIT_MS });
+
+function install(name: string, source: string): void {
+  mkdirSync(join(folder, 'node_modules', name), { recursive: true });
+  write(`node_modules/${name}/package.json`, '{"exports":{".":"./index.mjs","./*":"./index.mjs"}}');
+  write(`node_modules/${name}/index.mjs`, source);
+}
+write('package.json', '{"type":"module"}');
+install('mqtt', 'export function connectAsync() {}');
+install(
+  'phr-mesh',
+  `export const toHex = String, parseCoveringLetter = () => ({ partOf: '' });
+  export function createNativeBackend() {}
+  export function directoryStore() {}
+  export const connect = () => ({
+    people: { find() {} },
+    sharing: {
+      received: () => [{ id: 'share', revokedHeight: null, expiresAtMs: Infinity }],
+      open: () => ({ terms: { purpose: 'HRESCH' } }),
+    },
+  });`,
+);
+
+async function deviceAt(gateway: RequestListener): Promise<string[]> {
+  const server = createServer(gateway);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  write('watch.json', '{"source":"watch","secret":"AA"}');
+  return ['device.ts', 'watch.json', `http://127.0.0.1:${server.address().port}`];
+}
+
+it('device.ts continues with the gateway’s counter after a lost answer', async () => {
+  const device = await deviceAt((request, response) => {
+    const replayed = { error: { code: 'replayed', facts: { next: 2 } } };
+    void json(request).then(({ readings: [{ n }] }) =>
+      response.end(JSON.stringify(n < 2 ? replayed : { next: n + 1 })),
+    );
+  });
+  await expect(run(...device)).rejects.toThrow('refused: replayed');
+  expect(readFileSync(join(folder, 'watch.json.next'), 'utf8')).toBe('2');
+});
