@@ -42,6 +42,11 @@ async function overMqtt(): Promise<Answer> {
   return answer;
 }
 
+// Over MQTT, a wrong secret or a stopped gateway gives no answer at all.
+setTimeout(() => {
+  throw new Error('no answer from the gateway');
+}, 60_000).unref();
+
 // Only the gateway's answer confirms that the reading is stored. Without one, send the same message again.
 const answer = await (url.startsWith('http') ? overHttp() : overMqtt());
 // After a lost answer, the gateway refuses the used counter as `replayed`, and names the next one.

@@ -57,3 +57,13 @@ it('device.ts continues with the gateway’s counter after a lost answer', async
   await expect(run(...device)).rejects.toThrow('refused: replayed');
   expect(readFileSync(join(folder, 'watch.json.next'), 'utf8')).toBe('2');
 });
+
+it('device.ts gives up if the gateway does not answer', async () => {
+  write(
+    'hurry.js',
+    'const wait = setTimeout; globalThis.setTimeout = (run, ms) => wait(run, ms >= 30_000 ? 1 : ms);',
+  );
+  await expect(run('--import', './hurry.js', ...(await deviceAt(() => undefined)))).rejects.toThrow(
+    'no answer',
+  );
+});
