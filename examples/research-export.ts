@@ -1,9 +1,10 @@
 /**
  * A researcher's export: what each patient shares with her for research, as a file of de-identified lines.
  * Run: `node research-export.ts <folder> <node> <genesis file> <account> <passphrase file> [members]`.
+ * It needs `phr` on the path, as in an npm script.
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, parseCoveringLetter, toHex } from 'phr-mesh';
 import { createNativeBackend } from 'phr-mesh/native';
@@ -39,7 +40,13 @@ async function exportShare(id: Uint8Array): Promise<void> {
   const file = join(folder, `${grant}.ndjson`);
   if (!terms.purpose.startsWith('HRESCH') || existsSync(file)) return;
   const what = ['--grant', grant, '--format', 'research', '--out', file];
-  execFileSync('phr', ['export', ...person, '--passphrase-file', passphraseFile, ...what], {
-    stdio: 'inherit',
-  });
+  try {
+    execFileSync('phr', ['export', ...person, '--passphrase-file', passphraseFile, ...what], {
+      stdio: 'inherit',
+    });
+  } catch (error) {
+    // If some records are unavailable, the command writes the rest and fails. The next run must not skip the share.
+    rmSync(file, { force: true });
+    throw error;
+  }
 }

@@ -67,3 +67,12 @@ it('device.ts gives up if the gateway does not answer', async () => {
     'no answer',
   );
 });
+
+it('research-export.ts completes an export that lacked records', async () => {
+  const words = ['research-export.ts', '.', 'node', 'package.json', 'account', 'package.json'];
+  write('phr', '#!/bin/sh\necho some > share.ndjson; exit 1');
+  await expect(run(...words)).rejects.toThrow('was not exported');
+  write('phr', '#!/bin/sh\necho all > share.ndjson');
+  await run(...words);
+  expect(readFileSync(join(folder, 'share.ndjson'), 'utf8')).toBe('all\n');
+});
