@@ -12,6 +12,8 @@ export class Pager {
   readonly #doctor: TypedClient<Resource>;
   readonly #print: (line: string) => void;
   readonly #shown: WorkItem[] = [];
+  /** The shown items whose charts did not open. Each refresh tries them again. */
+  readonly #withoutDetails = new Set<WorkItem>();
   /** The newest message that each item has shown, so that an answer does not close a later one. */
   readonly #lastRead = new Map<WorkItem, Uint8Array>();
 
@@ -42,12 +44,24 @@ export class Pager {
     const { items, complete } = await this.#doctor.worklist.list();
     if (!complete) this.#print('Some patients could not be checked, so items may be missing.');
     for (const item of items) {
-      if (this.#shown.some(({ id }) => id === item.id)) continue;
-      const number = this.#shown.push(item);
-      this.#print(`${number}. ${item.isUrgent ? 'URGENT ' : ''}${item.person.name}: ${item.text}`);
-      // One chart that does not open must not hold back the other items.
-      const details = await this.#details(item).catch((error: unknown) => [`No details: ${String(error)}`]);
+      const shown = this.#shown.find(({ id }) => id === item.id);
+      if (!shown || this.#withoutDetails.has(shown)) await this.#show(shown ?? item);
+    }
+  }
+
+  async #show(item: WorkItem): Promise<void> {
+    const isRetry = this.#withoutDetails.delete(item);
+    const number = isRetry ? this.#shown.indexOf(item) + 1 : this.#shown.push(item);
+    const heading = `${number}. ${item.isUrgent ? 'URGENT ' : ''}${item.person.name}: ${item.text}`;
+    if (!isRetry) this.#print(heading);
+    try {
+      const details = await this.#details(item);
+      if (isRetry) this.#print(heading);
       for (const line of details) this.#print(`   ${line}`);
+    } catch (error) {
+      // One chart that does not open must not hold back the other items.
+      this.#withoutDetails.add(item);
+      if (!isRetry) this.#print(`   No details: ${String(error)}`);
     }
   }
 

@@ -76,3 +76,26 @@ it('research-export.ts completes an export that lacked records', async () => {
   await run(...words);
   expect(readFileSync(join(folder, 'share.ndjson'), 'utf8')).toBe('all\n');
 });
+
+it('pager.ts shows and answers a message that did not open at first', async () => {
+  const { Pager } = await import(pathToFileURL(join(folder, 'pager.ts')).href);
+  const item = { id: 'a', kind: 'message', person: { name: 'LUND, Ida' }, text: '1 message' };
+  const conversation = vi
+    .fn(async () => ({ messages: [{ id: 'm', text: 'May I swim?', isWaiting: true }], complete: true }))
+    .mockRejectedValueOnce('unreachable');
+  const doctor = {
+    async start(listener) {
+      for (const kind of ['patients', 'time', 'time']) await listener({ kind });
+    },
+    worklist: { list: () => ({ items: [{ ...item }], complete: true }) },
+    chart: () => 'chart',
+    messages: { conversation, send: vi.fn() },
+  };
+  const lines: string[] = [];
+  const pager = new Pager(doctor, (line: string) => lines.push(line.trim()));
+  await pager.start();
+  const heading = '1. LUND, Ida: 1 message';
+  expect(lines).toEqual([heading, 'No details: unreachable', heading, '"May I swim?"']);
+  await pager.answer(1, 'Yes.');
+  expect(doctor.messages.send).toHaveBeenCalledWith('chart', { text: 'Yes.', answers: 'm' });
+});
