@@ -528,7 +528,8 @@ export class FakeNetwork {
     if (reportedAt !== undefined) return jsonResponse({ hash: toHex(hash), height: reportedAt });
     const refused = this.tampering.swallows ? undefined : this.commit([wire]);
     if (refused) this.refusals.push(refused.code);
-    if (refused) return refusalResponse(422, 'refused-by-ledger', { refusal: refused.code });
+    if (refused)
+      return refusalResponse(422, 'refused-by-ledger', { refusal: refused.code, ...refused.facts });
     const done = { hash: toHex(hash), height: this.height };
     return jsonResponse(this.tampering.submitted?.(done) ?? done);
   }

@@ -27,6 +27,7 @@ import {
   rosterUpdateKeys,
   wantsCommitProof,
 } from '#node/api';
+import { ERROR_TEXTS, type ErrorText } from '#node/api/error-texts.ts';
 import type { FakeNetwork } from './fake-network.ts';
 import type { ConnectionInit, NodeStatus, ReportStore, Vault } from '#client/sdk';
 import { listInstitutionIds, type DirectoryResult } from '#node/services';
@@ -196,8 +197,11 @@ export const fetchUrl = (input: string | URL | Request): string =>
 
 export const jsonResponse = (value: unknown): Response => Response.json(value);
 
-export const refusalResponse = (status: number, code: string, facts: Record<string, string> = {}): Response =>
-  Response.json({ error: { code, message: code, safe: 'x', action: 'x', facts } }, { status });
+export function refusalResponse(status: number, code: string, facts: object = {}): Response {
+  const texts: Readonly<Record<string, ErrorText>> = ERROR_TEXTS;
+  const { message, safe, action } = texts[code] ?? ERROR_TEXTS.internal;
+  return Response.json({ error: { code, message, safe, action, facts } }, { status });
+}
 
 /** The status of a healthy node, with the network's fork alarm if there is one. */
 export function fakeStatus(

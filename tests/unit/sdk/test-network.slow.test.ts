@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { createNativeBackend } from '#crypto/native';
+import { ERROR_TEXTS } from '#node/api/error-texts.ts';
 import * as testing from '#testing/index.ts';
 
 const backend = await createNativeBackend();
@@ -23,6 +24,13 @@ it('gives the doctor the patient’s chart, and refuses others as a real network
   await expect(doctor.people.approve(patient.keys.id)).rejects.toMatchObject({
     code: 'refused',
     reason: 'role-not-allowed',
+  });
+});
+
+it('explains a refusal in a real node’s words', async () => {
+  const { message, safe, action } = ERROR_TEXTS['refused-by-ledger'];
+  await expect(doctor.people.approve(patient.keys.id)).rejects.toMatchObject({
+    api: { message, safe, action, facts: { role: 'doctor' } },
   });
 });
 
