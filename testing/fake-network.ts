@@ -516,7 +516,13 @@ export class FakeNetwork {
 
   #submit(text: string, person: Uint8Array | undefined): Response {
     const wire = fromBase64Url(text);
-    const { transaction, hash } = decodeTransaction(wire);
+    let decoded: ReturnType<typeof decodeTransaction>;
+    try {
+      decoded = decodeTransaction(wire);
+    } catch {
+      return refusalResponse(400, 'malformed', { part: 'transaction' });
+    }
+    const { transaction, hash } = decoded;
     if (
       transaction.kind !== 'person.register' &&
       toHex(person ?? new Uint8Array()) !== toHex(transaction.sender)

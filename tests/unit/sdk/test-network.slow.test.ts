@@ -34,6 +34,12 @@ it('explains a refusal in a real node’s words', async () => {
   });
 });
 
+it('refuses a malformed transaction, and does not seem unreachable', async () => {
+  await expect(addPerson('nurse', { given: 'Nina', family: 'Holm' })).rejects.toMatchObject({
+    reason: 'malformed',
+  });
+});
+
 it('ends a share when the clock passes its expiry, and goes on working', async () => {
   await chart.create({ resourceType: 'AllergyIntolerance', code: { text: 'Latex' } });
   const expiresAtMs = clock.now() + 90 * DAY_MS;
