@@ -20,7 +20,10 @@ it('copies each correction once into the chart of a patient who was enrolled at 
       type: 'Patient',
       categories: ['demographics'],
     });
-    return resources.map(({ birthDate }) => birthDate);
+    return resources.flatMap(({ birthDate, identifier = [] }) => [
+      birthDate,
+      ...identifier.map(({ value }) => value),
+    ]);
   };
   await office.people.correct(patient, { ...profile, birthDate: '1941-03-03' });
   expect(await afterSignIn()).toEqual(['1941-03-03']);
@@ -30,6 +33,13 @@ it('copies each correction once into the chart of a patient who was enrolled at 
   await setChartName(fakeWorkerContext(gp, 'doctor'), later);
   expect(await afterSignIn()).toEqual(['1941-03-04']);
 
-  await office.people.correct(patient, { ...profile, birthDate: '1941-03-03' });
-  expect(await afterSignIn()).toEqual(['1941-03-03']);
+  // The first changes only her number, and the last undoes the one before.
+  for (const [birthDate, shown = birthDate] of [
+    ['1941-03-03', '1941-03-04'],
+    ['1941-03-05'],
+    ['1941-03-03'],
+  ] as const) {
+    await office.people.correct(patient, { ...profile, birthDate, number: '77' });
+    expect(await afterSignIn()).toEqual([shown, '77']);
+  }
 });
