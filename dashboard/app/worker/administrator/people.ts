@@ -1,5 +1,6 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
+  decodeAnyTransaction,
   isCaredFor,
   PERSON_ROLES,
   readAssignment,
@@ -24,6 +25,7 @@ import {
   type PhrClient,
   type Profile,
 } from '#client/sdk';
+import type { PersonEvent } from '#node/api';
 import {
   institutionDisplayName,
   lookUpPeople,
@@ -189,12 +191,34 @@ export async function searchPeople(
   return { ...found, people: [...found.people, ...appointed] };
 }
 
-const TAGGING_KINDS = new Set<TransactionKind>([
-  'person.approve',
-  'person.enrol',
-  'person.correct',
-  'person.receive',
-]);
+const TAGGING_KINDS = new Set<PersonEvent['kind']>(['person.approve', 'person.enrol', 'person.receive']);
+
+/** Whether a patient's newest events prove that her identity tags were made before `lossHeight`. */
+export async function areTagsOlder(
+  client: PhrClient,
+  { entries, older }: { entries: readonly PersonEvent[]; older: Older },
+  lossHeight: number,
+  options: CallOptions,
+): Promise<boolean> {
+  if (lossHeight === 0) return false;
+  for (const event of entries) {
+    if (event.height < lossHeight) return true;
+    if (await isTagging(client, event, options)) return false;
+  }
+  return older === 0;
+}
+
+async function isTagging(client: PhrClient, event: PersonEvent, options: CallOptions): Promise<boolean> {
+  if (event.kind !== 'person.correct') return TAGGING_KINDS.has(event.kind);
+  // A correction can keep the old tags, as the one that follows a recovery does.
+  const { transactions } = await client.chain.block(event.height, options);
+  return transactions.some((wire) => {
+    const { hash, transaction: sent } = decodeAnyTransaction(wire);
+    return (
+      equalBytes(hash, event.transaction) && sent.kind === 'person.correct' && sent.body.identifiers !== null
+    );
+  });
+}
 
 /** The height at which an institution last replaced a lost node key; 0 if it never did. */
 async function keyLossHeight(
@@ -229,8 +253,6 @@ export async function getPerson(
     client.recoveries.find(id, options),
     client.read([stateKeys.identifiersOf(id), stateKeys.formerNodeKeys(), stateKeys.rules()], options),
   ]);
-  const tagging = entries.find(({ kind }) => kind !== 'unknown' && TAGGING_KINDS.has(kind));
-  const taggedHeight = tagging?.height ?? (older === 0 ? 0 : (entries.at(-1)?.height ?? headHeight));
   const rules = rulesAt(get, headHeight + 1);
   const isInCare = found.role === 'patient' && isCaredFor(found, rules);
   const senders = entries.map(({ sender }) => sender);
@@ -250,7 +272,12 @@ export async function getPerson(
     isUnfindable:
       isInCare &&
       (readIdentifiers(get, id).length === 0 ||
-        taggedHeight < (await keyLossHeight(client, get, found.home, options))),
+        (await areTagsOlder(
+          client,
+          { entries, older },
+          await keyLossHeight(client, get, found.home, options),
+          options,
+        ))),
     history: entries.map(({ kind, height, timeMs: atMs, transaction, sender }) => ({
       kind,
       height,

@@ -4,6 +4,7 @@ import { createNativeBackend } from '#crypto/native';
 import { MOVE_WINDOW_MS } from '#consensus/ledger';
 import { emptyProfile, type PhrClient } from '#client/sdk';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
+import { areTagsOlder } from '../../../../dashboard/app/worker/administrator/people.ts';
 import { CallError } from '../../../../dashboard/app/worker/rpc/call-error.ts';
 import { serializeError } from '../../../../dashboard/app/worker/rpc/serialize-error.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
@@ -63,6 +64,13 @@ it('the administrators are told about a patient who was approved without identit
     identifiers,
   });
   expect(await unfindable(id)).toBe(false);
+
+  // Only a correction with new tags makes up for a lost node key.
+  const { client } = north.signedIn();
+  for (const tags of [undefined, { identifiers }]) {
+    const { height } = await client.people.correct(ole.keys.id, PROFILE, tags);
+    expect(await areTagsOlder(client, await client.people.acts(ole.keys.id), height, {})).toBe(!tags);
+  }
 });
 
 it('tells an administrator of a new network why the duplicate registration check cannot run', async () => {
