@@ -9,7 +9,7 @@ const VIEW = 'units 1';
 /** Adds to the user's units, which are encrypted on this device and at her node, and returns them all. */
 export async function rememberUnits({ signedIn }: WorkerContext, chosen: OwnUnits): Promise<OwnUnits> {
   const { client } = signedIn();
-  const units = { ...(await loadCachedView<OwnUnits>(client, VIEW)), ...chosen };
+  const units = { ...(await loadCachedView<OwnUnits>(client, VIEW, { mustReachNode: true })), ...chosen };
   // Unchanged units are saved too, because the node deletes a view after a month.
   if (Object.keys(units).length > 0) saveCachedView(client, VIEW, units, { isOnDevice: true });
   return units;

@@ -1,16 +1,18 @@
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
-import { recoveryCodeOf, toBase64Url, toHex, wrapAccount } from '#crypto';
+import { recoveryCodeOf, toBase64Url, toHex, utf8, wrapAccount } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { emptyProfile } from '#client/sdk';
+import { ClientError, emptyProfile } from '#client/sdk';
 import { Account } from '../../../../client/sdk/people/account/account.ts';
 import { deriveAccountSecrets } from '../../../../client/sdk/people/account/unlock.ts';
 import { unlockWithRecoveryCode } from '../../../../dashboard/app/worker/account/key-replacement.ts';
 import { fetchFromNode } from '../../../../dashboard/app/worker/account/node-status.ts';
+import { rememberUnits } from '../../../../dashboard/app/worker/account/own-units.ts';
 import { submitRegistration } from '../../../../dashboard/app/worker/account/registration.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { failureCode, registerAndApprove } from '../../sdk/support/clinic.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { fetchUrl, refusalResponse } from '../../sdk/support/fake-responses.ts';
+import { fakeWorkerContext } from './helpers.ts';
 
 const network = new FakeNetwork(await createNativeBackend());
 const [home, office] = [network.nodes[0]!.id, network.client(network.administrators[0]![0])];
@@ -72,4 +74,13 @@ it('lets a suspended patient who once replaced her keys sign in with her recover
 it('reports an answer that breaks off as an outage, which keeps the saved session', async () => {
   openWorker(() => new Response(new ReadableStream({ pull: (body) => body.error(new TypeError('reset')) })));
   expect(await failureCode(fetchFromNode('/session/wrapping-key', signal))).toBe('unreachable');
+});
+
+it('keeps the stored units when a new device chooses one during an outage', async () => {
+  const page = fakeWorkerContext(office);
+  vi.spyOn(office.account, 'lastView')
+    .mockRejectedValueOnce(new ClientError('unreachable'))
+    .mockResolvedValue(utf8(JSON.stringify({ keptAtMs: 1, view: { '29463-7': '[lb_av]' } })));
+  await rememberUnits(page, { '8310-5': 'Cel' }).catch(() => undefined);
+  expect(await rememberUnits(page, {})).toMatchObject({ '29463-7': '[lb_av]' });
 });
