@@ -46,10 +46,13 @@ export async function openResultsToReview(
   const wanted = new Set(records);
   const results: ResultsToReview['results'] = [];
   const settled: ResultsToReview['settled'] = [];
+  let isComplete = true;
   for (const grant of grants.length === 0 ? [null] : grants) {
     const chart = await requireReadAccess(context, { patient, ...(grant !== null && { grant }) });
     const source = grant === null ? { patient: chart.patient } : { grant: fromHex(grant) };
-    const hits = (await chart.client.alerts.toReview({ ...source, sinceMs, startMs: 0 }, chart.options)).hits
+    const waiting = await chart.client.alerts.toReview({ ...source, sinceMs, startMs: 0 }, chart.options);
+    isComplete &&= waiting.complete;
+    const hits = waiting.hits
       .filter(({ recordId }) => wanted.delete(toHex(recordId)))
       .toSorted((a, b) => b.timeMs - a.timeMs);
     // Only the records that were asked for are marked, although an episode may have gained more since.
@@ -94,7 +97,10 @@ export async function openResultsToReview(
       if (results.length < RESULTS_SHOWN_MAX || isBegun) results.push(result);
     }
   }
-  const left = new Set(records).size - wanted.size - results.length;
+  // A record that an incomplete search did not find may still be waiting.
+  const inEpisodes = new Set(settled.flatMap((alert) => alert.records));
+  const accountedFor = [...wanted].filter((id) => isComplete || inEpisodes.has(id));
+  const left = new Set(records).size - accountedFor.length - results.length;
   return { results: results.toSorted(newestFirst), settled, left };
 }
 

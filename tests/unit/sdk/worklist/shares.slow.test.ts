@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { openResultsToReview } from '../../../../dashboard/app/worker/alerts/results-to-review.ts';
 import { getWorklist } from '../../../../dashboard/app/worker/alerts/worklist.ts';
@@ -60,6 +60,10 @@ it('lists each item once however many shares hold it, under the share that lets 
   const [{ review }] = (await getWorklist(page)).charts;
   const { results, left } = await openResultsToReview(page, { ...review, patient: toHex(world.patient) });
   expect([results.map(({ id }) => id).toSorted(), left]).toEqual([[sign, result].toSorted(), 0]);
+  // A result that an incomplete search misses has not been reviewed.
+  const gap = vi.spyOn(bob.alerts, 'toReview').mockResolvedValue({ hits: [], complete: false });
+  expect((await openResultsToReview(page, { ...review, patient: toHex(world.patient) })).left).toBe(2);
+  gap.mockRestore();
 
   await pat.sharing.revoke(reading);
   await pat.care.endAssignment(world.patient, await world.id('alice'));
