@@ -10,6 +10,7 @@ import {
   expectText,
   type WriterKit,
 } from '#crypto';
+import { ClientError } from '#node/api';
 
 /** One generation seed of one category (SCHEME 3). */
 export interface GenerationSeed {
@@ -47,6 +48,22 @@ const SEEDS_MAX = 12_000;
 const KITS_MAX = 4096;
 export const KEYRING_DEVICES_MAX = 256;
 const PLAN_MAX = 2048;
+
+/**
+ * Refuses a plan that readers could not decode or derive kits from. Once stored, it would stop every renewal of the keys.
+ * @throws ClientError `input-invalid`
+ */
+export function checkPlan({ categories, months }: Record<'categories' | 'months', readonly string[]>): void {
+  if (Math.max(categories.length, months.length) > PLAN_MAX || categories.length * months.length > KITS_MAX)
+    throw new ClientError('input-invalid', { what: 'too many categories and months' });
+  try {
+    for (const category of categories) parseCompartmentName(category, 0, 'all');
+    for (const month of months) parseCompartmentName('vital-signs', 0, month);
+  } catch (cause) {
+    const what = 'categories must be written like vital-signs, and months like 2026-01';
+    throw new ClientError('input-invalid', { what }, { cause });
+  }
+}
 
 /** Encodes the contents canonically, keeping the order of each list. */
 export function encodeKeyringContents({ patient, seeds, kits, devices }: KeyringContents): Uint8Array {

@@ -1,0 +1,34 @@
+import { beforeAll, expect, it } from 'vitest';
+import { deviceAnswer } from '#client/sdk';
+import { failureCode, NOVEMBER, openClinic, type Clinic } from '../support/clinic.ts';
+
+let clinic: Clinic;
+beforeAll(async () => {
+  clinic = await openClinic();
+});
+
+function enrolmentOf(name: string) {
+  const { network, maria } = clinic;
+  const place = { chainId: network.chainId, patient: maria.keys.id };
+  const answer = deviceAnswer(network.backend, place, network.person(name));
+  return { ...answer, categories: ['vital-signs'], months: [NOVEMBER] };
+}
+
+it.each([
+  ['month', { months: ['2027-1'] }],
+  ['category', { categories: ['Vital signs'] }],
+  ['length', { months: Array.from({ length: 2049 }, () => NOVEMBER) }],
+])('a device plan with a wrong %s is refused before it damages the keyring', async (name, wrong) => {
+  const { network, maria, alice } = clinic;
+  const [patient, height] = [maria.keys.id, network.height];
+  const plan = { ...enrolmentOf(name), ...wrong, device: network.person(name).id };
+  await expect.soft(maria.care.enrolDevice(plan)).rejects.toMatchObject({ code: 'input-invalid' });
+  await expect.soft(maria.care.giveKits(patient, plan)).rejects.toMatchObject({ code: 'input-invalid' });
+  expect.soft(network.height).toBe(height);
+  await alice.care.startGeneration(patient);
+});
+
+it('a generation with a wrong category is refused', async () => {
+  const { maria } = clinic;
+  expect(await failureCode(maria.care.startGeneration(maria.keys.id, ['My label']))).toBe('input-invalid');
+});
