@@ -20,9 +20,11 @@ import {
   type PersonKeys,
   type PublicKeys,
 } from '#crypto';
-import { signDeviceConsent, STATE, verifyDeviceConsent } from '#consensus/ledger';
+import { signDeviceConsent, verifyDeviceConsent } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
+import { servedDevice } from '../../keys/keyring/recipients.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 
 /**
@@ -177,7 +179,7 @@ function parseOrThrow<T>(what: string, read: () => T): T {
 }
 
 /**
- * Registers a patient's device on the ledger, unless it is already registered.
+ * Registers a patient's device on the ledger, unless it already serves her. The ledger refuses any other known device.
  *
  * @returns its id
  * @throws ClientError `input-invalid`
@@ -192,7 +194,7 @@ export async function registerDevice(
   if (!isConsent || !verifyPublicKeys(backend, publicKeys))
     throw new ClientError('input-invalid', { what: 'keys of the device' });
   const device = personIdOf(publicKeys);
-  if ((await state.entry(STATE.person, device, options)) !== undefined) return device;
+  if (await followState(state, (get) => servedDevice(get, patient, device), options)) return device;
   const body = { keys: publicKeys, signature };
   await (equalBytes(patient, keys.id)
     ? submission.submit('device.enrol', body, options)

@@ -32,3 +32,10 @@ it('a generation with a wrong category is refused', async () => {
   const { maria } = clinic;
   expect(await failureCode(maria.care.startGeneration(maria.keys.id, ['My label']))).toBe('input-invalid');
 });
+
+it('an enrolment can be repeated, but not for a revoked device', async () => {
+  const { care } = clinic.maria;
+  await care.enrolDevice(enrolmentOf('watch'));
+  await care.revokeDevice((await care.enrolDevice(enrolmentOf('watch'))).device);
+  expect(await failureCode(care.enrolDevice(enrolmentOf('watch')))).toBe('already-registered');
+});
