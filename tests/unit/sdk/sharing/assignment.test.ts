@@ -17,6 +17,8 @@ test('a doctor requests an assignment, the institution proposes it, and the pati
   expect(await north!.care.assignmentRequests(home)).toEqual([]);
   await maria.care.acceptAssignment(bob.keys.id);
   expect(await bob.care.patients(bob.keys.id)).toMatchObject([{ status: 'active', hasKeys: true }]);
+  await north!.care.endAssignment(maria.keys.id, bob.keys.id);
+  expect(await bob.care.patients(bob.keys.id)).toMatchObject([{ status: 'ended', hasKeys: false }]);
 });
 
 test('a declined request is closed, and a new one is listed once', async () => {
