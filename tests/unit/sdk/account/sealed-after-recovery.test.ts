@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { derivePersonKeys, sha256, utf8 } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
-import { keysUnderId, type PhrClient } from '#client/sdk';
+import { deviceAnswer, keysUnderId, type PhrClient } from '#client/sdk';
 import {
   failureCode,
   NOVEMBER,
@@ -51,6 +51,27 @@ describe('a record that is sealed to lost keys', () => {
   let clinic: Clinic;
   beforeEach(async () => {
     clinic = await openClinic();
+  });
+
+  it('its patient can still decline a doctor and revoke a device', async () => {
+    const { network, maria, bob, administrators } = clinic;
+    const patient = maria.keys.id;
+    const answer = deviceAnswer(
+      network.backend,
+      { chainId: network.chainId, patient },
+      network.person('watch'),
+    );
+    const { device } = await maria.care.enrolDevice({
+      ...answer,
+      categories: ['vital-signs'],
+      months: [NOVEMBER],
+    });
+    await administrators[0]!.care.assign(patient, bob.keys.id);
+    const { care } = await recover(clinic, maria);
+    expect.soft(await failureCode(care.endAssignment(patient, bob.keys.id))).toBe('nothing thrown');
+    expect.soft(await failureCode(care.revokeDevice(device))).toBe('nothing thrown');
+    expect(await care.assignment(patient, bob.keys.id)).toMatchObject({ status: 'ended' });
+    expect(await care.devices(patient)).toMatchObject([{ status: 'revoked' }]);
   });
 
   it('a record sealed to lost keys is reported as outdated, and a doctor in charge can reseal it to the new keys', async () => {

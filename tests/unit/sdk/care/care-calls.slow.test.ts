@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { deviceAnswer } from '#client/sdk';
-import { failureCode, NOVEMBER, openClinic, type Clinic } from '../support/clinic.ts';
+import { failureCode, NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 
 let clinic: Clinic;
 beforeAll(async () => {
@@ -38,4 +38,11 @@ it('an enrolment can be repeated, but not for a revoked device', async () => {
   await care.enrolDevice(enrolmentOf('watch'));
   await care.revokeDevice((await care.enrolDevice(enrolmentOf('watch'))).device);
   expect(await failureCode(care.enrolDevice(enrolmentOf('watch')))).toBe('already-registered');
+});
+
+it('a new patient can decline her first doctor', async () => {
+  const { network, bob, administrators } = clinic;
+  const { care, keys } = await registerAndApprove(network, 'nina', 'patient');
+  await administrators[0]!.care.assign(keys.id, bob.keys.id);
+  expect(await care.endAssignment(keys.id, bob.keys.id)).toMatchObject({ wasLastKeyHolder: false });
 });
