@@ -111,7 +111,8 @@ export const sealedVaultSchema = z.strictObject({
 export type SealedVault = z.infer<typeof sealedVaultSchema>;
 
 const VAULT_BYTES_MAX = 16 * 1024 * 1024;
-const LIST_MAX = 10_000;
+/** Only the size limits a list, so that every vault that was sealed also opens. */
+const LIST_MAX = VAULT_BYTES_MAX;
 /**
  * Maximum number of derived seeds to store. The number of generations is unbounded, so only the newest seeds
  * are stored and the rest are derived again when the keyring is loaded.

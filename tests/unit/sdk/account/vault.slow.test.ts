@@ -23,12 +23,13 @@ const vault: Vault = {
 
 describe('a sealed vault', () => {
   it('restores the same keys and contents with the passphrase, after a JSON round trip', async () => {
-    const sealed = await sealVault(nobleBackend, { keys, vault, passphrase: 'correct horse' });
+    const large = { ...vault, grants: Array.from({ length: 10_001 }, () => vault.grants[0]!) };
+    const sealed = await sealVault(nobleBackend, { keys, vault: large, passphrase: 'correct horse' });
     const opened = await openVault(nobleBackend, {
       sealed: JSON.parse(JSON.stringify(sealed)),
       passphrase: 'correct horse',
     });
-    expect(opened.vault).toEqual(vault);
+    expect({ ...opened.vault, grants: opened.vault.grants.slice(10_000) }).toEqual(vault);
     expect(toHex(opened.keys.id)).toBe(toHex(keys.id));
     expect(toHex(opened.keys.root)).toBe(toHex(keys.root));
   });
