@@ -98,8 +98,8 @@ export class Profiles {
   async of(person: Person, options: CallOptions = {}): Promise<Profile | undefined> {
     const isErased = person.role === 'patient' && person.status === 'revoked';
     if (person.profile === null || isErased) return undefined;
-    const link = person.profile.toString();
-    if (this.#known.has(link)) return this.#known.get(link);
+    const key = `${toHex(person.id)}/${person.profile.toString()}`;
+    if (this.#known.has(key)) return this.#known.get(key);
     const connection = this.#connection;
     const {
       shown,
@@ -108,7 +108,7 @@ export class Profiles {
     } = decodeBlock(await connection.blocks.get(person.profile, options));
     const box = boxes.find(({ to }) => equalBytes(to, connection.keys.id))?.box;
     if (box === undefined) {
-      this.#known.set(link, shown ?? undefined);
+      this.#known.set(key, shown ?? undefined);
       return shown ?? undefined;
     }
     const from = await findNoteSender(connection, by, {}, options);
@@ -117,7 +117,7 @@ export class Profiles {
     // Not cached, because the reader's former keys may be restored later.
     if (note.kind === 'sealed') return shown ?? undefined;
     if (note.kind !== 'opened') throw new ClientError('record-invalid', { what: 'profile' });
-    this.#known.set(link, note.value);
+    this.#known.set(key, note.value);
     return note.value;
   }
 }

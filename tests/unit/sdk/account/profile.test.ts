@@ -80,6 +80,8 @@ describe('the profile of a registration', () => {
     const moved = { ...other!, profile: person!.profile };
     const fresh = network.client(network.administrators[0]![1]!);
     await expect(fresh.profiles.of(moved)).rejects.toMatchObject({ code: 'record-invalid' });
+    await fresh.profiles.of(person!);
+    await expect(fresh.profiles.of(moved)).rejects.toMatchObject({ code: 'record-invalid' });
   });
 
   it.each([
