@@ -180,10 +180,11 @@ async function unlockWithHardening(
     await rememberHardening(node, secrets, hardening);
     return { ...opened, isFormer: opened.isFormer || (answer.mayRenew && hardening !== answer.hardened[0]) };
   }
-  if (!answer.hasFormer) throw new CryptoError('open-failed');
+  // The institutions that answered may all have been away when the passphrase was set.
   const known = await recallHardening(node, secrets);
   const opened = known && (await open(known));
-  if (opened === undefined) throw errorFor('passphrase-upgrade');
+  if (opened === undefined)
+    throw answer.hasFormer ? errorFor('passphrase-upgrade') : new CryptoError('open-failed');
   return opened;
 }
 

@@ -230,6 +230,16 @@ describe('a passphrase hardened by other institutions', () => {
     expect(isSent(lookup)).toBe(false);
   });
 
+  it('a known device opens a passphrase that was set while the only reachable institution was away', async () => {
+    const known = { ...place(), offlineStore: memoryReportStore() };
+    const unlock = { ...MINE, kind: 'passphrase', name: 'known' } as const;
+    services.away = [3];
+    const init = { ...known, genesis: network.genesisBytes, nodeId: toHex(nodeId), keys: maria };
+    await createClient(init).account.addPassphrase(unlock);
+    services.away = [1, 2];
+    expect((await unlockAccount(known, unlock)).id).toEqual(maria.id);
+  });
+
   it('a first-release passphrase that the node has not upgraded yet is neither revealed nor reported as wrong', async () => {
     const passphrase = 'five herons in the reeds';
     const { lookup } = await storeFormer(passphrase);
