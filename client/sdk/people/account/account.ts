@@ -21,6 +21,7 @@ import {
   keptViewSchema,
   LABEL_LENGTH_MAX,
   sessionsSchema,
+  unlockedSchema,
   VIEW_BYTES_MAX,
   wrapsSchema,
   type SessionInfo,
@@ -234,6 +235,8 @@ export class Account {
     const named = async () =>
       (await this.wraps(options)).filter(({ kind, label }) => kind === 'passphrase' && label === legacy.name);
     const before = await named();
+    // Another device may have changed the passphrase since the sign-in.
+    if (!(await this.#isStored(legacy.wrapSecrets, options))) return;
     const { lookup } = await this.#store(
       { kind: 'passphrase', secrets: legacy.secrets, label: legacy.name },
       options,
@@ -243,6 +246,17 @@ export class Account {
     if (before.length !== 1 || before[0]?.lookup === lookup) return;
     const former = (await named()).find((wrap) => wrap.lookup === before[0]?.lookup);
     if (former !== undefined) await this.removeWrap(former.lookup, options);
+  }
+
+  async #isStored(secrets: AccountSecrets, options: CallOptions): Promise<boolean> {
+    const json = { lookup: toHex(secrets.lookup) };
+    const { box } = await this.#connection.api.post('/unlock', json, unlockedSchema, options);
+    try {
+      openAccountBox(secrets, fromBase64Url(box));
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   get #labelKey(): Uint8Array {

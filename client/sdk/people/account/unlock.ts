@@ -52,6 +52,8 @@ export interface AccountNode
 interface LegacyPassphrase {
   readonly name: string;
   readonly secrets: AccountSecrets;
+  /** The secrets of the hardened wrap that it opened. */
+  readonly wrapSecrets: AccountSecrets;
 }
 
 /** Keyed by the root, which stays the same object when former keys are linked to a person's keys. */
@@ -90,12 +92,12 @@ export async function unlockAccount(
     const opened = isTyped
       ? await unlockWithHardening({ ...node, name: unlock.name }, api, secrets, options)
       : await unlockWithoutHardening(api, secrets, options);
-    const { root, person } = opened;
+    const { root, person, wrapSecrets } = opened;
     const keys = keysUnderId(derivePersonKeys(node.backend, root), person);
     wipe(root);
     if (isTyped && opened.isFormer) {
       const copy = { lookup: secrets.lookup, key: Uint8Array.from(secrets.key) };
-      legacyPassphrases.set(keys.root, { name: unlock.name.trim(), secrets: copy });
+      legacyPassphrases.set(keys.root, { name: unlock.name.trim(), secrets: copy, wrapSecrets });
     }
     return keys;
   } catch (error) {
@@ -116,7 +118,7 @@ export async function unlockAccount(
   }
 }
 
-type UnlockedRoot = AccountRoot & { readonly isFormer: boolean };
+type UnlockedRoot = AccountRoot & { readonly isFormer: boolean; readonly wrapSecrets: AccountSecrets };
 
 /** Fetches the wrapped root that the node stores under a lookup id. @throws CryptoError `open-failed` */
 async function fetchWrappedRoot(
@@ -136,7 +138,7 @@ async function unlockWithoutHardening(
   options: CallOptions,
 ): Promise<UnlockedRoot> {
   const { box } = await fetchWrappedRoot(api, secrets, options);
-  return { ...unwrapAccount(secrets, box), isFormer: false };
+  return { ...unwrapAccount(secrets, box), isFormer: false, wrapSecrets: secrets };
 }
 
 /**
@@ -157,7 +159,7 @@ async function unlockWithHardening(
     try {
       const wrapSecrets = secretsOfHardening(hardening);
       const { box, isFormer } = await fetchWrappedRoot(api, wrapSecrets, options);
-      return { ...unwrapAccount(secrets, openAccountBox(wrapSecrets, box)), isFormer };
+      return { ...unwrapAccount(secrets, openAccountBox(wrapSecrets, box)), isFormer, wrapSecrets };
     } catch (error) {
       if (error instanceof CryptoError) return undefined;
       throw error;

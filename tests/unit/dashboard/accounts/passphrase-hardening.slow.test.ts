@@ -240,6 +240,18 @@ describe('a passphrase hardened by other institutions', () => {
     expect((await unlockAccount(known, unlock)).id).toEqual(maria.id);
   });
 
+  it('a pending renewal does not undo a change of passphrase on another device', async () => {
+    const old = { ...MINE, kind: 'passphrase', passphrase: 'two cranes on the roof' } as const;
+    await storeFormer(old.passphrase);
+    const keys = await unlockAccount(place(), old);
+    const { account } = client();
+    await account.changePassphrase(MINE);
+    const changed = await account.wraps();
+    const first = createClient({ ...place(), genesis: network.genesisBytes, nodeId: toHex(nodeId), keys });
+    await first.account.strengthenPassphrase();
+    expect(await account.wraps()).toEqual(changed);
+  });
+
   it('a first-release passphrase that the node has not upgraded yet is neither revealed nor reported as wrong', async () => {
     const passphrase = 'five herons in the reeds';
     const { lookup } = await storeFormer(passphrase);
