@@ -38,7 +38,7 @@ import { sealLockedBoxes, type LockedSealing } from '../team-keys/locked-boxes.t
 import { TeamKeyKeeper } from '../team-keys/team-key-keeper.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { CommittedKeyring } from './committed-keyring.ts';
-import type { DevicePlan, GenerationSeed } from '../../network/vault/keyring-contents.ts';
+import { checkPlan, type DevicePlan, type GenerationSeed } from '../../network/vault/keyring-contents.ts';
 import {
   readKeyLossRisk,
   refuseKeyLoss,
@@ -334,6 +334,7 @@ export class Keyrings {
   ensureSeeds(patient: Uint8Array, categories: readonly string[]): void {
     const ownKeyring = this.remembered(patient);
     const missing = categories.filter((category) => !newestSeed(ownKeyring.seeds, category));
+    checkPlan({ categories: missing, months: [] });
     if (missing.length > 0) this.#storeOf(ownKeyring).addCategories(missing);
   }
 

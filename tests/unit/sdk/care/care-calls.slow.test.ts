@@ -46,3 +46,13 @@ it('a new patient can decline her first doctor', async () => {
   await administrators[0]!.care.assign(keys.id, bob.keys.id);
   expect(await care.endAssignment(keys.id, bob.keys.id)).toMatchObject({ wasLastKeyHolder: false });
 });
+
+it('a search for a wrong category does not cost the patient her labels', async () => {
+  const { network, maria } = clinic;
+  const patient = maria.keys.id;
+  await maria.care.startGeneration(patient, ['diary']);
+  const search = maria.records.search({ patient, categories: ['Diary'], months: [NOVEMBER], keywords: '*' });
+  await expect.soft(search).rejects.toMatchObject({ code: 'input-invalid' });
+  await maria.care.startGeneration(patient);
+  expect((await network.client(maria.keys).care.fetchKeys(patient)).categories).toContain('diary');
+});
