@@ -153,7 +153,7 @@ export class ProvenState {
     headerBytes: Uint8Array,
     certificate: Uint8Array,
     options: CallOptions,
-    askedAtHeight = this.#newestHeight,
+    askedAtHeight: number,
   ): Promise<Header> {
     const header = await this.#certifiedHead(headerBytes, certificate, options);
     const isOfEarlierTerm = termOf(decodeCertificate(certificate).round) < this.#term;
@@ -167,11 +167,13 @@ export class ProvenState {
 
   /** The newest head that the node shows, verified. It needs no session. @throws ClientError as `acceptHead` */
   async fetchHead(options: CallOptions): Promise<Header> {
+    const askedAtHeight = this.#newestHeight;
     const answer = await this.#parts.api.get('/head', certifiedHeadSchema, options, 'no-session');
     const header = await this.acceptHead(
       fromBase64Url(answer.header),
       fromBase64Url(answer.certificate),
       options,
+      askedAtHeight,
     );
     if (this.#term > 0) await this.#parts.afterRestart(this.#term, options);
     return header;

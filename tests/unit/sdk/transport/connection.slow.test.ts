@@ -1,0 +1,37 @@
+import { beforeAll, expect, it } from 'vitest';
+import type { PhrClient } from '#client/sdk';
+import { openClinic, type Clinic } from '../support/clinic.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
+
+let clinic: Clinic;
+beforeAll(async () => {
+  clinic = await openClinic();
+});
+
+/** A new client of Maria's, whose requests to one route go through `answer`. */
+function intercepting(
+  route: string,
+  answer: (send: () => Promise<Response>) => Promise<Response>,
+  { network, maria } = clinic,
+): PhrClient {
+  return network.clientOver(maria.keys, async (url, init) => {
+    init?.signal?.throwIfAborted();
+    const send = () => network.fetchOf()(url, init);
+    const asked = `${init?.method} ${fetchUrl(url).split('/api/v1')[1]}`;
+    return await (asked === route ? answer(send) : send());
+  });
+}
+
+const write = (client: PhrClient) =>
+  client.chart().create({ resourceType: 'Condition', code: { text: 'Asthma' } });
+
+it('accepts a head that a newer response has overtaken', async () => {
+  const { height } = clinic.network;
+  const client: PhrClient = intercepting('GET /head', async (send) => {
+    const response = await send();
+    await write(clinic.maria);
+    await client.people.myself();
+    return response;
+  });
+  expect(await client.head()).toMatchObject({ height });
+});
