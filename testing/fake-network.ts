@@ -561,7 +561,7 @@ export class FakeNetwork {
 
   #state(keys: readonly string[]): Response {
     const head = this.heads.at(-1);
-    if (!head) return refusalResponse(503, 'unavailable');
+    if (!head) return refusalResponse(503, 'unavailable', { reason: 'no-certified-block-yet' });
     if (keys.length > STATE_KEYS_MAX) return refusalResponse(400, 'malformed');
     const wanted = keys.map(fromHex);
     const honest = { ...head, proof: this.state.prove(wanted) };

@@ -429,8 +429,8 @@ export class ProvenState {
 
   /** A node has no certified head before block 1; the state is then the genesis state, which everybody can compute. */
   #isBeforeFirstBlock(error: unknown): boolean {
-    if (this.#newestHeight > 0 || !(error instanceof ClientError) || error.code !== 'refused') return false;
-    return error.api?.code === 'not-found' || error.api?.code === 'unavailable';
+    if (this.#newestHeight > 0 || !(error instanceof ClientError)) return false;
+    return error.api?.facts?.['reason'] === 'no-certified-block-yet';
   }
 }
 

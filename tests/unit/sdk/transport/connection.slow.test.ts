@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
 import { openClinic, type Clinic } from '../support/clinic.ts';
-import { fetchUrl } from '../support/fake-responses.ts';
+import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
 
 let clinic: Clinic;
 beforeAll(async () => {
@@ -34,4 +34,11 @@ it('accepts a head that a newer response has overtaken', async () => {
     return response;
   });
   expect(await client.head()).toMatchObject({ height });
+});
+
+it('does not take a busy node for an empty ledger', async () => {
+  const client = intercepting('POST /state', async () =>
+    refusalResponse(503, 'unavailable', { why: 'busy' }),
+  );
+  await expect(client.people.myself()).rejects.toMatchObject({ api: { code: 'unavailable' } });
 });
