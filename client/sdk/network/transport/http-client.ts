@@ -11,7 +11,7 @@ import {
   type ClientFacts,
 } from '#node/api';
 import { toNetworkError, type CallOptions } from './call-options.ts';
-import { startDeadline } from './request-deadline.ts';
+import { startDeadline, waitWithinDeadline } from './request-deadline.ts';
 import { withRetry } from './retry.ts';
 
 /** Maximum size of a JSON response: a proof of STATE_KEYS_MAX keys, or a whole ledger block, in base64url. */
@@ -49,6 +49,9 @@ export class NodeHttpClient {
   readonly #fetch: typeof fetch;
   #token: string | undefined;
   #hasSession = false;
+  #sessionsStarted = 0;
+  /** Resolves when the running renewal ends, whatever its outcome. */
+  #renewal: Promise<unknown> | undefined;
   /** Signs in again; resolves to false when that is not possible. Set by the connection. */
   onUnauthorized: ((options: CallOptions) => Promise<boolean>) | undefined;
 
@@ -67,6 +70,7 @@ export class NodeHttpClient {
   startSession(token: string): void {
     this.#token = token === '' ? undefined : token;
     this.#hasSession = true;
+    this.#sessionsStarted += 1;
   }
 
   endSession(): void {
@@ -124,13 +128,30 @@ export class NodeHttpClient {
     options: CallOptions,
     use: SessionUse,
   ): Promise<Uint8Array> {
+    const session = this.#sessionsStarted;
     try {
       return await this.#send(request, bytesMax, options, use);
     } catch (error) {
       const wantsSession = error instanceof ClientError && error.api?.code === 'unauthorized';
-      if (use !== 'renewing' || !wantsSession || !(await this.onUnauthorized?.(options))) throw error;
+      if (use !== 'renewing' || !wantsSession || !(await this.#renew(session, options))) throw error;
       return await this.#send(request, bytesMax, options, use);
     }
+  }
+
+  /**
+   * Signs in once for all requests that were refused under one session. A node keeps few sessions for an account, so
+   * one for each request would end those of the person's other devices.
+   */
+  async #renew(refusedSession: number, options: CallOptions): Promise<boolean> {
+    while (this.#renewal) await waitWithinDeadline(this.#renewal, options);
+    if (this.#sessionsStarted !== refusedSession) return true;
+    if (!this.onUnauthorized) return false;
+    // Each caller retries its whole request, so that none waits for another's retries.
+    const renewal = this.onUnauthorized({ ...options, patienceMs: 0 }).finally(() => {
+      this.#renewal = undefined;
+    });
+    this.#renewal = renewal.catch(() => undefined);
+    return await renewal;
   }
 
   /** Repeats the request for as long as the node reports that a transfer between members advances. */

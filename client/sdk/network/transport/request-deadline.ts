@@ -1,4 +1,4 @@
-import { CALL_TIMEOUT_MS, type CallOptions } from './call-options.ts';
+import { CALL_TIMEOUT_MS, throwIfAborted, toNetworkError, type CallOptions } from './call-options.ts';
 
 /** The slowest supported connection, 128 kbit/s, in bytes per millisecond. */
 const BYTES_PER_MS_MIN = 16;
@@ -34,4 +34,20 @@ export function startDeadline(options: CallOptions, bytes: number): RequestDeadl
     onReceived: (more) => void (received += more),
     end: () => timeout.removeEventListener('abort', check),
   };
+}
+
+/** Waits for another call's request under this call's signal and timeout. @throws ClientError `aborted`, `timed-out` */
+export async function waitWithinDeadline(request: Promise<unknown>, options: CallOptions): Promise<void> {
+  throwIfAborted(options);
+  const deadline = startDeadline(options, 0);
+  const { signal } = deadline;
+  const ended = Promise.withResolvers<never>();
+  const onAbort = (): void => ended.reject(toNetworkError(signal.reason, options, signal, {}));
+  signal.addEventListener('abort', onAbort);
+  try {
+    await Promise.race([request, ended.promise]);
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+    deadline.end();
+  }
 }

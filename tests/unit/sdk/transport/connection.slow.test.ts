@@ -1,4 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
+import { sleep } from '#base';
 import type { PhrClient } from '#client/sdk';
 import { openClinic, type Clinic } from '../support/clinic.ts';
 import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
@@ -41,4 +42,33 @@ it('does not take a busy node for an empty ledger', async () => {
     refusalResponse(503, 'unavailable', { why: 'busy' }),
   );
   await expect(client.people.myself()).rejects.toMatchObject({ api: { code: 'unavailable' } });
+});
+
+it('opens one session for concurrent calls', async () => {
+  let sessions = 0;
+  const client = intercepting('POST /session', (send) => {
+    sessions += 1;
+    return send();
+  });
+  for (const expected of [1, 2]) {
+    await Promise.all(Array.from({ length: 20 }, () => client.chain.block(1)));
+    expect(sessions).toBe(expected);
+    clinic.network.endSessions();
+  }
+});
+
+it.each([0, 1])('aborting call %i of those that share a sign-in ends only that call', async (aborted) => {
+  const leaving = new AbortController();
+  const client = intercepting('POST /session/challenge', async (send) => {
+    await sleep(0);
+    leaving.abort();
+    if (aborted > 0) await calls[aborted]?.catch(() => undefined);
+    return await send();
+  });
+  const calls: Promise<unknown>[] = [0, 1, 2].map((i) =>
+    client.chain.block(1, i === aborted ? { signal: leaving.signal } : {}),
+  );
+  expect(await Promise.allSettled(calls)).toMatchObject(
+    calls.map((_, i) => (i === aborted ? { reason: { code: 'aborted' } } : { status: 'fulfilled' })),
+  );
 });
