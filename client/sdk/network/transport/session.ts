@@ -1,5 +1,5 @@
 import { DOMAIN, fromBase64Url, fromHex, signTagged, toBase64Url, toHex } from '#crypto';
-import { challengeSchema, sessionSchema, sessionStatement } from '#node/api';
+import { challengeSchema, ClientError, sessionSchema, sessionStatement } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from './call-options.ts';
 
@@ -56,6 +56,9 @@ export class Session {
     if (!api.hasSession) return;
     try {
       await api.bytes({ method: 'DELETE', path: '/session' }, 1024, options, 'no-renewal');
+    } catch (error) {
+      // A session that has expired needs no ending.
+      if (!(error instanceof ClientError) || error.api?.code !== 'unauthorized') throw error;
     } finally {
       api.endSession();
     }

@@ -72,3 +72,9 @@ it.each([0, 1])('aborting call %i of those that share a sign-in ends only that c
     calls.map((_, i) => (i === aborted ? { reason: { code: 'aborted' } } : { status: 'fulfilled' })),
   );
 });
+
+it('signs out of a session that has expired', async () => {
+  const client = intercepting('DELETE /session', async () => refusalResponse(401, 'unauthorized'));
+  await client.signIn();
+  await expect(client.signOut()).resolves.toBeUndefined();
+});
