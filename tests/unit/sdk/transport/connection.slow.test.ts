@@ -1,5 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { sleep } from '#base';
+import { readPerson } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { openClinic, type Clinic } from '../support/clinic.ts';
 import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
@@ -77,4 +78,13 @@ it('signs out of a session that has expired', async () => {
   const client = intercepting('DELETE /session', async () => refusalResponse(401, 'unauthorized'));
   await client.signIn();
   await expect(client.signOut()).resolves.toBeUndefined();
+});
+
+it('erases an account whose other device takes the nonce first', async () => {
+  const own = await openClinic();
+  const { id } = own.maria.keys;
+  let written: Promise<unknown> | undefined;
+  const client = intercepting('POST /transactions', (send) => (written ??= write(own.maria)).then(send), own);
+  await client.erasure.erasePerson(id);
+  expect(readPerson((key) => own.network.state.get(key), id)?.status).toBe('revoked');
 });
