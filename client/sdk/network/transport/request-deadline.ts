@@ -4,6 +4,8 @@ import { CALL_TIMEOUT_MS, throwIfAborted, toNetworkError, type CallOptions } fro
 const BYTES_PER_MS_MIN = 16;
 /** The slowest response that counts as progress: that connection, shared by eight requests. */
 const PROGRESS_BYTES_PER_MS = BYTES_PER_MS_MIN / 8;
+/** The longest delay that a timer takes, about 25 days. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export interface RequestDeadline {
   /** The caller's signal, combined with the timeout. */
@@ -22,13 +24,16 @@ export function startDeadline(options: CallOptions, bytes: number): RequestDeadl
   const limit = new AbortController();
   let received = 0;
   let timeout: AbortSignal;
-  const wait = (ms: number): void => (timeout = AbortSignal.timeout(ms)).addEventListener('abort', check);
+  const wait = (ms: number): void => {
+    timeout = AbortSignal.timeout(Math.min(Math.ceil(ms), TIMER_MS_MAX));
+    timeout.addEventListener('abort', check);
+  };
   const check = (): void => {
     if (received > timeoutMs * PROGRESS_BYTES_PER_MS) wait(timeoutMs);
     else limit.abort(timeout.reason);
     received = 0;
   };
-  wait(timeoutMs + Math.ceil(bytes / BYTES_PER_MS_MIN));
+  wait(timeoutMs + bytes / BYTES_PER_MS_MIN);
   return {
     signal: options.signal ? AbortSignal.any([options.signal, limit.signal]) : limit.signal,
     onReceived: (more) => void (received += more),

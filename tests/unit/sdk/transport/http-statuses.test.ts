@@ -27,3 +27,7 @@ it('does not retry a server that is not a node', async () => {
     code: 'answer-malformed',
   });
 });
+
+it.each([60_000.5, Number.MAX_SAFE_INTEGER, Infinity])('takes a timeout of %d ms', async (timeoutMs) => {
+  expect(await request([], { timeoutMs }).answer).toHaveLength(1);
+});
