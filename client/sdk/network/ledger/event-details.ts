@@ -33,7 +33,7 @@ export function eventDetails({ kind, body }: Transaction | UnknownTransaction['t
   };
   const records = fields['records'] ?? (kind === 'access.request' ? fields['items'] : undefined);
   return {
-    subject: idOf('person', 'doctor', 'delegate', 'device', 'guardian', 'to'),
+    subject: idOf('person', 'doctor', 'delegate', 'device', 'guardian', 'to', 'recipient'),
     grant: idOf('grant'),
     emergency: idOf('emergency'),
     records: Array.isArray(records) ? records.length : 0,

@@ -1,9 +1,11 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeBlock, encodeBlock, encodeCertificate, txRootOf, type Block } from '#consensus';
+import type { Transaction } from '#consensus/ledger';
 import { ChainReplay, ClientError } from '#client/sdk';
 import type { CertifiedBlock } from '../../../../client/sdk/network/ledger/certified-blocks.ts';
 import type { ReplayReport } from '../../../../client/sdk/network/ledger/chain-replay.ts';
+import { eventDetails } from '../../../../client/sdk/network/ledger/event-details.ts';
 import { failureCode, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 
 /** Replaces the block at one height. */
@@ -151,4 +153,10 @@ describe('the ledger read block by block', () => {
   it('accepts the chain of an honest node', async () => {
     expect((await replay()).blocks).toBe(clinic.network.height);
   });
+});
+
+it('names the person who was given a patient’s keys', () => {
+  const body = { patient: new Uint8Array(32), recipient: new Uint8Array(32).fill(1) };
+  const transaction = { kind: 'keyring.give', body } as unknown as Transaction;
+  expect(eventDetails(transaction).subject).toEqual(body.recipient);
 });
