@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { Button, Form, Panel, SubmitRow, TextField } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useOnLock } from '../../state/use-on-lock.ts';
 import type { InputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
@@ -11,6 +12,7 @@ type Done = (height: number | null) => void;
 /** Restores the previous keys using the recovery code from before an account recovery. */
 export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
   const [code, setCode] = useState('');
+  useOnLock(() => setCode(''));
   const unseal = useAction('account.restoreWithCode');
   const submit = async (): Promise<void> => {
     const done = await unseal.run({ code });
@@ -30,7 +32,7 @@ export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
         <ActionStatus of={unseal} working={t('sealed.working')} />
         <SubmitRow label={t('sealed.code.action')} kind="secondary" isBusy={unseal.isRunning} />
       </Form>
-      {canStartAnew && unseal.error?.reason === 'keys-outdated' ? (
+      {canStartAnew && code !== '' && unseal.error?.reason === 'keys-outdated' ? (
         <KeepOlderRecords call="account.restoreWithCode" input={{ code, startAnew: true }} onDone={onDone} />
       ) : null}
     </Panel>
@@ -40,6 +42,7 @@ export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
 /** Restores the previous keys from the institutions' deposit. */
 export function DepositForm({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
   const [passphrase, setPassphrase] = useState('');
+  useOnLock(() => setPassphrase(''));
   const unseal = useAction('account.restoreWithDeposit');
   const submit = async (): Promise<void> => {
     const done = await unseal.run({ passphrase });

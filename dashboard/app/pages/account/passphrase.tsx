@@ -11,6 +11,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useOnLock } from '../../state/use-on-lock.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { newAccountProblems, PassphraseFields, type NewAccountValues } from '../public/passphrase-fields.tsx';
@@ -55,6 +56,7 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [isChanged, setChanged] = useState(false);
   const change = useAction('account.changePassphrase');
+  useOnLock(() => setValues(({ name }) => ({ name, passphrase: '', again: '' })));
   const submit = async (): Promise<void> => {
     const found = await newAccountProblems(values);
     setProblems(found);

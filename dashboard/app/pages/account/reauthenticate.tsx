@@ -10,6 +10,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useOnLock } from '../../state/use-on-lock.ts';
 import { useWhileMounted } from '../../state/use-while-mounted.ts';
 import { t } from '../../i18n/translate.ts';
 import { supportsPasskeys, usePasskey } from './webauthn.ts';
@@ -30,6 +31,7 @@ export function Reauthenticate(props: ReauthenticateProps) {
   // The account name may load after the form is shown.
   const name = props.name || typed;
   const [passphrase, setPassphrase] = useState('');
+  useOnLock(() => setPassphrase(''));
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const passkey = usePasskey();
   const confirm = useAction('account.reauthenticate');

@@ -6,6 +6,8 @@ import { session } from '../../../../dashboard/app/state/session.ts';
 import { Reauthenticate } from '../../../../dashboard/app/pages/account/reauthenticate.tsx';
 import { CorrectDetails } from '../../../../dashboard/app/pages/administrator/correct-details.tsx';
 import { EmailNotificationsPanel } from '../../../../dashboard/app/pages/account/email-notifications.tsx';
+import { DepositForm, OldCodeForm } from '../../../../dashboard/app/pages/account/former-keys-forms.tsx';
+import { Page as PassphrasePage } from '../../../../dashboard/app/pages/account/passphrase.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, navigate } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn() }));
@@ -33,7 +35,8 @@ async function mount({ type, props = {} }) {
   const hook = await mountHook(() => type(props));
   const find = (prop) => elementsOf(hook.current).findLast((one) => prop in one.props);
   const fire = (prop, value?) => act(async () => await find(prop).props[prop](value));
-  return { find, fire, unmount: hook.unmount };
+  const child = (name, tree = hook.current) => elementsOf(tree).find((one) => one.type.name === name);
+  return { find, fire, child, unmount: hook.unmount };
 }
 
 it('discards a shown recovery code when the page locks', async () => {
@@ -81,6 +84,23 @@ it.each([
   });
   await form.find('onSubmit').props.onSubmit();
   expect(run.mock.calls[1]?.[1].profile.contact).toBe(contact);
+});
+
+it('discards typed credentials when the page locks', async () => {
+  session.value = { kind: 'signed-in', person: { id: '1' } };
+  const forms = [];
+  for (const type of [OldCodeForm, DepositForm, Reauthenticate]) {
+    forms.push(await mount({ type, props: { name: 'erna' } }));
+    await forms.at(-1).fire('onInput', 'secret');
+  }
+  const page = await mount({ type: PassphrasePage });
+  const content = () => page.find('state').props.children();
+  await act(content().props.onConfirmed);
+  const change = await mount(page.child('NewPassphrase', content()));
+  await change.fire('set', { name: 'erna', passphrase: 'secret', again: 'secret' });
+  await act(() => void (session.value = { kind: 'locked', reason: 'idle' }));
+  expect(forms.map((form) => form.find('onInput').props.value)).toEqual(['', '', '']);
+  expect(change.find('set').props.values).toEqual({ name: 'erna', passphrase: '', again: '' });
 });
 
 it.each(['123 456', '١٢٣٤٥٦'])('accepts the emailed code typed as %s', async (typed) => {
