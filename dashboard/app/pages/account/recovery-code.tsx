@@ -59,8 +59,9 @@ function Practice() {
   const practise = useAction('account.checkRecoveryCode');
   useOnLock(() => setCode(''));
   const submit = async (): Promise<void> => {
-    setOutcome(await practise.run({ code }));
-    setCode('');
+    const works = await practise.run({ code });
+    setOutcome(works);
+    if (works === true) setCode('');
   };
   return (
     <Panel title={t('account.recovery.practise')}>

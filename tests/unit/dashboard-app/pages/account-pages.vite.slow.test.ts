@@ -103,6 +103,17 @@ it('discards typed credentials when the page locks', async () => {
   expect(change.find('set').props.values).toEqual({ name: 'erna', passphrase: '', again: '' });
 });
 
+it.each([
+  [true, ''],
+  [false, 'ABCD'],
+])('after a code test that says %s, the field holds "%s"', async (works, left) => {
+  run.mockResolvedValue(works);
+  const form = await mount((await mount({ type: RecoveryPage })).child('Practice'));
+  await form.fire('onInput', 'ABCD');
+  await form.fire('onSubmit');
+  expect(form.find('onInput').props.value).toBe(left);
+});
+
 it.each(['123 456', '١٢٣٤٥٦'])('accepts the emailed code typed as %s', async (typed) => {
   run.mockResolvedValue(false);
   const panel = await mount({ type: EmailNotificationsPanel });
