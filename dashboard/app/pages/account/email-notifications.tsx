@@ -64,24 +64,24 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
   const [address, setAddress] = useState(known ?? '');
   const [topics, setTopics] = useState<Choice['topics']>(known === undefined ? [...TOPICS] : choice.topics);
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const [state, setState] = useState<'saved' | 'asked'>();
+  const [sent, setSent] = useState<{ address: string; topics: Choice['topics']; isSaved: boolean }>();
   const choose = useAction('mail.saveSettings');
   const stop = useAction('mail.stop');
   const submit = async (): Promise<void> => {
     const isAddress = ADDRESS.test(address.trim());
     setProblems(isAddress ? [] : [{ field: 'mail-address', text: t('account.mail.address.wrong') }]);
     if (!isAddress) return;
-    setState(undefined);
+    setSent(undefined);
     const isSaved = await choose.run({
       address: address.trim(),
       topics,
       language: language.value === 'ar' ? 'ar' : 'en',
     });
-    if (isSaved !== undefined) setState(isSaved ? 'saved' : 'asked');
+    if (isSaved !== undefined) setSent({ address, topics, isSaved });
   };
   const error = choose.error ?? stop.error;
-  if (state === 'asked')
-    return <Code address={address.trim()} onConfirmed={onDone} onBack={() => setState(undefined)} />;
+  if (sent?.isSaved === false)
+    return <Code address={sent.address.trim()} onConfirmed={onDone} onBack={() => setSent(undefined)} />;
   return (
     <Form onSubmit={submit} problems={problems}>
       <TextField
@@ -106,7 +106,9 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
       />
       <ErrorMessage error={error} />
       <div role="status">
-        {state === 'saved' ? <Notice tone="good" title={t('account.mail.saved')} /> : null}
+        {sent?.address === address && sent.topics === topics ? (
+          <Notice tone="good" title={t('account.mail.saved')} />
+        ) : null}
       </div>
       <SubmitRow
         label={t(address.trim() === known ? 'account.mail.save' : 'account.mail.start')}

@@ -114,6 +114,21 @@ it.each([
   expect(form.find('onInput').props.value).toBe(left);
 });
 
+it.each([
+  ['onInput', 'berg@example.org'],
+  ['onChange', ['emergency']],
+])('does not call email settings saved after %s', async (event, value) => {
+  run.mockResolvedValue(true);
+  const panel = await mount({ type: EmailNotificationsPanel });
+  await panel.fire('onClick');
+  const form = await mount(panel.find('choice'));
+  await form.fire('onInput', 'erna@example.org');
+  await form.fire('onSubmit');
+  expect(form.find('tone')).toBeDefined();
+  await form.fire(event, value);
+  expect(form.find('tone')).toBeUndefined();
+});
+
 it.each(['123 456', '١٢٣٤٥٦'])('accepts the emailed code typed as %s', async (typed) => {
   run.mockResolvedValue(false);
   const panel = await mount({ type: EmailNotificationsPanel });
