@@ -57,14 +57,16 @@ export function Page() {
           <Link to="/account/sessions">{t('account.sessions.title')}</Link>
         </p>
       </Panel>
-      <RemoveDialog
-        wrap={removing}
-        accountName={name}
-        onClose={(isRemoved) => {
-          setRemoving(undefined);
-          if (isRemoved) wraps.reload();
-        }}
-      />
+      {removing === undefined ? null : (
+        <RemoveDialog
+          wrap={removing}
+          accountName={name}
+          onClose={(isRemoved) => {
+            setRemoving(undefined);
+            if (isRemoved) wraps.reload();
+          }}
+        />
+      )}
     </PageLayout>
   );
 }
@@ -172,26 +174,21 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
   );
 }
 
-function RemoveDialog(props: {
-  wrap: Wrap | undefined;
-  accountName: string;
-  onClose: (isRemoved: boolean) => void;
-}) {
+function RemoveDialog(props: { wrap: Wrap; accountName: string; onClose: (isRemoved: boolean) => void }) {
   const remove = useAction('account.removeCredential');
   const { wrap } = props;
   const run = async (): Promise<void> => {
-    if (wrap === undefined) return;
     if ((await remove.run({ lookup: wrap.lookup })) === true) props.onClose(true);
   };
   return (
     <Dialog
       title={t('account.passkeys.remove.title')}
-      isOpen={wrap !== undefined}
+      isOpen
       onClose={() => props.onClose(false)}
       closeLabel={t('account.passkeys.keep')}
     >
       <p>
-        <Literal>{wrap?.label ?? ''}</Literal>
+        <Literal>{wrap.label}</Literal>
       </p>
       <Reauthenticate
         name={props.accountName}

@@ -8,6 +8,7 @@ import { CorrectDetails } from '../../../../dashboard/app/pages/administrator/co
 import { EmailNotificationsPanel } from '../../../../dashboard/app/pages/account/email-notifications.tsx';
 import { DepositForm, OldCodeForm } from '../../../../dashboard/app/pages/account/former-keys-forms.tsx';
 import { Page as PassphrasePage } from '../../../../dashboard/app/pages/account/passphrase.tsx';
+import { Page as PasskeysPage } from '../../../../dashboard/app/pages/account/passkeys.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, navigate } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn() }));
@@ -127,6 +128,13 @@ it.each([
   expect(form.find('tone')).toBeDefined();
   await form.fire(event, value);
   expect(form.find('tone')).toBeUndefined();
+});
+
+it('opens a fresh removal dialog for each passkey, without an earlier error', async () => {
+  const page = await mount({ type: PasskeysPage });
+  await act(() => page.find('state').props.children([]).props.onRemove({ lookup: 'a' }));
+  await page.fire('onClose', false);
+  expect(page.child('RemoveDialog')).toBeUndefined();
 });
 
 it.each(['123 456', '١٢٣٤٥٦'])('accepts the emailed code typed as %s', async (typed) => {
