@@ -92,8 +92,14 @@ function Choice({
   const free = people
     .filter(({ id }) => !busy.has(id))
     .toSorted((a, b) => away(a) - away(b) || a.family.localeCompare(b.family));
+  const confirmation =
+    height === undefined ? null : (
+      <FocusOnMount key={height}>
+        <Notice tone="good" {...titleAndText('administrator.assign.done')} />
+      </FocusOnMount>
+    );
   if (free.length === 0 && search === null) {
-    return <EmptyState {...titleAndText('administrator.assign.none')} />;
+    return confirmation ?? <EmptyState {...titleAndText('administrator.assign.none')} />;
   }
   const submit = (): void => {
     setProblems(fieldErrorIf(doctor === undefined, 'doctor', t('administrator.assign.missing')));
@@ -107,11 +113,7 @@ function Choice({
   };
   return (
     <Form onSubmit={submit} problems={problems}>
-      {height === undefined ? null : (
-        <FocusOnMount key={height}>
-          <Notice tone="good" {...titleAndText('administrator.assign.done')} />
-        </FocusOnMount>
-      )}
+      {confirmation}
       {finder('doctor', ({ id }) => setDoctor(id))}
       <DoctorFields free={free} doctor={doctor} onChoose={setDoctor} isWhole={search === null} />
       <ErrorMessage error={act.error} />

@@ -9,6 +9,7 @@ import { EmailNotificationsPanel } from '../../../../dashboard/app/pages/account
 import { DepositForm, OldCodeForm } from '../../../../dashboard/app/pages/account/former-keys-forms.tsx';
 import { Page as PassphrasePage } from '../../../../dashboard/app/pages/account/passphrase.tsx';
 import { Page as PasskeysPage } from '../../../../dashboard/app/pages/account/passkeys.tsx';
+import { Page as AssignPage } from '../../../../dashboard/app/pages/administrator/assign-doctor.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, navigate } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn() }));
@@ -17,7 +18,9 @@ vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
 }));
 vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
   useCall: (name) =>
-    name === 'mail.getSettings' ? { kind: 'ready', value: { isOffered: true } } : { kind: 'loading' },
+    name === 'mail.getSettings'
+      ? { kind: 'ready', value: { isOffered: true } }
+      : { kind: 'loading', reload() {} },
 }));
 vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
 vi.mock('../../../../dashboard/app/router/location.ts', () => ({ navigate }));
@@ -135,6 +138,18 @@ it('opens a fresh removal dialog for each passkey, without an earlier error', as
   await act(() => page.find('state').props.children([]).props.onRemove({ lookup: 'a' }));
   await page.fire('onClose', false);
   expect(page.child('RemoveDialog')).toBeUndefined();
+});
+
+it('confirms the proposal of the last free doctor', async () => {
+  const detail = { care: [] };
+  const page = await mount({ type: AssignPage, props: { parameters: {} } });
+  const doctors = page.child('CallResult', page.find('state').props.children(detail));
+  const form = await mount(doctors.props.children({ people: [{ id: 'd' }], search: null }));
+  await form.fire('onChoose', 'd');
+  detail.care.push({ state: 'proposed', doctor: { id: 'd' } });
+  run.mockResolvedValue({ height: 7 });
+  await form.fire('onSubmit');
+  expect(form.find('tone')?.props.tone).toBe('good');
 });
 
 it.each(['123 456', '١٢٣٤٥٦'])('accepts the emailed code typed as %s', async (typed) => {
