@@ -60,7 +60,7 @@ function OwnNameForm({ detail: { id, profile }, onDone }: Props) {
       fieldErrorIf(name[field].trim() === '', field, t('administrator.correct.missing')),
     );
     setProblems(missing);
-    const saved = missing.length === 0 ? await save.run({ id, profile: name }) : undefined;
+    const saved = missing.length === 0 ? await save.run({ id, profile: { ...profile, ...name } }) : undefined;
     if (saved !== undefined) onDone(saved);
   };
   return (

@@ -152,6 +152,14 @@ it('confirms the proposal of the last free doctor', async () => {
   expect(form.find('tone')?.props.tone).toBe('good');
 });
 
+it('keeps the other details of an administrator who sets her name', async () => {
+  const profile = { family: 'Berg', given: 'Erna', contact: '555 0100' };
+  const button = await mount({ type: CorrectDetails, props: { detail: { profile, isSelf: true } } });
+  await button.fire('onClick');
+  await (await mount(button.find('detail'))).fire('onSubmit');
+  expect(run.mock.calls[0][1].profile).toEqual(profile);
+});
+
 it.each(['123 456', '١٢٣٤٥٦'])('accepts the emailed code typed as %s', async (typed) => {
   run.mockResolvedValue(false);
   const panel = await mount({ type: EmailNotificationsPanel });
