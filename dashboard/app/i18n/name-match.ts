@@ -2,7 +2,8 @@ const plain = (text: string): string =>
   text
     .normalize('NFKD')
     .replaceAll(/[\p{M}\p{P}]/gu, '')
-    .toLowerCase();
+    .toLowerCase()
+    .replaceAll('ø', 'o');
 
 /** Letters as passports and keyboards without them write them. */
 // oxfmt-ignore
@@ -21,7 +22,9 @@ const TITLE = /^(dr|prof|د)\s+/u;
 
 /** Whether a name contains every typed word, in any order, ignoring case, accents and apostrophes. */
 export const matchesName = (name: string, typed: string): boolean =>
-  plain(typed)
-    .replace(TITLE, '')
-    .split(/\s+/)
-    .every((word) => plain(`${name} ${transliterated(name)}`).includes(word));
+  [typed, transliterated(typed)].some((spelling) =>
+    plain(spelling)
+      .replace(TITLE, '')
+      .split(/\s+/)
+      .every((word) => plain(`${name} ${transliterated(name)}`).includes(word)),
+  );

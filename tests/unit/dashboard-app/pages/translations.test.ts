@@ -157,6 +157,10 @@ it.each([
   ['Yılmaz', 'YILMAZ'],
   ['Strauß', 'strauss'],
   ['Müller', 'mueller'],
+  ['Mueller', 'Müller'],
+  ['Lukasz', 'Łukasz'],
+  ['Søren', 'soren'],
+  ['فاطمه', 'فاطمة'],
   ['فاطمة', 'فاطمه'],
 ])('%s is found as %s', (name, typed) => {
   expect(matchesName(name, typed)).toBe(true);
