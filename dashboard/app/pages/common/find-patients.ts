@@ -25,9 +25,12 @@ export function findPatients<Row>(
   identityOf: (row: Row) => Identity,
 ): { found: Row[]; isSimilar: boolean } {
   const splits = splitsOf(plainText(query));
+  const whole = unspaced(plainText(query));
   const matching = (isLoose: boolean): Row[] =>
     rows.filter((row) => {
       const person = identityOf(row);
+      // The groups of a number can look like a date.
+      if (person.number && unspaced(person.number) === whole) return true;
       return splits.some(
         ({ date, words }) =>
           person.born.startsWith(date) &&
@@ -50,17 +53,22 @@ function splitsOf(query: string): { date: string; words: string[] }[] {
       if (!/\d/.test(text) || (text.match(/(?<![\d\p{L}])\p{L}+/gu) ?? []).length > 1) continue;
       // A word before a whole date is a name, even if it is also a weekday, as Sam and Sun are.
       if (/^\p{L}+ \d+\D+\d+\D+\d/u.test(text)) continue;
-      for (const date of possibleDates(text)) splits.push({ date, words: words.toSpliced(from, count) });
+      for (const date of birthDates(text)) splits.push({ date, words: words.toSpliced(from, count) });
     }
   // Beside a date, a short number is its day or month, and must not match a digit of something else.
   const hasDate = splits.some(({ date }) => date.includes('-'));
   return splits.filter((split) => !hasDate || !split.words.some((word) => /^\d\d?\.?$/.test(word)));
 }
 
+/** A year of birth with two digits can also lie a century earlier. */
+const birthDates = (text: string): string[] =>
+  possibleDates(text).flatMap((date) => (/\d{3}/.test(text) ? date : [date, date.replace(/^20/, '19')]));
+
+const unspaced = (text: string): string => text.replaceAll(/\s/g, '');
+
 function hasWord({ name, born, number }: Identity, word: string): boolean {
   const displayed = /^\d+-\p{L}/u.test(word) ? formatPhrase({ date: born }) : '';
-  const unspaced = number?.replaceAll(/\s/g, '') ?? '';
-  return matchesName(`${name} ${born} ${displayed} ${unspaced}`, word);
+  return matchesName(`${name} ${born} ${displayed} ${unspaced(number ?? '')}`, word);
 }
 
 /** A name without the differences that cannot be heard, such as doubled letters. */

@@ -64,6 +64,12 @@ it('the search matches a number without its spaces', () => {
   expect(findPatients([patient], '9434765919', (one) => one).found).toEqual([patient]);
 });
 
+it.each(['4/3/24', '10 11 12 345'])('the search finds a patient born in 1924 by %s', (query) => {
+  const patient = { name: 'BERG, Anna', born: '1924-03-04', number: '10 11 12 345' };
+  expect(findPatients([patient], query, (one) => one).found).toEqual([patient]);
+  expect(findPatients([patient], '4/3/2024', (one) => one).found).toEqual([]);
+});
+
 it('the search matches part of a name or number', () => {
   const found = (query: string): string[] =>
     findPatients(rows, query, ({ person }) => person).found.map(({ id }) => id);
