@@ -7,12 +7,14 @@ import { plainText, type Parsed } from './typed-text.ts';
 
 const YEAR_MIN = 1880;
 const YEAR_MAX = 2199;
+/** The importers' parser skips these as filler, which would turn a bound into an exact day. */
+const BOUND = /[<>≤≥]|\b(?:before|after|until|prior)\b|قبل|بعد/i;
 
 /** Parses a year, month or day into a FHIR date of the same precision. A blank gives the empty string. */
 export function parseTypedDate(typed: string, nowMs = Date.now()): Parsed<string> {
   if (plainText(typed) === '') return { value: '' };
   const [first, second] = possibleDates(typed, nowMs);
-  if (first === undefined) return { error: t('entry.date.unreadable') };
+  if (first === undefined || BOUND.test(typed)) return { error: t('entry.date.unreadable') };
   if (second === undefined) return { value: first };
   const spelled = (day: string): string => dateText(Date.parse(day), 'UTC');
   return { error: t('entry.typed.ambiguous', { first: spelled(first), second: spelled(second) }) };
