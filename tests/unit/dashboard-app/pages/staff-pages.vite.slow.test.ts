@@ -1,6 +1,7 @@
 import { toChildArray, type ComponentChildren } from 'preact';
 import { act } from 'preact/test-utils';
 import { beforeAll, expect, it, vi } from 'vitest';
+import { defaultLimits, GLUCOSE, parseLocalCodes } from '#client/clinical';
 import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { MovePage } from '../../../../dashboard/app/pages/administrator/review-move.tsx';
 import { Page as ApplicationPage } from '../../../../dashboard/app/pages/administrator/review-application.tsx';
@@ -8,21 +9,30 @@ import { Page as ExportPage } from '../../../../dashboard/app/pages/auditor/expo
 import { Page as ActivityPage } from '../../../../dashboard/app/pages/auditor/activity.tsx';
 import { Page as ChainPage } from '../../../../dashboard/app/pages/auditor/verify-chain.tsx';
 import { Page as UntaggedPage } from '../../../../dashboard/app/pages/administrator/untagged.tsx';
+import { Page as RecoveryPage } from '../../../../dashboard/app/pages/administrator/recovery.tsx';
+import { LimitsForm } from '../../../../dashboard/app/pages/alerts/limits.tsx';
+import { AlertPanels } from '../../../../dashboard/app/pages/alerts/patient-alerts.tsx';
+import * as filters from '../../../../dashboard/app/pages/auditor/filter.ts';
+import { session } from '../../../../dashboard/app/state/session.ts';
+import { useConfirmation } from '../../../../dashboard/app/state/use-confirmation.ts';
+import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
 import { mountHook } from './hooks.ts';
 
 const { run, useCall } = vi.hoisted(() => ({
   run: vi.fn(),
   useCall: vi.fn(),
 }));
-vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction: () => ({ run }) }));
-vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({ useCall }));
+vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
+  useAction: () => ({ run, error: 'failure' }),
+}));
+vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({ useCall, useInitialCall: useCall }));
 vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: vi.fn() }));
 vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '' } }));
 vi.mock('../../../../dashboard/app/state/profile.ts', () => ({ actingFor: { value: '' } }));
 
 beforeAll(async () => {
   await loadStaffTexts();
-  vi.stubGlobal('document', {});
+  vi.stubGlobal('document', new EventTarget());
 });
 
 interface Part {
@@ -101,6 +111,9 @@ it("after a partial replay, nodes are compared with this node's height", async (
   const page = await mountHook(ChainPage);
   await fire(find(page.current, 'Button'), 'onClick');
   const report = await mount(find(page.current, 'Verified'));
+  expect(find(report.current, 'SummaryList').props['rows']).toContainEqual(
+    expect.objectContaining({ label: 'Last verified block' }),
+  );
   const table = await mount(find(report.current, 'Nodes'));
   const columns = find(table.current, 'Table').props['columns'] as { cell: (row: unknown) => Part }[];
   expect(columns.at(-1)!.cell(nodes[1]).props).toMatchObject({ heard: 500, height: 900 });
