@@ -74,6 +74,9 @@ function parseLimits(
     const [low = null, high = null] = SIDES.map((side) => {
       const text = typed[fieldOf(code, side)]?.trim() ?? '';
       if (text === '') return null;
+      // Parsing rounds, which would turn a default that was converted from another unit into an own limit.
+      const usual = defaults[code]?.[side] ?? null;
+      if (usual !== null && text === typedText(usual)) return usual;
       const parsed = parseAlertLimit(measure, text, name);
       problems.push(...parseErrors(fieldOf(code, side), parsed));
       return parsed.value ?? Number.NaN;

@@ -125,3 +125,12 @@ it('the next duplicate checks leave out the patients who were just checked', asy
   await fire(find(loaded(page.current, { rows: [{ id: 'aa' }], more: 1 }), 'Checks'), 'onMore');
   expect(useCall).toHaveBeenLastCalledWith('administrator.listUntagged', { except: ['aa'] });
 });
+
+it("an institution's limit in another unit is not saved as the patient's own", async () => {
+  const file = { version: 1, limits: [{ loinc: '2345-7', unit: 'mg/dL', low: 50, high: 400 }] };
+  const defaults = defaultLimits(undefined, 0, parseLocalCodes(JSON.stringify(file)).limits);
+  expect(defaults[GLUCOSE.code]?.high).toBeCloseTo(22.2, 1);
+  const page = await mountHook(() => LimitsForm({ chart: { chartRef: { patient: 'pia' } } } as never));
+  const form = await mount(find(loaded(page.current, { defaults, own: {}, settling: [] }), 'Limits'));
+  expect(invoke(find(form.current, 'DraftForm'), 'input')).toHaveProperty('limits', {});
+});
