@@ -66,7 +66,7 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
                 ? null
                 : ` ${textFor(patient, 'urgent.patient.rest')}`}
             </p>
-            <Told patient={patient} view={view} />
+            <Told patient={patient} view={view} sinceMs={Math.min(...open.map(({ firstMs }) => firstMs))} />
             <p class="soft">{t('urgent.patient.not-emergency')}</p>
           </Panel>
         </div>
@@ -152,7 +152,10 @@ function AlertRows({ alerts }: { alerts: View['alerts'] }) {
  * Shows who has been notified. An e-mail counts as sent only once the doctor's institution has recorded it on
  * the ledger.
  */
-function Told({ patient, view: { hasDoctor, isRaised, mailed } }: { patient: string; view: View }) {
+function Told({ patient, view, sinceMs }: { patient: string; view: View; sinceMs: number }) {
+  const { hasDoctor, isRaised } = view;
+  // An e-mail from before these values was about another one.
+  const mailed = view.mailed.filter(({ timeMs }) => timeMs >= sinceMs);
   if (!hasDoctor) return <p>{textFor(patient, 'urgent.told.no-doctor')}</p>;
   if (!isRaised) return <p>{textFor(patient, 'urgent.told.off')}</p>;
   if (mailed.length === 0) return <p>{textFor(patient, 'urgent.told.not-yet')}</p>;

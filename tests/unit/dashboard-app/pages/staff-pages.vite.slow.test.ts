@@ -134,3 +134,14 @@ it("an institution's limit in another unit is not saved as the patient's own", a
   const form = await mount(find(loaded(page.current, { defaults, own: {}, settling: [] }), 'Limits'));
   expect(invoke(find(form.current, 'DraftForm'), 'input')).toHaveProperty('limits', {});
 });
+
+it.each([
+  ['an email about it', [30], true, /^Email sent/],
+  ['only an email from before it', [10], true, /^No email has been sent so far/],
+  ['emails turned off since', [], false, /^Alert emails are off for this value/],
+])('a patient with an urgent value and %s is told the truth', async (_, times, isRaised, text) => {
+  const mailed = times.map((timeMs) => ({ id: 'bob', name: 'Bob', timeMs }));
+  const value = { alerts: [{ seenBy: null, firstMs: 20 }], hasDoctor: true, isRaised, mailed };
+  const told = await mount(find(AlertPanels({ state: { kind: 'ready', value } as never }), 'Told'));
+  expect(partsOf(told.current).at(-1)?.props['children']).toMatch(text);
+});
