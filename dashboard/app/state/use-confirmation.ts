@@ -37,15 +37,17 @@ export function useConfirmation<T>(reload: () => void): ConfirmationState<T> {
   const [asked, setAsked] = useState<T>();
   const { height, onDone } = useCommit(reload);
   const [changed, setChanged] = useState<readonly T[]>([]);
+  // A change can end after its dialog was closed and another was opened.
+  const onClose = (): void => setAsked((now) => (now === asked ? undefined : now));
   return {
     asked,
     ask: setAsked,
     height,
     changed,
-    onClose: () => setAsked(undefined),
+    onClose,
     onDone: (done) => {
-      setAsked(undefined);
-      if (asked !== undefined) setChanged([...changed, asked]);
+      onClose();
+      if (asked !== undefined) setChanged((before) => [...before, asked]);
       onDone(done);
     },
   };

@@ -145,3 +145,16 @@ it.each([
   const told = await mount(find(AlertPanels({ state: { kind: 'ready', value } as never }), 'Told'));
   expect(partsOf(told.current).at(-1)?.props['children']).toMatch(text);
 });
+
+it('a change that ends after its dialog was closed leaves the next dialog open', async () => {
+  const hook = await mountHook(() => useConfirmation<string>(vi.fn()));
+  await act(() => hook.current.ask('first'));
+  const first = hook.current;
+  await act(() => hook.current.ask('second'));
+  const second = hook.current;
+  await act(first.onClose);
+  await act(() => first.onDone({ height: 1 }));
+  expect(hook.current.asked).toBe('second');
+  await act(() => second.onDone({ height: 2 }));
+  expect(hook.current).toMatchObject({ asked: undefined, changed: ['first', 'second'] });
+});
