@@ -18,6 +18,7 @@ import {
 import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useIsUnchanged } from '../../state/use-check.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -150,6 +151,7 @@ function VoteForm({
   const [reason, setReason] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const act = useAction('administrator.voteOnAccount');
+  const isUnchanged = useIsUnchanged([choice, duplicateCheck?.values]);
   if (detail.state !== 'pending') {
     return <Notice title={t('administrator.decide.over')}>{t('administrator.decide.over.text')}</Notice>;
   }
@@ -170,6 +172,7 @@ function VoteForm({
       choice === 'approve' && duplicateCheck !== undefined
         ? await beforeApproval(duplicateCheck, detail.home)
         : {};
+    if (!isUnchanged()) return;
     if (warning !== undefined && !problems.some(({ text }) => text === warning))
       return setProblems([{ field: 'choice', text: warning }]);
     const done = await act.run({ id: detail.id, decision: choice, reason, ...known });

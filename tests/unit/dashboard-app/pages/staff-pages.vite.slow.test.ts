@@ -158,3 +158,21 @@ it('a change that ends after its dialog was closed leaves the next dialog open',
   await act(() => second.onDone({ height: 2 }));
   expect(hook.current).toMatchObject({ asked: undefined, changed: ['first', 'second'] });
 });
+
+it('an application is not approved if Decline was selected during its duplicate check', async () => {
+  useCall.mockReturnValue({ kind: 'loading' });
+  const page = await mountHook(() => ApplicationPage({ parameters: {} }));
+  const detail = { role: 'patient', state: 'pending', profile: null, approvals: 0, needed: 1 };
+  const application = await mount(find(loaded(page.current, detail), 'Application'));
+  const { type, props } = find(application.current, 'VoteForm');
+  const check = Promise.withResolvers<object>();
+  const duplicateCheck = { action: {}, ask: () => check.promise };
+  const form = await mount({ type, props: { ...props, duplicateCheck } });
+  run.mockClear();
+  await fire(find(form.current, 'RadiosField'), 'onChange', 'approve');
+  const submitted = invoke(find(form.current, 'Form'), 'onSubmit');
+  await fire(find(form.current, 'RadiosField'), 'onChange', 'refuse');
+  check.resolve({ matches: [], identifiers: [] });
+  await submitted;
+  expect(run).not.toHaveBeenCalled();
+});
