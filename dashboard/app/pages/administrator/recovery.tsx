@@ -58,6 +58,7 @@ function Start({ onStarted }: { onStarted: () => void }) {
   const [request, setRequest] = useState<{ text: string }>();
   const [isTooLarge, setTooLarge] = useState(false);
   const [height, setHeight] = useState<number>();
+  const [hasFailed, setFailed] = useState(false);
   const read = useCheck('administrator.readRecoveryFile', request);
   const act = useAction('administrator.actOnRecovery');
   const file = read.answer;
@@ -66,6 +67,7 @@ function Start({ onStarted }: { onStarted: () => void }) {
     latest.current = chosen;
     setRequest(undefined);
     setHeight(undefined);
+    setFailed(false);
     setTooLarge(chosen !== undefined && chosen.size > FILE_BYTES_MAX);
     if (chosen === undefined || chosen.size > FILE_BYTES_MAX) return;
     const text = await chosen.text();
@@ -103,6 +105,7 @@ function Start({ onStarted }: { onStarted: () => void }) {
               isBusy={act.isRunning}
               onClick={() =>
                 void act.run({ act: 'start', ...request }).then((done) => {
+                  setFailed(done === undefined);
                   if (done === undefined) return;
                   setHeight(done.height);
                   onStarted();
@@ -116,7 +119,7 @@ function Start({ onStarted }: { onStarted: () => void }) {
               <CommitNotice height={height} />
             </FocusOnMount>
           )}
-          <ErrorMessage error={act.error} />
+          <ErrorMessage error={hasFailed ? act.error : undefined} />
         </>
       )}
     </Panel>

@@ -176,3 +176,20 @@ it('an application is not approved if Decline was selected during its duplicate 
   await submitted;
   expect(run).not.toHaveBeenCalled();
 });
+
+it("a recovery's failure is shown only beside its own file", async () => {
+  useCall.mockReturnValue({ kind: 'loading' });
+  vi.mocked(call).mockResolvedValue({ person: {} } as never);
+  run.mockResolvedValueOnce(undefined);
+  const start = await mount(find((await mountHook(RecoveryPage)).current, 'Start'));
+  const choose = async () => {
+    await fire(find(start.current, 'FileField'), 'onChoose', [{ size: 2, text: () => '{}' }]);
+    await vi.waitUntil(() => find(start.current, 'Button'));
+  };
+  const errors = () => partsOf(start.current).flatMap(({ props }) => props['error'] ?? []);
+  await choose();
+  await fire(find(start.current, 'Button'), 'onClick');
+  expect(errors()).toEqual(['failure']);
+  await choose();
+  expect(errors()).toEqual([]);
+});
