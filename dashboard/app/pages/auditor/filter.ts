@@ -1,3 +1,4 @@
+import { session } from '../../state/session.ts';
 import type { EventFilter, EventGroup } from '../../worker/auditor/events.ts';
 
 export const FILTER_GROUPS = [
@@ -33,6 +34,11 @@ const emptyForm: FilterForm = {
 };
 
 let stashedForm = emptyForm;
+
+// The export page may fail to load, and somebody else may sign in next.
+session.subscribe(({ kind }) => {
+  if (kind !== 'signed-in') stashedForm = emptyForm;
+});
 
 /**
  * Passes the filter from the events page to the export in memory, because a name must not appear in the URL.

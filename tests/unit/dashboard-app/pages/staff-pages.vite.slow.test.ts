@@ -193,3 +193,9 @@ it("a recovery's failure is shown only beside its own file", async () => {
   await choose();
   expect(errors()).toEqual([]);
 });
+
+it("an auditor's filter is forgotten at sign-out", () => {
+  filters.stashFilterForm({ ...filters.filterFormFromQuery(''), name: 'Pia Berg' });
+  session.value = { kind: 'signed-out' };
+  expect(filters.takeStashedFilterForm().name).toBe('');
+});
