@@ -66,14 +66,16 @@ export function toEventFilter({
   from,
   to,
 }: FilterForm): EventFilter {
-  const timeOn = (day: string, time: string): number | null =>
-    day === '' ? null : new Date(`${day}T${time}`).getTime();
+  const startOf = (date: string, daysLater = 0): number | null => {
+    const [year = 0, month = 1, day = 1] = date.split('-').map(Number);
+    return date === '' ? null : new Date(year, month - 1, day + daysLater).getTime();
+  };
   return {
     groups,
     concerning,
     isSigner,
     institution,
-    fromMs: timeOn(from, '00:00'),
-    toMs: timeOn(to, '24:00'),
+    fromMs: startOf(from),
+    toMs: startOf(to, 1),
   };
 }

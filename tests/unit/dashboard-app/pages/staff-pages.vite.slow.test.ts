@@ -199,3 +199,11 @@ it("an auditor's filter is forgotten at sign-out", () => {
   session.value = { kind: 'signed-out' };
   expect(filters.takeStashedFilterForm().name).toBe('');
 });
+
+it.each([2020, 20201])("an auditor's filter covers a whole day of the year %i", (year) => {
+  const form = { ...filters.filterFormFromQuery(''), from: `${year}-03-31`, to: `${year}-03-31` };
+  expect(filters.toEventFilter(form)).toMatchObject({
+    fromMs: new Date(year, 2, 31).getTime(),
+    toMs: new Date(year, 3, 1).getTime(),
+  });
+});
