@@ -23,8 +23,7 @@ import {
   isGloballyUnique,
   isHl7Original,
   PERIOD_ALL,
-  rangeScopePhrase,
-  type Phrase,
+  statedRange,
   textOf,
   type AlsoSent,
   type JsonObject,
@@ -75,8 +74,7 @@ export interface RecordView extends RecordFacts {
   newerVersion: string;
   /** Indented JSON without the narrative, whose markup is untrusted. Null if the record is not JSON. */
   json: string | null;
-  /** Limits a result's range, as in "toxic" or "pregnant"; empty if nothing does. */
-  rangeScope: Phrase;
+  range?: ReturnType<typeof statedRange>;
   /** Its content if it is a patient summary; otherwise null. */
   summary: SummaryView | null;
   /** The text of a FHIR document. */
@@ -161,7 +159,7 @@ export async function recordView(
     bytes: resource.length,
     newerVersion: toHex(successorOf(hit) ?? successors.get(toHex(hit.recordId)) ?? new Uint8Array()),
     json: json === undefined ? null : resourceSourceText(json),
-    rangeScope: parsed === undefined ? '' : rangeScopePhrase(parsed, displayContext.language),
+    range: parsed && statedRange(parsed, displayContext.language),
     summary: patientSummaryView(opened) ?? null,
     attachments,
     behind: behind.map((one) => recordFacts(chart.client, one, displayContext)),

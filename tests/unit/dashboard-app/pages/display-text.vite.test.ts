@@ -7,7 +7,6 @@ import {
   recordedPeriodLines,
   sharePeriodText,
 } from '../../../../dashboard/app/pages/sharing/share-period.ts';
-import { referenceRangeText } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
 import type { ResourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 
@@ -67,19 +66,6 @@ describe('the key information', () => {
 });
 
 describe('the page of a result', () => {
-  const quantity = (value: number) => ({ value, unit: 'mg/dL' });
-  const usual = (...referenceRange: object[]): string =>
-    referenceRangeText(JSON.stringify({ referenceRange }));
-
-  it('shows the reference range if the laboratory gave one that applies to everybody', () => {
-    expect(usual({ low: quantity(0.5), high: quantity(1.1) })).toBe('0.5–1.1 mg/dL');
-    expect(usual({ high: quantity(130) })).toBe('≤ 130 mg/dL');
-    expect(usual({ text: 'negative' })).toBe('negative');
-    expect(usual()).toBe('');
-    expect(usual({ high: quantity(1) }, { high: quantity(2) })).toBe('');
-    expect(referenceRangeText(null)).toBe('');
-  });
-
   it('omits the kind of quantity from its title, because the unit already shows it', () => {
     const head = 'Potassium [Moles/volume] in Serum or Plasma';
     const read = { type: 'Observation', head } as ResourceDisplayView;

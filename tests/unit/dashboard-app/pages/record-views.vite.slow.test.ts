@@ -1,7 +1,7 @@
 import { h } from 'preact';
 import { act } from 'preact/test-utils';
 import { beforeAll, beforeEach, expect, it, vi } from 'vitest';
-import { createRecordContext, rangeScopePhrase } from '#client/clinical';
+import { createRecordContext, HEART_RATE, measure, seriesOf, statedRange } from '#client/clinical';
 import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { resourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { PatientSummarySheet } from '../../../../dashboard/app/pages/record/patient-summary.tsx';
@@ -13,6 +13,8 @@ import { isPrinting } from '../../../../dashboard/app/i18n/relative-time.ts';
 import { RemovedEntries } from '../../../../dashboard/app/pages/record/removed-entries.tsx';
 import { referenceRangeRow } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
 import { useRecordPages } from '../../../../dashboard/app/pages/record/use-record-pages.ts';
+import { Page as SeriesPage } from '../../../../dashboard/app/pages/record/measurements/series.tsx';
+import { observationSets } from '../../../../dashboard/app/worker/record/measurements/observation-sets.ts';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -23,6 +25,7 @@ vi.mock('../../../../dashboard/app/router/location.ts', async () => {
   const { signal } = await import('@preact/signals');
   return { currentPath: signal('/'), currentQuery: signal('') };
 });
+vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
 
 beforeAll(() => loadDeferredTexts());
 beforeEach(() => {
@@ -82,7 +85,7 @@ it("warns of device readings that may be another patient's", async () => {
 it('shows the early warning score of a set that has only one number', async () => {
   const values = [{ code: '9279-1', record: '1', numbers: [{ value: 30 }], flags: [] }];
   const news2 = { total: 8, isComplete: false, findings: ['unresponsive', 'oxygen'] };
-  const sets = [{ timeMs: 0, hasClockTime: true, values, news2 }];
+  const sets = [{ timeMs: 0, values, news2 }];
   expect(await shown(ObservationTable, { sets, earlier: 0, latest: [], base: '' })).toContain('at least 8');
 });
 
@@ -132,10 +135,7 @@ it.each([
   [{ age: { high: { value: 12, unit: 'years' } } }, '12 years)'],
 ])('says what a range with %j is for', async (more, expected) => {
   const resource = { ...observation, referenceRange: [{ low: { value: 2, unit: 'ng/mL' }, ...more }] };
-  const row = referenceRangeRow({
-    json: JSON.stringify(resource),
-    rangeScope: rangeScopePhrase(resource, 'en'),
-  });
+  const row = referenceRangeRow({ range: statedRange(resource, 'en') });
   expect(row && row.label + row.text).toContain(expected);
 });
 
@@ -147,4 +147,19 @@ it('keeps the rows while earlier ones load, and asks for more records than are o
   expect(hook.current.state).toMatchObject({ value: { rows: ['report'], coming: 5 } });
   await act(async () => calls[1]!.resolve({ rows: ['report', 'older'], coming: 0 }));
   expect(hook.current.state).toMatchObject({ value: { rows: ['report', 'older'], coming: 0 } });
+});
+
+it.each<[object, string | undefined]>([
+  [{ text: 'negative' }, 'negative'],
+  [[], undefined],
+  [[{ high: { value: 1 } }, { high: { value: 2 } }], undefined],
+  [{ low: { value: 30, code: 'g/L' }, high: { value: 50, code: 'g/L' } }, '30–50 g/L'],
+  [{ low: { value: 500, unit: 'mg/L' }, high: { value: 2, unit: 'g/L' } }, '500 mg/L–2 g/L'],
+  [{ high: { value: 14, comparator: '<', unit: 'ng/L' } }, '< 14 ng/L'],
+  [{ low: { value: 2, unit: 'ng/mL' }, text: 'Toxic above 2' }, '≥ 2 ng/mL (Toxic above 2)'],
+  [{ high: { value: 5, unit: 'mmol/L' }, text: '0 to 5 mmol/L' }, '≤ 5 mmol/L'],
+])('shows the range %j as the laboratory stated it', (range, expected) => {
+  expect(referenceRangeRow({ range: statedRange({ referenceRange: [range].flat() }, 'en') })?.text).toBe(
+    expected,
+  );
 });
