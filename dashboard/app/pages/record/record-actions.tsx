@@ -75,7 +75,9 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
   );
   if (reader === 'colleague' && (!isTreated || type === 'Appointment')) return null;
   const isShareTerms = type === 'Consent' && view.category === 'administrative';
-  const mayStrike = STRUCK.has(type) && !isShareTerms;
+  // Our own extracts and alert limits have these types too.
+  const isSent = ['Composition', 'Goal'].includes(type) && read.author?.isImported === true;
+  const mayStrike = isSent || (STRUCK.has(type) && !isShareTerms);
   // A team with the summary scope can correct only its own entries.
   if (!(rights.canCorrect || isOwn) || !(mayStrike || isDoubted)) return null;
   if (isStaff() && type.startsWith('Medication')) return null;

@@ -163,3 +163,12 @@ it.each<[object, string | undefined]>([
     expected,
   );
 });
+
+it.each(['Goal', 'Composition'])('offers to strike a %s only if it was imported', async (resourceType) => {
+  for (const isImported of [true, false]) {
+    const read = { ...viewOf({ resourceType }), author: { isImported } };
+    const view = { id: '1', rights: { canCorrect: true }, read };
+    const text = await shown(RecordActions, { chart: { reader: 'doctor', chartRef: {} }, view, read });
+    expect(text.includes('entered in error')).toBe(isImported);
+  }
+});
