@@ -172,3 +172,24 @@ it.each(['Goal', 'Composition'])('offers to strike a %s only if it was imported'
     expect(text.includes('entered in error')).toBe(isImported);
   }
 });
+
+it('invents no day for observations that are dated by their month', async () => {
+  const records = ['2026-03', '2026-03-01'].map((effectiveDateTime, i) => ({
+    recordId: String(i),
+    writer: 'w',
+    isAmended: false,
+    resource: {
+      ...measure(HEART_RATE, { value: 60 + i }, { subject: 'Patient/p', effective: '2026-03-01T08:00:00Z' }),
+      effectiveDateTime,
+    },
+  }));
+  const sets = observationSets(seriesOf(records));
+  const text = await shown(ObservationTable, { sets, earlier: 0, latest: [], base: '' });
+  expect(text.match(/(?:01-)?Mar-2026/g)?.toSorted()).toEqual(['01-Mar-2026', 'Mar-2026']);
+});
+
+it('shows a set that has findings but no number', async () => {
+  const news2 = { total: 5, isComplete: false, findings: ['unresponsive', 'oxygen'] };
+  const sets = [{ timeMs: 0, values: [], news2 }];
+  expect(await shown(ObservationTable, { sets, earlier: 0, latest: [], base: '' })).toContain('at least 5');
+});

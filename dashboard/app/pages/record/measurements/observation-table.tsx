@@ -42,11 +42,12 @@ export function ObservationTable(props: {
   const [tables, setTables] = useState(1);
   // A value that stands alone in its row and its column is already among the latest vital signs.
   const isAlone = (set: ObservationSet): boolean =>
-    !set.news2 &&
     set.values.length === 1 &&
     props.latest.some(({ record }) => record === set.values[0]?.record) &&
     props.sets.every((other) => other === set || !valueOf(other, set.values[0]?.code ?? ''));
-  const sets = props.sets.filter((set) => signsOf([set]).length > 0 && !isAlone(set));
+  const sets = props.sets.filter(
+    (set) => set.news2 !== undefined || (signsOf([set]).length > 0 && !isAlone(set)),
+  );
   if (sets.length * signsOf(sets).length < 2 && !sets[0]?.news2) return null;
   const shown = sets.slice(0, tables * SETS_A_TABLE);
   return (
@@ -80,11 +81,11 @@ function Sets({ sets, base }: { sets: readonly ObservationSet[]; base: string })
         <thead>
           <tr>
             <th scope="col">{t('record.observations.order')}</th>
-            {sets.map(({ timeMs, hasClockTime }, i) => (
+            {sets.map(({ timeMs, date }, i) => (
               <th key={i} scope="col">
-                <time dateTime={new Date(timeMs).toISOString()} translate={false}>
-                  {dateText(timeMs, hasClockTime ? undefined : 'UTC')}{' '}
-                  {hasClockTime ? <strong>{clockText(timeMs).slice(0, 5)}</strong> : null}
+                <time dateTime={date ?? new Date(timeMs).toISOString()} translate={false}>
+                  {date === undefined ? dateText(timeMs) : formatPhrase({ date })}{' '}
+                  {date === undefined ? <strong>{clockText(timeMs).slice(0, 5)}</strong> : null}
                 </time>
               </th>
             ))}

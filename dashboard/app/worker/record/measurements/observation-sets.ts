@@ -32,8 +32,8 @@ export interface ObservationValue {
 
 export interface ObservationSet {
   timeMs: number;
-  /** False if the source gave only a date. */
-  hasClockTime: boolean;
+  /** Set if the source gave no time of day. */
+  date?: string;
   /** At most one for each sign, in the order of the vital sign tiles. */
   values: ObservationValue[];
   news2?: ScoredSet | undefined;
@@ -48,14 +48,17 @@ export function observationSets(series: readonly Series[]): ObservationSet[] {
       .filter(({ origin, written }) => origin === 'entered' && written !== undefined)
       .map((one) => ({ ...one, sign })),
   );
-  return [...Map.groupBy(entered, ({ timeMs }) => timeMs)]
-    .flatMap(([timeMs, readings]) => {
-      const hasClockTime = readings.some(({ written = '' }) => written.includes('T'));
+  return [
+    ...Map.groupBy(entered, ({ timeMs, written }) => (written?.includes('T') ? timeMs : written)).values(),
+  ]
+    .flatMap((readings) => {
+      const { timeMs, written = '' } = readings[0] as SignReading;
+      const when = { timeMs, ...(!written.includes('T') && { date: written }) };
       const sets: ObservationSet[] = [];
       for (const parts of Map.groupBy(readings, (one) => `${codeOf(one)} ${one.recordId}`).values()) {
         const value = valueOf(parts);
         const set = sets.find(({ values }) => values.every(({ code }) => code !== value.code));
-        if (set === undefined) sets.push({ timeMs, hasClockTime, values: [value] });
+        if (set === undefined) sets.push({ ...when, values: [value] });
         else set.values.push(value);
       }
       for (const { values } of sets) values.sort((a, b) => vitalRank(a.code) - vitalRank(b.code));
