@@ -193,3 +193,11 @@ it('shows a set that has findings but no number', async () => {
   const sets = [{ timeMs: 0, values: [], news2 }];
   expect(await shown(ObservationTable, { sets, earlier: 0, latest: [], base: '' })).toContain('at least 5');
 });
+
+it('does not say that a measure is unshared when only the chosen period is empty', async () => {
+  const page = await mountHook(() => SeriesPage({ parameters: { grant: '1', code: '8302-2' } }));
+  const [guard] = page.current.props.children;
+  const { type, props } = guard.props.children({ found: [], proof: {}, isComplete: true });
+  const withoutBanner = () => type(props).props.children.slice(1);
+  expect(await shown(withoutBanner, {})).toContain('this period');
+});

@@ -83,7 +83,7 @@ function Results({
     if (found.length === 0) onEmpty();
   }, [found]);
   // A share may leave out the months that were asked for.
-  const none = chart.reader === 'colleague' ? 'record.list.unshared' : 'record.series.empty';
+  const none = chart.reader === 'colleague' ? 'record.series.unshared' : 'record.series.empty';
   return (
     <>
       <PatientBanner banner={banner} base={chart.base} />
