@@ -9,7 +9,7 @@ import type { ResultsToReview } from '../../worker/alerts/results-to-review.ts';
 import type { ChartWork } from '../../worker/alerts/worklist.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
-import { ResourceTags, ResourceTitle, ResourceValue } from '../record/resource-row.tsx';
+import { ResourceTitle, TaggedValue } from '../record/resource-row.tsx';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
 import { EpisodeLines } from './episode-lines.tsx';
@@ -146,10 +146,7 @@ function ReportRow({ patient, results }: { patient: string; results: ResultsToRe
                 {': '}
               </>
             )}
-            <Literal>
-              <ResourceValue read={read} isExcerpt={false} />
-            </Literal>{' '}
-            <ResourceTags read={read} />
+            <TaggedValue read={read} isExcerpt={false} />
             {isCorrected ? <Tag>{t('urgent.corrected')}</Tag> : null}
           </div>
         ))}

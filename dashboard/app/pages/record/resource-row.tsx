@@ -1,5 +1,5 @@
 import { hasColumns, markedPhrase } from '#client/clinical';
-import { ResultFlags, Tag, UncheckedNote } from '../../design/index.ts';
+import { Literal, ResultFlags, Tag, UncheckedNote } from '../../design/index.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -28,7 +28,7 @@ export function ResourceRow({ read, href }: { read: ResourceDisplayView; href?: 
 }
 
 /** The resource's value, struck through if it is void. `isExcerpt` shortens a letter, and gives a medicine its line. */
-export function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; isExcerpt: boolean }) {
+function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; isExcerpt: boolean }) {
   if (read.isFolded && isExcerpt) return null;
   if (read.medicine && isExcerpt)
     return <MedicineDose line={read.medicine} isTaken={read.medicine.isTaken} />;
@@ -84,15 +84,16 @@ const hasSeveralResults = ({ type, value, parts }: ResourceDisplayView): boolean
     : type === 'DiagnosticReport' && parts.length > 1;
 
 /** The value and the tags of a row in a list. */
-export function TaggedValue({ read }: { read: ResourceDisplayView }) {
+export function TaggedValue({ read, isExcerpt = true }: { read: ResourceDisplayView; isExcerpt?: boolean }) {
+  const text = <ResourceValue {...{ read, isExcerpt }} />;
+  const value = isExcerpt ? text : <Literal>{text}</Literal>;
   return hasSeveralResults(read) ? (
     <>
-      <ResultFlags flags={read.flags} /> <ResourceValue read={read} isExcerpt />{' '}
-      <ResourceTags read={{ ...read, flags: [] }} />
+      <ResultFlags flags={read.flags} /> {value} <ResourceTags read={{ ...read, flags: [] }} />
     </>
   ) : (
     <>
-      <ResourceValue read={read} isExcerpt /> <ResourceTags read={read} />
+      {value} <ResourceTags read={read} />
     </>
   );
 }

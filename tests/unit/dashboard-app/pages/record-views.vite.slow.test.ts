@@ -15,6 +15,7 @@ import { referenceRangeRow } from '../../../../dashboard/app/pages/record/measur
 import { useRecordPages } from '../../../../dashboard/app/pages/record/use-record-pages.ts';
 import { Page as SeriesPage } from '../../../../dashboard/app/pages/record/measurements/series.tsx';
 import { observationSets } from '../../../../dashboard/app/worker/record/measurements/observation-sets.ts';
+import { TaggedValue } from '../../../../dashboard/app/pages/record/resource-row.tsx';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -72,6 +73,8 @@ it('puts the flag of a panel beside the value that has it', async () => {
   const text = await listed({ read: viewOf({ ...observation, code: { text: 'Electrolytes' }, component }) });
   expect(text).toMatch(/Urgent.*6\.9 mmol\/L \([^)]*high\); Sodium: 140/);
   expect(text).not.toMatch(/140.*high/);
+  const read = viewOf({ ...observation, component });
+  expect(await shown(TaggedValue, { read, isExcerpt: false })).toMatch(/Urgent.*140 mmol\/L\s*$/);
 });
 
 it("warns of device readings that may be another patient's", async () => {
