@@ -63,6 +63,8 @@ const writer = computed(() => (session.value.kind === 'signed-in' ? session.valu
 effect(() => {
   void writer.value;
   hide(() => true);
+  // A computed signal keeps its last value until it is read again.
+  unsavedWrites.peek();
 });
 
 /** Runs a write, with a reminder that lasts until it succeeds, is tried again or is dismissed. */

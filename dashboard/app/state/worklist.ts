@@ -59,6 +59,9 @@ export const alertGroups = computed(() => {
   return groups;
 });
 
+// A computed signal keeps its last value, with the patients' names, until it is read again.
+worklist.subscribe((list) => list ?? alertGroups.peek());
+
 export const chartPath = ({ patient, grant }: Pick<ChartWork, 'patient' | 'grant'>): string =>
   grant === null ? `/doctor/patients/${patient}` : `/doctor/shared/${grant}`;
 
