@@ -4,7 +4,7 @@ import { RouterView } from '../router/router-view.tsx';
 import { networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
 import { accountErasure } from '../state/account-erasure.ts';
 import { actingFor } from '../state/profile.ts';
-import { session } from '../state/session.ts';
+import { isPageCleared, session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
@@ -105,8 +105,6 @@ export function Shell() {
     now.kind === 'signed-in' && now.person.state !== 'suspended'
       ? menuOf(now.person.isReceptionist ? 'receptionist' : now.person.role, isActive, ward)
       : [];
-  // A lock keeps the user's work. Closing the account or switching users clears it.
-  const isCleared = isLocked && (now.reason === 'closed' || now.reason === 'switch');
   return (
     <>
       <a class="skip" href="#content">
@@ -126,7 +124,7 @@ export function Shell() {
               <PendingAuditNotice key={person} />
             ) : null}
             {role === undefined ? null : <RestartNotice key={`restart ${person}`} />}
-            {isCleared ? null : (
+            {isPageCleared(now) ? null : (
               <ProfileGuard>
                 <RouterView key={personCount} />
               </ProfileGuard>

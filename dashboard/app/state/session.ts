@@ -11,6 +11,10 @@ effect(() => {
   if (now.kind !== 'locked') lastPerson.value = now.kind === 'signed-in' ? now.person : undefined;
 });
 
+/** A lock keeps the user's work. Closing the account or switching users clears it. */
+export const isPageCleared = (now: SessionView): boolean =>
+  now.kind === 'locked' && (now.reason === 'closed' || now.reason === 'switch');
+
 /** The start page of a signed-in user. */
 export const homePath = ({ role, state }: SessionPerson): string =>
   state === 'pending' ? '/account/application' : role === 'staff' ? '/doctor' : `/${role}`;

@@ -5,7 +5,7 @@ import { call } from '../worker/rpc/call.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
 import type { UploadResult } from '../worker/patient/uploads.ts';
-import { session } from './session.ts';
+import { isPageCleared, session } from './session.ts';
 import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
 import { dismissWritesOf, trackWrite } from './unsaved-writes.ts';
 
@@ -193,7 +193,7 @@ export async function discardUpload(id: string): Promise<void> {
 let person: string | undefined;
 effect(() => {
   const now = session.value;
-  if (now.kind === 'locked') return;
+  if (now.kind === 'locked' && !isPageCleared(now)) return;
   const next = now.kind === 'signed-in' ? now.person.id : undefined;
   // After a sign-out or a change of user, drop the previous user's uploads.
   if (next !== person) {
