@@ -24,6 +24,7 @@ const running = new Map<number, AbortController>();
  * minutes. Entries of the outbox are aborted too, so that wiped keys cannot get them refused and dropped.
  */
 const LONG_WORK: ReadonlySet<string> = new Set<CallName>([
+  'account.unlock',
   'account.restoreSession',
   'account.refresh',
   'alerts.getWorklist',

@@ -25,6 +25,7 @@ beforeAll(async () => {
 afterAll(() => vi.unstubAllGlobals());
 
 it.each([
+  'account.unlock',
   'patient.downloadAll',
   'researcher.exportStudy',
   'team.arrangeCover',
