@@ -1,7 +1,7 @@
 import { computed, signal } from '@preact/signals';
 import type { CareUpdates } from '#node/api';
 import type { Alert } from '../worker/account/alerts.ts';
-import { alertCountAtLock, urgentAlerts, worklist } from './worklist.ts';
+import { alertCount, alertCountAtLock, worklist } from './worklist.ts';
 
 /** The doctor's home page. Its task count is the number of open alerts. */
 export const WORKLIST_PATH = '/doctor';
@@ -12,7 +12,7 @@ export const countedTasks = signal<Readonly<Record<string, number>>>({});
 /** The number of pending tasks, by page. */
 export const taskCounts = computed<Readonly<Record<string, number>>>(() => ({
   ...countedTasks.value,
-  [WORKLIST_PATH]: urgentAlerts.value.length + (worklist.value?.hidden?.length ?? 0) + alertCountAtLock.value,
+  [WORKLIST_PATH]: alertCount() + alertCountAtLock.value,
 }));
 
 /** Whether `countedTasks` has only what was found so far, while older records are being searched. */

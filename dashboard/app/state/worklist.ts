@@ -30,12 +30,15 @@ export const urgentAlerts = computed((): ChartAlert[] =>
     .toSorted((a, b) => b.alert.lastMs - a.alert.lastMs),
 );
 
+/** The number of open alerts, including those whose values this user cannot open. */
+export const alertCount = (): number => urgentAlerts.value.length + (worklist.value?.hidden?.length ?? 0);
+
 /** The number of open alerts when the page locked. They may have arrived after the user walked away. */
 export const alertCountAtLock = signal(0);
 
 session.subscribe((now) => {
   if (now.kind !== 'locked' || !['idle', 'ended'].includes(now.reason)) alertCountAtLock.value = 0;
-  else alertCountAtLock.value ||= urgentAlerts.value.length;
+  else alertCountAtLock.value ||= alertCount();
   // Clear patient names and values as soon as the keys are gone.
   if (now.kind !== 'signed-in') worklist.value = undefined;
 });
