@@ -22,8 +22,7 @@ export const homePath = ({ role, state }: SessionPerson): string =>
 /**
  * Whether a nurse or receptionist is signed in. They use the doctor's pages, minus the doctor-only actions.
  */
-export const isStaff = (): boolean =>
-  session.value.kind === 'signed-in' && session.value.person.role === 'staff';
+export const isStaff = (): boolean => lastPerson.value?.role === 'staff';
 
 /**
  * Whether a receptionist is signed in. The value survives a lock, so that the page behind the lock screen

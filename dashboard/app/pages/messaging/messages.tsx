@@ -2,12 +2,11 @@ import type { PageProps } from '../../router/route.ts';
 import { chartLocation } from '../record/chart-location.ts';
 import { ConversationPage } from './conversation.tsx';
 import { ContactsPage } from './contacts.tsx';
-import { session } from '../../state/session.ts';
+import { lastPerson } from '../../state/session.ts';
 
 /** A doctor's list of conversations, or one conversation. A patient has only one, whichever doctor the address names. */
 export function Page({ parameters }: PageProps) {
-  const now = session.value;
-  const person = now.kind === 'signed-in' && now.person.role === 'doctor' ? parameters['person'] : '';
+  const person = lastPerson.value?.role === 'doctor' ? parameters['person'] : '';
   const chart = chartLocation(parameters);
   return person === undefined ? (
     <ContactsPage />
