@@ -1,6 +1,8 @@
-import { Button, Dialog } from '../design/index.ts';
+import { useEffect, useState } from 'preact/hooks';
+import { Button, Dialog, ErrorMessage } from '../design/index.ts';
 import { unsentDrafts } from '../state/end-session.ts';
 import { call } from '../worker/rpc/call.ts';
+import type { CallError } from '../worker/rpc/call-error.ts';
 import { t } from '../i18n/translate.ts';
 
 /**
@@ -9,9 +11,11 @@ import { t } from '../i18n/translate.ts';
  */
 export function KeepDraftsDialog() {
   const drafts = unsentDrafts.value;
+  const [error, setError] = useState<CallError>();
+  useEffect(() => setError(undefined), [drafts]);
   if (drafts === undefined) return null;
   const close = (): void => void (unsentDrafts.value = undefined);
-  const drop = (): void => void call('draft.dropAll', { owner: drafts.owner }).then(close, close);
+  const drop = (): void => void call('draft.dropAll', { owner: drafts.owner }).then(close, setError);
   return (
     <Dialog
       title={t('shell.drafts.title', { count: drafts.count })}
@@ -20,6 +24,7 @@ export function KeepDraftsDialog() {
       closeLabel={t('shell.drafts.keep')}
     >
       <p>{t('shell.drafts.text')}</p>
+      <ErrorMessage error={error} />
       <div class="actions">
         <Button kind="secondary" onClick={drop}>
           {t('shell.drafts.drop')}
