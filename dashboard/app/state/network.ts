@@ -29,6 +29,9 @@ export function watchNetwork(onSessionEnded: (isClosed: boolean) => void, needsD
     needsDetails,
     onConsult: () => (consultRevision.value += 1),
     onStatus: (next) => {
+      // A restart of the network from backups undoes blocks.
+      if (next.height < (networkStatus.value?.height ?? 0))
+        recentBlocks.value = recentBlocks.value.filter(({ height }) => height <= next.height);
       networkStatus.value = next;
     },
     onBlock: (block) => {
