@@ -48,7 +48,7 @@ export interface ConversationView {
   colleagues: PhoneRow[];
   /** The number of older messages that were found but not opened. */
   left: number;
-  /** Messages up to this height may be marked as read. Zero while one of them cannot be fetched. */
+  /** Messages up to this height may be marked as read. Zero while an unread one cannot be fetched. */
   height: number;
   isComplete: boolean;
 }
@@ -92,13 +92,22 @@ export async function getConversation(
       })),
       colleagues: treating.filter((one) => !found.doctors.some(({ id }) => toHex(id) === one.id)),
       left: found.older,
-      height: found.missing.some(({ reason }) => reason === 'unavailable') ? 0 : found.height,
+      height: (await mayLackUnread(chart, found)) ? 0 : found.height,
       isComplete: found.complete,
     };
   };
   // Show the newest messages before the rest of a long record has been read.
   context.part(await view(Date.now() - FIRST_LOOK_MS));
   return await view(0);
+}
+
+type Conversation = Awaited<ReturnType<ChartAccess['client']['messages']['conversation']>>;
+
+async function mayLackUnread({ client, patient }: ChartAccess, { missing }: Conversation): Promise<boolean> {
+  const records = missing.find(({ reason }) => reason === 'unavailable')?.records;
+  if (records === undefined) return false;
+  const readHeight = (await loadReadMarks(client)).get(toHex(patient))?.height ?? 0;
+  return records.length === 0 || records.some(({ height }) => height > readHeight);
 }
 
 async function treatingColleagues(

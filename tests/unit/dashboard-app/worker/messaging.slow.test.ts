@@ -73,7 +73,8 @@ describe('messages between a patient and her doctor', () => {
     // A reply that did not open has not been read.
     const whole = await clinic.maria.messages.conversation();
     const outage = vi.spyOn(clinic.maria.messages, 'conversation');
-    outage.mockResolvedValue({ ...whole, messages: [], missing: [{ reason: 'unavailable' }] } as never);
+    const missing = [{ reason: 'unavailable', records: whole.messages.slice(-1) }];
+    outage.mockResolvedValue({ ...whole, messages: [], missing } as never);
     await messagingCalls['contact.markRead'](maria, await read(maria, doctor));
     outage.mockRestore();
     expect(await waiting()).toEqual([1, 0]);
@@ -82,6 +83,10 @@ describe('messages between a patient and her doctor', () => {
     await messagingCalls['contact.markRead'](maria, { person: doctor, height });
     expect(await waiting()).toEqual([0, 0]);
     expect(await messagingCalls['contact.listContacts'](alice)).toMatchObject([{ id: patient, unread: 0 }]);
+    // Once it has been read, its loss does not keep later replies unread.
+    using loss = vi.spyOn(clinic.maria.messages, 'conversation');
+    loss.mockResolvedValue({ ...whole, missing } as never);
+    expect((await read(maria, doctor)).height).toBe(whole.height);
   });
 
   it("are stored in the patient's record, where only the patient and her clinicians can read and search them", async () => {
