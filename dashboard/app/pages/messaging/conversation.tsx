@@ -55,7 +55,9 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
                   onOlder={() => setCount(count + SHOWN)}
                 />
               )}
-              {isDoctor ? <NoReply about={about} messages={ready.messages} onDone={onChange} /> : null}
+              {ready.mayDismiss ? (
+                <NoReply about={about} messages={ready.messages} onDone={onChange} />
+              ) : null}
             </>
           )}
         </CallResult>

@@ -1,7 +1,7 @@
 import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { readPerson, treatingShares } from '#consensus/ledger';
-import { followState } from '#client/sdk';
+import { caredUntilMs, followState } from '#client/sdk';
 import type { AuthorKind } from '#client/clinical';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 import { parseHexId } from '../directory.ts';
@@ -40,6 +40,8 @@ export interface ConversationView {
   isOpen: boolean;
   /** Whether the user is one of `doctors`. */
   mayReply: boolean;
+  /** A ward's doctor may dismiss messages only if the patient has no doctor of her own. */
+  mayDismiss: boolean;
   /** The oldest first. */
   messages: MessageView[];
   /** The doctors who answer. `cover.of` is the hex id of the person who named the cover. */
@@ -71,10 +73,12 @@ export async function getConversation(
       client.messages.conversation(chartOf(chart), { limit: input.count, sinceMs }, options),
       colleagues,
     ]);
+    const mayReply = found.doctors.some(({ id }) => equalBytes(id, client.keys.id));
     return {
       name,
       isOpen: found.canSend,
-      mayReply: found.doctors.some(({ id }) => equalBytes(id, client.keys.id)),
+      mayReply,
+      mayDismiss: mayReply || (isClinician(context) && (await lacksOwnDoctor(chart))),
       messages: found.messages.map(({ id, author, copiedBy, text, timeMs, isWaiting }) => ({
         id: toHex(id),
         isOwn: !copiedBy && equalBytes(author.id, client.keys.id),
@@ -100,6 +104,9 @@ export async function getConversation(
   context.part(await view(Date.now() - FIRST_LOOK_MS));
   return await view(0);
 }
+
+const lacksOwnDoctor = ({ client, patient, options }: ChartAccess): Promise<boolean> =>
+  followState(client, (get, block) => caredUntilMs(get, patient, block) < Infinity, options);
 
 type Conversation = Awaited<ReturnType<ChartAccess['client']['messages']['conversation']>>;
 

@@ -59,6 +59,7 @@ describe('the carer who remains', () => {
     const dismiss = () => messagingCalls['contact.dismissMessages'](page, input);
     for (const doctor of doctors) {
       await expectListed(world, 'chief');
+      expect((await messagingCalls['contact.getConversation'](page, input)).mayDismiss).toBe(false);
       await expect(dismiss()).rejects.toMatchObject({ code: 'no-access' });
       await world.suspend(doctor);
     }
@@ -67,6 +68,7 @@ describe('the carer who remains', () => {
     expect(await messagingCalls['contact.getConversation'](page, input)).toMatchObject({
       isOpen: false,
       mayReply: false,
+      mayDismiss: true,
       messages: [{ isWaiting: true }],
     });
     await dismiss();
