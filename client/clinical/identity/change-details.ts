@@ -1,5 +1,5 @@
 import { contactPointsOf, currentName, deathOf } from '../datatypes/person.ts';
-import { objectsOf, type JsonObject, type Resource } from '../resource.ts';
+import { objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { isSameSurname, isStated, STATED_DETAIL_URL } from './stated-details.ts';
 import { writtenMs } from './versions.ts';
 
@@ -62,5 +62,14 @@ function withSurname(stored: Resource, family: string, nowMs: number): JsonObjec
   const others = objectsOf(stored['name'])
     .map((one) => (one === current ? { ...one, use: 'old' } : one))
     .filter((one: JsonObject) => one['use'] !== 'old' || !isSameSurname(one['family'], family));
-  return [{ use: 'official', family, given, prefix, suffix }, ...others];
+  const text = current && given === undefined ? renamedText(current, family) : undefined;
+  return [{ use: 'official', text, family, given, prefix, suffix }, ...others];
+}
+
+/** Keeps a given name that only the text has. If it is unknown which word is the surname, the whole text stays. */
+function renamedText(name: JsonObject, family: string): string | undefined {
+  const text = textOf(name['text']);
+  if (text === undefined) return undefined;
+  const parts = ` ${text} `.split(` ${textOf(name['family']) ?? family} `);
+  return parts.length === 2 ? parts.join(` ${family} `).trim() : `${family} (${text})`;
 }

@@ -162,6 +162,17 @@ it('a new address hides no imported phone or death, and raises no doubt about he
 });
 
 it.each([
+  [{ text: 'Signe Lund' }, 'Holm (Signe Lund)'],
+  [{ text: 'Signe Holm' }, 'Signe Holm'],
+  [{ text: 'Signe Lund', family: 'Lund' }, 'Signe Holm'],
+  [{ text: 'Signe Lund-Holm', family: 'Lund-Holm' }, 'Signe Holm'],
+  [{ text: 'Signe Lund', family: 'Lund', given: ['Signe'] }, undefined],
+])('a new surname keeps the given name of %j', (name, written) => {
+  const changed = withDetails({ ...PERSON, name: [name] }, { family: 'Holm' }, 0);
+  expect((changed['name'] as { text?: string }[])[0]?.text).toBe(written);
+});
+
+it.each([
   ['LUND', '0100', ['Holm', 'Lund'], ['01 01', '0100']],
   ['Holm', '0101', ['Holm', 'Lund'], ['01 01']],
   ['Dahl', '""', ['Dahl', 'Lund'], ['01 01']],
