@@ -27,7 +27,8 @@ export function AppointmentsPanel(
   props: AppointmentsProps & { state: CallState<(AppointmentView | UnavailableAppointment)[]> },
 ) {
   const { state, base, isComplete, isAlone = false } = props;
-  if (state.kind === 'failed' && isAlone) return <CallResult state={state}>{() => null}</CallResult>;
+  if (state.kind === 'failed' && (isAlone || state.error.code === 'unreachable'))
+    return <CallResult state={state}>{() => null}</CallResult>;
   if (state.kind === 'loading') return <Loading />;
   if (state.kind !== 'ready') return null;
   const title = formatPhrase({ word: 'section.appointments' });
