@@ -73,7 +73,13 @@ export function NoAllergiesForm(props: ChartFormProps) {
 
 function Correction(props: ChartFormProps) {
   const state = useCall('entry.readEntry', { ...props.chart.chartRef, record: props.record });
-  return <CallResult state={state}>{(entry) => <EntryForm {...props} initial={entry} />}</CallResult>;
+  return (
+    <CallResult state={state}>
+      {(entry) =>
+        entry.isNone ? <Notice text={t('entry.none.fixed')} /> : <EntryForm {...props} initial={entry} />
+      }
+    </CallResult>
+  );
 }
 
 function problemsOf({ kind, name, since, until = '', isOver, isNone }: Entry): FieldError[] {
