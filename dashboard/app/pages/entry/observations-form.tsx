@@ -284,25 +284,13 @@ function Assessment(props: { input: ObservationsInput; isPending: boolean; score
   // The outbox warns of urgent values itself, and "Try again" would suggest entering them again.
   if (isPending && state.kind === 'failed') return null;
   return (
-    <CallResult state={state} what={t('patient.reading.checking')}>
-      {(values) => {
-        const isHigh = score !== undefined && score.total >= NEWS2_URGENT_MIN;
-        const urgent = [
-          ...(isHigh ? [news2Text(score)] : []),
-          ...values.filter(({ flags }) => flags.includes('critical')).map(valueText),
-          ...CONSCIOUSNESS_LEVELS.filter((one) => one !== 'alert' && input.findings?.includes(one)).map(
-            findingText,
-          ),
-        ];
-        return (
+    <>
+      {state.kind === 'loading' ? null : (
+        <Urgent {...{ input, score }} values={state.kind === 'ready' ? state.value : []} />
+      )}
+      <CallResult state={state} what={t('patient.reading.checking')}>
+        {(values) => (
           <>
-            {urgent.length === 0 ? null : (
-              <div class="urgent-box" role="alert">
-                <Panel title={t('patient.reading.urgent', { values: listText(urgent, '; ') })} icon="urgent">
-                  <p>{t(isHigh ? 'news2.urgent.text' : 'patient.reading.urgent.text')}</p>
-                </Panel>
-              </div>
-            )}
             <ul class="lines">
               {values.map((one) => (
                 <li key={one.code}>
@@ -326,8 +314,32 @@ function Assessment(props: { input: ObservationsInput; isPending: boolean; score
             </ul>
             {score || input.findings?.length ? <News2Source /> : null}
           </>
-        );
-      }}
-    </CallResult>
+        )}
+      </CallResult>
+    </>
+  );
+}
+
+/** The score and the level of consciousness are known even if the values could not be compared with their limits. */
+function Urgent(props: {
+  input: ObservationsInput;
+  score: News2Score | undefined;
+  values: readonly ObservationValue[];
+}) {
+  const { input, score, values } = props;
+  const isHigh = score !== undefined && score.total >= NEWS2_URGENT_MIN;
+  const urgent = [
+    ...(isHigh ? [news2Text(score)] : []),
+    ...values.filter(({ flags }) => flags.includes('critical')).map(valueText),
+    ...CONSCIOUSNESS_LEVELS.filter((one) => one !== 'alert' && input.findings?.includes(one)).map(
+      findingText,
+    ),
+  ];
+  return urgent.length === 0 ? null : (
+    <div class="urgent-box" role="alert">
+      <Panel title={t('patient.reading.urgent', { values: listText(urgent, '; ') })} icon="urgent">
+        <p>{t(isHigh ? 'news2.urgent.text' : 'patient.reading.urgent.text')}</p>
+      </Panel>
+    </div>
   );
 }

@@ -6,6 +6,11 @@ import { DraftForm } from '../../../../dashboard/app/pages/common/draft-form.tsx
 import { AppointmentForm } from '../../../../dashboard/app/pages/entry/appointment-form.tsx';
 import { MessageForm } from '../../../../dashboard/app/pages/messaging/message-form.tsx';
 import { MessageThread } from '../../../../dashboard/app/pages/messaging/message-thread.tsx';
+import { AllergyForm } from '../../../../dashboard/app/pages/entry/key-information-forms.tsx';
+import { ObservationsForm } from '../../../../dashboard/app/pages/entry/observations-form.tsx';
+import { AppointmentsPanel } from '../../../../dashboard/app/pages/entry/upcoming-appointments.tsx';
+import { Page as MessagesPage } from '../../../../dashboard/app/pages/messaging/messages.tsx';
+import { session } from '../../../../dashboard/app/state/session.ts';
 import { mountHook } from './hooks.ts';
 
 const run = vi.hoisted(() => vi.fn());
@@ -13,6 +18,9 @@ vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction: () 
 vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: vi.fn() }));
 vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '' } }));
 vi.mock('../../../../dashboard/app/state/profile.ts', () => ({ actingFor: { value: '' } }));
+const FAILED = vi.hoisted(() => ({ kind: 'failed', error: { code: 'unreachable' } }));
+vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({ useCall: () => FAILED }));
+vi.mock('../../../../dashboard/app/state/remember-units.ts', () => ({ rememberUnits: vi.fn() }));
 
 beforeAll(async () => {
   await loadDeferredTexts();
@@ -72,4 +80,34 @@ it.each([
     MessageThread({ messages: [{ id: 'a' }], name: '', startsAtOldest }).ref.current = box;
   });
   expect(box.scrollTop).toBe(top);
+});
+
+const chart = { reader: 'doctor', chartRef: { patient: 'ab' } };
+const expand = ({ type, props }) => type(props);
+
+it('an urgent NEWS2 is shown even if the limits cannot be read', async () => {
+  const onSaved = vi.fn();
+  const hook = await mountHook(() => expand(ObservationsForm({ chart, record: '', onSaved })));
+  const input = { readings: [], findings: [], effective: '2020-03-04T10:30:00Z' };
+  hook.current.props.onSent({ news2: { total: 9, missing: [] } }, input);
+  const [, assessment] = expand(onSaved.mock.calls[0][0]).props.children;
+  const [warning] = toChildArray(expand(assessment).props.children);
+  expect(expand(warning).props.children.props.title).toMatch(/NEWS2.*9/);
+});
+
+it('"No known allergies" is not edited in a form without fields', () => {
+  const { children } = expand(AllergyForm({ chart, record: 'cd' })).props;
+  expect(children({ kind: 'allergy', isNone: true }).props.text).toContain('entered in error');
+});
+
+it('appointments that could not be fetched do not vanish', () => {
+  expect(AppointmentsPanel({ state: FAILED })).not.toBeNull();
+});
+
+it("a lock keeps a doctor's conversation open", () => {
+  session.value = { kind: 'signed-in', person: { role: 'doctor' } };
+  session.value = { kind: 'locked' };
+  const { props } = MessagesPage({ parameters: { person: 'ab' } });
+  session.value = { kind: 'signed-out' };
+  expect(props.person).toBe('ab');
 });
