@@ -4,7 +4,14 @@
  */
 import { HOUR_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
-import { ClientError, mapConcurrently, reuse, UNNAMED_PATIENT, type HomeTeamNotice } from '#client/sdk';
+import {
+  ClientError,
+  mapConcurrently,
+  reuse,
+  UNNAMED_PATIENT,
+  type HomeTeamNotice,
+  type PhrClient,
+} from '#client/sdk';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 import { careIndex } from '../care-index.ts';
 import { lookUpPeople } from '../directory.ts';
@@ -14,7 +21,9 @@ import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { callerOf, type Caller, type WorkerContext } from '../rpc/context.ts';
 import { lookUpTeams } from '../team/teams.ts';
 
-const READ_MARK = 'home team';
+/** Each term has its own mark, because a network that restarts from a backup uses heights again. */
+const markOf = ({ vault: { term } }: PhrClient): string => (term ? `home team ${term}` : 'home team');
+
 /** Poll for due cards: a hold expires without a transaction, and the patient may be waiting at the desk. */
 const CARD_CHECK_MS = 60_000;
 const RECOUNT_MS = HOUR_MS;
@@ -57,7 +66,8 @@ export async function markHomeNoticesSeen(
   { height }: { height: number },
 ): Promise<true> {
   const mark = { height, records: 0, unread: 0, newestMs: null };
-  await saveReadMarks(context.signedIn().client, new Map([[READ_MARK, mark]]));
+  const { client } = context.signedIn();
+  await saveReadMarks(client, new Map([[markOf(client), mark]]));
   return true;
 }
 
@@ -85,7 +95,7 @@ async function unseenNotices(
   const notices = await reuse(caller.client, { name: 'home notices', mark, lifetimeMs }, () =>
     scanAndActivate(caller, patients),
   );
-  const seenHeight = (await loadReadMarks(caller.client)).get(READ_MARK)?.height ?? 0;
+  const seenHeight = (await loadReadMarks(caller.client)).get(markOf(caller.client))?.height ?? 0;
   return notices.filter((one) => one.kind === 'card' || one.height > seenHeight);
 }
 

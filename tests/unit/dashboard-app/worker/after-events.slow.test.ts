@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
+import { listHomeNotices, markHomeNoticesSeen } from '../../../../dashboard/app/worker/desk/home-notices.ts';
 import { listResearcherAccesses } from '../../../../dashboard/app/worker/researcher/audit-log.ts';
 import { getCoverOverview } from '../../../../dashboard/app/worker/team/cover.ts';
 import { acknowledgeCardUses, getNewCardUses } from '../../../../dashboard/app/worker/team/history.ts';
@@ -39,4 +40,23 @@ it('reports a use of a card after a restart from a backup, which uses heights ag
   expect((await getNewCardUses(page, {})).rows).toMatchObject([{ height }]);
   await acknowledgeCardUses(page, { height });
   expect((await getNewCardUses(page, {})).rows).toEqual([]);
+});
+
+it('tells the home team of an admission after a restart from a backup', async () => {
+  using world = await World.open();
+  await world.enrol();
+  await world.team('ward');
+  const page = fakeWorkerContext(await world.as('gp'), 'doctor');
+  const acknowledge = async () => {
+    await world.admit('nurse', 'ward');
+    const notices = await listHomeNotices(page);
+    expect(notices).toMatchObject([{ kind: 'admission' }]);
+    await markHomeNoticesSeen(page, notices[0]);
+    expect(await listHomeNotices(page)).toEqual([]);
+  };
+  world.backUp();
+  for (let i = 0; i < 20; i += 1) world.network.commit([]);
+  await acknowledge();
+  await world.restart();
+  await acknowledge();
 });
