@@ -1,5 +1,7 @@
 import { fromHex, toHex } from '#crypto';
+import { readCount } from '#consensus/ledger';
 import {
+  followState,
   mapPerClient,
   type CallOptions,
   type EventRange,
@@ -144,7 +146,13 @@ async function rangeOf(client: PhrClient, filter: EventFilter, options: CallOpti
   const id = wantedIn(filter);
   if (!/^[0-9a-f]{64}$/.test(id) || groups.includes('records')) return times;
   const { role } = await lookUpPerson(client, id, options);
-  return role === 'patient' ? { ...times, patient: fromHex(id) } : times;
+  if (role !== 'patient') return times;
+  const patient = fromHex(id);
+  // A guardian's actions are in the audit lists of her wards.
+  const wards = filter.isSigner
+    ? await followState(client, (get) => readCount(get, 'wards-of', patient), options)
+    : 0;
+  return wards === 0 ? { ...times, patient } : times;
 }
 
 const wantedIn = ({ concerning }: EventFilter): string => concerning.trim().toLowerCase();

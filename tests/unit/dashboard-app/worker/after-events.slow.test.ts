@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { listHomeNotices, markHomeNoticesSeen } from '../../../../dashboard/app/worker/desk/home-notices.ts';
+import { getEventPage } from '../../../../dashboard/app/worker/auditor/events.ts';
 import { listResearcherAccesses } from '../../../../dashboard/app/worker/researcher/audit-log.ts';
 import { getCoverOverview } from '../../../../dashboard/app/worker/team/cover.ts';
 import { acknowledgeCardUses, getNewCardUses } from '../../../../dashboard/app/worker/team/history.ts';
@@ -59,4 +60,22 @@ it('tells the home team of an admission after a restart from a backup', async ()
   await acknowledge();
   await world.restart();
   await acknowledge();
+});
+
+const eventsConcerning = (id) => ({
+  groups: [],
+  concerning: toHex(id),
+  institution: '',
+  fromMs: null,
+  toMs: null,
+});
+
+it("shows an auditor what a guardian did in her ward's record", async () => {
+  using world = await World.open();
+  await world.write('pat', 'allergy', 'latex');
+  await world.appoint('dad');
+  await world.share('dad', 'bob');
+  const filter = { ...eventsConcerning(await world.id('dad')), groups: ['sharing'], isSigner: true };
+  const { rows } = await getEventPage(fakeWorkerContext(world.outsideAdministrator), { filter, shown: 1 });
+  expect(rows).toMatchObject([{ patient: { id: toHex(world.patient) } }]);
 });
