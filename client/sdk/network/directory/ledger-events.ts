@@ -17,6 +17,8 @@ const ID_FIELDS = ['patient', 'person', 'grant', 'request', 'emergency', 'device
  */
 export type LedgerEventSummary = Omit<ReplayedEvent, 'persons' | 'kind'> & {
   readonly kind: ReplayedEvent['kind'] | 'unknown';
+  /** @internal The patients of a `key.request` that has several, and therefore no `patient`. */
+  readonly unlocked?: readonly Uint8Array[];
 };
 
 /** The newest events of some blocks, newest first. */
@@ -74,7 +76,10 @@ function summarizeTransaction(
   const unlocked =
     transaction.kind === 'key.request' ? uniqueIds(transaction.body.items.map((item) => item.patient)) : [];
   const named = unlocked.length === 1 ? unlocked[0] : patient;
-  return { line, ids: { patient: named, person: device ?? person, grant, request, emergency } };
+  return {
+    line: unlocked.length > 1 ? { ...line, unlocked } : line,
+    ids: { patient: named, person: device ?? person, grant, request, emergency },
+  };
 }
 
 function keysOf({ patient, person, grant, request, emergency }: Ids): Uint8Array[] {

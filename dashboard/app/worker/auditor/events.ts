@@ -46,6 +46,8 @@ export interface EventRow {
   transaction: string;
   sender: DirectoryPerson;
   patient: DirectoryPerson | null;
+  /** The ids of several patients whose keys were unlocked together. */
+  unlocked: string[];
   subject: DirectoryPerson | null;
   grant: string | null;
   emergency: string | null;
@@ -97,7 +99,7 @@ export async function getEventPage(
   }
   const range = { ...(await rangeOf(client, filter, options)), ...(before === undefined ? {} : { before }) };
   const { rows, next, total } = await loadEventBatch(client, range, height, options);
-  const matching = rows.filter(eventMatcher(filter, range));
+  const matching = matchingRows(rows, filter, range);
   const isWithoutRecords = range.patient !== undefined;
   return { rows: matching.slice(0, shown), found: matching.length, total, next, isWithoutRecords, ...proof };
 }
@@ -132,7 +134,7 @@ export async function allMatchingEvents(
   const rows: EventRow[] = [];
   for (let before: number | undefined = height + 1; before !== undefined;) {
     const batch = await loadEventBatch(client, { ...range, before }, height, options);
-    rows.push(...batch.rows.filter(eventMatcher(filter, range)));
+    rows.push(...matchingRows(batch.rows, filter, range));
     before = batch.next?.before;
     options.onProgress?.({ what: 'read', done: height - (before ?? 0), total: height });
   }
@@ -157,7 +159,7 @@ async function rangeOf(client: PhrClient, filter: EventFilter, options: CallOpti
 
 const wantedIn = ({ concerning }: EventFilter): string => concerning.trim().toLowerCase();
 
-function eventMatcher(filter: EventFilter, range: EventRange): (row: EventRow) => boolean {
+function matchingRows(rows: readonly EventRow[], filter: EventFilter, range: EventRange): EventRow[] {
   const { groups, institution } = filter;
   const wanted = wantedIn(filter);
   const isNumber = /^[0-9a-f]{4,64}$/.test(wanted);
@@ -169,11 +171,19 @@ function eventMatcher(filter: EventFilter, range: EventRange): (row: EventRow) =
       [transaction, grant, emergency, ...people.map(({ id }) => id)].some((id) => id?.startsWith(wanted))
     );
   };
-  return (row) =>
-    (groups.length === 0 || groupsOf(row.kind).some((group) => groups.includes(group))) &&
-    (range.patient === undefined || row.kind !== 'record.anchor') &&
-    (institution === '' || row.sender.home === institution) &&
-    (wanted === '' || concerns(row));
+  const withWantedPatient = (row: EventRow): EventRow => {
+    const id = row.unlocked.find((one) => isNumber && one.startsWith(wanted));
+    return id === undefined ? row : { ...row, patient: { id, name: '', role: 'patient', home: '' } };
+  };
+  return rows
+    .map(withWantedPatient)
+    .filter(
+      (row) =>
+        (groups.length === 0 || groupsOf(row.kind).some((group) => groups.includes(group))) &&
+        (range.patient === undefined || row.kind !== 'record.anchor') &&
+        (institution === '' || row.sender.home === institution) &&
+        (wanted === '' || concerns(row)),
+    );
 }
 
 /** The patients in the events that this session has listed, by hex id. The list shows only the start of an id. */
@@ -195,6 +205,7 @@ export async function eventRows(
     transaction: toHex(event.transaction),
     sender: who(event.sender),
     patient: event.patient === null ? null : who(event.patient),
+    unlocked: (event.unlocked ?? []).map((id) => toHex(id)),
     subject: event.subject === null ? null : who(event.subject),
     grant: textOf(event.grant),
     emergency: textOf(event.emergency),

@@ -80,7 +80,7 @@ async function exportFhir(
   const wanted = new Set(rows.map(({ transaction }) => transaction));
   const chainId = toHex(client.chainId);
   const parts: Uint8Array[] = [];
-  for (const patient of new Set(rows.flatMap((row) => row.patient?.id ?? []))) {
+  for (const patient of new Set(rows.flatMap((row) => row.patient?.id ?? row.unlocked))) {
     for await (const row of client.audit.eachLine(parseHexId(patient), options)) {
       if (!wanted.has(toHex(row.transaction))) continue;
       for (const event of auditEventsOf({ ...row, recordedBy: recordedBy(row.kind) }, { patient, chainId }))

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { listHomeNotices, markHomeNoticesSeen } from '../../../../dashboard/app/worker/desk/home-notices.ts';
 import { getEventPage } from '../../../../dashboard/app/worker/auditor/events.ts';
+import { exportAuditorFile } from '../../../../dashboard/app/worker/auditor/export.ts';
 import { listResearcherAccesses } from '../../../../dashboard/app/worker/researcher/audit-log.ts';
 import { getCoverOverview } from '../../../../dashboard/app/worker/team/cover.ts';
 import { acknowledgeCardUses, getNewCardUses } from '../../../../dashboard/app/worker/team/history.ts';
@@ -78,4 +79,22 @@ it("shows an auditor what a guardian did in her ward's record", async () => {
   const filter = { ...eventsConcerning(await world.id('dad')), groups: ['sharing'], isSigner: true };
   const { rows } = await getEventPage(fakeWorkerContext(world.outsideAdministrator), { filter, shown: 1 });
   expect(rows).toMatchObject([{ patient: { id: toHex(world.patient) } }]);
+});
+
+it("shows an auditor that a patient's keys were unlocked together with another's", async () => {
+  using world = await World.open();
+  const patients = [(await world.enrol()).patient, (await world.enrol('other')).patient];
+  const gp = await world.fresh('gp');
+  await Promise.all(patients.map((patient) => world.read(gp, { patient })));
+  const page = fakeWorkerContext(world.outsideAdministrator);
+  const filter = { ...eventsConcerning(world.patient), groups: ['access'] };
+  const { rows } = await getEventPage(page, { filter, shown: 50 });
+  const unlocks = rows.filter(({ kind }) => kind === 'key.request');
+  expect(unlocks).toMatchObject([{ patient: { id: toHex(world.patient) }, unlocked: { length: 2 } }]);
+  const exported = async (concerning) => {
+    const { bytes } = await exportAuditorFile(page, { format: 'fhir', filter: { ...filter, concerning } });
+    return patients.map((id) => new TextDecoder().decode(bytes).includes(toHex(id)));
+  };
+  expect(await exported(filter.concerning)).toEqual([true, false]);
+  expect(await exported(unlocks[0].transaction)).toEqual([true, true]);
 });
