@@ -22,6 +22,8 @@ export interface UnsentDrafts {
 
 /** Maximum drafts per person on one device; the oldest is evicted. */
 const DRAFTS_MAX = 32;
+/** The draft with the cards that the desk has not handed over. Newer drafts never evict it. */
+export const ENROLMENTS_DRAFT = 'desk/enrolments';
 /** Drafts older than this are deleted. */
 const DRAFT_AGE_MAX_MS = 14 * 86_400_000;
 
@@ -46,9 +48,10 @@ export async function deleteExpiredDrafts(): Promise<void> {
   for (const { slot } of (await ownedRows('drafts')).filter(isExpired)) await removeRow('drafts', slot);
 }
 
-async function evictDrafts(owner: string): Promise<void> {
+async function evictDrafts(keys: DraftKeys): Promise<void> {
+  const [owner, cards] = [toHex(keys.owner), toHex(draftSlot(keys, ENROLMENTS_DRAFT))];
   const mine = (await rowsOf('drafts', owner)).toSorted((a, b) => b.savedAtMs - a.savedAtMs);
-  const old = mine.filter((row, i) => i >= DRAFTS_MAX || isExpired(row));
+  const old = mine.filter((row, i) => (i >= DRAFTS_MAX && row.slot !== cards) || isExpired(row));
   for (const { slot } of old) await removeRow('drafts', slot);
 }
 
@@ -64,10 +67,11 @@ export const draftCalls = {
     context: WorkerContext,
     { form, values }: { form: string; values: DraftValues },
   ): Promise<boolean> => {
-    const draft = sealRow(keysOf(context), form, utf8(JSON.stringify(values)));
+    const keys = keysOf(context);
+    const draft = sealRow(keys, form, utf8(JSON.stringify(values)));
     try {
       await putRow('drafts', draft);
-      await evictDrafts(draft.owner);
+      await evictDrafts(keys);
       return true;
     } catch {
       return false;
@@ -78,7 +82,7 @@ export const draftCalls = {
   'draft.load': async (context: WorkerContext, { form }: { form: string }): Promise<FormDraft | null> => {
     const keys = keysOf(context);
     try {
-      await evictDrafts(toHex(keys.owner));
+      await evictDrafts(keys);
       const draft = await openRow('drafts', keys, form);
       return draft === undefined ? null : { values: valuesOf(draft.value), savedAtMs: draft.savedAtMs };
     } catch (error) {

@@ -5,14 +5,13 @@
 import { DAY_MS } from '#base';
 import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
 import { ClientError, hasReason, type IdentityLimit, type Profile } from '#client/sdk';
-import { draftCalls } from '../browser-store/drafts.ts';
+import { draftCalls, ENROLMENTS_DRAFT } from '../browser-store/drafts.ts';
 import { institutionNames, ownPerson, parseHexId } from '../directory.ts';
 import { limitOfFailure } from '../identity-limit.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { canTakePatients } from '../team/teams.ts';
 import { describeTeams, teamIdsAt } from '../team/team-choices.ts';
 
-const DRAFT = 'desk/enrolments';
 /** How long a saved enrolment is kept. It must expire because it contains the card's secret. */
 const KEPT_MS = 7 * DAY_MS;
 
@@ -134,17 +133,20 @@ export async function forgetEnrolment(
  */
 function updateKept(context: WorkerContext, change: (kept: Enrolment[]) => Enrolment[]) {
   const update = async () => {
-    const draft = await draftCalls['draft.load'](context, { form: DRAFT }).catch(() => undefined);
+    const draft = await draftCalls['draft.load'](context, { form: ENROLMENTS_DRAFT }).catch(() => undefined);
     // An unread draft may hold the only copy of a card, so it must not be replaced.
     if (draft === undefined) return { enrolments: [] as Enrolment[], isKept: false };
     const kept = JSON.parse(draft?.values['enrolments'] ?? '[]') as Enrolment[];
     const enrolments = change(kept.filter(({ startedAtMs }) => Date.now() < startedAtMs + KEPT_MS));
     if (enrolments.length === 0) {
-      await draftCalls['draft.drop'](context, { form: DRAFT });
+      await draftCalls['draft.drop'](context, { form: ENROLMENTS_DRAFT });
       return { enrolments, isKept: false };
     }
     const values = { enrolments: JSON.stringify(enrolments) };
-    return { enrolments, isKept: await draftCalls['draft.save'](context, { form: DRAFT, values }) };
+    return {
+      enrolments,
+      isKept: await draftCalls['draft.save'](context, { form: ENROLMENTS_DRAFT, values }),
+    };
   };
-  return 'locks' in navigator ? navigator.locks.request(DRAFT, update) : update();
+  return 'locks' in navigator ? navigator.locks.request(ENROLMENTS_DRAFT, update) : update();
 }

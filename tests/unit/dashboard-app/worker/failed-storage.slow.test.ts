@@ -127,3 +127,13 @@ it('deletes a draft after 14 days, even if its author never returns', async () =
   await deleteExpiredRows();
   expect([...drafts.keys()]).toEqual(['13']);
 });
+
+it('keeps the cards of enrolments when other drafts are evicted', async () => {
+  using _ = useBrowserStorage(new Map());
+  const page = fakeWorkerContext((await openClinic()).alice, 'doctor');
+  const [form, kept] = ['desk/enrolments', [{ cardRoot: '01', startedAtMs: Date.now() }]];
+  await draftCalls['draft.save'](page, { form, values: { enrolments: JSON.stringify(kept) } });
+  using _later = vi.spyOn(Date, 'now').mockReturnValue(kept[0].startedAtMs + 3_600_000);
+  for (let i = 0; i < 32; i += 1) await draftCalls['draft.save'](page, { form: `note ${i}`, values: {} });
+  expect(await listKeptEnrolments(page)).toEqual(kept);
+});
