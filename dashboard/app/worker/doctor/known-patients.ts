@@ -86,8 +86,12 @@ export const searchedPatient = (client: PhrClient, id: string): PatientIdentityV
 const ASKED = 'asked 1';
 const ASKED_MAX = 500;
 
-const askedPatients = async (client: PhrClient): Promise<[string, PatientIdentityView][]> =>
-  (await loadCachedView(client, ASKED)) ?? [];
+/** Undefined if the view cannot be fetched, in which case it must not be replaced. */
+const askedPatients = (client: PhrClient): Promise<[string, PatientIdentityView][] | undefined> =>
+  loadCachedView<[string, PatientIdentityView][]>(client, ASKED, { mustReachNode: true }).then(
+    (view) => view ?? [],
+    () => undefined,
+  );
 
 /**
  * Saves the name of a requested patient, as typed or as searched for, for the doctor's other devices and
@@ -96,8 +100,8 @@ const askedPatients = async (client: PhrClient): Promise<[string, PatientIdentit
 export async function rememberRequestedPatient(client: PhrClient, id: string, typed: string): Promise<void> {
   const person = typed === '' ? searchedPatient(client, id) : { name: typed, born: '' };
   if (person === undefined) return;
-  const others = (await askedPatients(client)).filter(([other]) => other !== id);
-  saveCachedView(client, ASKED, [[id, person], ...others].slice(0, ASKED_MAX));
+  const others = (await askedPatients(client))?.filter(([other]) => other !== id);
+  if (others) saveCachedView(client, ASKED, [[id, person], ...others].slice(0, ASKED_MAX));
 }
 
 /** @throws ClientError `input-invalid` without a name or birth date */
@@ -160,15 +164,16 @@ export async function namesOfPatients(
   const others = ids.filter((id) => !own.has(id));
   if (others.length === 0) return own;
   const { client } = context.signedIn();
-  const [known, stored] = await Promise.all([namesInShares(context, others), askedPatients(client)]);
+  const [known, stored = []] = await Promise.all([namesInShares(context, others), askedPatients(client)]);
   const found = searched(client);
   const remembered = new Map([...stored, ...found]);
   const unchecked = others.filter((id) => remembered.has(id) && !known.has(id));
   const erased = await findErasedPatients(client, unchecked.map(parseHexId), { signal: context.signal });
   for (const id of erased) found.delete(id);
   // The view is read again, because a request may have added a name meanwhile.
-  const asked = (await askedPatients(client)).filter(([id]) => !erased.has(id));
+  const latest = stored.length > 0 ? await askedPatients(client) : undefined;
+  const asked = (latest ?? []).filter(([id]) => !erased.has(id));
   // Save again, because a view that is not saved for a month expires.
-  if (stored.length > 0) saveCachedView(client, ASKED, asked);
+  if (latest) saveCachedView(client, ASKED, asked);
   return new Map([...asked, ...found, ...known, ...own]);
 }

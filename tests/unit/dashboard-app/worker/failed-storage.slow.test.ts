@@ -1,11 +1,12 @@
 import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { STATE } from '#consensus/ledger';
-import { createClient } from '#client/sdk';
+import { ClientError, createClient, flushCachedViews, loadCachedView } from '#client/sdk';
 import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
 import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
 import { deleteExpiredRows } from '../../../../dashboard/app/worker/cache/keyring-rows.ts';
 import { listKeptEnrolments } from '../../../../dashboard/app/worker/desk/enrolment.ts';
+import { rememberRequestedPatient } from '../../../../dashboard/app/worker/doctor/known-patients.ts';
 import { listAllergens } from '../../../../dashboard/app/worker/entry/entries.ts';
 import { openBrowserJournal } from '../../../../dashboard/app/worker/patient/import-journal.ts';
 import { outboxCalls } from '../../../../dashboard/app/worker/record/outbox.ts';
@@ -136,4 +137,18 @@ it('keeps the cards of enrolments when other drafts are evicted', async () => {
   using _later = vi.spyOn(Date, 'now').mockReturnValue(kept[0].startedAtMs + 3_600_000);
   for (let i = 0; i < 32; i += 1) await draftCalls['draft.save'](page, { form: `note ${i}`, values: {} });
   expect(await listKeptEnrolments(page)).toEqual(kept);
+});
+
+it('does not replace the names of requested patients that it cannot fetch', async () => {
+  const { network, bob } = await openClinic();
+  const atNode = new Map();
+  vi.spyOn(bob.account, 'keepView').mockImplementation(async (name, view) => void atNode.set(name, view));
+  await rememberRequestedPatient(bob, '01', 'Maria Keller');
+  await flushCachedViews(bob);
+  const tab = network.client(bob.keys);
+  vi.spyOn(tab.account, 'lastView')
+    .mockImplementation(async (name) => atNode.get(name))
+    .mockRejectedValueOnce(new ClientError('unreachable'));
+  await rememberRequestedPatient(tab, '02', 'Erna Berg');
+  expect(await loadCachedView(tab, 'asked 1')).toContainEqual(['01', { name: 'Maria Keller', born: '' }]);
 });
