@@ -68,7 +68,12 @@ function releasedLines(last: LastImportView | undefined, name: string): string[]
 interface BrowserJournal extends ImportJournal {
   /** Whether it ended with a finished undo when it was opened. Another undo would erase an earlier import. */
   readonly isUndone: boolean;
+  /** The number of imports that it has begun, which identifies the last one. */
+  serial(): number;
 }
+
+const countImports = (lines: readonly string[]): number =>
+  lines.filter((line) => line.startsWith('import ')).length;
 
 /** @param isImporting makes this file the last import once it writes a line */
 export async function openBrowserJournal(
@@ -84,11 +89,21 @@ export async function openBrowserJournal(
     pages: [],
     lines: releasedLines(await loadLastImport(client), name),
   };
-  // Undoing from an incomplete journal would leave records behind.
-  for (const id of stored.pages) if ((await readPage(id)) === undefined) stored = { pages: [], lines: [] };
+  let serial = countImports(stored.lines);
+  for (const id of stored.pages) {
+    const page = await readPage(id);
+    // Undoing from an incomplete journal would leave records behind.
+    if (page === undefined) {
+      stored = { pages: [], lines: [] };
+      serial = 0;
+      break;
+    }
+    serial += countImports(page);
+  }
   let isAnnounced = !isImporting;
   return {
     isUndone: stored.lines.at(-1) === 'undone',
+    serial: () => serial,
     async *read() {
       for (const id of stored.pages) {
         const page = await readPage(id);
@@ -105,6 +120,7 @@ export async function openBrowserJournal(
         pages.push(id);
       }
       stored = { pages, lines };
+      serial += countImports(more);
       await save(client, view, stored);
       if (!isAnnounced) await save(client, LAST, { name, atMs: Date.now() });
       isAnnounced = true;

@@ -2,6 +2,7 @@
 import { equalBytes } from '#crypto';
 import type { ImportAnswers, ImportOverview } from '#client/clinical';
 import {
+  errorFor,
   loadUndo,
   type ImportFolder,
   type ImportProgress,
@@ -14,10 +15,14 @@ import { chartOf, ownChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { closeLastImport, loadLastImport, openBrowserJournal } from './import-journal.ts';
 
-export interface BrowserImportReport extends ImportReport {
+interface ImportRef {
   /** The file's name, which also names its journal. */
   name: string;
+  /** Tells apart the imports of files with this name. */
+  serial: number;
 }
+
+export type BrowserImportReport = ImportReport & ImportRef;
 
 export interface ImportPreviewInput extends WriteTarget {
   /** A file, a folder, or several files that were chosen together. */
@@ -30,8 +35,7 @@ export interface ImportInput extends ImportPreviewInput {
   resume?: BrowserImportReport;
 }
 
-export interface LastImport {
-  name: string;
+export interface LastImport extends ImportRef {
   atMs: number;
   count: number;
 }
@@ -66,6 +70,7 @@ export async function importFile(
   const access = await requireWriteAccess(context, patient);
   const [{ client }, { signal }, { name }] = [access, context, file];
   let latest: ImportReport | undefined = resume;
+  let serial = (): number => resume?.serial ?? 0;
   const onProgress = ({ report, bytesStored, step, documents }: ImportProgress): void => {
     latest = report;
     const { done, total } = documents ?? { done: bytesStored, total: file.size };
@@ -76,12 +81,13 @@ export async function importFile(
     // The pages offer undo only in the person's own record.
     const isOwn = equalBytes(access.patient, client.keys.id);
     const storage = isOwn && { journal: await openBrowserJournal(client, name, true) };
+    if (storage) serial = () => storage.journal.serial();
     return await chartOf(access).import(file, { ...answers, ...storage, resume, signal, onProgress });
   }).catch((error: unknown) => {
     if (latest === undefined || !(signal.aborted || latest.failure)) throw error;
     return latest;
   });
-  return { ...report, name };
+  return { ...report, name, serial: serial() };
 }
 
 /** Null if there is nothing to undo. */
@@ -93,18 +99,20 @@ export async function lastImport({ signedIn, signal }: WorkerContext): Promise<L
   if (journal.isUndone) return null;
   const { countLastImport } = await loadUndo();
   const count = await countLastImport(client, journal, { signal });
-  return count === undefined ? null : { name: last.name, atMs: last.atMs, count };
+  return count === undefined ? null : { name: last.name, serial: journal.serial(), atMs: last.atMs, count };
 }
 
 /** Repeating this call, after a failure or in another tab, erases nothing more. */
 export async function undoBrowserImport(
   context: WorkerContext,
-  { name }: { name: string },
+  { name, serial }: ImportRef,
 ): Promise<UndoneImport> {
   const access = ownChartAccess(context);
   const { signal } = context;
   return await inTurn(name, signal, async () => {
     const journal = await openBrowserJournal(access.client, name);
+    // Another tab or device may have imported a file of this name since.
+    if (journal.serial() !== serial) throw errorFor('nothing-to-undo');
     const undone = journal.isUndone
       ? { ...NOTHING_UNDONE, height: (await access.client.head({ signal })).height }
       : await chartOf(access).undoImport({

@@ -279,9 +279,12 @@ it('repeating an undo whose last step failed keeps the earlier import of the sam
   const context = contextOf(client);
   const importRows = (count: number) =>
     patientCalls['patient.importFile'](context, { file: new File([pulseTable(count)], 'pulse.csv') });
-  await importRows(2);
+  const earlier = await importRows(2);
   const before = await storedIds(clinic.maria);
   const report = await importRows(3);
+  // Another tab still offers to undo the earlier import.
+  const undoEarlier = () => patientCalls['patient.undoBrowserImport'](context, earlier);
+  await expect(undoEarlier()).rejects.toMatchObject({ reason: 'nothing-to-undo' });
   const undo = () => patientCalls['patient.undoBrowserImport'](context, report);
   let isLost = true;
   vi.mocked(client.account).keepView.mockImplementation(async (name, bytes) => {
@@ -294,6 +297,7 @@ it('repeating an undo whose last step failed keeps the earlier import of the sam
   await undo();
   expect(await storedIds(clinic.maria)).toEqual(before);
   expect(offered).toBeNull();
+  await expect(undoEarlier()).rejects.toMatchObject({ reason: 'nothing-to-undo' });
 });
 
 it('the last import made by release 0.3.0 can be undone, and the file can then be imported again', async () => {

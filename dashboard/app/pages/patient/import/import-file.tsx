@@ -72,7 +72,7 @@ function useImport(patient: string) {
     if (next !== undefined) setReport(next);
   };
   const takeBack = async (before: BrowserImportReport): Promise<void> => {
-    const done = await undo.run({ name: before.name });
+    const done = await undo.run({ name: before.name, serial: before.serial });
     setUndone(done);
     if (done !== undefined) setReport(undefined);
   };
