@@ -16,6 +16,10 @@ export interface ReadMark {
 /** Read marks, keyed by the patient's hex id. */
 export type ReadMarks = ReadonlyMap<string, ReadMark>;
 
+/** Each term has its own mark, because a network that restarts from a backup uses heights again. */
+export const termMark = ({ vault: { term } }: PhrClient, name: string): string =>
+  term ? `${name} ${term}` : name;
+
 /** The in-memory marks of this sign-in. A browser without storage has only these. */
 const known = new WeakMap<PhrClient, ReadMarks>();
 

@@ -12,7 +12,7 @@ import {
   type HomeTeamNotice,
   type PhrClient,
 } from '#client/sdk';
-import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
+import { loadReadMarks, saveReadMarks, termMark } from '../browser-store/read-marks.ts';
 import { careIndex } from '../care-index.ts';
 import { lookUpPeople } from '../directory.ts';
 import { tryOpenEmergencyReason } from '../emergencies.ts';
@@ -21,8 +21,7 @@ import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { callerOf, type Caller, type WorkerContext } from '../rpc/context.ts';
 import { lookUpTeams } from '../team/teams.ts';
 
-/** Each term has its own mark, because a network that restarts from a backup uses heights again. */
-const markOf = ({ vault: { term } }: PhrClient): string => (term ? `home team ${term}` : 'home team');
+const markOf = (client: PhrClient): string => termMark(client, 'home team');
 
 /** Poll for due cards: a hold expires without a transaction, and the patient may be waiting at the desk. */
 const CARD_CHECK_MS = 60_000;

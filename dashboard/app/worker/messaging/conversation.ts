@@ -3,7 +3,7 @@ import { equalBytes, toHex } from '#crypto';
 import { readPerson, treatingShares } from '#consensus/ledger';
 import { caredUntilMs, followState } from '#client/sdk';
 import type { AuthorKind } from '#client/clinical';
-import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
+import { loadReadMarks, saveReadMarks, termMark } from '../browser-store/read-marks.ts';
 import { parseHexId } from '../directory.ts';
 import { phoneRows, type PhoneRow } from '../phones.ts';
 import { chartOf, requireInCharge, type ChartAccess } from '../record/chart-access.ts';
@@ -165,7 +165,7 @@ export async function markRead(
   { height, patient = '' }: WriteTarget & { height: number },
 ): Promise<void> {
   const { client } = context.signedIn();
-  const key = patient || toHex(client.keys.id);
+  const key = termMark(client, patient || toHex(client.keys.id));
   if (isClinician(context) || ((await loadReadMarks(client)).get(key)?.height ?? 0) >= height) return;
   // Force a recount, since more may have arrived.
   await saveReadMarks(client, new Map([[key, { height, records: -1, unread: 0 }]]));

@@ -11,7 +11,7 @@ import {
   type PhrClient,
 } from '#client/sdk';
 import { isClinicianKind } from '#client/clinical';
-import { loadReadMarks, saveReadMarks, type ReadMarks } from '../browser-store/read-marks.ts';
+import { loadReadMarks, saveReadMarks, termMark, type ReadMarks } from '../browser-store/read-marks.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /**
@@ -44,7 +44,8 @@ export async function unreadMessages(
     loadStarts(client),
     followState(client, (get, block) => ({ ...block, records: countRecords(get, patient) }), { signal }),
   ]);
-  const last = marks.get(id) ?? { height: 0, records: 0, unread: 0 };
+  const mark = termMark(client, id);
+  const last = marks.get(mark) ?? { height: 0, records: 0, unread: 0 };
   if (last.records === records) return last.unread;
   const count = async (): Promise<Counted | undefined> => {
     const sinceMs = starts.get(id) ?? (await firstStartMs(client, patient, last.height, { signal }));
@@ -56,7 +57,7 @@ export async function unreadMessages(
   const counted = await count().catch(tolerateFailure({ signal }));
   if (counted === undefined) return last.unread;
   const { unread, oldestMs, isComplete } = counted;
-  await saveReadMarks(client, new Map([[id, { ...last, records, unread }]]));
+  await saveReadMarks(client, new Map([[mark, { ...last, records, unread }]]));
   if (isComplete) {
     starts.set(id, Math.min(oldestMs, timeMs));
     saveCachedView(client, STARTS_VIEW, [...starts], { isOnDevice: true });
@@ -111,7 +112,9 @@ async function countUnread(
   // Releases up to 0.4.0 kept a mark for each doctor.
   const prefix = equalBytes(patient, me) ? '' : `${toHex(patient)}/`;
   const isUnread = (writer: Uint8Array, height: number): boolean =>
-    [toHex(patient), prefix + toHex(writer)].every((key) => height > (marks.get(key)?.height ?? 0));
+    [toHex(patient), prefix + toHex(writer)].every(
+      (key) => height > (marks.get(termMark(client, key))?.height ?? 0),
+    );
   const chart = client.chart({ patient });
   const query = { keywords: ['type:Communication'], isByPeople: true, sinceMs };
   const { hits, complete: isComplete } = await chart.records.find(query, { signal, reports: 'openings' });

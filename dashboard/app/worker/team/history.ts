@@ -2,7 +2,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { readAudit, readCare } from '#consensus/ledger';
 import { followState, type NumberedAuditLine, type PhrClient } from '#client/sdk';
-import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
+import { loadReadMarks, saveReadMarks, termMark } from '../browser-store/read-marks.ts';
 import type { AuditEntryView } from '../patient/audit-entries.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -43,9 +43,7 @@ export async function getKeyHistory(context: WorkerContext, input: WriteTarget) 
   return { keys, card };
 }
 
-/** Each term has its own mark, because a network that restarts from a backup uses heights again. */
-const markOf = ({ vault: { term } }: PhrClient, patient: Uint8Array): string =>
-  `card ${toHex(patient)}${term ? ` ${term}` : ''}`;
+const markOf = (client: PhrClient, patient: Uint8Array): string => termMark(client, `card ${toHex(patient)}`);
 
 /**
  * The latest card uses that the user has not acknowledged, newest first. `hasMore` is true if there may be

@@ -3,6 +3,8 @@ import { toHex } from '#crypto';
 import { listHomeNotices, markHomeNoticesSeen } from '../../../../dashboard/app/worker/desk/home-notices.ts';
 import { getEventPage } from '../../../../dashboard/app/worker/auditor/events.ts';
 import { exportAuditorFile } from '../../../../dashboard/app/worker/auditor/export.ts';
+import { markRead } from '../../../../dashboard/app/worker/messaging/conversation.ts';
+import { unreadMessages } from '../../../../dashboard/app/worker/messaging/unread.ts';
 import { listResearcherAccesses } from '../../../../dashboard/app/worker/researcher/audit-log.ts';
 import { getCoverOverview } from '../../../../dashboard/app/worker/team/cover.ts';
 import { acknowledgeCardUses, getNewCardUses } from '../../../../dashboard/app/worker/team/history.ts';
@@ -97,4 +99,24 @@ it("shows an auditor that a patient's keys were unlocked together with another's
   };
   expect(await exported(filter.concerning)).toEqual([true, false]);
   expect(await exported(unlocks[0].transaction)).toEqual([true, true]);
+});
+
+async function sendMessage(world: World, text: string) {
+  const alice = await world.as('alice');
+  return await alice.messages.send(alice.chart({ patient: world.patient }), { text });
+}
+
+it("counts a doctor's message at a height that was read before a restart", async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const page = fakeWorkerContext(await world.as('pat'));
+  world.backUp();
+  for (let i = 0; i < 20; i += 1) world.network.commit([]);
+  await markRead(page, { height: (await sendMessage(world, 'All is well.')).height });
+  expect(await unreadMessages(page)).toBe(0);
+  await world.restart();
+  const { height } = await sendMessage(world, 'Stop the tablets.');
+  expect(await unreadMessages(page)).toBe(1);
+  await markRead(page, { height });
+  expect(await unreadMessages(page)).toBe(0);
 });
