@@ -1,7 +1,7 @@
 import { calendarDay } from '#base';
 import './share-form.css';
 import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import {
   Button,
   DateField,
@@ -49,6 +49,13 @@ import type { PeopleChoices, PersonChoice } from '../../worker/people/choices.ts
 const MESSAGE_LENGTH_MAX = 700;
 const DAYS_MAX = 366;
 
+interface FormValues extends ShareValues {
+  /** The end date that the user last entered. */
+  chosenUntil: string;
+  /** The arguments of `withoutTreatment`. They are in the draft, because a preview closes the form. */
+  widening: { before: ShareValues; proposed: string[] } | null;
+}
+
 interface ShareFormProps {
   sharer: 'patient' | 'doctor';
   /** The patient's hex id. Empty for a patient's own record, and while a doctor has not chosen one. */
@@ -75,9 +82,10 @@ export function ShareForm(props: ShareFormProps) {
   const request = query.get('request') ?? undefined;
   const named = listed.find(({ id }) => id === query.get('to'));
   const [nowMs] = useState(Date.now);
-  const form = useDraft(`share:${props.patient}:${request ?? named?.id ?? ''}`, {
+  const form = useDraft<FormValues>(`share:${props.patient}:${request ?? named?.id ?? ''}`, {
     ...withRecipient(defaultShare(nowMs), listed, named?.id ?? '', nowMs),
     chosenUntil: '',
+    widening: null,
   });
   const [errors, setErrors] = useState<readonly FieldError[]>([]);
   const { values, set, bind } = form;
@@ -165,8 +173,8 @@ export function ShareForm(props: ShareFormProps) {
 }
 
 interface ChoiceProps {
-  values: ShareValues;
-  set: (part: Partial<ShareValues>) => void;
+  values: FormValues;
+  set: (part: Partial<FormValues>) => void;
   nowMs: number;
 }
 
@@ -186,19 +194,13 @@ function Recipient({ people, finder, values, set, nowMs }: ChoiceProps & Omit<Of
 }
 
 function Access({ values, set, nowMs }: ChoiceProps) {
-  const [widening, setWidening] = useState<{ before: ShareValues; proposed: string[] }>();
-  useLayoutEffect(() => {
-    if (!values.mayTreat) setWidening(undefined);
-  }, [values.mayTreat]);
-  const proposed = widening?.proposed ?? [];
+  const { widening, ...current } = values;
+  const proposed = values.mayTreat ? (widening?.proposed ?? []) : [];
   const choose = (access: string): void => {
     if (access !== 'treat') return set(withoutTreatment(values, widening?.before ?? values, proposed));
     const next = withTreatment(values, nowMs);
-    setWidening({
-      before: values,
-      proposed: next.categories.filter((name) => !values.categories.includes(name)),
-    });
-    set(next);
+    const added = next.categories.filter((name) => !values.categories.includes(name));
+    set({ ...next, widening: { before: current, proposed: added } });
   };
   // The boxes may be folded away, so the ones that this choice has ticked are named here.
   const names = values.categories.filter((name) => proposed.includes(name)).map(sharedCategoryName);
@@ -233,7 +235,7 @@ function CoverHint() {
   );
 }
 
-function Presets(props: ChoiceProps & Pick<ShareFormProps, 'sharer'> & { values: { chosenUntil: string } }) {
+function Presets(props: ChoiceProps & Pick<ShareFormProps, 'sharer'>) {
   const { sharer, values, set, nowMs } = props;
   // Cover is not offered here: doctors arrange it for all patients at once on the Cover page.
   const offered = PRESET_NAMES.filter((name) => name !== 'cover' || sharer === 'patient');
@@ -244,7 +246,7 @@ function Presets(props: ChoiceProps & Pick<ShareFormProps, 'sharer'> & { values:
         label={t('sharing.new.what')}
         value={matchingPreset(values, nowMs)}
         onChange={(name) => {
-          const scope = presetScope(name, nowMs);
+          const scope = { ...presetScope(name, nowMs), widening: null };
           // An end date that the user chose survives a change of preset.
           const isDefault =
             values.until !== values.chosenUntil &&

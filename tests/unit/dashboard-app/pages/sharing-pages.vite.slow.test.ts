@@ -128,3 +128,12 @@ it.each([
   const { steps, initial } = (await mountInvitation())('steps');
   expect(JSON.stringify(steps[0].check({ ...initial, protocol }))).toContain(reason);
 });
+
+it('takes back what treatment added to a share that is restored from its draft', async () => {
+  const [first, second] = [await mountShareForm(), await mountShareForm()];
+  const { input } = first('input');
+  await act(() => first('name', 'access').onChange('treat'));
+  await act(() => second('errors').set(first('errors').values));
+  await act(() => second('name', 'access').onChange('read'));
+  expect(second('input').input).toEqual(input);
+});
