@@ -155,7 +155,7 @@ export function ShareForm(props: ShareFormProps) {
               <LeftOutKeyInformation patient={props.patient} values={values} set={set} nowMs={nowMs} />
             </div>
           ) : null}
-          {canPreview ? <ShareLimits patient={props.patient} input={input} isStudy={isStudy} /> : null}
+          {canPreview ? <ShareLimits patient={props.patient} input={input} isStudy={isForResearch} /> : null}
           <p class="soft small">{t(`sharing.new.note.${sharer}`)}</p>
           {props.status}
           <SubmitRow label={t('sharing.new.submit')} isBusy={props.isBusy}>

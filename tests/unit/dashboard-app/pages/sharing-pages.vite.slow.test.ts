@@ -137,3 +137,9 @@ it('takes back what treatment added to a share that is restored from its draft',
   await act(() => second('name', 'access').onChange('read'));
   expect(second('input').input).toEqual(input);
 });
+
+it('states a study’s limits for any share whose purpose is research', async () => {
+  const find = await mountShareForm();
+  await act(() => find('errors').set({ purpose: 'HRESCH' }));
+  expect(find('input').isStudy).toBe(true);
+});
