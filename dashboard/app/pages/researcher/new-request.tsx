@@ -255,9 +255,7 @@ function RecipientFields(props: {
           name="whom"
           label={t('researcher.ask.whom')}
           value={doctor?.id ?? patient}
-          onChange={(chosen) =>
-            onChange(people.find(({ id, kind }) => id === chosen && kind !== 'patient') ?? null)
-          }
+          onChange={(chosen) => onChange(people.find(({ id }) => id === chosen && id !== patient) ?? null)}
           choices={people.map(({ id, kind, name, home }) => ({
             value: id,
             label:
@@ -265,7 +263,7 @@ function RecipientFields(props: {
                 ? t('researcher.ask.whom.doctor', { name: name || shortId(id), home })
                 : kind === 'guardian'
                   ? t('ward.request.to', { id: shortId(id) })
-                  : t('researcher.ask.whom.patient'),
+                  : t(kind === 'home-team' ? 'doctor.request.to.home-team' : 'researcher.ask.whom.patient'),
           }))}
         />
       )}

@@ -143,3 +143,13 @@ it('states a study’s limits for any share whose purpose is research', async ()
   await act(() => find('errors').set({ purpose: 'HRESCH' }));
   expect(find('input').isStudy).toBe(true);
 });
+
+it('tells a researcher that the home team answers for a patient who has no keys', async () => {
+  const [id, set] = ['a'.repeat(64), vi.fn()];
+  answers['doctor.listRequestRecipients'] = [{ id, kind: 'home-team', name: '' }];
+  const { fields } = (await mountInvitation())('steps').steps[2];
+  const find = await mount(fields, { values: { cards: id, doctor: null }, set }, 'RecipientFields');
+  expect(find('choices').choices[0].label).toContain('home team');
+  find('choices').onChange(id);
+  expect(set).toHaveBeenCalledWith({ doctor: null });
+});
