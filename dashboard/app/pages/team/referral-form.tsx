@@ -86,6 +86,8 @@ function Fields({ patient, choices, homeTeams, isHomeDoctor, onSaved }: FieldsPr
     const { id: submission, nowMs } = await form.sending();
     const isUrgent = urgency === 'urgent';
     const done = await refer.run({ patient, team, kind, card, isUrgent, letter, submission, nowMs });
+    // Clear the field, or a scanner would append the next card to this one.
+    setCard('');
     if (done === undefined) return;
     form.clear();
     // Leave the chart, because a handover can end this doctor's access to it.

@@ -7,12 +7,14 @@ import { ShareForm } from '../../../../dashboard/app/pages/sharing/share-form.ts
 import { Cohort } from '../../../../dashboard/app/pages/researcher/cohort.tsx';
 import { Page as StudyPage } from '../../../../dashboard/app/pages/researcher/study.tsx';
 import { Page as InvitePage } from '../../../../dashboard/app/pages/researcher/new-request.tsx';
-import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
+import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
+import { ReferralForm } from '../../../../dashboard/app/pages/team/referral-form.tsx';
 import { mountHook } from './hooks.ts';
 
 const { run, navigate, answers } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn(), answers: {} }));
 vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction: () => ({ run }) }));
 vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
+  useInitialCall: (name) => ({ kind: 'ready', value: answers[name] }),
   useCall: (name) => ({ kind: 'ready', value: answers[name] }),
 }));
 vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: async () => null }));
@@ -152,4 +154,17 @@ it('tells a researcher that the home team answers for a patient who has no keys'
   expect(find('choices').choices[0].label).toContain('home team');
   find('choices').onChange(id);
   expect(set).toHaveBeenCalledWith({ doctor: null });
+});
+
+it('empties the card’s field after a refused handover', async () => {
+  answers['team.getCare'] = { periods: [], isHomeDoctor: true, canRefer: true };
+  answers['team.listAllTeams'] = { teams: [{ id: 'ward' }], institutions: [] };
+  const find = await mount(ReferralForm, { chart: { chartRef: { patient: 'p' } } }, 'Fields');
+  const card = () => find('hint', t('team.refer.card'));
+  await act(() => find('teams').onChange('ward'));
+  await act(() => find('name', 'kind').onChange('home'));
+  await act(() => card().onInput('blocked'));
+  await act(() => find('onSubmit').onSubmit());
+  expect(run.mock.calls[0][0].card).toBe('blocked');
+  expect(card().value).toBe('');
 });
