@@ -19,14 +19,14 @@ export interface ChartLocation {
   readonly treatment?: Treatment | undefined;
 }
 
-/** Stands in a preview's address for the share that the form would create. */
+/** Stands in a preview's address for the share that the form would create. The form's `to` and `request` follow it. */
 export const PLANNED_SHARE = 'new';
 const PREVIEW = '/sharing/preview/';
 
 export function chartLocation({ patient = '', grant, share }: PageProps['parameters']): ChartLocation {
   if (share !== undefined) {
     const { visit, planned } = lastPreview;
-    const isPlanned = share === PLANNED_SHARE && planned?.patient === patient;
+    const isPlanned = share.startsWith(PLANNED_SHARE) && planned?.patient === patient;
     const chartRef = { patient, preview: { visit, share: isPlanned ? planned.input : share } };
     return { reader: 'colleague', chartRef, base: chartLocation({ patient }).base + PREVIEW + share };
   }

@@ -21,7 +21,8 @@ export function PreviewButton({ patient, share, name }: { patient: string; share
 /** Leaves the share form for the preview of what it would share. */
 export function previewPlannedShare(patient: string, input: ShareInput): void {
   lastPreview.planned = { patient, input, formPath: currentPath.value + currentQuery.value };
-  open(patient, PLANNED_SHARE);
+  const query = new URLSearchParams(currentQuery.value);
+  open(patient, [PLANNED_SHARE, query.get('to'), query.get('request')].join('_').replace(/__?$/, ''));
 }
 
 function open(patient: string, share: string): void {

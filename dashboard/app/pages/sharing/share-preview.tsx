@@ -12,23 +12,27 @@ import { UnsharedSections } from './unshared-sections.tsx';
 
 /** The recipient's chart, entry and measurement pages, below a notice that this is a preview. */
 export function Page({ parameters }: PageProps) {
-  const { patient = '', share, id, code } = parameters;
+  const { patient = '', share = '', id, code } = parameters;
   const chart = chartLocation(parameters);
   const { reader, base } = chartLocation({ patient });
+  const [kind, to, request] = share.split('_');
+  const query = Object.entries({ patient: reader === 'doctor' ? patient : '', to, request })
+    .flatMap(([name, value]) => (value ? `${name}=${value}` : []))
+    .join('&');
   const [list, form] =
     reader === 'doctor'
-      ? [`${base}/shares`, `/doctor/delegations/new?patient=${patient}`]
+      ? [`${base}/shares`, '/doctor/delegations/new']
       : [`${base}/sharing`, `${base}/sharing/new`];
   // A reload or a lock forgets the planned share. The form still has its draft.
-  if (chart.chartRef.preview?.share === PLANNED_SHARE)
+  if (kind === PLANNED_SHARE && chart.chartRef.preview?.share === share)
     return (
       <PageLayout title={t('sharing.preview')}>
         <EmptyState title={t('sharing.preview.closed')}>
-          <Link to={form}>{t('sharing.preview.back')}</Link>
+          <Link to={query === '' ? form : `${form}?${query}`}>{t('sharing.preview.back')}</Link>
         </EmptyState>
       </PageLayout>
     );
-  const planned = share === PLANNED_SHARE ? lastPreview.planned : undefined;
+  const planned = kind === PLANNED_SHARE ? lastPreview.planned : undefined;
   return (
     <div class="stack">
       <Notice tone="wait" title={t(planned ? 'sharing.preview.planned' : 'sharing.preview.running')}>

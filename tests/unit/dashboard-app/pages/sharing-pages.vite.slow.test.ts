@@ -1,7 +1,7 @@
 import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { calendarDay } from '#base';
-import { currentPath } from '../../../../dashboard/app/router/location.ts';
+import { currentPath, currentQuery } from '../../../../dashboard/app/router/location.ts';
 import { Page as AdmitPage } from '../../../../dashboard/app/pages/team/admit.tsx';
 import { ShareForm } from '../../../../dashboard/app/pages/sharing/share-form.tsx';
 import { Cohort } from '../../../../dashboard/app/pages/researcher/cohort.tsx';
@@ -9,6 +9,9 @@ import { Page as StudyPage } from '../../../../dashboard/app/pages/researcher/st
 import { Page as InvitePage } from '../../../../dashboard/app/pages/researcher/new-request.tsx';
 import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
 import { ReferralForm } from '../../../../dashboard/app/pages/team/referral-form.tsx';
+import { Page as PreviewPage } from '../../../../dashboard/app/pages/sharing/share-preview.tsx';
+import { previewPlannedShare } from '../../../../dashboard/app/pages/sharing/preview-button.tsx';
+import { lastPreview } from '../../../../dashboard/app/state/share-preview.ts';
 import { mountHook } from './hooks.ts';
 
 const { run, navigate, answers } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn(), answers: {} }));
@@ -25,11 +28,16 @@ vi.mock('../../../../dashboard/app/router/location.ts', () => ({
   currentPath: { value: '' },
   currentQuery: { value: '' },
 }));
+vi.mock('../../../../dashboard/app/pages/record/patient-chart.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/pages/record/record-detail.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/pages/record/measurements/series.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/pages/record/access-guard.tsx', () => ({}));
 
 await loadStaffTexts();
 
 beforeEach(() => {
   vi.resetAllMocks();
+  currentQuery.value = '';
   vi.stubGlobal('window', globalThis);
   vi.stubGlobal('document', new EventTarget());
 });
@@ -167,4 +175,16 @@ it('empties the card’s field after a refused handover', async () => {
   await act(() => find('onSubmit').onSubmit());
   expect(run.mock.calls[0][0].card).toBe('blocked');
   expect(card().value).toBe('');
+});
+
+it.each([
+  ['', '/patient/sharing/new', ''],
+  ['', '/patient/sharing/new', '?to=aa'],
+  ['cc', '/doctor/delegations/new', '?patient=cc&to=aa&request=bb'],
+])('returns from a forgotten preview of "%s" to %s%s', async (patient, path, query) => {
+  [currentPath.value, currentQuery.value] = [path, query];
+  previewPlannedShare(patient, {});
+  delete lastPreview.planned;
+  const share = navigate.mock.calls[0][0].split('/').at(-1);
+  expect((await mount(PreviewPage, { parameters: { patient, share } }))('to').to).toBe(path + query);
 });
