@@ -17,6 +17,7 @@ export function useNetworkTeams(
   const [institution, setInstitution] = useState('');
   const [teams, setTeams] = useState(listed);
   const [status, setStatus] = useState<CallError | 'loading'>();
+  const [attempt, setAttempt] = useState(0);
   const isMissing = chosen !== '' && !teams.some(({ id }) => id === chosen);
   useEffect(() => {
     const controller = new AbortController();
@@ -31,7 +32,7 @@ export function useNetworkTeams(
           (error: CallError) => signal.aborted || setStatus(error),
         );
     return () => controller.abort();
-  }, [institution, isMissing]);
+  }, [institution, isMissing, attempt]);
   if (institutions.length === 0) return { teams: listed, field: null };
   const options = institutions.map(({ id, name }) => ({ value: id, label: name, isLiteral: true }));
   const field = (
@@ -43,7 +44,11 @@ export function useNetworkTeams(
         onChange={setInstitution}
         options={[{ value: '', label: t('team.choose') }, ...options]}
       />
-      {status === 'loading' ? <Loading /> : <ErrorMessage error={status} />}
+      {status === 'loading' ? (
+        <Loading />
+      ) : (
+        <ErrorMessage error={status} onRetry={() => setAttempt(attempt + 1)} />
+      )}
     </>
   );
   return { teams, field };

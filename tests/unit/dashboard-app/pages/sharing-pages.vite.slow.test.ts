@@ -12,6 +12,8 @@ import { ReferralForm } from '../../../../dashboard/app/pages/team/referral-form
 import { Page as PreviewPage } from '../../../../dashboard/app/pages/sharing/share-preview.tsx';
 import { previewPlannedShare } from '../../../../dashboard/app/pages/sharing/preview-button.tsx';
 import { lastPreview } from '../../../../dashboard/app/state/share-preview.ts';
+import { useNetworkTeams } from '../../../../dashboard/app/pages/team/network-teams.tsx';
+import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
 import { mountHook } from './hooks.ts';
 
 const { run, navigate, answers } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn(), answers: {} }));
@@ -20,7 +22,7 @@ vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
   useInitialCall: (name) => ({ kind: 'ready', value: answers[name] }),
   useCall: (name) => ({ kind: 'ready', value: answers[name] }),
 }));
-vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: async () => null }));
+vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: vi.fn(async () => null) }));
 vi.mock('../../../../dashboard/app/state/persist-storage.ts', () => ({ requestPersistentStorage() {} }));
 vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
 vi.mock('../../../../dashboard/app/router/location.ts', () => ({
@@ -187,4 +189,13 @@ it.each([
   delete lastPreview.planned;
   const share = navigate.mock.calls[0][0].split('/').at(-1);
   expect((await mount(PreviewPage, { parameters: { patient, share } }))('to').to).toBe(path + query);
+});
+
+it('loads an institution’s teams again after a failure', async () => {
+  call.mockRejectedValueOnce({ code: 'unreachable' }).mockResolvedValue({ teams: [] });
+  const find = await mount(() => useNetworkTeams({ teams: [], institutions: [{}] }, '').field, {});
+  await act(() => find('options').onChange('north'));
+  await vi.waitUntil(() => find('error')?.error);
+  await act(() => find('error').onRetry());
+  expect(call).toHaveBeenCalledTimes(2);
 });
