@@ -113,7 +113,7 @@ type Conversation = Awaited<ReturnType<ChartAccess['client']['messages']['conver
 async function mayLackUnread({ client, patient }: ChartAccess, { missing }: Conversation): Promise<boolean> {
   const records = missing.find(({ reason }) => reason === 'unavailable')?.records;
   if (records === undefined) return false;
-  const readHeight = (await loadReadMarks(client)).get(toHex(patient))?.height ?? 0;
+  const readHeight = (await loadReadMarks(client)).get(termMark(client, toHex(patient)))?.height ?? 0;
   return records.length === 0 || records.some(({ height }) => height > readHeight);
 }
 
