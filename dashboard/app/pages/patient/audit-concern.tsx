@@ -1,4 +1,5 @@
 import { CommitNotice, Button, Icon, List, ListRow, Literal, Panel } from '../../design/index.ts';
+import { ALERTS_PATH } from '../../state/tasks.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
@@ -55,6 +56,9 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
     <Panel title={t('patient.line.unknown')} icon="warning">
       <CommitNotice height={height} what={t('sharing.revoked')} />
       <List>
+        {row.kind === 'erasure.request' || row.kind === 'recovery.start' ? (
+          <ListRow to={ALERTS_PATH} title={t('patient.line.unknown.object')} action={<Icon name="next" />} />
+        ) : null}
         {involved.map((grant) => (
           <ListRow
             key={grant.id}

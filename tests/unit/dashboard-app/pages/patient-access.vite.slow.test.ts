@@ -8,6 +8,7 @@ import { Page as EmergencyPage } from '../../../../dashboard/app/pages/patient/e
 import { EnrolDevice } from '../../../../dashboard/app/pages/patient/enrol-device.tsx';
 import { Page as AuditPage } from '../../../../dashboard/app/pages/patient/audit-log.tsx';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
+import { AuditConcern } from '../../../../dashboard/app/pages/patient/audit-concern.tsx';
 import { mountHook } from './hooks.ts';
 
 const { useAction, useCall } = vi.hoisted(() => ({ useAction: vi.fn(), useCall: vi.fn() }));
@@ -155,4 +156,17 @@ it('asks for more of the access history when half of its entries are hidden mark
   const view = { rows: Array.from({ length: 50 }, () => ({})), older: 9 };
   await act(find(find(page.current, 'CallResult').props.children(view), 'ShowMore').props.onMore);
   expect(useCall).toHaveBeenLastCalledWith('patient.getAuditLog', { limit: 200, patient: '' });
+});
+
+const concern = (facts: object) =>
+  mount({ type: AuditConcern, props: { row: { ward: '', team: null, actorRole: 'patient', ...facts } } });
+
+it.each([
+  ['erasure.request', '', true],
+  ['recovery.start', '', true],
+  ['recovery.start', 'w', true],
+  ['erasure.cancel', '', false],
+])('leads from an unrecognised %s about %j to the objection: %s', async (kind, patient, isLinked) => {
+  const links = elementsOf((await concern({ kind, ward: patient })).current).map(({ props }) => props.to);
+  expect(links.includes('/account/alerts')).toBe(isLinked);
 });
