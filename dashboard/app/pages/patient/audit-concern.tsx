@@ -5,6 +5,7 @@ import { useConfirmation } from '../../state/use-confirmation.ts';
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import type { GrantRow } from '../../worker/patient/sharing.ts';
 import { t } from '../../i18n/translate.ts';
+import { LoadFailure } from '../common/load-failure.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { patientBase } from '../../router/profile-paths.ts';
@@ -55,6 +56,7 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
   return (
     <Panel title={t('patient.line.unknown')} icon="warning">
       <CommitNotice height={height} what={t('sharing.revoked')} />
+      {grants.kind === 'failed' ? <LoadFailure of={grants} /> : null}
       <List>
         {row.kind === 'erasure.request' || row.kind === 'recovery.start' ? (
           <ListRow to={ALERTS_PATH} title={t('patient.line.unknown.object')} action={<Icon name="next" />} />

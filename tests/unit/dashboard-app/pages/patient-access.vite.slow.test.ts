@@ -170,3 +170,8 @@ it.each([
   const links = elementsOf((await concern({ kind, ward: patient })).current).map(({ props }) => props.to);
   expect(links.includes('/account/alerts')).toBe(isLinked);
 });
+
+it('says that the shares behind an unrecognised entry could not be loaded', async () => {
+  useCall.mockReturnValue({ kind: 'failed' });
+  expect(find((await concern({ kind: 'access.request' })).current, 'LoadFailure')).toBeDefined();
+});
