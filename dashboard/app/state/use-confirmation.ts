@@ -17,7 +17,7 @@ export interface ConfirmationState<T> {
 
 /**
  * Tracks the block height of the last change made on a page, and reloads the page after each change. A failed
- * change is `undefined`.
+ * change is `undefined`, and clears the height.
  */
 export function useCommit(reload: () => void): {
   height: number | undefined;
@@ -25,9 +25,8 @@ export function useCommit(reload: () => void): {
 } {
   const [height, setHeight] = useState<number>();
   const onDone = (done: { height: number } | undefined): void => {
-    if (done === undefined) return;
-    setHeight(done.height);
-    reload();
+    setHeight(done?.height);
+    if (done !== undefined) reload();
   };
   return { height, onDone };
 }

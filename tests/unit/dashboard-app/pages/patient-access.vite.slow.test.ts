@@ -175,3 +175,16 @@ it('says that the shares behind an unrecognised entry could not be loaded', asyn
   useCall.mockReturnValue({ kind: 'failed' });
   expect(find((await concern({ kind: 'access.request' })).current, 'LoadFailure')).toBeDefined();
 });
+
+it('shows no earlier confirmation beside a failure to end an emergency', async () => {
+  const end = { run: () => ({ height: 7 }) };
+  useAction.mockImplementation((name) => (name === 'patient.endEmergencyAsPatient' ? end : {}));
+  const list = await emergencySection('Accesses', [{ doctorName: 'Bob', reason: 'ETREAT', phase: 'open' }]);
+  const press = async () => {
+    await act(async () => await find(list.current, 'sharing.emergency.end').props.onClick());
+    return find(list.current, 'CommitNotice').props.height;
+  };
+  expect(await press()).toBe(7);
+  Object.assign(end, { run: vi.fn() });
+  expect(await press()).toBeUndefined();
+});
