@@ -9,11 +9,14 @@ import { EnrolDevice } from '../../../../dashboard/app/pages/patient/enrol-devic
 import { Page as AuditPage } from '../../../../dashboard/app/pages/patient/audit-log.tsx';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { AuditConcern } from '../../../../dashboard/app/pages/patient/audit-concern.tsx';
+import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
+import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
 import { mountHook } from './hooks.ts';
 
 const { useAction, useCall } = vi.hoisted(() => ({ useAction: vi.fn(), useCall: vi.fn() }));
 vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction }));
 vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({ useCall }));
+vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: vi.fn(() => new Promise(() => {})) }));
 vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
 vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '/patient' } }));
 vi.mock('../../../../dashboard/app/pages/record/patient-summary.tsx', () => ({}));
@@ -187,4 +190,11 @@ it('shows no earlier confirmation beside a failure to end an emergency', async (
   expect(await press()).toBe(7);
   Object.assign(end, { run: vi.fn() });
   expect(await press()).toBeUndefined();
+});
+
+it('marks new studies as seen when the tasks are counted after the page has loaded', async () => {
+  await mount({ type: Shares, props: { ward: '', list: { shares: [] } } });
+  await act(() => void (countedTasks.value = { '/patient/sharing/studies': 1 }));
+  await act(() => void (countedTasks.value = {}));
+  expect(call).toHaveBeenCalledExactlyOnceWith('study.markEnrolmentsSeen', { patient: '' });
 });

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { listText } from '../../../i18n/locale.ts';
 import { patientBase } from '../../../router/profile-paths.ts';
-import { taskCounts } from '../../../state/tasks.ts';
+import { areTasksCounted, taskCounts } from '../../../state/tasks.ts';
 import { refreshTaskCounts } from '../../../state/watch-tasks.ts';
 import { call } from '../../../worker/rpc/call.ts';
 import { Button, Panel, SummaryList, Tag } from '../../../design/index.ts';
@@ -26,7 +26,7 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
   useEffect(() => {
     if ((taskCounts.value[`${patientBase(ward)}/sharing/studies`] ?? 0) > 0)
       call('study.markEnrolmentsSeen', { patient: ward }).then(refreshTaskCounts, () => undefined);
-  }, [ward]);
+  }, [ward, areTasksCounted()]);
   return (
     <>
       <Panel title={t('access.shares')} icon="share">
