@@ -11,6 +11,7 @@ import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { AuditConcern } from '../../../../dashboard/app/pages/patient/audit-concern.tsx';
 import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
 import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
+import history from '../../../../dashboard/app/i18n/en/patient-home.json' with { type: 'json' };
 import { mountHook } from './hooks.ts';
 
 const { useAction, useCall } = vi.hoisted(() => ({ useAction: vi.fn(), useCall: vi.fn() }));
@@ -197,4 +198,8 @@ it('marks new studies as seen when the tasks are counted after the page has load
   await act(() => void (countedTasks.value = { '/patient/sharing/studies': 1 }));
   await act(() => void (countedTasks.value = {}));
   expect(call).toHaveBeenCalledExactlyOnceWith('study.markEnrolmentsSeen', { patient: '' });
+});
+
+it('does not say that an emergency opened only the summary', () => {
+  expect(history['patient.act.emergency.countersign']).toContain('anything else');
 });
