@@ -49,3 +49,16 @@ it('can convert and correct a temperature that was stored as 37.0', () => {
   const stored = { ...reading('8310-5', 37, NIGHT), valueQuantity: { value: '37.0', code: 'Cel' } };
   expect(plainReadingOf(stored)).toEqual({ code: '8310-5', value: 37 });
 });
+
+it('pairs the halves of a blood pressure that came as two records', () => {
+  const whole = measureBloodPressure({ value: 128 }, { value: 82 }, taken(NIGHT));
+  const half = (code: string, value: number) => ({
+    ...reading(PULSE, 70, NIGHT),
+    code: { coding: [{ system: 'http://loinc.org', code }] },
+    valueQuantity: { value, unit: 'mmHg' },
+  });
+  const halves = [half('8480-6', 150), half('8462-4', 95)];
+  expect(numbersOf(halves)).toEqual([['150/95']]);
+  expect(numbersOf([whole, ...halves])).toEqual([['150/95'], ['128/82']]);
+  expect(numbersOf([...halves, half('8480-6', 110)])).toHaveLength(3);
+});

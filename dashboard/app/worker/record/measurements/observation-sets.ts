@@ -55,7 +55,7 @@ export function observationSets(series: readonly Series[]): ObservationSet[] {
       const { timeMs, written = '' } = readings[0] as SignReading;
       const when = { timeMs, ...(!written.includes('T') && { date: written }) };
       const sets: ObservationSet[] = [];
-      for (const parts of Map.groupBy(readings, (one) => `${codeOf(one)} ${one.recordId}`).values()) {
+      for (const parts of measurementsOf(readings)) {
         const value = valueOf(parts);
         const set = sets.find(({ values }) => values.every(({ code }) => code !== value.code));
         if (set === undefined) sets.push({ ...when, values: [value] });
@@ -65,6 +65,16 @@ export function observationSets(series: readonly Series[]): ObservationSet[] {
       return sets.toReversed();
     })
     .toSorted((a, b) => b.timeMs - a.timeMs);
+}
+
+/** Groups one moment's readings by record. Two halves of a blood pressure are paired if there is no third. */
+function measurementsOf(readings: readonly SignReading[]): SignReading[][] {
+  const groups = [...Map.groupBy(readings, (one) => `${codeOf(one)} ${one.recordId}`).values()];
+  const halves = groups.filter(([one, other]) => one && !other && codeOf(one) === BLOOD_PRESSURE_PANEL.code);
+  const [first, second, third] = halves.flat();
+  if (!first || !second || third) return groups;
+  const isPair = first.sign !== second.sign && first.mayBeOtherPatient === second.mayBeOtherPatient;
+  return isPair ? [...groups.filter((one) => !halves.includes(one)), [first, second]] : groups;
 }
 
 const codeOf = ({ sign }: SignReading): string =>
