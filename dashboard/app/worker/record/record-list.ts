@@ -20,6 +20,7 @@ import {
   type RecordContext,
 } from '#client/clinical';
 import { lookUpPeople } from '../directory.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
 import { writerFacts } from './authorship.ts';
 import { withheldEntries } from './withheld.ts';
 import type { ChartAccess } from './chart-access.ts';
@@ -210,7 +211,7 @@ async function listMatches(
   records.push(...(await openExactMatches(chart, textHits, keywords)));
   await openUnreadColumns(chart, records);
   // Other lists open whole months.
-  if (keywords.length > 0) await (await import('./related-results.ts')).openRelatedResults(chart, records);
+  if (keywords.length > 0) await openRelatedResults(chart, records);
   const key = await readKey();
   // The sources of the key information come with all their versions.
   const known = new Set(key?.records.map(({ hit }) => toHex(hit.recordId)));
@@ -225,6 +226,11 @@ async function listMatches(
   }
   return { ...frame, ...(await listOf(await text?.sentences(records))), coming };
 }
+
+const openRelatedResults = lazyCall(
+  () => import('./related-results.ts'),
+  (module) => module.openRelatedResults,
+);
 
 const loadSearch = () => import('./search.ts');
 
@@ -353,6 +359,7 @@ export async function listRecordsById(
     chart,
     records.filter(({ origin }) => origin),
   );
+  await openRelatedResults(allowingGaps(chart), records);
   // The access history must name every record that was read, so do not group any of them under their report.
   const entries = new Map(records.map((record) => [record, []]));
   return recordRows(chart, records, await loadDisplayContext(chart, records), entries);

@@ -131,7 +131,7 @@ export async function recordView(
       openVersions(tolerant, opened.origin ? [opened] : []),
       openUnreadColumns(allowingGaps(chart), [opened]),
     ]);
-  await openRelatedResults(chart, [opened], { withPanels: true });
+  await openRelatedResults(tolerant, [opened], { withPanels: true });
   const displayContext = await loadDisplayContext(chart, [opened, ...behind, ...counterparts]);
   const { isOwn, writerName } = writerFacts(chart, author);
   const facts = recordFacts(chart.client, opened, displayContext);

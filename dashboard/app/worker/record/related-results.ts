@@ -11,8 +11,9 @@ import {
   type JsonObject,
   type RecordContext,
 } from '#client/clinical';
-import { chartOf, type ChartAccess } from './chart-access.ts';
-import { allowingGaps, findHits, openedRecordCache, openHits } from './find-and-open.ts';
+import { chartOf } from './chart-access.ts';
+import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
+import type { ChartWithGaps } from './proof.ts';
 
 /** The number of records that are opened per step, and the number of steps. */
 const STEP = 64;
@@ -23,7 +24,7 @@ const STEPS_MAX = 16;
  * @param withPanels also looks for a result's panel, which can be any Observation
  */
 export async function openRelatedResults(
-  chart: ChartAccess,
+  chart: ChartWithGaps,
   records: readonly OpenedRecord[],
   { withPanels = false } = {},
 ): Promise<void> {
@@ -51,7 +52,7 @@ export async function openRelatedResults(
       );
     }
     if (wanted.size === 0) return;
-    await openHits(allowingGaps(chart), [...wanted]);
+    await openHits(chart, [...wanted]);
   }
 }
 

@@ -92,3 +92,14 @@ it('folds every version of a note that was entered in error', async () => {
   await chart.update(second.recordId, { ...note, status: 'entered-in-error' });
   expect((await view(toHex(first.recordId))).read?.isFolded).toBe(true);
 });
+
+it('judges a result by its specimen in a trend and in the access history', async () => {
+  const code = { coding: [{ system: 'http://loinc.org', code: '2000-8' }] };
+  await create({ resourceType: 'Specimen', id: 'u', type: { text: 'Urine' } });
+  const specimen = { reference: 'Specimen/u' };
+  const urine = await create(lab('Observation', 'ca-u', '', { code, ...mmol(4), specimen }));
+  const record = await create(lab('Observation', 'ca-b', '', { code, ...mmol(2.3) }));
+  const trend = await recordCalls['record.getTrend'](await newDevice(), { ...OWN, record });
+  const [row] = await recordCalls['record.listRecordsById'](await newDevice(), { ...OWN, ids: [urine] });
+  expect([trend.histories, row?.read?.flags]).toEqual([[], []]);
+});

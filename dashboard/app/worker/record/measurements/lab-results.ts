@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { toSeriesRecord, type OpenedRecord, type RecordQuery } from '#client/sdk';
+import { parseRecordResource, toSeriesRecord, type OpenedRecord, type RecordQuery } from '#client/sdk';
 import {
   isLabResult,
   isListedResult,
@@ -20,7 +20,8 @@ import type { IsGapless } from './vitals.ts';
 import { labResultPlot, type SeriesView } from './series.ts';
 import { findAndOpenRecords, openVersions, recordById } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
-import type { ChartAccess } from '../chart-access.ts';
+import type { ChartWithGaps } from '../proof.ts';
+import { fetchedScript } from '../../rpc/lazy-call.ts';
 import { plainReadingOf, type PlainReading } from './plain-reading.ts';
 
 /** One numeric or text result. */
@@ -100,7 +101,7 @@ export interface TrendView {
 }
 
 /** Every result of the tests in one record. */
-export async function getTrend(chart: ChartAccess, input: { record: string }): Promise<TrendView> {
+export async function getTrend(chart: ChartWithGaps, input: { record: string }): Promise<TrendView> {
   const opened = await recordById(chart, input.record);
   const [one, displayContext] = [[toSeriesRecord(opened)], await loadDisplayContext(chart, [opened])];
   const sign = seriesOf(one, displayContext)[0]?.sign.code ?? '';
@@ -113,6 +114,11 @@ export async function getTrend(chart: ChartAccess, input: { record: string }): P
     for (const record of found.records) records.set(toHex(record.hit.recordId), record);
     const all = [...records.values()];
     await openVersions(chart, all);
+    if (query.anyOf) {
+      const { openRelatedResults } = await fetchedScript(import('../related-results.ts'));
+      const results = all.filter((record) => parseRecordResource(record)?.resourceType === 'Observation');
+      await openRelatedResults(chart, results);
+    }
     const series = labResultSeries(all.map(toSeriesRecord), await loadDisplayContext(chart, all));
     const tests = [...Map.groupBy(series, ({ test }) => test).values()].filter((units) =>
       units.some(({ results }) => results.some(({ recordId }) => recordId === input.record)),
@@ -140,7 +146,7 @@ export async function getTrend(chart: ChartAccess, input: { record: string }): P
     histories: tests
       .map((units) => ({ name: units[0]?.name ?? '', results: resultsOf(units) }))
       .filter(({ results }) => results.length > 1),
-    isComplete: isComplete && first.isComplete,
+    isComplete: isComplete && first.isComplete && !chart.unavailable?.size,
   };
 }
 
