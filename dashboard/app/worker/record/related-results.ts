@@ -1,4 +1,5 @@
 /** Opens the records that give a result its meaning, and the results of a report, for the display context. */
+import { equalBytes } from '#crypto';
 import { buildDisplayContext, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
 import {
   codingsOf,
@@ -20,7 +21,7 @@ const STEP = 64;
 const STEPS_MAX = 16;
 
 /**
- * References are not indexed, so it opens the nearest records of the same month until nothing is missing.
+ * References are not indexed, so it opens the nearest records until nothing is missing.
  * @param withPanels also looks for a result's panel, which can be any Observation
  */
 export async function openRelatedResults(
@@ -37,15 +38,18 @@ export async function openRelatedResults(
   for (let step = 0; step < STEPS_MAX && results.length > 0; step += 1) {
     const context = buildDisplayContext([...openedRecordCache(chart).values()], undefined);
     const needs = results.flatMap(({ resource, hit }) =>
-      missingTypes(resource, context, withPanels).map((type) => ({ type, hit })),
+      missingTypes(resource, context, withPanels).map((type) => ({ type, hit, resource })),
     );
     const wanted = new Set<Hit>();
     for (const [type, same] of Map.groupBy(needs, (need) => need.type)) {
       const hits =
         untried.get(type) ?? (await findHits(chart, { keywords: [`type:${type}`], isByPeople: true })).hits;
       const unopened = chartOf(chart).records.unopened(hits);
-      for (const { hit } of same)
-        if (wanted.size < STEP) for (const one of nearest(unopened, hit)) wanted.add(one);
+      for (const { hit, resource } of same) {
+        if (wanted.size >= STEP) break;
+        const seeksPanel = type === 'Observation' && !('result' in resource || 'hasMember' in resource);
+        for (const one of nearest(unopened, hit, seeksPanel)) wanted.add(one);
+      }
       untried.set(
         type,
         unopened.filter((hit) => !wanted.has(hit)),
@@ -82,13 +86,20 @@ function missingTypes(resource: JsonObject, context: RecordContext, withPanels: 
   return [...types];
 }
 
-/** One step of the hits that share the entry's month or block, or have no date. */
-function nearest(hits: readonly Hit[], entry: Hit): Hit[] {
+/**
+ * One step of the hits that share the entry's month or block, or have no date; after those, the ones that were written
+ * beside it. Most results have no panel, so that search is narrower.
+ */
+function nearest(hits: readonly Hit[], entry: Hit, seeksPanel: boolean): Hit[] {
   const months = [entry.compartment.period, PERIOD_ALL];
   const by = (member: 'height' | 'sequence', a: Hit, b: Hit): number =>
     Math.abs(a[member] - entry[member]) - Math.abs(b[member] - entry[member]);
-  return hits
+  const inMonth = hits
     .filter(({ compartment, height }) => months.includes(compartment.period) || height === entry.height)
+    .filter(({ compartment }) => !seeksPanel || compartment.category !== 'vital-signs');
+  const isBeside = ({ writer, sequence }: Hit): boolean =>
+    equalBytes(writer, entry.writer) && Math.abs(sequence - entry.sequence) <= STEP / 2;
+  return (inMonth.length > 0 || seeksPanel ? inMonth : hits.filter(isBeside))
     .toSorted((a, b) => by('height', a, b) || by('sequence', a, b))
     .slice(0, STEP);
 }

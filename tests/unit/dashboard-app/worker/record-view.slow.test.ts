@@ -103,3 +103,10 @@ it('judges a result by its specimen in a trend and in the access history', async
   const [row] = await recordCalls['record.listRecordsById'](await newDevice(), { ...OWN, ids: [urine] });
   expect([trend.histories, row?.read?.flags]).toEqual([[], []]);
 });
+
+it('shows a report with a result of the month before', async () => {
+  await create(lab('Observation', 'march', 'Potassium', mmol(7)));
+  const report = { effectiveDateTime: '2020-04-01', result: [{ reference: 'Observation/march' }] };
+  const record = await create(lab('DiagnosticReport', 'april', 'Renal panel', report));
+  expect((await view(record)).read?.flags).toContain('critical');
+});
