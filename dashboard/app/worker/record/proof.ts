@@ -27,7 +27,7 @@ export function withUnavailable(proof: ProofView, { unavailable }: ChartWithGaps
   return withGaps(proof, [{ reason: 'unavailable', records: [...unavailable.values()] }]);
 }
 
-/** Adds a chart's gaps to a proof. The page explains the first one. */
+/** Adds a chart's gaps to a proof, which keeps those that it has. The page explains the first one. */
 export function withGaps(proof: ProofView, missing: readonly ChartGap[]): ProofView {
   const reason = missing[0]?.reason;
   if (reason === undefined) return proof;
@@ -46,9 +46,9 @@ export function withGaps(proof: ProofView, missing: readonly ChartGap[]): ProofV
     return { category, month, count };
   });
   return {
+    ...(named.length > 0 && { unavailable: named.toSorted((a, b) => b.month.localeCompare(a.month)) }),
     ...proof,
     gap: proof.gap ?? (isExplained ? reason : 'partial'),
-    ...(named.length > 0 && { unavailable: named.toSorted((a, b) => b.month.localeCompare(a.month)) }),
   };
 }
 

@@ -4,6 +4,7 @@ import { toHex } from '#crypto';
 import type { Resource } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { withGaps } from '../../../../dashboard/app/worker/record/proof.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
@@ -109,4 +110,12 @@ it('shows a report with a result of the month before', async () => {
   const report = { effectiveDateTime: '2020-04-01', result: [{ reference: 'Observation/march' }] };
   const record = await create(lab('DiagnosticReport', 'april', 'Renal panel', report));
   expect((await view(record)).read?.flags).toContain('critical');
+});
+
+it('keeps all unavailable records when a text search names some of them again', async () => {
+  await create({ resourceType: 'Basic' });
+  const records = (await chart.records.find({}, {})).hits.slice(0, 1);
+  const unavailable = [{ category: 'other', month: 'all', count: 2 }];
+  const proof = { height: 1, signers: 3, total: 4, unavailable };
+  expect(withGaps(proof, [{ reason: 'unavailable', records }]).unavailable).toEqual(unavailable);
 });
