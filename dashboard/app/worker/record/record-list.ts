@@ -33,6 +33,7 @@ import {
   recentMonths,
 } from './find-and-open.ts';
 import { loadDisplayContext } from './display-context.ts';
+import { openDocumentReports } from './document-reports.ts';
 import { readListContext } from './key-information.ts';
 import { searchProofView, withGaps, withUnavailable, type ChartWithGaps, type ProofView } from './proof.ts';
 import { foldReports, openUnreadColumns, withUnchecked } from './report-parts.ts';
@@ -146,7 +147,7 @@ export async function buildRecordList(
 async function listMatches(
   chart: ChartWithGaps,
   { similar, alsoSearched, unmatched, ignored, text, ...matches }: ChartMatches,
-  { keywords = [], count }: RecordListInput,
+  { categories = [], keywords = [], count }: RecordListInput,
   {
     readKey,
     onPart,
@@ -212,6 +213,7 @@ async function listMatches(
   await openUnreadColumns(chart, records);
   // Other lists open whole months.
   if (keywords.length > 0) await openRelatedResults(chart, records);
+  else if (categories.length > 0) await openDocumentReports(chart, records);
   const key = await readKey();
   // The sources of the key information come with all their versions.
   const known = new Set(key?.records.map(({ hit }) => toHex(hit.recordId)));

@@ -2,9 +2,6 @@
 import { equalBytes } from '#crypto';
 import { buildDisplayContext, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
 import {
-  codingsOf,
-  isLabResult,
-  LOINC,
   objectsOf,
   parentsOf,
   PERIOD_ALL,
@@ -13,6 +10,7 @@ import {
   type RecordContext,
 } from '#client/clinical';
 import { chartOf } from './chart-access.ts';
+import { isUncodedResult } from './document-reports.ts';
 import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
 import type { ChartWithGaps } from './proof.ts';
 
@@ -75,12 +73,7 @@ function missingTypes(resource: JsonObject, context: RecordContext, withPanels: 
       members.add(member);
   const parents = parentsOf(resource, context);
   for (const one of [...members, ...parents]) follow(one, 'specimen', 'Specimen');
-  // A LOINC code implies the specimen. For a name such as "Sodium", only the report or panel may give it.
-  const needsParent =
-    resource['resourceType'] === 'Observation' &&
-    parents.length === 0 &&
-    isLabResult(resource) &&
-    codingsOf(resource['code']).every(({ system }) => system !== LOINC);
+  const needsParent = parents.length === 0 && isUncodedResult(resource);
   if (needsParent) types.add('DiagnosticReport');
   if (needsParent && withPanels) types.add('Observation');
   return [...types];

@@ -119,3 +119,15 @@ it('keeps all unavailable records when a text search names some of them again', 
   const proof = { height: 1, signers: 3, total: 4, unavailable };
   expect(withGaps(proof, [{ reason: 'unavailable', records }]).unavailable).toEqual(unavailable);
 });
+
+it('judges a result by a report that has no category', async () => {
+  const when = { effectiveDateTime: '2021-05-06' };
+  const record = await create(lab('Observation', 'spinal', 'Glucose', { ...when, ...mmol(1.9) }));
+  const report = { ...when, category: undefined, result: [{ reference: 'Observation/spinal' }] };
+  await create(lab('DiagnosticReport', 'fluid', 'CSF chemistry', report));
+  const query = { ...OWN, categories: ['laboratory'], count: 60 };
+  const { rows } = await recordCalls['record.buildRecordList'](await newDevice(), query);
+  const { results } = await recordCalls['record.getLatestMeasurements'](await newDevice(), OWN);
+  expect(rows.find(({ id }) => id === record)?.read?.flags).toEqual([]);
+  expect(results.find((one) => one.record === record)?.flags).toEqual([]);
+});

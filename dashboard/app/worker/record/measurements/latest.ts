@@ -13,6 +13,7 @@ import { cachedRecordView } from '../../cache/record-view-cache.ts';
 import type { WorkerContext } from '../../rpc/context.ts';
 import { chartOf, type ChartAccess } from '../chart-access.ts';
 import { loadDisplayContext } from '../display-context.ts';
+import { openDocumentReports } from '../document-reports.ts';
 import { allowingGaps, recentMonths } from '../find-and-open.ts';
 import { patientIdentity } from '../key-information.ts';
 import { searchProofView, withUnavailable, type ProofView } from '../proof.ts';
@@ -82,6 +83,7 @@ async function latestOf(
   );
   const { records, unopened, streams } = reading;
   for (const hit of reading.unavailable) chart.unavailable?.set(toHex(hit.recordId), hit);
+  await openDocumentReports(chart, records);
   const displayContext = await loadDisplayContext(chart, records);
   const proof = withUnavailable(await searchProofView(client, reading.found, options), chart);
   const isGapless: IsGapless = (timeMs, readings) =>
