@@ -264,7 +264,7 @@ function linksTo(
 export async function identityOnlyView(chart: ChartAccess, gap: MissingReason): Promise<KeyInformationView> {
   const displayContext = buildDisplayContext([], await patientIdentity(chart, []), { calendar: 'reader' });
   const { banner, sections } = buildKeyInformationView(displayContext, [], gap);
-  return { banner, sections, proof: null };
+  return { banner: chart.share?.withPatientName(banner) ?? banner, sections, proof: null };
 }
 
 /** The lists that are open so far. It has no actions, counts or "none" statements, which need the whole chart. */

@@ -5,6 +5,8 @@ import type { Resource } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { withGaps } from '../../../../dashboard/app/worker/record/proof.ts';
+import { identityOnlyView } from '../../../../dashboard/app/worker/record/key-information.ts';
+import { requireReadAccess } from '../../../../dashboard/app/worker/record/resolve-access.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
@@ -130,4 +132,13 @@ it('judges a result by a report that has no category', async () => {
   const { results } = await recordCalls['record.getLatestMeasurements'](await newDevice(), OWN);
   expect(rows.find(({ id }) => id === record)?.read?.flags).toEqual([]);
   expect(results.find((one) => one.record === record)?.flags).toEqual([]);
+});
+
+it('names the patient of a share whose key information failed to load', async () => {
+  const terms = { categories: ['allergy'], months: ['all'], expiresAtMs: world.now + DAY_MS };
+  const { grant } = await chart.share({ ...terms, delegate: await world.id('bob') });
+  const bob = fakeWorkerContext(await world.as('bob'));
+  const access = await requireReadAccess(bob, { ...OWN, grant: toHex(grant) });
+  Object.assign(access.share!.coverage.letter, { patient: 'Maria Berg' });
+  expect((await identityOnlyView(access, 'unread')).banner.name).toBe('Maria Berg');
 });
