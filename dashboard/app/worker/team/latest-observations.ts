@@ -19,6 +19,7 @@ import { parseHexId } from '../directory.ts';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { loadDisplayContext } from '../record/display-context.ts';
 import { latestVitals, type VitalView } from '../record/measurements/vitals.ts';
+import { loadPatientIdentity } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { shareAccess, sharedChart } from '../sharing/share-reader.ts';
 import { openTogether } from './ward-banners.ts';
@@ -148,15 +149,17 @@ async function readRows(
 }
 
 async function readRow(chart: ChartAccess, signs: NewestSigns): Promise<Row> {
+  let birthDate: string | undefined;
   const { series, score, isComplete, isCapped, isEmpty } = await signs.read(async (records) => {
     // Use the chart's display context, so that values are flagged with the same age and limits as in the chart.
     const context = await loadDisplayContext(chart, records);
+    birthDate = context.birthDate;
     return { context, score: scoredSets(records, context)[0] };
   });
-  const isPartial = !isComplete || isCapped;
   const vitals = latestVitals(series);
-  if (vitals.length === 0)
-    return { latest: isEmpty && !isPartial ? 'none' : 'unread', isSettled: isComplete };
+  const isSettled = isComplete && (vitals.length === 0 || (await isAgeRead(chart, birthDate)));
+  const isPartial = !isSettled || isCapped;
+  if (vitals.length === 0) return { latest: isEmpty && !isPartial ? 'none' : 'unread', isSettled };
   const moments = [...Map.groupBy(vitals, ({ timeMs }) => timeMs)].map(([timeMs, same]) => ({
     timeMs,
     values: same.map(({ code, value, reading, flags, unchecked }) => ({
@@ -168,5 +171,12 @@ async function readRow(chart: ChartAccess, signs: NewestSigns): Promise<Row> {
     })),
   }));
   moments.sort((a, b) => b.timeMs - a.timeMs);
-  return { latest: { moments, news2: score, ...(isPartial && { isPartial }) }, isSettled: isComplete };
+  return { latest: { moments, news2: score, ...(isPartial && { isPartial }) }, isSettled };
+}
+
+/** False if the birth date failed to load, in which case a child's values were flagged by adult limits. */
+async function isAgeRead(chart: ChartAccess, birthDate: string | undefined): Promise<boolean> {
+  if (birthDate !== undefined || chart.share !== undefined) return true;
+  const person = await loadPatientIdentity(chart).catch(tolerateFailure(chart.options));
+  return person?.born === '';
 }

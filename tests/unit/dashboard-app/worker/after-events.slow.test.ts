@@ -1,5 +1,7 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
+import { HEART_RATE, measure } from '#client/clinical';
 import { listHomeNotices, markHomeNoticesSeen } from '../../../../dashboard/app/worker/desk/home-notices.ts';
 import { getEventPage } from '../../../../dashboard/app/worker/auditor/events.ts';
 import { exportAuditorFile } from '../../../../dashboard/app/worker/auditor/export.ts';
@@ -8,6 +10,7 @@ import { unreadMessages } from '../../../../dashboard/app/worker/messaging/unrea
 import { listResearcherAccesses } from '../../../../dashboard/app/worker/researcher/audit-log.ts';
 import { getCoverOverview } from '../../../../dashboard/app/worker/team/cover.ts';
 import { acknowledgeCardUses, getNewCardUses } from '../../../../dashboard/app/worker/team/history.ts';
+import { getLatestObservations } from '../../../../dashboard/app/worker/team/latest-observations.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { allergyFixture, fakeWorkerContext } from './helpers.ts';
 
@@ -119,4 +122,25 @@ it("counts a doctor's message at a height that was read before a restart", async
   expect(await unreadMessages(page)).toBe(1);
   await markRead(page, { height });
   expect(await unreadMessages(page)).toBe(0);
+});
+
+it('reads a row of the patient list again if a baby’s birth date failed to load', async () => {
+  using world = await World.open();
+  const [team, desk, gp] = [await world.team('practice'), await world.as('desk'), await world.as('gp')];
+  const birthDate = new Date(world.now - 60 * DAY_MS).toISOString().slice(0, 10);
+  const { patient } = await desk.cards.enrol({
+    profile: { given: 'Mia', family: 'Example', birthDate },
+    team,
+    emergency: false,
+  });
+  const id = toHex(patient);
+  const taken = { subject: `Patient/${id}`, effective: new Date(world.now).toISOString() };
+  await desk.chart({ patient }).create(measure(HEART_RATE, { value: 150 }, taken));
+  const row = async () =>
+    (await getLatestObservations(fakeWorkerContext(gp, 'doctor'), { patients: [id] }))[id];
+  const failing = vi.spyOn(gp.records, 'named').mockRejectedValue(new Error('unreachable'));
+  const first = await row();
+  failing.mockRestore();
+  expect(await row()).toMatchObject({ moments: [{ values: [{ flags: [] }] }] });
+  expect(first).toMatchObject({ isPartial: true });
 });
