@@ -7,7 +7,7 @@ import type { PhrClient } from '#client/sdk';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { parseImportOptions } from '../../../cli/commands/import/options.ts';
-import { formatPersonOutcome } from '../../../cli/commands/import/preview.ts';
+import { formatPersonOutcome, openImportFile } from '../../../cli/commands/import/preview.ts';
 import type { OptionValues } from '../../../cli/options.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -106,6 +106,28 @@ it('takes a unit for a heading with a comma, also in a list', () => {
     { measure: 'Glucose, fasting', unit: 'mg/dL' },
     { unit: 'cm' },
   ]);
+});
+
+async function twoScales() {
+  const { cwd } = withFiles({
+    'a.zip': zipSync({
+      'a.csv': Buffer.from('Date,Weight\n2026-02-03,70\n'),
+      'b.csv': Buffer.from('Date,Body weight\n2026-02-04,154\n'),
+    }),
+  });
+  const [file] = await listImportInputs(cwd, ['a.zip']);
+  return { file, init: { subject: 'Patient/m', signal: new AbortController().signal } };
+}
+
+it.each([{ measure: 'Weight' }, {}])('prefers a column’s own unit to one for %j', async (wider) => {
+  const { file, init } = await twoScales();
+  const units = [
+    { ...wider, unit: 'kg' },
+    { measure: 'Body weight', unit: 'lb' },
+  ];
+  const items = await Array.fromAsync((await openImportFile(file, { ...init, units })).items);
+  const kilograms = items.flatMap(({ resource }) => resource?.valueQuantity.value ?? []);
+  expect(kilograms.map(Math.round)).toEqual([70, 70]);
 });
 
 it('goes on if no checkpoint can be written beside the file', async () => {

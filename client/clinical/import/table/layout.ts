@@ -280,12 +280,14 @@ export function givenUnit(
   hints: TableHints,
   format: DeviceTableFormat | undefined,
 ): string | undefined {
-  const answer = hints.units?.find(({ measure, unit }) => {
-    const words = normalizeHeading(measure ?? column.words);
-    const isMeant =
-      words === column.words || words === normalizeHeading(column.text) || columnRoleFor(words) === sign;
-    return isMeant && fitsSign(unit, sign);
-  });
+  const answers = (hints.units ?? [])
+    .filter(({ unit }) => fitsSign(unit, sign))
+    .map(({ measure, unit }) => ({ words: measure && normalizeHeading(measure), unit }));
+  // An answer for this heading comes first: "Weight" names one column, but also the measure of "Body weight".
+  const answer =
+    answers.find(({ words }) => words === normalizeHeading(column.text)) ??
+    answers.find(({ words }) => words === column.words) ??
+    answers.find(({ words }) => words === undefined || columnRoleFor(words) === sign);
   const unit = answer?.unit ?? format?.units?.find((one) => fitsSign(one, sign));
   return unit === undefined ? undefined : (knownUnit(unit) ?? unit);
 }
