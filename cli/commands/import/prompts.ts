@@ -149,15 +149,18 @@ async function applyAnswer(
     const chosen = people.filter((one) => named.has(one.toLowerCase()));
     if (chosen.length > 0) return { ...init, people: chosen };
   }
+  // Ask about all columns together, since an answer also covers the unanswered columns of its measure.
+  const units: { measure: string; unit: string }[] = [];
   for (const { code, about } of leftOut) {
     const { column, choices = [] } = about ?? {};
-    if (code !== 'unit-missing' || column === undefined) continue;
+    if (code !== 'unit-missing' || column === undefined || units.some(({ measure }) => measure === column))
+      continue;
     const names = choices.map(unitName);
     const reply = (await ask(`In which unit is "${column}"? [${names.join('/')}] `)).trim().toLowerCase();
     const unit = names.find((name) => name.toLowerCase() === reply);
-    if (unit !== undefined) return { ...init, units: [...(init.units ?? []), { measure: column, unit }] };
+    if (unit !== undefined) units.push({ measure: column, unit });
   }
-  return undefined;
+  return units.length === 0 ? undefined : { ...init, units: [...(init.units ?? []), ...units] };
 }
 
 /** Undefined if no questions may be asked. */

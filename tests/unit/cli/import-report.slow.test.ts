@@ -8,6 +8,7 @@ import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { parseImportOptions } from '../../../cli/commands/import/options.ts';
 import { formatPersonOutcome, openImportFile } from '../../../cli/commands/import/preview.ts';
+import { promptForImport } from '../../../cli/commands/import/prompts.ts';
 import type { OptionValues } from '../../../cli/options.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -128,6 +129,16 @@ it.each([{ measure: 'Weight' }, {}])('prefers a column’s own unit to one for %
   const items = await Array.fromAsync((await openImportFile(file, { ...init, units })).items);
   const kilograms = items.flatMap(({ resource }) => resource?.valueQuantity.value ?? []);
   expect(kilograms.map(Math.round)).toEqual([70, 70]);
+});
+
+it('asks for the unit of each column', async () => {
+  const { file, init } = await twoScales();
+  const replies = ['kg', 'lb'];
+  const io = { out: () => {}, err: () => {}, ask: async () => replies.shift() ?? '' };
+  expect((await promptForImport(io, file, init, []))?.units).toEqual([
+    { measure: 'Weight', unit: 'kg' },
+    { measure: 'Body weight', unit: 'lb' },
+  ]);
 });
 
 it('goes on if no checkpoint can be written beside the file', async () => {
