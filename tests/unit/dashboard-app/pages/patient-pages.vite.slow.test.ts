@@ -149,3 +149,16 @@ it('counts the skipped items of a preview that lists only some', async () => {
   const preview = await mount((await mount(importPage)).find('overview'));
   expect(preview.find('rows').props.rows).toEqual([{ label: 'Not imported', value: '300' }]);
 });
+
+it('asks once for the unit of a heading that two files have, and says so', async () => {
+  const about = { column: 'Weight', choices: ['kg'] };
+  const leftOut = ['a.csv', 'b.csv'].map((part) => ({ code: 'unit-missing', part, about }));
+  const form = await mount({
+    type: ImportQuestions,
+    props: { overview: { leftOut, people: [] }, answers: {} },
+  });
+  expect((await mount(form.find('open'))).find('choices').props).toMatchObject({
+    name: 'import-unit-0',
+    hint: expect.stringContaining('separately'),
+  });
+});

@@ -31,6 +31,8 @@ interface OpenQuestions {
   /** The first serial date of a spreadsheet, in each of the two epochs. */
   readonly dates: readonly string[];
   readonly units: readonly { readonly column: string; readonly choices: readonly string[] }[];
+  /** Whether the columns are in an archive or a folder, whose tables share each answer. */
+  readonly hasParts: boolean;
   /** The columns of a table in which no time or measure was recognised. */
   readonly columns: readonly string[];
   readonly people: readonly { readonly value: string; readonly label: string }[];
@@ -56,11 +58,14 @@ function openQuestions(overview: ImportOverview, answers: ImportAnswers): OpenQu
     zone: has('zone-missing'),
     order: has('date-order-missing'),
     dates: leftOut.find(({ code }) => code === 'date-number')?.about?.choices ?? [],
-    units: leftOut.flatMap(({ code, about }) =>
-      code === 'unit-missing' && about?.column !== undefined
-        ? [{ column: about.column, choices: about.choices ?? [] }]
-        : [],
-    ),
+    units: leftOut
+      .flatMap(({ code, about }) =>
+        code === 'unit-missing' && about?.column !== undefined
+          ? [{ column: about.column, choices: about.choices ?? [] }]
+          : [],
+      )
+      .filter(({ column }, i, all) => all.findIndex((one) => one.column === column) === i),
+    hasParts: leftOut.some(({ part }) => part !== undefined),
     columns: isStrange
       ? leftOut.flatMap(({ code, about }) =>
           code === 'column-unknown' || code === 'column-qualified' ? (about?.column ?? []) : [],
@@ -253,6 +258,7 @@ function ColumnQuestions({
           key={column}
           name={`import-unit-${i}`}
           label={t('patient.import.ask.unit', { column })}
+          {...(open.hasParts && { hint: t('patient.import.ask.unit.hint') })}
           value={values.units[column]}
           onChange={(unit) => onSay({ ...values, units: { ...values.units, [column]: unit } })}
           choices={choices.map((value) => ({ value, label: currentLocale().unit(unitName(value)) }))}
