@@ -4,7 +4,7 @@ import type { RecordView } from '../../worker/record/record-view.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import type { ChartLocation } from './chart-location.ts';
-import { resourceTitleText } from './resource-row.tsx';
+import { ResourceTags, resourceTitleText } from './resource-row.tsx';
 
 const EXCERPT_LENGTH = 400;
 
@@ -30,6 +30,7 @@ export function LastNote({
                 <strong>{read === null ? null : resourceTitleText(read)}</strong>
                 <Literal>{writerName}</Literal>
                 <Time atMs={anchoredMs} />
+                {read === null ? null : <ResourceTags read={read} />}
               </p>
               <p class="said">
                 <Literal>{text.length > EXCERPT_LENGTH ? `${text.slice(0, EXCERPT_LENGTH)}…` : text}</Literal>

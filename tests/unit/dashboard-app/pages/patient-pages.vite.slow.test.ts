@@ -9,6 +9,7 @@ import { Page as UnsealRecord } from '../../../../dashboard/app/pages/patient/un
 import { SkippedRowsTable } from '../../../../dashboard/app/pages/patient/import/skipped-rows.tsx';
 import { ImportQuestions } from '../../../../dashboard/app/pages/patient/import/import-questions.tsx';
 import { ImportFile } from '../../../../dashboard/app/pages/patient/import/import-file.tsx';
+import { LastNote } from '../../../../dashboard/app/pages/record/last-note.tsx';
 import { mountHook } from './hooks.ts';
 
 /** The state of each call, by its name. */
@@ -161,4 +162,11 @@ it('asks once for the unit of a heading that two files have, and says so', async
     name: 'import-unit-0',
     hint: expect.stringContaining('separately'),
   });
+});
+
+it('shows the tags of the last note, such as a patient’s correction', async () => {
+  const read = { head: 'Note', correction: 'ab' };
+  const note = await mount({ type: LastNote, props: { chart: {}, state: {} } });
+  const excerpt = await mount({ type: note.find('state').props.children, props: { read, attachments: [] } });
+  expect(excerpt.find('read')?.props.read).toBe(read);
 });
