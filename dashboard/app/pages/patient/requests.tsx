@@ -23,12 +23,12 @@ export function Page({ parameters }: PageProps) {
     <PageLayout title={t('patient.requests.title')} lead={textFor(patient, 'patient.requests.lead')}>
       <CallResult state={state}>
         {({ rows: requests, older }) =>
-          requests.length === 0 ? (
+          requests.length === 0 && older === 0 ? (
             <EmptyState {...titleAndText('patient.requests.empty')} />
           ) : (
             <>
               {Object.entries(groupsOf(requests)).map(([group, some]) =>
-                some.length === 0 && group !== 'open' ? null : (
+                some.length === 0 && (group !== 'open' || older > 0) ? null : (
                   <Group
                     key={group}
                     title={textFor(patient, `patient.requests.${group as GroupName}`)}

@@ -10,6 +10,7 @@ import { SkippedRowsTable } from '../../../../dashboard/app/pages/patient/import
 import { ImportQuestions } from '../../../../dashboard/app/pages/patient/import/import-questions.tsx';
 import { ImportFile } from '../../../../dashboard/app/pages/patient/import/import-file.tsx';
 import { LastNote } from '../../../../dashboard/app/pages/record/last-note.tsx';
+import { Page as Requests } from '../../../../dashboard/app/pages/patient/requests.tsx';
 import { mountHook } from './hooks.ts';
 
 /** The state of each call, by its name. */
@@ -24,7 +25,7 @@ vi.mock('../../../../dashboard/app/state/use-check.ts', () => ({
   useCheck: (name) => ({ ...calls.get(name) }),
 }));
 vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
-vi.mock('../../../../dashboard/app/router/location.ts', () => ({}));
+vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '/patient' } }));
 
 beforeEach(async () => {
   calls.clear();
@@ -169,4 +170,11 @@ it('shows the tags of the last note, such as a patient’s correction', async ()
   const note = await mount({ type: LastNote, props: { chart: {}, state: {} } });
   const excerpt = await mount({ type: note.find('state').props.children, props: { read, attachments: [] } });
   expect(excerpt.find('read')?.props.read).toBe(read);
+});
+
+it('offers the older requests if the newest are all about wards', async () => {
+  const page = await mount({ type: Requests, props: { parameters: {} } });
+  const list = await mount({ type: page.find('state').props.children, props: { rows: [], older: 2 } });
+  expect(list.find('older')).toBeDefined();
+  expect(list.find('requests')).toBeUndefined();
 });
