@@ -7,7 +7,7 @@ import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 
-type Done = (height: number | null) => void;
+type Done = (outcome: 'done' | 'partial.done') => void;
 
 /** Restores the previous keys using the recovery code from before an account recovery. */
 export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
@@ -16,7 +16,7 @@ export function OldCodeForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
   const unseal = useAction('account.restoreWithCode');
   const submit = async (): Promise<void> => {
     const done = await unseal.run({ code });
-    if (done !== undefined) onDone(done.height);
+    if (done !== undefined) onDone('done');
   };
   return (
     <Panel title={t('sealed.code')}>
@@ -46,7 +46,7 @@ export function DepositForm({ canStartAnew, onDone }: { canStartAnew: boolean; o
   const unseal = useAction('account.restoreWithDeposit');
   const submit = async (): Promise<void> => {
     const done = await unseal.run({ passphrase });
-    if (done !== undefined) onDone(done.height);
+    if (done !== undefined) onDone('done');
   };
   return (
     <Panel title={t('sealed.deposit')}>
@@ -97,7 +97,7 @@ function KeepOlderRecords(props: { call: UnsealCall; input: InputOf<UnsealCall>;
           input={props.input}
           action={t('sealed.anew.action')}
           onClose={() => setAsked(false)}
-          onDone={({ height }) => props.onDone(height)}
+          onDone={() => props.onDone('partial.done')}
         >
           <p>{t('sealed.partial.final')}</p>
         </ConfirmDialog>

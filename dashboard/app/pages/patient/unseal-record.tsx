@@ -16,26 +16,25 @@ import { PrintableCard } from '../desk/printable-card.tsx';
 import type { OutputOf } from '../../worker/calls.ts';
 
 type Replacement = OutputOf<'desk.claimKeys'>['replacement'];
-type Done = (height: number | null, card?: Replacement) => void;
+type Outcome = 'done' | 'partial.done' | 'anew.done';
+type Done = (outcome: Outcome, card?: Replacement) => void;
 
 /** After a recovery through the institution: explains what is still locked, why, and who can unlock it. */
 export function Page() {
   const state = useCall('patient.getSealedStatus', undefined);
-  /** The block's height; null if there was nothing to re-encrypt. */
-  const [height, setHeight] = useState<number | null>();
-  const isDone = height !== undefined;
+  const [outcome, setOutcome] = useState<Outcome>();
+  const isDone = outcome !== undefined;
   const [replacement, setReplacement] = useState<Replacement>(null);
-  const [isNew, setNew] = useState(false);
-  const done: Done = (at, card = null) => {
+  const done: Done = (next, card = null) => {
     setReplacement(card);
-    setHeight(at);
+    setOutcome(next);
     state.reload();
   };
   return (
     <PageLayout title={t('sealed.title')} lead={t('sealed.lead')}>
       <div role="status">
         {isDone ? (
-          <Notice tone="good" title={t(isNew ? 'sealed.anew.done' : 'sealed.done')}>
+          <Notice tone="good" title={t(`sealed.${outcome}`)}>
             <Link to="/patient">{t('sealed.home')}</Link>
           </Notice>
         ) : null}
@@ -49,15 +48,7 @@ export function Page() {
       <CallResult state={state}>
         {(view) =>
           view.isSealed ? (
-            <UnsealOptions
-              view={view}
-              onDone={done}
-              onStartedAnew={(at) => {
-                setNew(true);
-                done(at);
-              }}
-              onRefresh={state.reload}
-            />
+            <UnsealOptions view={view} onDone={done} onRefresh={state.reload} />
           ) : isDone ? null : (
             <Notice tone="good" {...titleAndText('sealed.open')}>
               <Link to="/patient">{t('sealed.home')}</Link>
@@ -71,12 +62,7 @@ export function Page() {
   );
 }
 
-function UnsealOptions(props: {
-  view: SealedView;
-  onDone: Done;
-  onStartedAnew: Done;
-  onRefresh: () => void;
-}) {
+function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () => void }) {
   const { view, onDone, onRefresh } = props;
   const { recoveredMs, shares, canStartAnew } = view;
   if (view.claim !== null)
@@ -88,7 +74,7 @@ function UnsealOptions(props: {
               action={t('sealed.code.action')}
               call="desk.claimKeys"
               input={(card) => ({ card })}
-              onDone={({ height, replacement }) => onDone(height, replacement)}
+              onDone={({ replacement }) => onDone('done', replacement)}
             />
           </Panel>
         ) : null}
@@ -107,7 +93,7 @@ function UnsealOptions(props: {
       {view.hasDeposit ? <DepositForm canStartAnew={canStartAnew} onDone={onDone} /> : null}
       <Helpers view={view} onRefresh={onRefresh} />
       <OldCodeForm canStartAnew={canStartAnew} onDone={onDone} />
-      {canStartAnew ? <StartNewRecord onDone={props.onStartedAnew} /> : null}
+      {canStartAnew ? <StartNewRecord onDone={onDone} /> : null}
     </>
   );
 }
@@ -159,7 +145,7 @@ function StartNewRecord({ onDone }: { onDone: Done }) {
           input={undefined}
           action={t('sealed.anew.action')}
           onClose={() => setAsked(false)}
-          onDone={({ height }) => onDone(height)}
+          onDone={() => onDone('anew.done')}
         >
           <p>{t('sealed.anew.final')}</p>
         </ConfirmDialog>

@@ -145,7 +145,7 @@ it('warns before creating a new record from an outdated recovery code', async ()
   await press(page, uiText('sealed.partial.action'));
   await page.getByText(uiText('sealed.partial.final')).waitFor();
   await press(page.getByRole('dialog'), uiText('sealed.anew.action'));
-  await page.getByText(uiText('sealed.done')).waitFor();
+  await page.getByText(uiText('sealed.partial.done')).waitFor();
   expect((await again.searchResources({ patient: person, type: 'Procedure' })).resources).toHaveLength(1);
   expect(fixture.complaints).toEqual([]);
 });

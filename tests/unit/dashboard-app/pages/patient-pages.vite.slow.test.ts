@@ -97,7 +97,9 @@ it('does not call an abandoned record unlocked', async () => {
   const value = { isSealed: true, claim: null, recoveredMs: null, shares: 0, canStartAnew: true };
   calls.set('patient.getSealedStatus', { kind: 'ready', value, reload: vi.fn() });
   const page = await mount({ type: UnsealRecord });
-  await (await mount(page.find('state').props.children(value))).fire('onDone', 7);
+  const offer = await mount((await mount(page.find('state').props.children(value))).find('onDone'));
+  await offer.fire('onClick');
+  await offer.fire('onDone', { height: 7 });
   expect(page.find('tone').props.title).toContain('Your old record stays locked');
 });
 
@@ -177,4 +179,17 @@ it('offers the older requests if the newest are all about wards', async () => {
   const list = await mount({ type: page.find('state').props.children, props: { rows: [], older: 2 } });
   expect(list.find('older')).toBeDefined();
   expect(list.find('requests')).toBeUndefined();
+});
+
+it('does not call a partly abandoned record unlocked', async () => {
+  const value = { isSealed: true, claim: null, recoveredMs: null, shares: 0, canStartAnew: true };
+  calls.set('patient.getSealedStatus', { kind: 'ready', value, reload: vi.fn() });
+  calls.set('account.restoreWithCode', { error: { reason: 'keys-outdated' } });
+  const page = await mount({ type: UnsealRecord });
+  const form = await mount((await mount(page.find('state').props.children(value))).find('canStartAnew'));
+  await form.fire('onInput', 'code');
+  const offer = await mount(form.find('call'));
+  await offer.fire('onClick');
+  await offer.fire('onDone', { height: 7 });
+  expect(page.find('tone').props.title).toContain('newer records stay locked');
 });
