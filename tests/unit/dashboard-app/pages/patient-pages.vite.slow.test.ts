@@ -193,3 +193,13 @@ it('does not call a partly abandoned record unlocked', async () => {
   await offer.fire('onDone', { height: 7 });
   expect(page.find('tone').props.title).toContain('newer records stay locked');
 });
+
+it('counts the documents that an import’s report does not list', async () => {
+  const report = { isDone: true, documents: [{}], skipped: [], unchecked: {}, rejectedByCode: {} };
+  calls.set('patient.importFile', { run: async () => report });
+  calls.set('patient.previewImport', { answer: { records: 300, documentCount: 300, people: [] } });
+  const page = await mount(importPage);
+  await page.fire('onChoose', [{ webkitRelativePath: '' }]);
+  await page.fire('onSubmit');
+  expect((await mount(page.find('report'))).find('documents').props.count).toBe(300);
+});

@@ -128,7 +128,11 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
       ))}
       {report === undefined || take.isRunning ? null : (
         <FocusOnMount>
-          <ImportResultNotice report={report} chartPath={chartPath(chart)}>
+          <ImportResultNotice
+            report={report}
+            documentCount={overview?.documentCount ?? 0}
+            chartPath={chartPath(chart)}
+          >
             <LateEntriesNotice chart={chart} />
           </ImportResultNotice>
         </FocusOnMount>

@@ -11,10 +11,13 @@ import { limitReason, SkippedRowsTable } from './skipped-rows.tsx';
 /** Reports what an import stored and what it skipped. */
 export function ImportResultNotice({
   report,
+  documentCount,
   chartPath,
   children,
 }: {
   report: BrowserImportReport;
+  /** The number of documents that the preview found. The report lists only the first that were stored. */
+  documentCount: number;
   chartPath: string;
   /** Further notices. */
   children: ComponentChildren;
@@ -53,7 +56,10 @@ export function ImportResultNotice({
           })),
         ]}
       />
-      <DocumentList documents={report.documents} count={report.documents.length} />
+      <DocumentList
+        documents={report.documents}
+        count={report.isDone && report.failure === undefined ? documentCount : 0}
+      />
       <SkippedRowsTable rows={report.skipped.filter((item) => item.code !== 'duplicate')} />
     </div>
   );
