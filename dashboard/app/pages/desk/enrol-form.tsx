@@ -17,6 +17,7 @@ import { t } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useIsUnchanged } from '../../state/use-check.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useWhileMounted } from '../../state/use-while-mounted.ts';
 import type { DuplicateFindings, Enrolment } from '../../worker/desk/enrolment.ts';
 import type { TeamRow } from '../../worker/team/teams.ts';
 import { ActionStatus } from '../common/action-status.tsx';
@@ -58,6 +59,7 @@ export function EnrolForm({
   const [warning, setWarning] = useState<DuplicateFindings>();
   const check = useAction('desk.findDuplicates');
   const isUnchanged = useIsUnchanged([profile, teamId, stay, emergency]);
+  const proceed = useWhileMounted(onSubmit);
   const change = (part: Partial<Details>): void => setProfile((before) => ({ ...before, ...part }));
   const bind = bindFields(profile, change);
   const submit = async (accepted?: DuplicateFindings): Promise<void> => {
@@ -76,7 +78,7 @@ export function EnrolForm({
     const { matches, unchecked, failure, identifiers } = found;
     if (!accepted && (matches.length + unchecked.length > 0 || failure !== null)) setWarning(found);
     else
-      onSubmit({
+      proceed.current?.({
         cardRoot: randomRoot(),
         profile,
         team,
