@@ -58,7 +58,9 @@ export function EnrolForm({
   const [problems, setProblems] = useState<FieldError[]>([]);
   const [warning, setWarning] = useState<DuplicateFindings>();
   const check = useAction('desk.findDuplicates');
-  const isUnchanged = useIsUnchanged([profile, teamId, stay, emergency]);
+  const answers = JSON.stringify([profile, teamId, stay, emergency]);
+  const [initialAnswers] = useState(answers);
+  const isUnchanged = useIsUnchanged(answers);
   const proceed = useWhileMounted(onSubmit);
   const change = (part: Partial<Details>): void => setProfile((before) => ({ ...before, ...part }));
   const bind = bindFields(profile, change);
@@ -79,7 +81,8 @@ export function EnrolForm({
     if (!accepted && (matches.length + unchecked.length > 0 || failure !== null)) setWarning(found);
     else
       proceed.current?.({
-        cardRoot: randomRoot(),
+        // Unchanged answers resume the failed attempt, which may have reached the ledger.
+        cardRoot: (answers === initialAnswers ? initial?.cardRoot : undefined) ?? randomRoot(),
         profile,
         team,
         stay,
