@@ -1,8 +1,9 @@
 import './common.css';
-import { useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { Button, EmptyState, Literal, Notice, Panel, type FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useIsUnchanged } from '../../state/use-check.ts';
+import { useWhileMounted } from '../../state/use-while-mounted.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
@@ -30,8 +31,7 @@ export function PatientSearch({
   const findPatient = useAction('doctor.findPatient');
   const isUnchanged = useIsUnchanged(values);
   // The enclosing form may change while the search runs, so always call the latest `onFound`.
-  const newest = useRef(onFound);
-  newest.current = onFound;
+  const newest = useWhileMounted(onFound);
   if (values === undefined)
     return (
       <Button
@@ -60,7 +60,7 @@ export function PatientSearch({
     // Select a single match automatically, to save a click.
     const [only, ...others] = next?.found ?? [];
     if (only !== undefined && others.length === 0 && next?.unchecked.length === 0)
-      newest.current({ id: only.id, name });
+      newest.current?.({ id: only.id, name });
   };
   return (
     <div
