@@ -31,7 +31,7 @@ const ROWS_SHOWN_MAX = 50;
 const TONES = { recorded: 'good', pending: 'wait', mismatch: 'halt' } as const;
 
 type Step =
-  | { kind: 'list'; outcome?: ArrivalOutcome; name?: string }
+  | { kind: 'list' }
   | { kind: 'scan'; arrival: Arrival }
   | { kind: 'enrol'; arrival: Arrival; failed?: Enrolment }
   | { kind: 'hand-over'; enrolment: Enrolment; arrival?: Arrival };
@@ -56,20 +56,26 @@ export function Page() {
 
 function Desk({ team }: { team: TeamRow }) {
   const [step, setStep] = useState<Step>({ kind: 'list' });
+  // An admission can end during the next person's turn, so its outcome waits for the list.
+  const [admissions, setAdmissions] = useState<{ outcome: ArrivalOutcome; name: string }[]>([]);
+  const leaveList = (next: Step): void => {
+    setAdmissions([]);
+    setStep(next);
+  };
   if (step.kind === 'list')
     return (
       <>
-        {step.outcome && (
-          <FocusOnMount>
+        {admissions.map(({ outcome, name }, i) => (
+          <FocusOnMount key={i}>
             <Notice
-              tone={TONES[step.outcome]}
-              title={t(`desk.arrivals.${step.outcome}`, { name: step.name ?? '' })}
-              text={t(`desk.arrivals.${step.outcome}.text`)}
+              tone={TONES[outcome]}
+              title={t(`desk.arrivals.${outcome}`, { name })}
+              text={t(`desk.arrivals.${outcome}.text`)}
             />
           </FocusOnMount>
-        )}
-        <KeptEnrolments onOpen={(enrolment) => setStep({ kind: 'hand-over', enrolment })} />
-        <ArrivalList team={team.id} onChoose={setStep} />
+        ))}
+        <KeptEnrolments onOpen={(enrolment) => leaveList({ kind: 'hand-over', enrolment })} />
+        <ArrivalList team={team.id} onChoose={leaveList} />
       </>
     );
   if (step.kind === 'hand-over') {
@@ -100,7 +106,10 @@ function Desk({ team }: { team: TeamRow }) {
           action={t('team.admit.only')}
           call="desk.admitArrival"
           input={(card) => ({ team: team.id, arrival: arrival.id, card })}
-          onDone={(outcome) => setStep({ kind: 'list', outcome, name: nameOf(arrival) })}
+          onDone={(outcome) => {
+            setAdmissions((before) => [...before, { outcome, name: nameOf(arrival) }]);
+            setStep((now) => (now === step ? { kind: 'list' } : now));
+          }}
         />
       ) : (
         <EnrolForm
