@@ -35,7 +35,7 @@ export function OwnTeam({
               </h2>
             ) : (
               <SelectField
-                name="team"
+                name="own-team"
                 label={t('team.name')}
                 value={team.id}
                 onChange={chooseTeam}
