@@ -55,6 +55,8 @@ export function Page() {
   const [lastOpened, setOpened] = useState<{ id: string; patient: string; content: EmergencyOpened }>();
   // Hide the summary when its emergency access ends.
   const opened = mine.some((row) => isOpen(row) && row.id === lastOpened?.id) ? lastOpened : undefined;
+  // The summary stays mounted while the list is unknown, so that it misses no change to the record.
+  const followed = state.kind === 'ready' ? opened : lastOpened;
   const asked = rows.find(({ requestedHeight }) => requestedHeight === height);
   // The form returns when its request has lapsed or ended.
   useEffect(() => {
@@ -93,9 +95,9 @@ export function Page() {
         </Notice>
       )}
       <CommitNotice height={endedHeight} />
-      {opened === undefined ? null : (
-        <FocusOnMount key={opened.id}>
-          <Opened opened={opened.content} patient={opened.patient} />
+      {followed === undefined ? null : (
+        <FocusOnMount key={followed.id}>
+          <Opened opened={followed.content} patient={followed.patient} isHidden={opened === undefined} />
         </FocusOnMount>
       )}
       {mine.some(({ phase }) => phase === 'waiting') ? <ApproversPanel /> : null}
@@ -223,7 +225,8 @@ function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyIte
 }
 
 /** Shows the summary and any other entries that the patient has made available for emergencies. */
-function Opened({ opened, patient }: { opened: EmergencyOpened; patient: string }) {
+function Opened(props: { opened: EmergencyOpened; patient: string; isHidden: boolean }) {
+  const { opened, patient, isHidden } = props;
   const { summary, gap, records, livePatient } = opened;
   useWatchedChart({ patient });
   // Each opening involves the institutions and leaves a receipt, so only the doctor repeats it.
@@ -232,6 +235,7 @@ function Opened({ opened, patient }: { opened: EmergencyOpened; patient: string 
     () => followChanges({ patients: [patient] }, { onChange: (known) => known && setOutdated(opened) }).stop,
     [opened],
   );
+  if (isHidden) return null;
   // An outdated summary is shown after the entries that it may be missing.
   const sheet = summary === null ? null : <PatientSummarySheet summary={summary} isLive={gap === 'live'} />;
   return (
