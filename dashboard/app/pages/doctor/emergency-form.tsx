@@ -58,6 +58,7 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
   const [pickedName, setPickedName] = useState('');
   const values = { ...form.values, patient, name: pickedName || form.values.name };
   const change = ({ patient: next, ...part }: Partial<Values>): void => {
+    if (part.name !== undefined) setPickedName('');
     if (next === undefined) return form.set(part);
     setPatient(next);
     setPickedName(part.name ?? '');
