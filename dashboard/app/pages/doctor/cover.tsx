@@ -54,15 +54,18 @@ export function Page() {
   /** Keep the result of the last run: it says why a patient was skipped, which the ledger does not record. */
   const [result, setResult] = useState<Arrangement>();
   const [ended, setEnded] = useState<{ doctor: string; leftOut: LeftOut[] }>();
+  const [lastAction, setLastAction] = useState<'arrange' | 'end'>();
   const isBusy = arrange.isRunning || end.isRunning;
   const start = async (terms: Terms): Promise<void> => {
     setResult(undefined);
     setEnded(undefined);
+    setLastAction('arrange');
     setResult(await arrange.run({ doctor: terms.doctor, untilMs: terms.untilMs }));
     state.reload();
   };
   const stop = async ({ doctor }: Terms): Promise<void> => {
     setResult(undefined);
+    setLastAction('end');
     const leftOut = await end.run({ doctor });
     setEnded(leftOut && { doctor, leftOut });
     state.reload();
@@ -73,8 +76,7 @@ export function Page() {
   };
   return (
     <PageLayout title={t('doctor.cover.title')} lead={t('doctor.cover.lead')}>
-      <Progress of={arrange} />
-      <Progress of={end} />
+      <Progress of={lastAction === 'end' ? end : arrange} />
       {ended === undefined ? null : <Ended leftOut={ended.leftOut} />}
       <CallResult state={state}>
         {({ patients, arrangements }) => {
