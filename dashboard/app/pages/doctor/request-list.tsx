@@ -40,11 +40,8 @@ export function RequestList({
             hint: t('sharing.request.reason.hint'),
             missing: t('sharing.request.reason.wrong'),
           }}
-          onClose={() => ask(undefined)}
-          onDone={(done) => {
-            ask(undefined);
-            onRefused(done);
-          }}
+          onClose={() => ask((now) => (now === asked ? undefined : now))}
+          onDone={onRefused}
         />
       )}
     </>
