@@ -3,11 +3,16 @@ import { toChildArray, type VNode } from 'preact';
 import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
+import { PatientSearch } from '../../../../dashboard/app/pages/common/patient-search.tsx';
+import { Page as ArrivalsPage } from '../../../../dashboard/app/pages/desk/arrivals.tsx';
+import { EnrolForm } from '../../../../dashboard/app/pages/desk/enrol-form.tsx';
 import { PrintableCard } from '../../../../dashboard/app/pages/desk/printable-card.tsx';
+import { Page as CoverPage } from '../../../../dashboard/app/pages/doctor/cover.tsx';
 import { EmergencyForm } from '../../../../dashboard/app/pages/doctor/emergency-form.tsx';
 import { Page as EmergencyPage } from '../../../../dashboard/app/pages/doctor/emergency.tsx';
 import { PatientPicker } from '../../../../dashboard/app/pages/doctor/patient-picker.tsx';
 import { Page as PatientsPage } from '../../../../dashboard/app/pages/doctor/patients.tsx';
+import { RequestList } from '../../../../dashboard/app/pages/doctor/request-list.tsx';
 import { Page as SharedPage } from '../../../../dashboard/app/pages/doctor/shared-record.tsx';
 import { TaskPanels } from '../../../../dashboard/app/pages/doctor/task-panels.tsx';
 import { navigate } from '../../../../dashboard/app/router/location.ts';
@@ -20,7 +25,9 @@ const run = vi.fn();
 vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
   useCall: (name: string) => ({ kind: 'loading', reload: () => {}, ...states.value[name] }),
 }));
-vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction: () => ({ run }) }));
+vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
+  useAction: (name: string) => ({ run, name }),
+}));
 vi.mock('../../../../dashboard/app/state/use-decision.ts', () => ({ useReloadUntilDecided: () => {} }));
 vi.mock('../../../../dashboard/app/router/location.ts', () => ({
   currentQuery: { value: '' },
@@ -34,7 +41,7 @@ vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
 vi.mock('../../../../dashboard/app/pages/record/patient-chart.tsx', () => ({}));
 vi.mock('../../../../dashboard/app/pages/record/patient-summary.tsx', () => ({}));
 vi.mock('../../../../dashboard/app/pages/entry/add-menu.tsx', () => ({}));
-vi.mock('../../../../dashboard/app/pages/doctor/request-list.tsx', () => ({}));
+vi.mock('../../../../dashboard/app/pages/sharing/invitation.tsx', () => ({}));
 vi.mock('../../../../dashboard/app/pages/doctor/patient-table.tsx', () => ({ PatientTable: () => null }));
 
 beforeEach(async () => {
@@ -153,4 +160,108 @@ it("a card's secret is not in the document while the page is locked", () => {
   session.value = before;
   expect(whileLocked).toBeUndefined();
   expect(code()).toBeDefined();
+});
+
+const team = { id: 't', name: 'Ward' };
+const profile = { family: 'Holm', given: 'Nils', birthDate: '1941-03-02' };
+const enrolment = { cardRoot: 'first', profile, team, stay: true, emergency: true };
+const noDuplicates = { matches: [], unchecked: [], failure: null, identifiers: [] };
+const mountEnrolForm = (onSubmit) =>
+  mountHook(() => EnrolForm({ teams: [team], initial: enrolment, onSubmit }));
+
+it('nobody is enrolled if the form is left during the check for duplicates', async () => {
+  const onSubmit = vi.fn();
+  const form = await mountEnrolForm(onSubmit);
+  run.mockImplementation(() => form.unmount().then(() => noDuplicates));
+  await form.current.props.onSubmit();
+  expect(onSubmit).not.toHaveBeenCalled();
+});
+
+it.each([
+  ['Nils', true],
+  ['Erik', false],
+])('enrolling %s after a failure resumes the attempt for Nils: %s', async (given, isResumed) => {
+  const onSubmit = vi.fn();
+  const form = await mountEnrolForm(onSubmit);
+  await act(() => find(form.current, 'IdentityFields').props.onChange({ given }));
+  run.mockResolvedValue(noDuplicates);
+  await form.current.props.onSubmit();
+  expect(onSubmit.mock.lastCall[0].cardRoot === 'first').toBe(isResumed);
+});
+
+it('a network search chooses nobody once it has closed', async () => {
+  const onFound = vi.fn();
+  const search = await mountHook(() => PatientSearch({ onFound }));
+  await act(() => search.current.props.onClick());
+  await act(() => find(search.current, 'IdentityFields').props.onChange(profile));
+  const { promise, resolve } = Promise.withResolvers();
+  run.mockReturnValue(promise);
+  find(search.current, 'Button').props.onClick();
+  await search.unmount();
+  await act(async () => resolve({ found: [{ id: patient }], unchecked: [] }));
+  expect(onFound).not.toHaveBeenCalled();
+});
+
+it("a late admission leaves the next arrival's form open, and is reported afterwards", async () => {
+  const desk = await mount(find(ArrivalsPage(), 'OwnTeam').props.children('t', () => {}, team));
+  const scan = async (given: string) => {
+    const arrival = { ...profile, id: given, given };
+    await act(() => find(desk.current, 'ArrivalList').props.onChoose({ kind: 'scan', arrival }));
+    return find(desk.current, 'CardForm').props.onDone;
+  };
+  const endFirst = await scan('Nils');
+  await act(() => find(desk.current, 'Button').props.onClick());
+  const endSecond = await scan('Erik');
+  await act(() => endFirst('mismatch'));
+  expect(find(desk.current, 'CardForm')).toBeDefined();
+  await act(() => endSecond('recorded'));
+  expect(elements(desk.current).flatMap(({ props }) => props.tone ?? [])).toEqual(['halt', 'good']);
+});
+
+it('the two team fields among the arrivals have different names', async () => {
+  const own = await mount(find(ArrivalsPage(), 'OwnTeam'));
+  const { name } = find(own.current.props.children([team, { id: 'u' }]), 'SelectField').props;
+  const form = await mountEnrolForm(() => {});
+  expect(elements(form.current).map(({ props }) => props.name)).not.toContain(name);
+});
+
+it.each(['loading', 'failed'])('an emergency summary follows changes while the list is %s', async (kind) => {
+  await emergencyIs('open');
+  const page = await mountHook(EmergencyPage);
+  await act(() => find(page.current, 'EmergencyItem').props.onOpened({ records: [] }));
+  await act(() => void (states.value = { 'doctor.listDoctorEmergencies': { kind } }));
+  expect(find(page.current, 'Opened')?.props.isHidden).toBe(true);
+});
+
+it('the name of a picked patient can be edited in an emergency request', async () => {
+  const form = await mountHook(() => EmergencyForm({ onAsked: () => {} }));
+  for (const part of [{ patient, name: 'Nils' }, { name: 'Nils Holm' }])
+    await act(() => find(form.current, 'Questions').props.onChange(part));
+  expect(find(form.current, 'Questions').props.values.name).toBe('Nils Holm');
+});
+
+it("the cover page reports only its last action's failure", async () => {
+  const page = await mountHook(CoverPage);
+  const body = find(page.current, 'CallResult').props.children({ arrangements: [{ doctor: 'd' }] });
+  const { onResume, onEnd } = find(body, 'ArrangementPanel').props;
+  for (const [action, call] of [
+    [onEnd, 'team.endAllCover'],
+    [onResume, 'team.arrangeCover'],
+  ]) {
+    await act(() => action({ doctor: 'd' }));
+    expect(elements(page.current).flatMap(({ props }) => props.of?.name ?? [])).toEqual([call]);
+  }
+});
+
+it("a late refusal leaves another request's dialog open", async () => {
+  const list = await mountHook(() =>
+    RequestList({ requests: [{ direction: 'to-me' }], onRefused: () => {} }),
+  );
+  const { onRefuse } = find(list.current, 'RequestItem').props;
+  await act(() => onRefuse({ id: 'first' }));
+  const first = find(list.current, 'ConfirmDialog').props;
+  await act(() => onRefuse({ id: 'second' }));
+  await act(first.onClose);
+  await act(() => first.onDone({ height: 1 }));
+  expect(find(list.current, 'ConfirmDialog')?.props.input.id).toBe('second');
 });
