@@ -192,6 +192,15 @@ describe('NEWS2', () => {
     expect(await urgent()).toEqual([atLeast(9)]);
   });
 
+  it('adds up a set across an update of the visit', async () => {
+    const { alice, patient, set, write, urgent } = await practice();
+    const visit = { resourceType: 'Encounter', status: 'arrived' };
+    const [first] = await write([visit, ...set().slice(0, 2)]);
+    await alice.chart({ patient }).update(first!, { ...visit, status: 'in-progress' });
+    await write(set().slice(2, 4));
+    expect(await urgent()).toEqual([atLeast(8)]);
+  });
+
   it('follows a corrected value', async () => {
     const { alice, patient, set, write, urgent, row } = await practice();
     const [pulse] = await write(set());
