@@ -201,6 +201,14 @@ describe('NEWS2', () => {
     expect(await urgent()).toEqual([atLeast(8)]);
   });
 
+  it('adds up a set across a second pulse of the same moment', async () => {
+    const { set, write, urgent } = await practice();
+    await write(set().slice(0, 2));
+    await write(set({ pulse: 122 }).slice(0, 1));
+    await write(set().slice(2, 3));
+    expect(await urgent()).toEqual([atLeast(6)]);
+  });
+
   it('follows a corrected value', async () => {
     const { alice, patient, set, write, urgent, row } = await practice();
     const [pulse] = await write(set());
