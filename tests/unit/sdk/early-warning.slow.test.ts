@@ -235,6 +235,13 @@ describe('NEWS2', () => {
   });
 });
 
+it('screens a resource that is stored as plain JSON', async () => {
+  const { alice, patient, set, urgent } = await practice();
+  const record = { ...resourceRecord(set({ pulse: 190 })[0]!), mediaType: 'application/json' };
+  await alice.records.upload({ patient, records: [record] });
+  expect(await urgent()).toMatchObject([{ value: 190 }]);
+});
+
 it('the form accepts exactly the pressures that can be stored', async () => {
   const { id, page, taken } = await practice();
   for (const [value, second, isValid] of [
