@@ -86,7 +86,7 @@ describe('NEWS2', () => {
     expect(saved).toMatchObject({ news2: { total: 14, isComplete: true } });
     expect(await urgent()).toEqual([{ value: 14 }]);
     const [item] = (await alice.worklist.list()).items;
-    expect(item!.text).toMatch(/NEWS2:? 14; 94\/58/);
+    expect(item!.text).toMatch(/NEWS2:? 14 \(critical, high\).*94\/58 mmHg \(low\)/);
     await alice.worklist.acknowledge(item!);
     expect((await alice.worklist.list()).items).toEqual([]);
   });
