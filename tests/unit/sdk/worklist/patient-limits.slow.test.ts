@@ -28,6 +28,15 @@ it('a further Patient without a date of birth does not make a child an adult', a
   expect(await listed(await world.as('gp'))).toEqual([['urgent-value', urgent]]);
 });
 
+it('her own client and the device that she connects follow a doctor’s correction', async () => {
+  using world = await World.open();
+  await world.assign('gp');
+  await add(world, 'pat', pulse(55));
+  await correctToInfant(world);
+  const urgent = [await add(world, 'pat', pulse(55)), await add(world, await world.device(), pulse(55))];
+  expect(await listed(await world.as('gp'))).toContainEqual(['urgent-value', ...urgent.toSorted()]);
+});
+
 it('a team that had only the summary uses her own limits once it has the full record', async () => {
   using world = await World.open();
   const { patient } = await world.enrol();
