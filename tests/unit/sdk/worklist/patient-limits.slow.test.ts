@@ -37,6 +37,19 @@ it('her own client and the device that she connects follow a doctor’s correcti
   expect(await listed(await world.as('gp'))).toContainEqual(['urgent-value', ...urgent.toSorted()]);
 });
 
+it('running clients and devices return to the defaults once her limits are erased', async () => {
+  using world = await World.open();
+  await world.assign('gp');
+  const [gp, pat, watch] = [await world.as('gp'), await world.as('pat'), await world.device()];
+  await gp.alerts.setLimits(world.patient, { limits: { '8867-4': { low: 30, high: 200 } } });
+  const write = async () => [await add(world, gp, pulse(170)), await add(world, watch, pulse(170))];
+  const [limits] = (await pat.chart().search({ categories: ['vital-signs'] })).entries;
+  await write();
+  await pat.chart().erase(limits!);
+  const urgent = await write();
+  expect(await listed(gp)).toContainEqual(['urgent-value', ...urgent.toSorted()]);
+});
+
 it('a team that had only the summary uses her own limits once it has the full record', async () => {
   using world = await World.open();
   const { patient } = await world.enrol();
