@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { resourceRecord } from '#client/sdk';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { add, ago, listed, pulse } from './support.ts';
 
@@ -48,6 +49,18 @@ it('running clients and devices return to the defaults once her limits are erase
   await pat.chart().erase(limits!);
   const urgent = await write();
   expect(await listed(gp)).toContainEqual(['urgent-value', ...urgent.toSorted()]);
+});
+
+it('somebody else’s imported details do not give her age', async () => {
+  using world = await World.open();
+  const [pat, gp] = [await world.as('pat'), await world.as('gp')];
+  const { patient } = world;
+  await world.administratorOf('pat').care.assign(patient, gp.keys.id);
+  await pat.care.acceptAssignment(gp.keys.id);
+  await add(world, gp, { resourceType: 'Patient', birthDate: '2020-01-01' });
+  const mother = resourceRecord({ resourceType: 'Patient', birthDate: '1990-01-01' });
+  await gp.records.upload({ patient, records: [{ ...mother, origin: { about: 'other' } }] });
+  expect(await gp.alerts.limits(patient)).toMatchObject({ birthDate: '2020-01-01' });
 });
 
 it('a team that had only the summary uses her own limits once it has the full record', async () => {
