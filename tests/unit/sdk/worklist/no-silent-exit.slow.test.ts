@@ -184,6 +184,20 @@ describe('a new version', () => {
     await expectListed(world, 'alice', results(id, unchecked));
   });
 
+  it.each(['withdrawn', 'erased'])('lists her message again once its reply is %s', async (how) => {
+    using world = await World.open();
+    await world.assign('alice');
+    const [message, alice, { patient }] = [await ask(world), await world.as('alice'), world];
+    world.wait(1);
+    const reply = await alice.messages.send({ patient }, { text: 'Meant for somebody else.' });
+    expect(await listed(alice)).toEqual([]);
+    world.wait(1);
+    const withdrawn = { ...communication(patient, alice.keys.id, 'Wrong chart'), status: 'entered-in-error' };
+    if (how === 'erased') await (await world.as('pat')).chart().erase(reply.recordId);
+    else await replace(world, 'alice', toHex(reply.recordId), withdrawn);
+    await expectListed(world, 'alice', message);
+  });
+
   it('withdraws her message only if she or a doctor writes it', async () => {
     using world = await World.open();
     await joinHomeTeam(world, 'ward');

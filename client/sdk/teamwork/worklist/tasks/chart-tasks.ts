@@ -83,6 +83,8 @@ const tieOf = (index: CareIndex, entry: CarePatient): string =>
       untilMs ?? sinceMs,
       referral?.height,
     ]),
+    // An erasure may remove the answer to an earlier message.
+    ...(entry.facts.erasureCount ? [entry.facts.erasureCount] : []),
   ].join();
 
 /** An acknowledgement or the end of a team's care changes only the revision. Without teams, there is no referral. */

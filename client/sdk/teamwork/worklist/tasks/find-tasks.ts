@@ -111,7 +111,9 @@ async function findMessages(search: TaskSearch): Promise<FoundTasks> {
   if (found.hits.length === 0) return { ...NOTHING, gaps: searchGaps(found) };
   const { acts, isHome } = await readRights(search);
   if (!isHome) return NOTHING;
-  const thread = await readThread(client, chart, { limit: 'waiting', sinceMs }, unlogged(options));
+  // A new version may withdraw the answer to an earlier message.
+  const fromMs = found.hits.some(({ previous, refiled }) => previous && !refiled) ? 0 : sinceMs;
+  const thread = await readThread(client, chart, { limit: 'waiting', sinceMs: fromMs }, unlogged(options));
   const has = ({ own }: AuthoredEntry, wanted: string): boolean =>
     own.record.keywords.some(({ keyword }) => keyword === wanted);
   const isEarlier = (message: AuthoredEntry): boolean => !has(message, CONVERSATION_KEYWORD);
