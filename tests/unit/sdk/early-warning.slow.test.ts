@@ -242,6 +242,17 @@ it('screens a resource that is stored as plain JSON', async () => {
   expect(await urgent()).toMatchObject([{ value: 190 }]);
 });
 
+it('does not call an urgent value corrected until its content changes', async () => {
+  const { alice, maria, patient, set, write } = await practice();
+  await write(set({ pulse: 190 }).slice(0, 1), maria);
+  const items = async () => (await alice.worklist.list({ kinds: ['urgent-value'] })).items;
+  const [alert] = (await maria.alerts.list({ patient })).alerts;
+  const [labelled] = await maria.records.label(alert!.hits, ['study-heart']);
+  expect(await items()).toMatchObject([{ isCorrected: false }]);
+  await maria.chart().update(labelled!, set({ pulse: 90 })[0]!);
+  expect(await items()).toMatchObject([{ isCorrected: true }]);
+});
+
 it('the form accepts exactly the pressures that can be stored', async () => {
   const { id, page, taken } = await practice();
   for (const [value, second, isValid] of [

@@ -1,10 +1,11 @@
 /** Applies `findCurrent` for the lists that hand out hits instead of opened records: alerts and results to review. */
 import { BoundedMap } from '#base';
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { correctionChains, isReplaced } from '../../records/store/versions.ts';
 import type { ChartRecords } from './chart-records.ts';
 import { findCurrent, hasSource } from './find-current.ts';
 
@@ -59,6 +60,24 @@ export class SupersededHits {
     const opened = await chart.openAvailable(doubtful.slice(0, OPENED_MAX), options).catch(unlessMalformed);
     this.remember(opened?.records ?? []);
     return await this.mark(source, hits, options);
+  }
+
+  /** Returns the hit as `upheld` if its current version has the same content, as one that adds a label does. */
+  async upholdUnchanged(source: Source, hit: Hit, options: CallOptions): Promise<Hit> {
+    const chart = await this.#chartOf(source, options);
+    const { category, period } = hit.compartment;
+    const { hits } = await chart.find(
+      { categories: [category], months: [period], sinceMs: hit.timeMs },
+      options,
+    );
+    const current = correctionChains(hits)
+      .find((chain) => chain.some(({ recordId }) => equalBytes(recordId, hit.recordId)))
+      ?.find((one) => !isReplaced(one));
+    if (current === undefined) return hit;
+    const [before, after] = (await chart.openAvailable([hit, current], options)).records;
+    if (!before || !after || !equalBytes(before.resource, after.resource)) return hit;
+    const { recordId, header, upheld = { recordId, header, isErased: false } } = current;
+    return { ...hit, upheld };
   }
 
   async #chartOf(source: Source, options: CallOptions): Promise<ChartRecords> {

@@ -180,6 +180,11 @@ export class AlertLister {
         const [earlier] = await this.acknowledgements(original ? [original] : [], options);
         if (earlier && earlier.timeMs < (one.acknowledgement?.timeMs ?? Infinity))
           one.acknowledgement = earlier;
+        const { hit } = one;
+        if (one.acknowledgement === null && isReplaced(hit) && !unavailable.includes(hit))
+          one.hit =
+            (await this.superseded.upholdUnchanged(query, hit, options).catch(tolerateFailure(options))) ??
+            hit;
       }),
     );
     const marked = await this.superseded.mark(
