@@ -46,7 +46,7 @@ export function FormWizard<V>(props: {
   /** Progress or failure of the submission. */
   outcome?: ComponentChildren;
 }) {
-  const { steps } = props;
+  const { steps, isBusy = false } = props;
   const [values, set] = useAnswers(props);
   const [at, setAt] = useState(props.startAt ?? 0);
   const [isChecking, setChecking] = useState(false);
@@ -66,12 +66,13 @@ export function FormWizard<V>(props: {
     setProblems([]);
     setAt(to);
   };
+  const latest = useRef({ values, at, isBusy });
+  latest.current = { values, at, isBusy };
   useBack((to) => {
+    if (latest.current.isBusy) return;
     setProblems([]);
     setAt((now) => Math.min(now, to));
   });
-  const latest = useRef({ values, at });
-  latest.current = { values, at };
   const next = async (): Promise<void> => {
     setLooking(true);
     const found = (await step?.check(values)) ?? [];
@@ -89,7 +90,7 @@ export function FormWizard<V>(props: {
     event.preventDefault();
     if (isLooking) return;
     if (step !== undefined) void next();
-    else if (props.isBusy !== true) props.onSubmit(values);
+    else if (!isBusy) props.onSubmit(values);
   };
   return (
     <form class="steps" noValidate onSubmit={submit}>
@@ -107,7 +108,7 @@ export function FormWizard<V>(props: {
       )}
       <SubmitRow
         label={step === undefined ? props.submitLabel : t('design.continue')}
-        isBusy={isLooking || (props.isBusy ?? false)}
+        isBusy={isLooking || isBusy}
       >
         <Others {...props} at={at} onBack={() => go(at - 1)} />
       </SubmitRow>
@@ -155,6 +156,7 @@ function Others(props: { at: number; isBusy?: boolean; onBack: () => void; onCan
 function CheckAnswers<V>(props: {
   steps: readonly WizardStep<V>[];
   values: V;
+  isBusy?: boolean;
   onChange: (at: number) => void;
   beforeSubmit?: (values: V) => ComponentChildren;
   outcome?: ComponentChildren;
@@ -167,6 +169,7 @@ function CheckAnswers<V>(props: {
         <button
           type="button"
           class="link"
+          disabled={props.isBusy}
           aria-label={`${t('design.change')}: ${row.label}`}
           onClick={() => onChange(at)}
         >
