@@ -22,16 +22,18 @@ interface TabsProps {
  */
 export function Tabs({ label, tabs, link }: TabsProps) {
   const linked = tabs.find(({ id }) => id === link?.id)?.id;
-  const [{ chosen, looked }, setState] = useState(() => {
+  const [{ wanted, looked }, setState] = useState(() => {
     // Restore the selected tab when the user returns to the page.
     const left: unknown = linked ?? history.state;
     const { id } = tabs.find((tab) => tab.id === left) ?? tabs[0] ?? {};
-    return { chosen: id, looked: new Set(id === undefined ? [] : [id]) };
+    return { wanted: id, looked: new Set(id === undefined ? [] : [id]) };
   });
+  // A tab disappears if the reader's access narrows.
+  const chosen = (tabs.find(({ id }) => id === wanted) ?? tabs[0])?.id;
   const isReturning = useRef(history.state === linked);
   const choose = (id: string): void => {
     history.replaceState(id, '', link && addressWithTab(id === tabs[0]?.id ? undefined : id));
-    setState((before) => ({ chosen: id, looked: new Set([...before.looked, id]) }));
+    setState((before) => ({ wanted: id, looked: new Set([...before.looked, id]) }));
   };
   useLayoutEffect(() => {
     if (linked === undefined) return;
@@ -79,7 +81,9 @@ export function Tabs({ label, tabs, link }: TabsProps) {
           tabIndex={0}
           hidden={id !== chosen}
         >
-          <TabShown.Provider value={id === chosen}>{looked.has(id) ? content() : null}</TabShown.Provider>
+          <TabShown.Provider value={id === chosen}>
+            {id === chosen || looked.has(id) ? content() : null}
+          </TabShown.Provider>
         </div>
       ))}
     </div>
