@@ -1,5 +1,6 @@
+import { useState } from 'preact/hooks';
 import { authorNamePhrase } from '#client/clinical';
-import { Notice } from '../../design/index.ts';
+import { Notice, NotPrinted } from '../../design/index.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { dayText } from '../../i18n/format.ts';
@@ -16,6 +17,7 @@ const listedCategory = (category: string): string => (category === 'emergency' ?
 /** Says which of the clinicians' entries were erased, without their content. An empty `category` means all. */
 export function RemovedEntries({ chart, category = '' }: { chart: ChartLocation; category?: string }) {
   const state = useCall('record.listRemovedEntries', chart.chartRef);
+  const [isOpen, setOpen] = useState(false);
   if (state.kind === 'failed') return <Notice tone="wait" text={t('record.removed.unknown')} />;
   const groups =
     state.kind === 'ready'
@@ -27,11 +29,12 @@ export function RemovedEntries({ chart, category = '' }: { chart: ChartLocation;
     <Notice title={t('record.removed.title')}>
       <Groups groups={groups.slice(0, SHOWN_FIRST)} />
       {older.length === 0 ? null : (
-        <details>
+        <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
           <summary>{t('design.table.more', { count: older.length })}</summary>
           <Groups groups={older} />
         </details>
       )}
+      {isOpen ? null : <NotPrinted count={older.length} />}
     </Notice>
   );
 }
