@@ -1,4 +1,5 @@
 import '../common/common.css';
+import { useState } from 'preact/hooks';
 import {
   bindFields,
   CheckboxesField,
@@ -6,10 +7,12 @@ import {
   RadiosField,
   SelectField,
   TextField,
+  type FieldError,
 } from '../../design/index.ts';
 import { networkStatus } from '../../state/network.ts';
 import { t } from '../../i18n/translate.ts';
 import { FILTER_GROUPS, type FilterForm } from './filter.ts';
+import { dateErrors } from '../common/date-errors.ts';
 import { PatientSearch } from '../common/patient-search.tsx';
 
 /** Filters events by kind, person, institution and date. An empty filter matches everything. */
@@ -18,9 +21,10 @@ export function FilterFields(props: { form: FilterForm; onChange: (form: FilterF
   const institutions = (networkStatus.value?.validators ?? []).map(({ name }) => name).toSorted();
   const set = (part: Partial<FilterForm>): void => props.onChange({ ...form, ...part });
   const bind = bindFields(form, set);
+  const [problems, setProblems] = useState<FieldError[]>([]);
   return (
     <>
-      <div class="filters" role="search">
+      <div class="filters" role="search" onFocusOut={(event) => setProblems(dateErrors(event.currentTarget))}>
         <CheckboxesField
           name="groups"
           label={t('auditor.filter.groups')}
@@ -38,8 +42,8 @@ export function FilterFields(props: { form: FilterForm; onChange: (form: FilterF
             ...institutions.map((name) => ({ value: name, label: name })),
           ]}
         />
-        <DateField {...bind('from')} label={t('auditor.filter.from')} />
-        <DateField {...bind('to')} label={t('auditor.filter.to')} />
+        <DateField {...bind('from')} label={t('auditor.filter.from')} problems={problems} />
+        <DateField {...bind('to')} label={t('auditor.filter.to')} problems={problems} />
       </div>
       <TextField
         name="concerning"

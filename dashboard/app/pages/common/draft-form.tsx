@@ -1,11 +1,11 @@
 import { useContext, useRef, useState } from 'preact/hooks';
 import { createContext, type ComponentChildren } from 'preact';
 import { DraftNotice, Form, SubmitRow, type ButtonKind, type FieldError } from '../../design/index.ts';
-import { t } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { FormState } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { ActionStatus } from './action-status.tsx';
+import { dateErrors } from './date-errors.ts';
 
 /** The heading of the panel around a form. */
 export const FormHeading = createContext<string | undefined>(undefined);
@@ -35,12 +35,6 @@ interface DraftFormProps<N extends CallName, V> {
   more?: ComponentChildren;
   children: ComponentChildren;
 }
-
-/** A browser reports a half-typed date as a blank, and the year "25" as 0025. */
-const dateErrors = (form: HTMLFormElement | null): FieldError[] =>
-  Array.from(form?.querySelectorAll<HTMLInputElement>('input[type^=date]') ?? [])
-    .filter(({ validity, value }) => validity.badInput || /^0|^\d{5}/.test(value))
-    .map(({ id }) => ({ field: id, text: t('entry.date.incomplete') }));
 
 /** A form that is sent with one worker call. Its draft is kept until that call succeeds. */
 export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
