@@ -10,6 +10,7 @@ import { measuredText, withGaps, type PlotLine, type PlotSeries, type Span } fro
 
 const DAY_S = 86_400;
 const AXIS_HEIGHT = 26;
+const POINT_SIZE = 5;
 
 export interface PlotCanvasProps {
   /** A series with a single line, because each quantity has its own scale and reference range. */
@@ -131,21 +132,25 @@ function columnStyles(line: PlotLine, color: Color): UPlot.Series[] {
       spanGaps: false,
       // In a band, only isolated values are drawn as points.
       points: {
-        size: 5,
+        size: POINT_SIZE,
         fill: stroke,
-        filter: (plot, i, isShown) =>
-          isShown && line.lows === undefined ? null : isolatedPoints(plot.data[i]),
+        filter: (plot, i, isShown) => (isShown && line.lows === undefined ? null : isolatedPoints(plot, i)),
       },
     },
     ...(line.isEntered?.includes(1) === true ? [entered] : []),
   ];
 }
 
-/** A value between two gaps has no line: it is drawn as a point. */
-function isolatedPoints(values: ArrayLike<number | null | undefined> | undefined): number[] {
+/** The values whose line, from gap to gap, is too short to see. They are drawn as points. */
+function isolatedPoints(plot: UPlot, column: number): number[] {
+  const [times, values] = [plot.data[0], plot.data[column]];
+  const xOf = (i: number): number => plot.valToPos(times[i] ?? 0, 'x');
   const found: number[] = [];
-  for (let i = 0; i < (values?.length ?? 0); i++) {
-    if (values?.[i] != null && values[i - 1] == null && values[i + 1] == null) found.push(i);
+  let start = 0;
+  for (let end = 0; end < times.length; end++) {
+    if (values?.[end] == null) start = end + 1;
+    else if (values[end + 1] == null && xOf(end) - xOf(start) < POINT_SIZE)
+      for (let i = start; i <= end; i++) found.push(i);
   }
   return found;
 }
