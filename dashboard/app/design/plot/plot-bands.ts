@@ -1,5 +1,5 @@
 import { DAY_MS } from '#base';
-import type { PlotLine, PlotSeries, Span } from './plot-series.ts';
+import { sharedSpan, type PlotLine, type PlotSeries, type Span } from './plot-series.ts';
 
 /** Maximum points drawn individually; more would merge into a solid block. */
 const POINTS_MAX = 400;
@@ -28,9 +28,11 @@ export function aggregateIntoBands(series: PlotSeries): PlotSeries {
     if (open?.atMs === atMs) open.to = i + 1;
     else buckets.push({ atMs, from: i, to: i + 1 });
   }
+  // The middle of the first or last band may lie off the axis.
+  const [fromMs, toMs] = sharedSpan([series]);
   return {
     ...series,
-    timesMs: buckets.map(({ atMs }) => atMs),
+    timesMs: buckets.map(({ atMs }) => Math.min(toMs, Math.max(fromMs, atMs))),
     lines: series.lines.map((line) => bandOf(line, buckets)),
   };
 }

@@ -74,8 +74,7 @@ function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotS
     bands: line.lows === undefined ? [] : [{ series: [2, 1], fill: () => color('--plot-spread') }],
     scales: {
       x: { range: () => [spanMs[0] / 1000, spanMs[1] / 1000] },
-      // Compute the range from the raw values: today's band may lie past the end of the axis, but its marks
-      // must still fit.
+      // Compute the range from the raw values, so that every mark fits.
       y: { range: () => valueRange(series.lines[0] ?? line) },
     },
     axes: [
