@@ -82,7 +82,7 @@ function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotS
         ...axis,
         size: hasTimeLabels ? AXIS_HEIGHT : 0,
         space: 76,
-        values: (_, splits) => (hasTimeLabels ? timeLabels(splits) : []),
+        values: (_, splits, _axis, _space, step) => (hasTimeLabels ? timeLabels(splits, step) : []),
       },
       { ...axis, size: 48, space: 22, values: (_, splits) => splits.map(measuredText) },
     ],
@@ -179,8 +179,7 @@ function drawReference(plot: UPlot, reference: PlotLine['reference'], fill: stri
 }
 
 /** Labels midnight ticks with the date and other ticks with the time, in the browser's time zone. */
-function timeLabels(splits: readonly number[]): string[] {
-  const step = (splits[1] ?? 0) - (splits[0] ?? 0);
+function timeLabels(splits: readonly number[], step: number): string[] {
   return splits.map((at) => {
     const clock = clockText(at * 1000).slice(0, 5);
     if (step < DAY_S && clock !== '00:00') return clock;
