@@ -242,7 +242,7 @@ export const recordDisplayAr: DisplayMessages = {
   'when.EVE.early': 'أول المساء',
   'when.EVE.late': 'آخر المساء',
   'when.NIGHT': 'ليلا',
-  'when.PHS': 'بعد النوم',
+  'when.PHS': 'بعد بدء النوم',
   'when.HS': 'عند النوم',
   'when.WAKE': 'عند الاستيقاظ',
   'when.C': 'مع الوجبات',
