@@ -1,10 +1,21 @@
 import { signal } from '@preact/signals';
 import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { Button, CopyCode, FormWizard, Plot, QrCode, Table } from '../../../../dashboard/app/design/index.ts';
+import { DAY_MS } from '#base';
+import {
+  Button,
+  CopyCode,
+  FormWizard,
+  Plot,
+  QrCode,
+  Table,
+  Tabs,
+} from '../../../../dashboard/app/design/index.ts';
 import { FieldWrapper } from '../../../../dashboard/app/design/forms/field.tsx';
-import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
+import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { Page as ReplaceKeys } from '../../../../dashboard/app/pages/account/replace-keys.tsx';
+import { FilterFields } from '../../../../dashboard/app/pages/auditor/filter-fields.tsx';
+import { RemovedEntries } from '../../../../dashboard/app/pages/record/removed-entries.tsx';
 import { mountHook } from './hooks.ts';
 
 const canvas = vi.hoisted(() => ({ isReachable: true }));
@@ -13,6 +24,17 @@ vi.mock('../../../../dashboard/app/design/plot/plot-canvas.tsx', () => ({
     if (!canvas.isReachable) throw new Error('offline');
     return () => null;
   },
+}));
+const uplot = vi.hoisted(() =>
+  vi.fn(
+    class {
+      destroy = vi.fn();
+    },
+  ),
+);
+vi.mock('uplot', () => ({ default: uplot }));
+vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
+  useCall: () => ({ kind: 'ready', value: Array.from({ length: 5 }, () => ({ category: 'allergy' })) }),
 }));
 vi.mock('lean-qr', () => Promise.reject(new Error('offline')));
 vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
@@ -28,8 +50,8 @@ beforeEach(async () => {
   canvas.isReachable = true;
   vi.stubGlobal('window', Object.assign(new EventTarget(), { setTimeout, clearTimeout }));
   vi.stubGlobal('document', {});
-  vi.stubGlobal('history', { pushState: vi.fn() });
-  await loadDeferredTexts();
+  vi.stubGlobal('history', { pushState: vi.fn(), replaceState: vi.fn() });
+  await loadStaffTexts();
 });
 
 const nodesOf = (node) =>
@@ -145,4 +167,76 @@ it('does not renew the errors, which take the focus, while a refused passphrase 
   const { problems } = form.find('problems').props;
   await form.fire('set', { passphrase: 'x' });
   expect(form.find('problems').props.problems).toBe(problems);
+});
+
+it('keeps the answers of a wizard as they are while it sends them', async () => {
+  const steps = [{ answers: () => [{ label: 'Passphrase' }], fields: () => null }];
+  const wizard = await mount(FormWizard, { steps, startAt: 1 });
+  await wizard.update({ steps, isBusy: true });
+  const { type, props } = wizard.find('onChange');
+  expect.soft((await mount(type, props)).find('rows').props.rows[0].action.props.disabled).toBe(true);
+  await act(() => void window.dispatchEvent(new Event('popstate')));
+  expect(wizard.text()).toContain('Step 2 of 2');
+});
+
+it('shows the first tab when the chosen one is taken away', async () => {
+  const tabs = ['Overview', 'Results'].map((id) => ({ id, content: () => id }));
+  vi.stubGlobal('history', { state: 'Results' });
+  const view = await mount(Tabs, { tabs });
+  await view.update({ tabs: tabs.slice(0, 1) });
+  expect([view.text(), view.find('hidden').props.hidden]).toEqual(['Overview', false]);
+});
+
+it('counts the removed entries that a printout leaves out', async () => {
+  const notice = await mount(RemovedEntries, { chart: {} });
+  expect(notice.find('count').props.count).toBe(2);
+  await notice.fire('onToggle', { currentTarget: { open: true } });
+  expect(notice.find('count')).toBeUndefined();
+});
+
+it('marks a date that the audit filter cannot use', async () => {
+  const filter = await mount(FilterFields, { form: { to: '' } });
+  const inputs = [{ id: 'to', value: '', validity: { badInput: true } }];
+  await filter.fire('onFocusOut', { currentTarget: { querySelectorAll: () => inputs } });
+  expect(filter.find('problems').props.problems).toMatchObject([{ field: 'to' }]);
+});
+
+/** The options and data that uPlot receives for equal readings at these times. */
+async function draw(timesMs: number[]) {
+  vi.stubGlobal(
+    'ResizeObserver',
+    class {
+      observe = vi.fn();
+      disconnect = vi.fn();
+    },
+  );
+  vi.stubGlobal('matchMedia', () => new EventTarget());
+  const { PlotCanvas } = await vi.importActual('../../../../dashboard/app/design/plot/plot-canvas.tsx');
+  const series = { timesMs, lines: [{ values: timesMs.map(() => 120) }] };
+  const props = { series, spanMs: [timesMs[0], timesMs.at(-1)], hasTimeLabels: true };
+  await mountHook(() => (PlotCanvas(props).ref.current = {}));
+  return uplot.mock.lastCall;
+}
+
+it.each([
+  [60_000, [0, 1, 2, 4, 5, 6]],
+  [DAY_MS, []],
+])('draws points where readings %i ms apart make no visible line', async (stepMs, points) => {
+  const [options, data] = await draw(
+    [0, 30].flatMap((day) => [0, 1, 2].map((i) => day * DAY_MS + i * stepMs)),
+  );
+  const plot = { data, valToPos: (seconds: number) => seconds / 3600 };
+  expect(options.series[1].points.filter(plot, 1, false)).toEqual(points);
+});
+
+it('draws the bands of the first evening and the last morning within the axis', async () => {
+  const timesMs = Array.from({ length: 493 }, (_, i) => new Date(2026, 0, 1, 20 + i).getTime());
+  const [options, [times]] = await draw(timesMs);
+  expect([times[0], times.at(-1)]).toEqual(options.scales.x.range());
+});
+
+it('draws the year on an axis that has room for one label', async () => {
+  const [options] = await draw([0, 1]);
+  const splits = [new Date(2020, 0, 1).getTime() / 1000];
+  expect(options.axes[0].values({}, splits, 0, 76, 5 * 365 * 86_400)[0]).toContain('2020');
 });
