@@ -46,10 +46,15 @@ function bandOf(whole: PlotLine, buckets: readonly { from: number; to: number }[
   );
   return {
     ...line,
-    values: sorted.map((all) => all[Math.floor(all.length / 2)] ?? Number.NaN),
+    values: sorted.map(median),
     lows: sorted.map((all) => all[0] ?? Number.NaN),
     highs: sorted.map((all) => all.at(-1) ?? Number.NaN),
   };
+}
+
+function median(sorted: readonly number[]): number {
+  const middle = (sorted.length - 1) / 2;
+  return ((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2;
 }
 
 /** Local noon of the day, or of the Thursday of its week. */

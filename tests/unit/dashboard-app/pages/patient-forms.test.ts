@@ -185,7 +185,7 @@ describe('a plot', () => {
     const { lines, timesMs: middles } = aggregateIntoBands(whole);
     // The count may differ by one if the clocks change in that period.
     expect(Math.abs(middles.length - days)).toBeLessThanOrEqual(1);
-    expect(lines[0]).toMatchObject({ label: '', values: expect.arrayContaining([72]) });
+    expect(lines[0]).toMatchObject({ label: '', values: expect.arrayContaining([71.5]) });
     expect([lines[0]?.lows?.[0], lines[0]?.highs?.[0]]).toEqual([60, 83]);
     const close = zoomSeries(whole, [startMs, startMs + 48 * hour]);
     expect(aggregateIntoBands(close)).toBe(close);
