@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { HEART_RATE, measure } from '#client/clinical';
-import { checkPatientKeys } from '#client/sdk';
+import { checkPatientKeys, ClientError } from '#client/sdk';
 import { getWorklist } from '../../../../dashboard/app/worker/alerts/worklist.ts';
 import { listPatients } from '../../../../dashboard/app/worker/doctor/patients.ts';
 import { openClinic, registerAndApprove } from '../../sdk/support/clinic.ts';
@@ -79,6 +79,10 @@ it('the key check examines a few patients at each sign-in, and eventually examin
   }
   const renewKeys = vi.spyOn(alice.care, 'renewKeys').mockResolvedValue();
   const checked = () => new Set(renewKeys.mock.calls.map(([id]) => toHex(id))).size;
+  // An outage checks nobody, so the same patients are due again.
+  renewKeys.mockRejectedValue(new ClientError('unreachable'));
+  await checkPatientKeys(alice, () => true);
+  renewKeys.mockResolvedValue();
   await checkPatientKeys(alice, () => true);
   expect(checked()).toBe(6);
   await checkPatientKeys(alice, () => true);
