@@ -1,0 +1,28 @@
+/** The appointments and names on a worklist stay right as time passes and other things change. */
+import { expect, it } from 'vitest';
+import { World } from '../../../sim/lifetimes/world.ts';
+import { add, ago, enrolForStay, listed, potassium, untilChecked } from './support.ts';
+
+const appointment = (times: object) => ({
+  resourceType: 'Appointment',
+  status: 'proposed',
+  participant: [{ status: 'accepted' }],
+  ...times,
+});
+const inDays = (days: number) => ({ start: ago(-days), end: ago(-days - 0.01) });
+
+it('keeps a team patient’s later appointment through a restart of the network', async () => {
+  using world = await World.open();
+  await world.enrol();
+  const gp = await world.as('gp');
+  await add(world, gp, appointment(inDays(70)));
+  await listed(gp);
+  world.wait(30);
+  await listed(gp);
+  await untilChecked(world, 'practice');
+  world.backUp();
+  await world.restart();
+  await listed(gp);
+  world.wait(39);
+  expect(await listed(gp)).toEqual([['appointment']]);
+});
