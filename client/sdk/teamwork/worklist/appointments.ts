@@ -94,9 +94,11 @@ export async function findAppointmentsSince(
   const coming = hits.filter((hit) => !isReplaced(hit) && hit.compartment.period >= monthAt(nowMs - DAY_MS));
   const periods = coming.map(({ compartment }) => compartment.period);
   // A moved appointment is also filed under its former month, and its hit names the later of the two.
-  const near = periods.every((period) => months.includes(period))
-    ? coming
-    : (await client.records.search({ ...wanted, months }, options)).hits.filter((hit) => !isReplaced(hit));
+  // One with only a requested time may be filed under no month.
+  const near =
+    periods.includes('all') || periods.every((period) => months.includes(period))
+      ? coming
+      : (await client.records.search({ ...wanted, months }, options)).hits.filter((hit) => !isReplaced(hit));
   // Any later appointment may be the version that postpones one of these.
   const found = await openAppointments(access, near.length === 0 ? [] : coming, nowMs);
   return {

@@ -26,3 +26,10 @@ it('keeps a team patient’s later appointment through a restart of the network'
   world.wait(39);
   expect(await listed(gp)).toEqual([['appointment']]);
 });
+
+it('lists an appointment that has only requested times', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  await add(world, 'pat', appointment({ requestedPeriod: [inDays(1), inDays(6)] }));
+  expect(await listed(await world.as('alice'))).toEqual([['appointment']]);
+});
