@@ -109,6 +109,23 @@ export async function findAppointmentsSince(
   };
 }
 
+/** Finds the upcoming appointments of every month. */
+export async function findUpcomingAppointments(
+  access: ChartAccess,
+  nowMs: number,
+): Promise<FoundAppointments> {
+  const { client, patient, options } = access;
+  const { hits } = await client.records.search({ ...WANTED, patient }, options);
+  const coming = hits.filter((hit) => !isReplaced(hit) && mayBeUpcoming(hit, nowMs));
+  const { booked, isWhole } = await readBooked(access, coming, nowMs);
+  return {
+    ...NOTHING,
+    appointments: booked.map(({ merges: _merges, ...one }) => one),
+    isWhole,
+    isClear: false,
+  };
+}
+
 async function openAppointments(
   access: ChartAccess,
   hits: readonly Hit[],

@@ -75,7 +75,7 @@ interface DeviceSilence extends Acknowledgeable {
   readonly measure?: 'glucose';
 }
 
-/** An appointment from yesterday on, in the current month or one that begins within two days. */
+/** An appointment from yesterday on, in the current month or one that begins within two days. `beforeDischarge` adds later ones. */
 interface Appointment extends WorkItemBase {
   readonly kind: 'appointment';
   readonly what: Phrase;

@@ -22,6 +22,8 @@ export interface WorkRun {
   readonly options: CallOptions;
   /** The hex id of the only patient who is wanted. Her whole history is then searched. */
   readonly patient?: string | undefined;
+  /** Also lists her appointments of later months. */
+  readonly hasLaterMonths?: boolean | undefined;
   readonly isFirstRound: boolean;
   /** Announces that the result can change at this time, even if nothing is committed. */
   readonly wakeAt: (timeMs: number) => void;

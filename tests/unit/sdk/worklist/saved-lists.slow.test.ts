@@ -33,3 +33,13 @@ it('lists an appointment that has only requested times', async () => {
   await add(world, 'pat', appointment({ requestedPeriod: [inDays(1), inDays(6)] }));
   expect(await listed(await world.as('alice'))).toEqual([['appointment']]);
 });
+
+it('warns before a discharge of an appointment in a later month', async () => {
+  using world = await World.open();
+  const { patient } = await enrolForStay(world);
+  await add(world, 'nurse', appointment(inDays(40)));
+  const { worklist } = await world.as('nurse');
+  const { items } = await worklist.beforeDischarge(patient, await world.team('ward'));
+  expect(items).toMatchObject([{ kind: 'appointment' }]);
+  expect((await worklist.list({ patient })).items).toEqual([]);
+});
