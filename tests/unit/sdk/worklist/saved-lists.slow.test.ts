@@ -43,3 +43,24 @@ it('warns before a discharge of an appointment in a later month', async () => {
   expect(items).toMatchObject([{ kind: 'appointment' }]);
   expect((await worklist.list({ patient })).items).toEqual([]);
 });
+
+async function rename(world: World, by: string): Promise<void> {
+  const chart = (await world.as(by)).chart({ patient: world.patient });
+  const [entry] = (await chart.search({ type: 'Patient' })).entries;
+  await chart.update(entry!, { ...entry!.resource, name: [{ family: 'Married', given: ['pat'] }] });
+}
+
+const names = async (world: World, name: string): Promise<string[]> =>
+  (await (await world.as(name)).worklist.list()).items.map(({ person }) => person.name);
+
+it('renames the open items when a colleague corrects the roster', async () => {
+  using world = await World.open();
+  const { patient } = await world.enrol();
+  await world.refer('gp', 'ward');
+  await add(world, 'gp', potassium(7.5));
+  await names(world, 'chief');
+  await rename(world, 'gp');
+  expect(await names(world, 'chief')).toEqual(['EXAMPLE, pat', 'EXAMPLE, pat']);
+  await (await world.as('nurse')).searchResources({ patient, type: 'Patient' });
+  expect(await names(world, 'chief')).toEqual(['MARRIED, pat', 'MARRIED, pat']);
+});
