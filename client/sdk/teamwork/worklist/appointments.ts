@@ -1,7 +1,7 @@
 /** Finds a chart's appointments for the worklist. Only a chart's first scan needs its whole log for them. */
 import { DAY_MS } from '#base';
 import { toHex, utf8 } from '#crypto';
-import { monthAt, upcomingAppointments, type Phrase } from '#client/clinical';
+import { monthAt, objectsOf, PERIOD_ALL, textOf, upcomingAppointments, type Phrase } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { findListed, mayBeUpcoming } from '../../reading/checkpoint/lists.ts';
 import { buildDisplayContext, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
@@ -96,7 +96,7 @@ export async function findAppointmentsSince(
   // A moved appointment is also filed under its former month, and its hit names the later of the two.
   // One with only a requested time may be filed under no month.
   const near =
-    periods.includes('all') || periods.every((period) => months.includes(period))
+    periods.includes(PERIOD_ALL) || periods.every((period) => months.includes(period))
       ? coming
       : (await client.records.search({ ...wanted, months }, options)).hits.filter((hit) => !isReplaced(hit));
   // Any later appointment may be the version that postpones one of these.
@@ -180,8 +180,12 @@ function bookedIn(records: readonly OpenedRecord[], nowMs: number): Booked[] {
   const mergesOf = new Map(records.map((record) => [parseRecordResource(record), record.merges]));
   return upcomingAppointments({ ...buildDisplayContext(records, undefined), nowMs: nowMs - DAY_MS })
     .filter(({ isOff }) => !isOff)
-    .map(({ resource, what, aside, start }) => {
+    .flatMap(({ resource, what, aside, start }) => {
       const merges = mergesOf.get(resource);
-      return { what, aside, start, ...(merges && { merges }) };
+      // This result is cached, so it needs the requested times that follow the next one.
+      const later = (resource['start'] === undefined ? objectsOf(resource['requestedPeriod']) : [])
+        .flatMap((period) => textOf(period['start']) ?? [])
+        .filter((time) => Date.parse(time) > Date.parse(start));
+      return [start, ...later].map((time) => ({ what, aside, start: time, ...(merges && { merges }) }));
     });
 }

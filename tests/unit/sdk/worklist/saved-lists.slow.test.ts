@@ -31,7 +31,11 @@ it('lists an appointment that has only requested times', async () => {
   using world = await World.open();
   await world.assign('alice');
   await add(world, 'pat', appointment({ requestedPeriod: [inDays(1), inDays(6)] }));
-  expect(await listed(await world.as('alice'))).toEqual([['appointment']]);
+  const { worklist } = await world.as('alice');
+  for (const days of [0, 5]) {
+    world.wait(days);
+    expect((await worklist.list()).items[0]?.timeMs).toBeCloseTo(Date.parse(ago(-1)), -6);
+  }
 });
 
 it('warns before a discharge of an appointment in a later month', async () => {
