@@ -1,6 +1,7 @@
 /** A person's decision to keep an entry out of shares, or to let it back in. Loaded on demand. */
 import { fromHex, toHex } from '#crypto';
 import { STATE, stateKeys, withholds } from '#consensus/ledger';
+import { withholdingOf } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import { patientToChange, type ChartContext } from '../../reading/entries/context.ts';
 import { entriesOf, type ChartEntry } from '../../reading/entries/entry.ts';
@@ -16,7 +17,7 @@ import { isWithheld, setMarks } from '../../records/marks/marks.ts';
 import { readLineMarks, setLineMarks } from '../../records/marks/line-marks.ts';
 import { isText, LineChange } from './line-change.ts';
 import { markSummaries, withholdQuotes } from './quotes.ts';
-import { idOf, isEvidence, RelatedRecords, type Related } from './related-records.ts';
+import { idOf, isEvidence, RelatedRecords, resourceOf, type Reach, type Related } from './related-records.ts';
 import { markEvidence } from './repair.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { ProvenView } from '../../network/ledger/proven-view.ts';
@@ -151,6 +152,8 @@ const idsIn = ({ records, files }: Related): Uint8Array[] => [
   ...records.map(({ hit }) => hit.recordId),
 ];
 
+const isLabelled = (record: OpenedRecord): boolean => withholdingOf(resourceOf(record)) === 'restricted';
+
 /** Adds the HL7 reports that repeat the entry. Their other results stay as they are, and so do the original messages. */
 async function collect(
   related: RelatedRecords,
@@ -159,13 +162,23 @@ async function collect(
   line: LineChange | undefined,
 ): Promise<Related & { originals: OpenedRecord[]; otherReadings: number }> {
   const { finder, marks } = related;
-  const own = await related.collect([entry], {
+  const reach: Reach = {
     isLifting,
     also: async (some) => [
       ...(await (isLifting ? related.endings(some) : related.ended(some))),
       ...((await line?.beside(some, isLifting)) ?? []),
     ],
-  });
+  };
+  let own = await related.collect([entry], reach);
+  const labelled = isLifting ? own.records.filter(isLabelled) : [];
+  if (labelled.length > 0 && !isLabelled(entry)) {
+    // A person who lifts her own choice about a report has not answered the label of one of its results.
+    const staying = new Set((await related.withVersions(labelled)).map(idOf));
+    own = await related.collect([entry], {
+      ...reach,
+      takesPart: (report, part) => staying.has(idOf(report)) || !staying.has(idOf(part)),
+    });
+  }
   const ids = new Set(own.records.map(idOf));
   const copies = new Set((await finder.originals(own.records, true)).map(({ id }) => toHex(id)));
   const opened = copies.size === 0 ? [] : await related.open((id) => copies.has(id) && !ids.has(id));

@@ -1,0 +1,39 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { Chart } from '#client/sdk';
+import { bundle, everyWord, medicine, now, openScene, potassium, RESTRICTED, version } from './scene.ts';
+
+let scene: Awaited<ReturnType<typeof openScene>>;
+let own: Chart;
+let shared: Chart;
+beforeAll(async () => {
+  scene = await openScene();
+  ({ own } = scene);
+  ({ shared } = await scene.share());
+});
+afterAll(() => scene[Symbol.dispose]());
+
+const result = (id: string, more = {}) => potassium({ id, code: { text: id }, ...more });
+const report = (id: string, results: string[], more = {}) => ({
+  resourceType: 'DiagnosticReport',
+  id,
+  status: 'final',
+  effectiveDateTime: now(),
+  result: results.map((one) => ({ reference: `Observation/${one}` })),
+  ...more,
+});
+const entry = async (id: string) =>
+  (await own.search()).entries.find(({ resource }) => resource['id'] === id)!;
+
+it('keeps a restricted result withheld when its unrestricted report returns', async () => {
+  await own.import(
+    bundle(
+      report('a', ['a1', 'a2']),
+      result('a1', { code: { text: 'zqhiv' }, meta: RESTRICTED }),
+      result('a2', { code: { text: 'zqplain' } }),
+    ),
+  );
+  const panel = await entry('a');
+  await own.withhold(panel);
+  await own.stopWithholding(panel);
+  expect((await everyWord(shared)).match(/zqhiv|zqplain/g)).toEqual(['zqplain']);
+});
