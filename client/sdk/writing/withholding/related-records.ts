@@ -28,7 +28,8 @@ import { attachmentsOf, CopyFinder, isolateOf } from '../../reading/entries/copy
 import { buildDisplayContext, currentRecords, parseRecordResource } from '../../records/store/versions.ts';
 import { readKeyRecords } from '../../reading/checkpoint/checked-reading.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
-import { typeKeywords } from '../../records/store/version-keywords.ts';
+import { monthsOf } from '../../records/store/placement.ts';
+import { hadOtherVersion, idKeywordOf, typeKeywords } from '../../records/store/version-keywords.ts';
 import type { Hit } from '../../records/search/search.ts';
 import { replacedIdsOf, replacesKeyword } from '../../records/search/upheld.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -257,13 +258,18 @@ export class RelatedRecords {
     return versions;
   }
 
-  /** The records of a type. A chart has too many Observations to open, so these need the month or the test of one of `near`. */
+  /** The records of a type. A chart has too many Observations to open, so these need the month, test or id of one of `near`. */
   async #candidates(type: string, near: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
     const keywords = typeKeywords([type]);
-    const months = [...new Set([...near.map(({ hit }) => hit.compartment.period), 'all'])];
+    const months = [...new Set([...near.flatMap(monthsOf), 'all'])];
     const tests = near.filter((one) => categoryOf(resourceOf(one)) !== 'vital-signs');
     const anyOf = tests.flatMap(
       (one) => one.keywords.find(({ keyword }) => keyword.startsWith('loinc:'))?.keyword ?? [],
+    );
+    anyOf.push(
+      ...ofType(type, near)
+        .filter(hadOtherVersion)
+        .flatMap((one) => idKeywordOf(resourceOf(one)) ?? []),
     );
     const scopes =
       type === 'Observation'

@@ -37,3 +37,11 @@ it('keeps a restricted result withheld when its unrestricted report returns', as
   await own.stopWithholding(panel);
   expect((await everyWord(shared)).match(/zqhiv|zqplain/g)).toEqual(['zqplain']);
 });
+
+it('withholds the earlier version of a restricted result whose date was corrected', async () => {
+  const dated = (effectiveDateTime: string, year: number, meta = {}) =>
+    bundle(result('zqmoved', { effectiveDateTime, ...version('zqmoved', year, meta) }));
+  await own.import(dated(now(), 2024));
+  await own.import(dated('2022-06-01', 2025, RESTRICTED));
+  expect(await everyWord(shared)).not.toContain('zqmoved');
+});
