@@ -16,15 +16,20 @@ export class LineFinder {
     this.#unstored = unstored;
   }
 
-  /** The current versions of all entries on the lines of these. */
-  async repeats(entries: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
+  /** The current versions of all entries on the lines of these, and the earlier ones there that are wanted too. */
+  async repeats(
+    entries: readonly OpenedRecord[],
+    isWanted: (version: OpenedRecord) => boolean = () => false,
+  ): Promise<OpenedRecord[]> {
     const types = entries.map(resourceOf).flatMap(lineTypesOf);
     if (types.length === 0) return [];
     const all = uniqueBy([...entries, ...(await this.#ofTypes(types))], idOf);
     const [current, context, ids] = [currentRecords(all), contextOf(all), new Set(entries.map(idOf))];
     const keysOf = (record: OpenedRecord): string[] => lineKeysOf(resourceOf(record), context);
     const keys = new Set(current.filter((one) => ids.has(idOf(one))).flatMap(keysOf));
-    return current.filter((one) => keysOf(one).some((key) => keys.has(key)));
+    return uniqueBy([...current, ...all.filter(isWanted)], idOf).filter((one) =>
+      keysOf(one).some((key) => keys.has(key)),
+    );
   }
 
   /** All versions of the summaries that list one of these records, directly or through a List. */

@@ -8,7 +8,7 @@ import { hidesEntry } from '../../records/marks/marks.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { originalOf } from '../../records/store/refiled.ts';
 import { LineFinder } from './line-finder.ts';
-import { idOf, type RelatedRecords } from './related-records.ts';
+import { areVersions, idOf, type RelatedRecords } from './related-records.ts';
 
 /** Returns those that have no mark yet, whether they are stored or among `unstored`. */
 export async function findFollowers(
@@ -31,7 +31,13 @@ export async function findFollowers(
     all.has(idOf(one)) ? hidesEntry(all.get(idOf(one))) : !isByColleague(one);
   const lines = new LineFinder(related, unstored);
   const roots = await related.withVersions(await related.open(isRoot));
-  const repeats = (await lines.repeats(roots.filter(follows))).filter(follows);
+  const isLifted = (one: OpenedRecord): boolean => all.get(idOf(one)) === 'lifted';
+  const onLine = await lines.repeats(roots.filter(follows), isLifted);
+  // A repeat that a person has allowed stays shared in its later versions.
+  const allowed = await related.withVersions(onLine.filter(isLifted));
+  const isAllowed = (one: OpenedRecord): boolean =>
+    !all.has(idOf(one)) && allowed.some((other) => areVersions(one, other));
+  const repeats = onLine.filter((one) => follows(one) && !isAllowed(one));
   const entries = (await related.withVersions([...roots, ...repeats])).filter(follows);
   const summaries = (await lines.summaries(entries)).filter(follows);
   return [...entries, ...summaries].filter((one) => !all.has(idOf(one)));

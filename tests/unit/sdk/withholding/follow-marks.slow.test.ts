@@ -45,3 +45,17 @@ it('withholds the earlier version of a restricted result whose date was correcte
   await own.import(dated('2022-06-01', 2025, RESTRICTED));
   expect(await everyWord(shared)).not.toContain('zqmoved');
 });
+
+it('shares the correction of an allowed repeat, unless only that puts it on the withheld line', async () => {
+  await own.withhold(await own.create(medicine('zqlithium')), { withLine: true });
+  for (const [name, text] of [
+    ['zqlithium', 'zqallowed'],
+    ['zqother', 'zqrenamed'],
+  ] as const) {
+    const repeat = await own.create(medicine(name));
+    if (name === 'zqother') await own.withhold(repeat);
+    await own.stopWithholding(repeat);
+    await own.update(repeat, medicine('zqlithium', { note: [{ text }] }));
+  }
+  expect((await everyWord(shared)).match(/zqallowed|zqrenamed/g)).toEqual(['zqallowed']);
+});
