@@ -59,3 +59,10 @@ it('shares the correction of an allowed repeat, unless only that puts it on the 
   }
   expect((await everyWord(shared)).match(/zqallowed|zqrenamed/g)).toEqual(['zqallowed']);
 });
+
+it('shares the correction of an allowed result of a withheld report', async () => {
+  await own.import(bundle(report('b', ['b1'], { meta: RESTRICTED }), result('b1', version('b1', 2024))));
+  await own.stopWithholding(await entry('b1'));
+  await own.import(bundle(result('b1', { ...version('b1', 2025), note: [{ text: 'zqright' }] })));
+  expect(await everyWord(shared)).toContain('zqright');
+});
