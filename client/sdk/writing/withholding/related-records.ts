@@ -96,8 +96,15 @@ function targetFinder(among: readonly OpenedRecord[]): (url: string, entry: Open
     context
       .candidatesFor(url, resourceOf(entry))
       .flatMap((resource) => byResource.get(resource) ?? [])
-      .filter((part) => !mayCollide(url) || mayShareSource(entry, part));
+      .filter(
+        (part, _, all) =>
+          !mayCollide(url) || mayShareSource(entry, part) || (all.length === 1 && mayCite(entry, part)),
+      );
 }
+
+/** An entry that was not imported can refer to any record that the chart already had. */
+const mayCite = ({ origin, hit }: OpenedRecord, part: OpenedRecord): boolean =>
+  origin === undefined && part.hit.height < hit.height;
 
 /** An id such as `Binary/1` can come from several sources. */
 function mayShareSource(entry: OpenedRecord, part: OpenedRecord): boolean {

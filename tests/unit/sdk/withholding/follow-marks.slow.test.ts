@@ -66,3 +66,9 @@ it('shares the correction of an allowed result of a withheld report', async () =
   await own.import(bundle(result('b1', { ...version('b1', 2025), note: [{ text: 'zqright' }] })));
   expect(await everyWord(shared)).toContain('zqright');
 });
+
+it('withholds the imported result of a report that was written here', async () => {
+  await own.import(bundle(result('zqnamed')));
+  await own.create(report('c', ['zqnamed'], { meta: RESTRICTED }));
+  expect(await everyWord(shared)).not.toContain('zqnamed');
+});
