@@ -2,6 +2,7 @@
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import {
+  at,
   categoryOf,
   createRecordContext,
   findEnded,
@@ -66,11 +67,13 @@ export function areVersions(a: OpenedRecord, b: OpenedRecord): boolean {
 }
 
 const referencesAt = (record: OpenedRecord, ...members: string[]): string[] =>
-  members
-    .flatMap((member) => objectsOf(resourceOf(record)[member]))
+  [resourceOf(record), ...objectsOf(resourceOf(record)['contained'])]
+    .flatMap((resource) => members.flatMap((member) => objectsOf(resource[member])))
     .flatMap(({ reference }) => textOf(reference) ?? [])
     .filter((url) => !url.startsWith('#'));
 const resultsOf = (record: OpenedRecord): string[] => referencesAt(record, 'result', 'hasMember');
+const imagesOf = (record: OpenedRecord): string[] =>
+  objectsOf(resourceOf(record)['media']).flatMap((one) => textOf(at(one, 'link', 'reference')) ?? []);
 const drugsOf = (record: OpenedRecord): string[] =>
   resourceOf(record).resourceType === 'Medication'
     ? partReferencesOf(resourceOf(record))
@@ -81,7 +84,7 @@ const filesOf = (record: OpenedRecord): string[] => attachmentsOf(record).map(({
 export function partFinder(among: readonly OpenedRecord[]): (entry: OpenedRecord) => OpenedRecord[] {
   const [targetsOf, byIsolate] = [targetFinder(among), Map.groupBy(among, isolateOf)];
   return (entry) =>
-    [...filesOf(entry), ...resultsOf(entry), ...drugsOf(entry)]
+    [...filesOf(entry), ...resultsOf(entry), ...imagesOf(entry), ...drugsOf(entry)]
       .flatMap((url) => targetsOf(url, entry))
       .concat(byIsolate.get(versionKeyOf(resourceOf(entry)) ?? '') ?? []);
 }
@@ -289,7 +292,7 @@ export class RelatedRecords {
     return candidates;
   }
 
-  /** The results of reports and isolates, and the files that are being uploaded. */
+  /** The results and images of reports, the results of isolates, and the files that are being uploaded. */
   async parts(
     entries: readonly OpenedRecord[],
     takesPart: Reach['takesPart'] = () => true,
@@ -297,7 +300,10 @@ export class RelatedRecords {
     const reports = entries.filter((one) => resultsOf(one).length > 0);
     const results = reports.length === 0 ? [] : await this.#possibleResults(reports);
     const tested = [...(await this.finder.susceptibilities(entries)), ...this.#unstored.filter(isolateOf)];
-    const partsOf = partFinder(uniqueBy([...results, ...tested, ...ofType('Binary', this.#unstored)], idOf));
+    const images = entries.flatMap(imagesOf).length === 0 ? [] : await this.#candidates('Media', []);
+    const partsOf = partFinder(
+      uniqueBy([...results, ...images, ...tested, ...ofType('Binary', this.#unstored)], idOf),
+    );
     return entries.flatMap((entry) => partsOf(entry).filter((part, _, all) => takesPart(entry, part, all)));
   }
 

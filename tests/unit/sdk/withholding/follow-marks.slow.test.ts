@@ -72,3 +72,19 @@ it('withholds the imported result of a report that was written here', async () =
   await own.create(report('c', ['zqnamed'], { meta: RESTRICTED }));
   expect(await everyWord(shared)).not.toContain('zqnamed');
 });
+
+it("withholds a report's images, and the members of a panel that it contains", async () => {
+  await own.import(
+    bundle(
+      report('d', [], {
+        meta: RESTRICTED,
+        contained: [result('panel', { hasMember: [{ reference: 'Observation/zqmember' }] })],
+        result: [{ reference: '#panel' }],
+        media: [{ link: { reference: 'Media/zqimage' } }],
+      }),
+      result('zqmember'),
+      { resourceType: 'Media', id: 'zqimage', createdDateTime: now(), content: { data: btoa('image') } },
+    ),
+  );
+  expect((await everyWord(shared)).match(/zqmember|zqimage/g)).toBeNull();
+});
