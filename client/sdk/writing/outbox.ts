@@ -274,8 +274,12 @@ export class Outbox {
   }
 
   async #entryOf(id: string, row: Row, refusal: string | null, options: CallOptions): Promise<PendingEntry> {
+    const { share } = row;
+    const load =
+      share &&
+      (async () => await (await loadTreating()).limitsByAge(this.#client().chart(share).records, options));
     const isUrgent =
-      this.#urgency.get(id) ?? (await hasUrgentValue(this.#limits, row, row.createdAtMs, options));
+      this.#urgency.get(id) ?? (await hasUrgentValue(this.#limits, row, row.createdAtMs, options, load));
     throwIfAborted(options);
     this.#urgency.set(id, isUrgent);
     return { kind: 'pending', id, ...row, isUrgent, refusal };

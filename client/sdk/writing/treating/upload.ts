@@ -20,6 +20,7 @@ import { placed, placementOfQueued } from '../../records/store/placement.ts';
 import type { QueuedRecord, UploadInit } from '../../records/store/seal-and-upload.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { ReceivedShare } from '../../records/sharing/received-shares.ts';
 import { NOTE_KEYWORDS, NOTES_CATEGORY } from '../../records/sharing/treating-scope.ts';
 import { loadShareKeys, type ShareKeys } from './share-keys.ts';
 
@@ -45,7 +46,7 @@ export async function prepareSharedUpload(
   await requirePredecessors(chart, init.records, records, options);
   const load: LimitsStore['load'] = async (_patient, entry) => ({
     ...(await readLimits(chart, entry, options)),
-    birthDate: shares.map(({ letter }) => letter.born).find((born) => born !== ''),
+    birthDate: birthDateIn(shares),
   });
   return await screenUpload(connection, limits, { ...init, records, keys }, options, load);
 }
@@ -114,6 +115,14 @@ async function requirePredecessors(
     if (!same.every(({ previous }) => hits.some(({ recordId }) => equalBytes(recordId, previous))))
       throw errorFor('outside-share');
   }
+}
+
+const birthDateIn = (shares: readonly ReceivedShare[]): string | undefined =>
+  shares.map(({ letter }) => letter.born).find((born) => born !== '');
+
+/** The defaults for the patient's age. A colleague cannot open her own limits while the network is stopped. */
+export async function limitsByAge(chart: ChartRecords, options: CallOptions): Promise<WriterLimits> {
+  return { limits: {}, birthDate: birthDateIn(await requireTreating(chart, options)) };
 }
 
 async function readLimits(

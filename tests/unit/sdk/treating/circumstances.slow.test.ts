@@ -113,6 +113,13 @@ it('gives a child no NEWS2', async () => {
       ?.total;
   };
   expect([await score(scene.patient, scene.grant), await score(child, ofChild)]).toEqual([5, undefined]);
+  const { outbox } = world.network.clientOver(bob.keys, world.network.fetchOf(2), 2, {
+    offlineStore: memoryReportStore(),
+  });
+  world.network.tampering = { isStopped: true };
+  const isUrgent = async (patient, grant) =>
+    (await outbox.create({ patient, share: { grant }, resources: [pulse(48)] })).isUrgent;
+  expect([await isUrgent(scene.patient, scene.grant), await isUrgent(child, ofChild)]).toEqual([false, true]);
 });
 
 it('keeps a waiting entry when his share ends or is undone, and stores it once he may write again', async () => {
