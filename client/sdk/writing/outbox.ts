@@ -107,6 +107,7 @@ export class Outbox {
   /** Whether each entry is urgent. This is cached, because reading a patient's limits is audited. */
   readonly #urgency = new Map<string, boolean>();
   readonly #sending = new SerialQueue();
+  #wasUnreachable = false;
 
   constructor(connection: Connection, limits: LimitsStore, client: () => ReadingClient) {
     const store = connection.offlineStore;
@@ -295,6 +296,9 @@ export class Outbox {
       .status(options)
       .catch(() => undefined);
     throwIfAborted(options);
+    // Without the node, entries were judged by the default limits.
+    if (this.#wasUnreachable && status !== undefined) this.#urgency.clear();
+    this.#wasUnreachable = status === undefined;
     return status === undefined || status.condition === 'stopped';
   }
 

@@ -162,6 +162,18 @@ describe('the outbox', () => {
     expect(await stored()).toEqual([72]);
   });
 
+  it("judges an entry by the patient's limits once the node is back", async () => {
+    const { network, alice, patient, offlineStore, pulse } = await scene();
+    await alice.alerts.setLimits(patient, { limits: { '8867-4': { low: 50, high: 90 } } });
+    let wire: typeof fetch = () => Promise.reject(new TypeError('offline'));
+    const { outbox } = network.clientOver(alice.keys, (...args) => wire(...args), 0, { offlineStore });
+    await outbox.save(pulse(95));
+    network.tampering = { isStopped: true };
+    wire = network.fetchOf();
+    await outbox.flush();
+    expect(await outbox.list()).toMatchObject([{ isUrgent: true }]);
+  });
+
   it('never reports an entry as pending unless it is saved on disk', async () => {
     const { network, alice, offlineStore, start, pulse } = await scene();
     network.tampering = { isStopped: true };
