@@ -175,6 +175,7 @@ export class Outbox {
         throw error;
       }
     }
+    if (earlier !== undefined) await this.retry(id);
     return await this.#entryOf(id, row, null, options);
   }
 

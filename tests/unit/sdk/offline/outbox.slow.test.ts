@@ -174,6 +174,18 @@ describe('the outbox', () => {
     expect(await outbox.list()).toMatchObject([{ isUrgent: true }]);
   });
 
+  it('forgets the refusal of an entry that is saved again', async () => {
+    const { network, bob, offlineStore, start, pulse } = await scene();
+    const { outbox } = network.clientOver(bob.keys, () => Promise.reject(new TypeError('offline')), 0, {
+      offlineStore,
+    });
+    for (let round = 0; round < 2; round += 1) {
+      await start(bob.keys).flush();
+      await outbox.save({ ...pulse(70), key: 'form 1' });
+    }
+    expect(await outbox.list()).toMatchObject([{ refusal: null }]);
+  });
+
   it('never reports an entry as pending unless it is saved on disk', async () => {
     const { network, alice, offlineStore, start, pulse } = await scene();
     network.tampering = { isStopped: true };
