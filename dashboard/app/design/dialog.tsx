@@ -26,7 +26,9 @@ export function Dialog(props: {
     const dialog = box.current;
     if (dialog === null) return;
     if (props.isOpen && !dialog.open) {
-      dialog.showModal();
+      // A locked page is outside the document. Its open dialogs become modal when it returns.
+      if (dialog.isConnected) dialog.showModal();
+      else dialog.open = true;
       heading.current?.focus();
     }
     if (!props.isOpen && dialog.open) dialog.close();

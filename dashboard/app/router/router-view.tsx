@@ -50,7 +50,7 @@ function routeAccess({ role, isForStaff }: PageRoute): RouteAccess {
   const now = session.value;
   if (now.kind === 'returning') return 'wait';
   if (role === 'public') return 'open';
-  // A locked window keeps its page, blurred behind the lock screen.
+  // During a lock, only a page that holds work is mounted. See `MainArea`.
   if (now.kind === 'locked') return 'open';
   if (now.kind !== 'signed-in') return 'sign-in';
   if (isForStaff && now.person.role === 'staff') return 'open';

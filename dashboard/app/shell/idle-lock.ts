@@ -6,7 +6,7 @@ const CHECK_INTERVAL_MS = 5_000;
 const SIGNS_OF_LIFE = ['pointerdown', 'pointermove', 'keydown', 'wheel', 'touchstart'] as const;
 
 /**
- * Locks after a period without activity in any tab: the worker wipes the keys and the page is blurred. It
+ * Locks after a period without activity in any tab: the worker wipes the keys and the page is removed. It
  * uses wall-clock time, because timers stop while a computer sleeps, and the page must be locked when it
  * wakes.
  */

@@ -10,7 +10,7 @@ import type { LockReason } from '../worker/rpc/protocol.ts';
 import { t } from '../i18n/translate.ts';
 
 /**
- * Covers the blurred page and makes it inert. The same user returns to the same page. A different user starts
+ * Replaces the page until somebody signs in. The same user returns to the same page. A different user starts
  * at their own home page, and nothing of the previous page remains.
  */
 export function LockScreen({ reason }: { reason: LockReason }) {

@@ -4,13 +4,14 @@ import { RouterView } from '../router/router-view.tsx';
 import { networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
 import { accountErasure } from '../state/account-erasure.ts';
 import { actingFor } from '../state/profile.ts';
-import { isPageCleared, session } from '../state/session.ts';
+import { session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
 import { UrgentBanner } from './urgent-banner.tsx';
 import { lockWhenIdle } from './idle-lock.ts';
 import { LockScreen } from './lock-screen.tsx';
+import { MainArea } from './main-area.tsx';
 import { Masthead } from './masthead.tsx';
 import { LanguageSwitcher } from './language-switcher.tsx';
 import { SectionMenu } from './navigation.tsx';
@@ -42,7 +43,7 @@ const QUIET_CHECKS = 3;
 /** The pages that show blocks or the node's whole status. */
 const NODE_PAGES: ReadonlySet<string> = new Set(['/network', '/administrator/node']);
 
-/** The node has ended the session: blur the page at once, and have the worker wipe the keys. */
+/** The node has ended the session: lock the page at once, and have the worker wipe the keys. */
 function onSessionEnded(isClosed: boolean): void {
   const now = session.value;
   // During an account erasure, the sign-out happens when the erasure call returns.
@@ -107,10 +108,10 @@ export function Shell() {
       : [];
   return (
     <>
-      <a class="skip" href="#content">
+      <a class="skip" href="#content" hidden={isLocked}>
         {t('shell.skip')}
       </a>
-      <div class={isLocked ? 'app is-locked' : 'app'} inert={isLocked}>
+      <div class="app" inert={isLocked}>
         <Masthead menu={menu} ward={ward} />
         {ward === '' ? null : <ProfileBanner key={`${person} ${ward}`} ward={ward} />}
         <NetworkBanner />
@@ -118,18 +119,17 @@ export function Shell() {
         {isActive ? <AlertBanner /> : null}
         <div class="frame">
           <SectionMenu menu={menu} />
-          <main id="content" tabIndex={-1}>
+          <MainArea>
             {role === undefined ? null : <OutboxNotice key={`outbox ${person}`} />}
             {(role === 'doctor' || role === 'staff' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />
             ) : null}
             {role === undefined ? null : <RestartNotice key={`restart ${person}`} />}
-            {isPageCleared(now) ? null : (
-              <ProfileGuard>
-                <RouterView key={personCount} />
-              </ProfileGuard>
-            )}
-          </main>
+
+            <ProfileGuard>
+              <RouterView key={personCount} />
+            </ProfileGuard>
+          </MainArea>
         </div>
         <Footer />
       </div>

@@ -34,7 +34,7 @@ async function resumeSession(): Promise<void> {
   if (box === null) return;
   // Lock now if the idle timeout passed while no page was open.
   if (Date.now() - lastActivityAcrossTabs(0) >= IDLE_MAX_MS) return endSession('lock');
-  // A locked page stays behind the lock screen until its keys are restored.
+  // The lock screen stays until the keys are restored.
   if (session.value.kind === 'signed-out') session.value = { kind: 'returning' };
   loadFastCryptoIfCheap();
   await call('account.restoreSession', { box }, { signal: AbortSignal.timeout(RETURN_MS_MAX) }).catch(

@@ -25,7 +25,7 @@ export const homePath = ({ role, state }: SessionPerson): string =>
 export const isStaff = (): boolean => lastPerson.value?.role === 'staff';
 
 /**
- * Whether a receptionist is signed in. The value survives a lock, so that the page behind the lock screen
+ * Whether a receptionist is signed in. The value survives a lock, so that a page that stays mounted
  * does not change.
  */
 export const isReceptionist = (): boolean => lastPerson.value?.isReceptionist === true;

@@ -5,6 +5,7 @@ import type { CallError } from '../worker/rpc/call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
 import { showIfQueued } from './outbox.ts';
+import { notePageWork } from './page-work.ts';
 import { WITHOUT_KEYS } from './repeated-call.ts';
 import { session } from './session.ts';
 import { currentPath, trackWrite, type WriteDescription } from './unsaved-writes.ts';
@@ -102,6 +103,8 @@ export function useAction<N extends CallName>(
     if (running.current !== undefined) return undefined;
     const controller = new AbortController();
     running.current = controller;
+    // The result may be shown only once, as a new card is.
+    if (!description.draft) notePageWork();
     setRunning(true);
     setStep(undefined);
     setError(undefined);

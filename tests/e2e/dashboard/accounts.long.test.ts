@@ -255,8 +255,8 @@ describe('an account', () => {
     await page.clock.install();
     await signInWithForm(page, NAME, SECOND);
     await page.waitForURL((url) => url.pathname === '/patient');
-    await navigateInApp(page, '/account/recovery');
-    const typed = page.getByLabel(uiText('account.recovery.code'));
+    await navigateInApp(page, '/patient/records?form=drug');
+    const typed = page.locator('#name');
     await typed.fill('half of it');
     await page.clock.fastForward('11:00');
     const lock = page.getByRole('dialog', { name: uiText('shell.locked.title') });
@@ -325,7 +325,6 @@ describe('sessions', () => {
     await administrator.people.suspend(fromHex(person), 'Checking a report.');
     const lock = page.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();
-    // A user could remove the blur, so the page's content must be gone.
     await lock.getByText(uiText('shell.locked.closed')).waitFor();
     expect(await page.locator('main').innerHTML()).toBe('');
     await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(SECOND);

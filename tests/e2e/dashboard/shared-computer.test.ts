@@ -3,9 +3,12 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { DashboardFixture, signInWithForm } from './support/dashboard-fixture.ts';
+import { navigateAndWait } from './support/journey-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 const ACCOUNT = { name: 'ward-patient', passphrase: 'seven storks over the mill' };
+/** A stored medicine, the name in its record, and a medicine that is only typed. */
+const PRIVATE = /Warfarin|Keller|Digoxin/i;
 
 let fixture: DashboardFixture;
 let patient: PhrClient;
@@ -16,6 +19,22 @@ let token: string;
 
 const signOutButton = (page: Page) => page.getByRole('button', { name: uiText('shell.sign-out') });
 const keptAccount = (page: Page) => page.evaluate(() => localStorage.getItem('phr-session'));
+
+/** The whole markup, with the title and the fields' values. */
+const documentText = (page: Page) =>
+  page
+    .locator('html')
+    .evaluate((html) =>
+      [html.outerHTML, ...[...html.querySelectorAll('input')].map(({ value }) => value)].join(),
+    );
+
+const lockAsIdle = (page: Page) =>
+  page.evaluate(() => {
+    const { now } = Date;
+    Date.now = () => now() + 11 * 60_000;
+    document.dispatchEvent(new Event('visibilitychange'));
+    Date.now = now;
+  });
 
 /**
  * Sends a request with the browser's session token, as an attacker who copied the cookie would, and returns
@@ -32,6 +51,12 @@ beforeAll(async () => {
   await patient.people.register({ role: 'patient', home: patient.nodeId });
   await fixture.approve(toHex(patient.keys.id));
   await patient.account.addPassphrase(ACCOUNT);
+  await patient.createResource({
+    resourceType: 'MedicationStatement',
+    status: 'active',
+    subject: { reference: `Patient/${toHex(patient.keys.id)}` },
+    medicationCodeableConcept: { text: 'Warfarin for Maria Keller' },
+  });
 });
 afterAll(async () => fixture.close());
 
@@ -76,19 +101,15 @@ describe('at a shared computer', () => {
     }, credential!.lookup);
     expect([removal, await patient.account.wraps()]).toEqual([401, [credential]]);
 
+    await navigateAndWait(first, '/patient/records');
+    await navigateAndWait(second, '/patient/records?form=drug');
+    await first.getByText('Warfarin').first().waitFor();
+    await second.locator('#name').fill('Digoxin');
+
     await context.setOffline(true);
-    await first.evaluate(() => {
-      const { now } = Date;
-      Date.now = () => now() + 11 * 60_000;
-      document.dispatchEvent(new Event('visibilitychange'));
-      Date.now = now;
-    });
+    await lockAsIdle(first);
     for (const page of [first, second]) await page.getByText(uiText('shell.locked.idle')).waitFor();
-    const dialogFilter = await first.locator('main').evaluate((main) => {
-      const dialog = main.appendChild(document.createElement('dialog'));
-      return getComputedStyle(dialog).filter;
-    });
-    expect(dialogFilter).toContain('blur');
+    for (const page of [first, second]) expect(await documentText(page)).not.toMatch(PRIVATE);
     for (let i = 0; i < 4; i += 1) await second.keyboard.press('Escape');
     await context.setOffline(false);
     await expect.poll(statusOfSession).toBe(401);
@@ -98,6 +119,18 @@ describe('at a shared computer', () => {
     await second.getByRole('dialog').getByLabel(uiText('public.sign-in.passphrase')).fill(ACCOUNT.passphrase);
     await second.getByRole('button', { name: uiText('shell.locked.action') }).click();
     for (const page of [first, second]) await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await first.getByText('Warfarin').first().waitFor();
+    expect(await second.locator('#name').inputValue()).toBe('Digoxin');
+
+    // Online, only the page with input stays in memory.
+    for (const page of [first, second])
+      await page.locator('.network-banner.is-shown').waitFor({ state: 'detached' });
+    await lockAsIdle(first);
+    for (const page of [first, second]) {
+      await page.getByText(uiText('shell.locked.idle')).waitFor();
+      expect(await documentText(page)).not.toMatch(PRIVATE);
+    }
+    expect([await first.locator('main').innerHTML(), await second.locator('main').count()]).toEqual(['', 0]);
     expect(fixture.complaints).toEqual([]);
   });
 

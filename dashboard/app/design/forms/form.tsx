@@ -25,6 +25,8 @@ export function Form(props: {
   problems?: readonly FieldError[];
   /** Removes the usual spacing between fields. */
   isCompact?: boolean;
+  /** Whether the values are stored as a draft, and so outlive the form. */
+  hasDraft?: boolean;
   element?: Ref<HTMLFormElement>;
   children: ComponentChildren;
 }) {
@@ -37,6 +39,7 @@ export function Form(props: {
     <form
       ref={props.element ?? null}
       class={props.isCompact === true ? undefined : 'stack'}
+      data-draft={props.hasDraft === true ? '' : undefined}
       noValidate
       onSubmit={submit}
     >

@@ -64,7 +64,7 @@ export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
     props.onSent(sent, input);
   };
   return (
-    <Form isCompact element={element} onSubmit={submit} problems={problems}>
+    <Form isCompact hasDraft={form.name !== null} element={element} onSubmit={submit} problems={problems}>
       <DraftNotice restored={form.restored} onDiscard={form.clear} />
       {props.children}
       <ActionStatus of={send} working={props.working} />

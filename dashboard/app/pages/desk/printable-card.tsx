@@ -2,7 +2,6 @@ import './printable-card.css';
 import { Button, Literal, QrCode } from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { session } from '../../state/session.ts';
 
 /** A patient's card with its instructions. While it is shown, printing leaves out the rest of the page. */
 export function PrintableCard(props: {
@@ -19,8 +18,6 @@ export function PrintableCard(props: {
   letters?: string;
 }) {
   const { card, name, home, isUnclaimed, isForStay, letters } = props;
-  // A lock only blurs the page, and the card's text is a secret key.
-  if (session.value.kind === 'locked') return null;
   return (
     <>
       <div class="card-sheet">

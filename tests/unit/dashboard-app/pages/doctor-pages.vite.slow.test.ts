@@ -6,7 +6,6 @@ import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
 import { PatientSearch } from '../../../../dashboard/app/pages/common/patient-search.tsx';
 import { Page as ArrivalsPage } from '../../../../dashboard/app/pages/desk/arrivals.tsx';
 import { EnrolForm } from '../../../../dashboard/app/pages/desk/enrol-form.tsx';
-import { PrintableCard } from '../../../../dashboard/app/pages/desk/printable-card.tsx';
 import { Page as CoverPage } from '../../../../dashboard/app/pages/doctor/cover.tsx';
 import { EmergencyForm } from '../../../../dashboard/app/pages/doctor/emergency-form.tsx';
 import { Page as EmergencyPage } from '../../../../dashboard/app/pages/doctor/emergency.tsx';
@@ -16,7 +15,6 @@ import { RequestList } from '../../../../dashboard/app/pages/doctor/request-list
 import { Page as SharedPage } from '../../../../dashboard/app/pages/doctor/shared-record.tsx';
 import { TaskPanels } from '../../../../dashboard/app/pages/doctor/task-panels.tsx';
 import { navigate } from '../../../../dashboard/app/router/location.ts';
-import { session } from '../../../../dashboard/app/state/session.ts';
 import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
 import { mountHook } from './hooks.ts';
 
@@ -150,16 +148,6 @@ it('the worklist says when its corrections fail to load', async () => {
   const tasks = await mount(find(panels.current, 'CallResult').props.children({}));
   const rows = await mount(find(tasks.current, 'CorrectionRows'));
   expect(find(rows.current, 'LoadFailure')).toBeDefined();
-});
-
-it("a card's secret is not in the document while the page is locked", () => {
-  const code = () => find(PrintableCard({ card: 'PHR1', name: '', home: '' }), 'QrCode');
-  const before = session.value;
-  session.value = { kind: 'locked', name: 'Alice', reason: 'idle' };
-  const whileLocked = code();
-  session.value = before;
-  expect(whileLocked).toBeUndefined();
-  expect(code()).toBeDefined();
 });
 
 const team = { id: 't', name: 'Ward' };
