@@ -211,6 +211,25 @@ describe('chart.erase', () => {
     expect(await words()).toEqual(['kept', 'later']);
   });
 
+  it('takes only the correction of an entry that was exported, or is unavailable', async () => {
+    const entry = await alice.chart({ patient }).create(condition('theirs'));
+    const [correction] = await chart.resolve(entry);
+    const versionsOf = async (reader, one) =>
+      (await reader.erase(one, { dryRun: true })).erased.filter(({ kind }) => kind === 'version');
+    const moved = (await registerAndApprove(network, 'moved', 'patient')).chart();
+    const exported = await (await chart.export({ categories: ['condition'] })).bundle();
+    await moved.import({
+      ...exported,
+      entry: exported.entry.filter(({ resource }) => resource.resourceType !== 'Patient'),
+    });
+    const imported = (await moved.search()).entries.find(({ corrects }) => corrects);
+    expect.soft(await versionsOf(moved, imported)).toMatchObject([{ id: imported.id }]);
+    network.blocks.delete(String(entry.header));
+    expect(await versionsOf(network.client(maria.keys).chart(), correction)).toMatchObject([
+      { id: correction.recordId },
+    ]);
+  });
+
   it('lets a guardian immediately erase what he has just written, and complete a pending erasure request by its record ids', async () => {
     const gwen = await appointGuardian();
     const his = gwen.chart({ patient });

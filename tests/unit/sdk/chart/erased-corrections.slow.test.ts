@@ -1,6 +1,15 @@
 /** A patient takes her correction back by erasing it. The ledger cannot link the doctor's next version to it. */
 import { afterAll, expect, it } from 'vitest';
-import { everyWord, found, medicine, message, openScene, SODIUM } from '../withholding/scene.ts';
+import {
+  bundle,
+  everyWord,
+  found,
+  medicine,
+  message,
+  openScene,
+  SODIUM,
+  version,
+} from '../withholding/scene.ts';
 
 const scene = await openScene();
 const { own, doctors } = scene;
@@ -33,6 +42,16 @@ it.each(['first', 'last', 'before'] as const)('withholds both versions: %s', asy
   const versions = await changeAfterErasure(`zqwithheld${given}`, given === 'before');
   if (given !== 'before') await own.withhold(versions[given]);
   expect(await everyWord(shared)).not.toContain(`zqwithheld${given}`);
+});
+
+it('takes only the correction after a later import, and nothing when repeated', async () => {
+  const sent = (year: number) =>
+    bundle(medicine('zqsent', { ...version('m', year), dosage: [{ text: `${year}` }] }));
+  await doctors.import(sent(2024));
+  const correction = (await own.stopMedication(await scene.entry('zqsent')))[0]!;
+  await doctors.import(sent(2025));
+  expect((await own.erase(correction)).erased).toMatchObject([{ id: correction.recordId }]);
+  expect((await own.erase(correction)).erased).toEqual([]);
 });
 
 it('leaves the report and the message of a corrected result', async () => {
