@@ -26,7 +26,7 @@ export function EraseRecord({
   const [plan, setPlan] = useState<ErasureView>();
   const [includeShared, setIncludeShared] = useState(false);
   if (reader !== 'patient' && reader !== 'guardian') return null;
-  const entry = { patient: chartRef.patient, record: view.id };
+  const entry = { patient: chartRef.patient, record: view.id, corrects: view.read?.corrects };
   const ask = async (): Promise<void> => {
     setIncludeShared(false);
     setPlan(await check.run({ ...entry, dryRun: true }));

@@ -7,6 +7,8 @@ import { requireWriteAccess, type RecordLocator } from '../record/resolve-access
 import type { WorkerContext } from '../rpc/context.ts';
 
 interface EraseInput extends RecordLocator {
+  /** The hex id of the entry that the page shows this record to correct. */
+  corrects?: string | undefined;
   /** See `EraseOptions`. */
   dryRun?: boolean;
   includeShared?: boolean;
@@ -33,10 +35,11 @@ export interface ErasureView {
 
 export async function eraseEntry(
   context: WorkerContext,
-  { patient, record, ...choices }: EraseInput,
+  { patient, record, corrects, ...choices }: EraseInput,
 ): Promise<ErasureView> {
   const access = await requireWriteAccess(context, patient);
-  const result = await chartOf(access).erase(parseHexId(record), { ...choices, ...access.options });
+  const seen = { id: parseHexId(record), corrects };
+  const result = await chartOf(access).erase(seen, { ...choices, ...access.options });
   const summary = result.kept.findLast(({ kind }) => kind === 'summary');
   return {
     erased: kindsOf(result.erased),

@@ -54,6 +54,13 @@ it('takes only the correction after a later import, and nothing when repeated', 
   expect((await own.erase(correction)).erased).toEqual([]);
 });
 
+it('refuses to erase what was read as a correction, once it is answered', async () => {
+  await own.update(await doctors.create(medicine('zqanswered')), medicine('zqmine'));
+  const seen = await scene.entry('zqmine');
+  await doctors.rejectCorrection(seen);
+  await expect(own.erase(seen)).rejects.toMatchObject({ reason: 'entry-outdated' });
+});
+
 it('leaves the report and the message of a corrected result', async () => {
   await doctors.import(message(1, SODIUM));
   const result = (await own.search({ type: 'Observation' })).entries[0]!;
