@@ -230,6 +230,20 @@ describe('chart.erase', () => {
     ]);
   });
 
+  it('holds a document until the wait for its file ends, so that a repetition finds the file', async () => {
+    const first = await uploadFile();
+    const second = await chart.create(documentOf(`urn:phr-mesh:file:${first.file}`, 'b'));
+    const his = (await appointGuardian()).chart({ patient });
+    await his.erase(first);
+    expect(await words()).toContain('file');
+    await maria.submit('record.erase', { patient, records: [second.recordId] });
+    for (let week = 0; week < 2; week += 1) {
+      wait(network, 7 * DAY_MS);
+      await his.erase(first);
+    }
+    expect(await words()).toEqual(['kept']);
+  });
+
   it('lets a guardian immediately erase what he has just written, and complete a pending erasure request by its record ids', async () => {
     const gwen = await appointGuardian();
     const his = gwen.chart({ patient });
