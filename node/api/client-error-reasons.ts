@@ -46,7 +46,7 @@ export const CLIENT_ERROR_REASONS = {
 
   // Undoing an import
   'nothing-to-undo': ['not-found', 'import to undo'],
-  'summary-remains': ['contended', 'an emergency summary that quotes the import cannot be erased yet'],
+  'summary-remains': ['contended', 'an emergency summary that quotes these records cannot be erased yet'],
 
   // Erasing an account
   'duplicates-waiting': ['no-access', 'merged duplicates must wait for objections before they are erased'],

@@ -1,5 +1,11 @@
 /** The code that only erasure needs. It is loaded on demand, as one chunk. */
 export { readRemovedEntries } from '../removed.ts';
 export { readEntries } from '../../reading/entries/entry-copies.ts';
-export { carryOut, eraseEntry, eraseSummariesSince, findLeftovers } from './erase.ts';
+export {
+  carryOut,
+  eraseEntry,
+  eraseSummariesSince,
+  findLeftovers,
+  requireSummariesReplaceable,
+} from './erase.ts';
 export { planErasure } from './plan.ts';

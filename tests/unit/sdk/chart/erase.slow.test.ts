@@ -146,6 +146,8 @@ describe('chart.erase', () => {
     });
     await administratorsAt(network, 1)[0].emergencies.countersign(emergency);
     await alice.care.startGeneration(patient);
+    const ids = (await chart.erase(entry, { dryRun: true })).erased.map(({ id }) => id);
+    await expect(maria.erasure.erase(patient, ids)).rejects.toMatchObject({ reason: 'summary-remains' });
     expect(kindsOf((await chart.erase(entry)).kept)).toEqual(['summary']);
     expect(plantedWords([await bob.chart({ emergency }).search()])).toContain('kept');
     wait(network, 2 * DAY_MS);
