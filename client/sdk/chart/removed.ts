@@ -4,7 +4,7 @@ import { isClinicianKind } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import type { OpenedRecord } from '../records/store/open-record.ts';
 import type { Hit } from '../records/search/search.ts';
-import { APPOINTMENT_KEYWORD } from '../records/search/upheld.ts';
+import { APPOINTMENT_KEYWORD, replacesKeyword } from '../records/search/upheld.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
 import { mapConcurrently } from '../network/transport/concurrency.ts';
 import { isClinicalCompartment } from '../records/sharing/treating-scope.ts';
@@ -72,8 +72,17 @@ export async function readRemovedEntries(
     return next && (isClinicianKind(allRoles.get(toHex(next.writer))) ? next : revisionOf(next));
   };
   const ids = new Set(erased.map(idOf));
+  // After an erased correction, only a keyword links the clinician's next version.
+  const unlinked = new Map<Hit, Hit | undefined>();
+  for (const hit of erased.filter((one) => one.amendedBy && !revisionOf(one))) {
+    const { hits } = await chart.find({ ...query, keywords: [replacesKeyword(hit.recordId)] }, options);
+    unlinked.set(
+      hit,
+      hits.find((one) => ids.has(idOf(one))),
+    );
+  }
   const last = erased.filter((hit) => {
-    const revision = revisionOf(hit);
+    const revision = revisionOf(hit) ?? unlinked.get(hit);
     return !unlisted.has(idOf(hit)) && !(revision && ids.has(idOf(revision)));
   });
   const [authorOf, erasedMsOf] = await Promise.all([

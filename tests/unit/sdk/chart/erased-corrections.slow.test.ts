@@ -30,6 +30,9 @@ it.each(['first', 'last'] as const)('lists and erases both versions, given the %
   const { entries } = await own.history(versions[given]);
   expect.soft(entries.map(({ id }) => id)).toEqual([versions.last.recordId, versions.first.recordId]);
   await own.erase(versions[given]);
+  const removed = (await own.removedEntries()).entries.map(({ id }) => id);
+  expect(removed).toContainEqual(versions.last.recordId);
+  expect(removed).not.toContainEqual(versions.first.recordId);
   expect((await found(doctors)).words).not.toContain(`zqerased${given}`);
 });
 
