@@ -1,5 +1,6 @@
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type { ArrivalNotes } from './arrival-notes.ts';
 import type { RosterEntries } from './roster-entries.ts';
 
@@ -63,7 +64,8 @@ export class Arrivals {
   readonly #load: () => Promise<ArrivalNotes>;
 
   constructor(connection: Connection, roster: RosterEntries) {
-    this.#load = async () => new (await import('./arrival-notes.ts')).ArrivalNotes(connection, roster);
+    this.#load = async () =>
+      new (await import('./arrival-notes.ts').catch(throwUnreachable)).ArrivalNotes(connection, roster);
   }
 
   /**
