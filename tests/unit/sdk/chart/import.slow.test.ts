@@ -155,6 +155,26 @@ describe('chart.import', () => {
     expect(await allergies(chart)).toEqual(['Latex']);
   });
 
+  it('restores the file of an exported document, unless that document was erased', async () => {
+    const { maria, network } = await openClinic();
+    const chart = maria.chart();
+    const original = await chart.addDocument(new File(['Dear Dr Ek'], 'letter.txt'), { isFile: true });
+    const exported = await chart.export();
+    const { found: files } = await exported.openFiles();
+    const input = await exported.bundle({ files });
+    await chart.erase(original);
+    await chart.import(await exported.bundle());
+    await chart.import(input);
+    await chart.openFile(files[0]);
+    await chart.erase((await chart.search({ type: 'DocumentReference' })).entries[0]);
+    const left = watchAnchors(network);
+    expect(await chart.import(input)).toMatchObject({ stored: 0, rejected: 0 });
+    expect(await failureCode(chart.openFile(files[0]))).toBe('not-found');
+    expect(left()).toEqual([]);
+    await chart.import(input, { isRestoring: true });
+    await chart.openFile(files[0]);
+  });
+
   it('recognises a small uploaded letter in a folder, so that no copy escapes its withholding', async () => {
     const chart = (await openClinic()).maria.chart();
     await chart.withhold(await chart.addDocument(new File(['Dear Dr Ek'], 'letter.txt')));
