@@ -3,24 +3,37 @@
  * them.
  */
 import { toHex } from '#crypto';
-import { HL7_ID_PREFIX, originOf, parseResource, textOf, type Resource } from '#client/clinical';
+import { HL7_ID_PREFIX, parseResource, textOf, type Checkpoint, type Resource } from '#client/clinical';
+import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
-import { currentRecords, findCorrections, parseRecordResource } from '../../records/store/versions.ts';
+import {
+  currentRecords,
+  findCorrections,
+  oldestFirst,
+  parseRecordResource,
+} from '../../records/store/versions.ts';
 
-/**
- * @param resumed a file whose import is being resumed, and which must be read as it was the first time. `earlierIds` are
- * the records of earlier files with its name.
- */
+/** Every HL7 original has this keyword in its type, and a message's results are filed in the same compartment. */
+const findOriginals = async (records: ChartRecords, options: CallOptions): Promise<readonly Hit[]> =>
+  (await records.find({ keywords: ['hl7'], isByPeople: true }, options)).hits;
+
+/** Whether stored messages may affect how the file is read. Only its journal tells them from the file's own. */
+export const needsJournalToResume = async (
+  records: ChartRecords,
+  { format }: Checkpoint,
+  options: CallOptions,
+): Promise<boolean> =>
+  ['hl7', 'zip', 'folder'].includes(format) && (await findOriginals(records, options)).length > 0;
+
+/** @param resumed the hex ids that a resumed import has stored. Its file must be read as it was before they existed. */
 export async function loadEarlierMessages(
   records: ChartRecords,
-  resumed: { readonly name: string; readonly earlierIds: ReadonlySet<string> } | undefined,
+  resumed: ReadonlySet<string> | undefined,
   options: CallOptions,
 ): Promise<Resource[]> {
-  // Every HL7 original has this keyword in its type, and a message's results are filed in the same
-  // compartment.
-  const originals = (await records.find({ keywords: ['hl7'], isByPeople: true }, options)).hits;
+  const originals = await findOriginals(records, options);
   if (originals.length === 0) return [];
   const places = new Set(originals.map(({ compartment }) => `${compartment.category} ${compartment.period}`));
   const categories = [...new Set(['allergy', ...originals.map(({ compartment }) => compartment.category)])];
@@ -28,15 +41,12 @@ export async function loadEarlierMessages(
     ({ compartment: { category, period } }) =>
       category !== 'vital-signs' || places.has(`${category} ${period}`),
   );
-  const isEarlier = (record: OpenedRecord): boolean => {
-    const resource = parseRecordResource(record);
-    const { file } = originOf(resource);
-    const isResumed =
-      resumed !== undefined &&
-      (file === resumed.name || file?.startsWith(`${resumed.name}/`) === true) &&
-      !resumed.earlierIds.has(toHex(record.hit.recordId));
-    return textOf(resource?.['id'])?.startsWith(HL7_ID_PREFIX) === true && !isResumed;
-  };
+  const own = new Set(resumed);
+  for (const { recordId, previous } of hits.toSorted(oldestFirst))
+    if (previous && own.has(toHex(previous))) own.add(toHex(recordId));
+  const isEarlier = (record: OpenedRecord): boolean =>
+    textOf(parseRecordResource(record)?.['id'])?.startsWith(HL7_ID_PREFIX) === true &&
+    !own.has(toHex(record.hit.recordId));
   const earlier = (await records.open(hits, options)).filter(isEarlier);
   const corrections = findCorrections(earlier);
   return currentRecords(earlier)

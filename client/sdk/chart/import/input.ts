@@ -46,7 +46,6 @@ export interface ImportSource {
   readonly fingerprint: string;
   /** A digest of the first bytes of a folder's files, whose fingerprint in stored journals covers only their sizes. */
   readonly sample?: () => Promise<string>;
-  readonly name: string;
   readonly open: (options: Omit<OpenRecordsOptions, 'name'>) => Promise<OpenedFile>;
 }
 
@@ -66,13 +65,11 @@ export async function toImportSource(
   if ('read' in source) {
     const head = await source.read(0, Math.min(source.size, FINGERPRINT_BYTES));
     return {
-      name,
       fingerprint: fingerprintOf(utf8(`${source.size}/`), head),
       open: (options) => openRecords(source, { ...options, ...fixed }),
     };
   }
   return {
-    name,
     fingerprint: fingerprintOf(utf8([...source.data, ...source.documents].map(({ size }) => size).join())),
     sample: () => sampleOf(source),
     open: (options) => openFolder(source, { ...options, ...fixed }),

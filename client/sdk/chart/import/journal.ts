@@ -82,8 +82,8 @@ export interface JournalWriter {
   readonly canResume: boolean;
   /** Whether the journal's last import is this one. A repeated import that stores nothing is not recorded. */
   hasBegun(): boolean;
-  /** The hex ids that the imports before this one stored. */
-  earlierIds(): Promise<ReadonlySet<string>>;
+  /** The hex ids of this import's records so far. Undefined if it has not begun. */
+  recordIds(): Promise<ReadonlySet<string> | undefined>;
   add(kind: JournalKind, ids: readonly Uint8Array[]): Promise<void>;
   finish(): Promise<void>;
 }
@@ -108,13 +108,7 @@ export async function openJournal(
     wasUndone,
     canResume: !endsWithUndo,
     hasBegun: () => hasBegun,
-    earlierIds: async () => {
-      const own = hasBegun ? await readLastImport(journal) : undefined;
-      const ids = new Set<string>();
-      for await (const line of journal.read())
-        if (ID_LINE.test(line) && !own?.record.has(line)) ids.add(line);
-      return ids;
-    },
+    recordIds: async () => (hasBegun ? (await readLastImport(journal))?.record : undefined),
     add: async (kind, ids) => {
       if (ids.length > 0) await append(ids.map((id) => (kind === 'record' ? '' : `${kind} `) + toHex(id)));
     },

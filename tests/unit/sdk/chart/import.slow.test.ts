@@ -203,7 +203,7 @@ describe('chart.import', () => {
     await expect(chart.previewImport(pulseTable(9), options)).rejects.toMatchObject({ code: 'aborted' });
   });
 
-  it('cancels a result of last night’s HL7 file when it resumes one with the same name', async () => {
+  it.each(['its own', 'no'])('resumes an HL7 file with last night’s name and %s journal', async (kind) => {
     const [chart, journal] = [(await openClinic()).maria.chart(), newJournal()];
     const night = (day, status, ...results) => {
       const segments = [
@@ -213,7 +213,8 @@ describe('chart.import', () => {
       ];
       return new File([[...segments, ...results, ''].join('\r')], 'results.hl7');
     };
-    await chart.import(night(1, 'F', 'OBX|1|NM|2823-3^Potassium^LN||4.1|mmol/L|||||F'), { journal });
+    await chart.import(night(1, 'F', 'OBX|1|NM|2823-3^Potassium^LN||4.1|mmol/L|||||F'));
+    if (kind === 'its own') journal.append([`import ${'0'.repeat(16)}`]);
     const { items } = await openRecords(night(2, 'X').stream(), {
       name: 'results.hl7',
       subject: 'Patient/p1',
