@@ -167,13 +167,24 @@ export class ChartExport implements Completeness {
     });
     const ids = { documentId: freshUrl(), compositionId: freshUrl(), author: content.patient.fullUrl };
     const unshared = await records.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options);
-    const lists = await records.share?.lists(this.missing, options);
+    const lists = await (records.share?.lists(this.missing, options) ?? this.#keyHolderLists());
     const narrowed = narrowedLists(this.#scope, lists);
     const share = narrowed ?? lists;
     return {
       bytes: encodeSummary({ ...ids, timeMs, share, ...content }, await this.#describe()),
       ...completenessOf(this.missing, unshared ?? [], narrowed ? [{ reason: 'partial', records: [] }] : []),
     };
+  }
+
+  /** The lists that a key holder can vouch for, or undefined if the reader's keys reach all their entries. */
+  async #keyHolderLists(): Promise<RecordContext['share']> {
+    const { records, emergency } = this.#context;
+    if (emergency || this.complete) return undefined;
+    const incomplete: string[] = [];
+    for (const name of LIST_CATEGORIES)
+      if (!(await records.find({ categories: [name], isByPeople: true }, this.#options)).complete)
+        incomplete.push(name);
+    return incomplete.length === 0 ? undefined : { shared: LIST_CATEGORIES, incomplete, hasGaps: false };
   }
 
   /** Yields the records as they are stored, including documents that are not FHIR. */

@@ -142,3 +142,17 @@ it('a reassigned doctor is told that records from the interim are missing, until
   await dana.care.giveKeys(patient, alice.keys.id);
   expect(await searchAnew(clinic, alice)).toEqual({ found: 3, complete: true });
 });
+
+it('the patient summary of a doctor who lacks keys does not deny an allergy from the interim', async () => {
+  const { network, maria, alice, administrators } = await openClinic();
+  const patient = maria.keys.id;
+  const add = (code) => maria.chart().create({ resourceType: 'AllergyIntolerance', code });
+  await add({ coding: [{ system: 'http://snomed.info/sct', code: '716186003' }], text: 'No known allergy' });
+  await maria.care.endAssignment(patient, alice.keys.id);
+  await add({ text: 'Penicillin' });
+  await administrators[0].care.assign(patient, alice.keys.id);
+  await maria.submit('assignment.accept', { patient, doctor: alice.keys.id });
+  const { bytes } = await (await network.client(alice.keys).chart({ patient }).export()).summary();
+  const { section } = JSON.parse(new TextDecoder().decode(bytes)).entry[0].resource;
+  expect(section.find(({ title }) => /allerg/i.test(title)).text.div).toContain('not everything is shared');
+});
