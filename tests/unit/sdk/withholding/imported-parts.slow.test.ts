@@ -149,7 +149,7 @@ describe('a restriction by the source', () => {
       },
     });
     await expect(interrupted).rejects.toMatchObject({ code: 'aborted' });
-    await scene.own.import(file, { resume });
+    await scene.own.import(file, { resume: { ...resume, isDone: false } });
     expect(await everyWord(scene.own)).toBe('zqopen zqsealed');
   });
 
