@@ -191,7 +191,10 @@ describe('an emergency doctor’s view of the summary', () => {
   });
 
   it('the result is marked incomplete when keywords narrow the search', async () => {
-    const { bob, begin } = await scene();
+    const { bob, maria, patient, begin } = await scene();
+    const note = { resource: utf8('{}'), category: 'emergency', month: 'all', keywords: ['latex'] };
+    const [replaced] = await maria.records.upload({ patient, records: [note] });
+    await maria.records.upload({ patient, records: [{ ...note, keywords: ['nickel'], amends: replaced! }] });
     const opening = await bob.emergencies.open(await begin(), { keywords: 'latex' });
     expect(opening).toMatchObject({ records: [], complete: false });
   });

@@ -77,7 +77,11 @@ export async function openDeposit(
   // anyway.
   const init = { patient, compartments: [compartment], keywords, matching: 'questions' } as const;
   const found = await search(connection, init, options);
-  const ids = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
+  const isAll = [keywords].flat().every((one) => one === '*');
+  // A correction may lack the keywords of the version that it replaces.
+  const mayMissVersions = !isAll && found.hits.some(({ amendedBy }) => amendedBy !== null);
+  const versions = mayMissVersions ? await search(connection, { ...init, keywords: '*' }, options) : found;
+  const ids = new Set(versions.hits.map(({ recordId }) => toHex(recordId)));
   const hits = found.hits.filter(({ amendedBy }) => amendedBy === null || !ids.has(toHex(amendedBy)));
   const batches: OpenedBatch[] = [{ ...index, records: [] }];
   const unavailable: Hit[] = [];
@@ -100,7 +104,7 @@ export async function openDeposit(
   return {
     records: status === 'current' || status === 'devices' ? withoutOlderSummaries(records) : records,
     unavailable,
-    complete: status === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
+    complete: status === 'current' && found.complete && isAll,
     summary: status,
     isLive: false,
     receipts: batches.map(({ receipt }) => receipt),
