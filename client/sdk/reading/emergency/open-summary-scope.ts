@@ -71,7 +71,8 @@ export async function openSummaryScope(
     isAll && !isCurrent
       ? await readLive(chart, options)
       : { entries: [], versions: [], lacking: [], isLive: false };
-  const kept = isCurrent ? withoutOlderSummaries(stored) : stored;
+  const wasConfirmed = stored.filter(isSummary).every(({ hit }) => hit.height < coveredHeight);
+  const kept = isCurrent || wasConfirmed ? withoutOlderSummaries(stored) : stored;
   const all = withCorrectionsMarked(uniqueBy([...entries, ...kept], ({ hit }) => idOf(hit)));
   const live = { records: all, hits: versions, erased: chart.erased };
   return {

@@ -135,11 +135,18 @@ it('warns about an older summary in a deposit, which opens nothing else', async 
 it('opens only the maintained one of two summaries that were first written concurrently', async () => {
   using world = await World.open();
   const [pat, other, { patient }] = [await world.as('pat'), await world.fresh('pat'), world];
-  const entry = await pat.chart().create(allergyFixture('zqold'));
+  const surgery = (text) => ({
+    resourceType: 'Procedure',
+    status: 'completed',
+    code: { text: `Splenectomy ${text}` },
+  });
+  const entry = await pat.chart().create(surgery('zqold'));
   await Promise.all([pat, other].map(({ emergencies }) => emergencies.replaceSummary(patient, [])));
   world.wait(1);
-  await pat.chart().update(entry, allergyFixture('zqnew'));
+  await pat.chart().update(entry, surgery('zqnew'));
   await pat.emergencies.allow(patient);
-  const opened = await world.readEmergency('erik', await world.emergency('erik'));
-  expect(opened).toMatchObject({ tokens: ['zqnew'], complete: true });
+  const id = await world.emergency('erik');
+  expect(await world.readEmergency('erik', id)).toMatchObject({ tokens: ['zqnew'], complete: true });
+  await pat.chart().create(allergyFixture('Latex'), { summary: 'later' });
+  expect(await world.readEmergency('erik', id)).toMatchObject({ tokens: ['zqnew'], complete: false });
 });
