@@ -1,11 +1,24 @@
 import { expect, it, vi } from 'vitest';
 import { utf8 } from '#crypto';
 import { ClientError } from '#node/api';
-import { loadCachedView } from '../../../client/sdk/reading/cache/view-cache.ts';
+import {
+  flushCachedViews,
+  loadCachedView,
+  saveCachedView,
+} from '../../../client/sdk/reading/cache/view-cache.ts';
 
 it('asks the node for a view again after an outage', async () => {
   const lastView = vi.fn(() => Promise.resolve(utf8('{"keptAtMs":1,"view":"saved"}')));
   lastView.mockRejectedValueOnce(new ClientError('unreachable'));
   const load = loadCachedView.bind(null, { account: { lastView } } as never, 'units');
   expect([await load(), await load()]).toEqual([undefined, 'saved']);
+});
+
+it('blanks the pages of a view that it replaces without having loaded it', async () => {
+  const lastView = () => Promise.resolve(utf8('{"keptAtMs":1,"pages":{"count":1}}'));
+  const keepView = vi.fn(() => Promise.resolve());
+  const client = { account: { lastView, keepView } } as never;
+  saveCachedView(client, 'summary', undefined);
+  await flushCachedViews(client);
+  expect(keepView).toHaveBeenCalledWith('summary/0', new Uint8Array());
 });

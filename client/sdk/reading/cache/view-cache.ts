@@ -40,7 +40,8 @@ interface Slot {
   /** The JSON of the view as it was last stored. */
   stored?: string | undefined;
   nodeAtMs: number;
-  nodePages: number;
+  /** Undefined until the node has been asked. */
+  nodePages?: number;
   devicePages: number;
   writing?: Promise<void>;
   /** The save that is queued behind the running one. */
@@ -67,7 +68,7 @@ const revive = (_: string, value: { $?: keyof typeof REVIVERS; of: number[] } | 
 const slots = mapPerClient<Slot>();
 
 function slotOf(client: ReadingClient, name: string): Slot {
-  const slot = slots(client).get(name) ?? { nodeAtMs: 0, nodePages: 0, devicePages: 0 };
+  const slot = slots(client).get(name) ?? { nodeAtMs: 0, devicePages: 0 };
   slots(client).set(name, slot);
   return slot;
 }
@@ -99,7 +100,8 @@ async function load(client: ReadingClient, name: string, slot: Slot, mustReachNo
   const [onDevice, atNode] = heads;
   if ('view' in slot) return;
   slot.nodeAtMs = atNode?.keptAtMs ?? 0;
-  [slot.devicePages, slot.nodePages] = [onDevice?.pages?.count ?? 0, atNode?.pages?.count ?? 0];
+  slot.devicePages = onDevice?.pages?.count ?? 0;
+  if (outages.length === 0) slot.nodePages = atNode?.pages?.count ?? 0;
   for (const i of slot.nodeAtMs > (onDevice?.keptAtMs ?? 0) ? [1, 0] : [0, 1]) {
     const [store, head] = [stores[i], heads[i]];
     const text = store && head && (await readText(store, name, head));
@@ -155,6 +157,7 @@ async function write(client: ReadingClient, name: string, slot: Slot, options: S
   const written = isOnDevice ? toDevice().catch(() => undefined) : undefined;
   try {
     if (options.mayLag && json.length > UNPAGED_CHARACTERS_MAX && ageMs < NODE_LAG_MS_MAX) return;
+    slot.nodePages ??= (await readHead(nodeStore(client), name))?.pages?.count ?? 0;
     const { pages, fits } = await writeText(nodeStore(client), name, head, slot.nodePages);
     [slot.nodePages, slot.nodeAtMs] = [pages, keptAtMs];
     if (!fits && !isOnDevice) await toDevice();

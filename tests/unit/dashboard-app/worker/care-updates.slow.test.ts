@@ -56,13 +56,14 @@ async function twoDevices() {
 }
 
 it('a cached page is restored unchanged on another device, including plot data and unbounded ranges', async () => {
-  const { maria, next } = await twoDevices();
+  const { maria, next, atNode } = await twoDevices();
   const course = { values: Float64Array.of(4.2, Number.NaN), isEntered: Uint8Array.of(0, 1) };
   const page = {
     results: [{ course, usual: [Number.NEGATIVE_INFINITY, 5], text: '{"$":"bytes"}' }],
     proof: null,
   };
   saveCachedView(maria, 'page', page);
+  await until(() => expect(atNode.has('page')).toBe(true));
   expect(await loadCachedView(next, 'page')).toStrictEqual(page);
 });
 
