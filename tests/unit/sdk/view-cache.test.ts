@@ -22,3 +22,9 @@ it('blanks the pages of a view that it replaces without having loaded it', async
   await flushCachedViews(client);
   expect(keepView).toHaveBeenCalledWith('summary/0', new Uint8Array());
 });
+
+it('reports an outage only to the concurrent caller that must reach the node', async () => {
+  const client = { account: { lastView: () => Promise.reject(new ClientError('unreachable')) } } as never;
+  const loads = [false, true].map((mustReachNode) => loadCachedView(client, 'units', { mustReachNode }));
+  expect(await Promise.allSettled(loads)).toMatchObject([{ status: 'fulfilled' }, { status: 'rejected' }]);
+});

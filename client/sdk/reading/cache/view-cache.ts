@@ -84,13 +84,15 @@ export async function loadCachedView<T>(
 ): Promise<T | undefined> {
   const slot = slotOf(client, name);
   if (!('view' in slot) && Date.now() >= (slot.missedAtMs ?? -Infinity) + REASK_MS) {
-    slot.loading ??= load(client, name, slot, mustReachNode).finally(() => delete slot.loading);
-    await slot.loading;
+    slot.loading ??= load(client, name, slot).finally(() => delete slot.loading);
+    await slot.loading.catch((error: unknown) => {
+      if (mustReachNode || !isTransientError(error)) throw error;
+    });
   }
   return (slot.view ?? undefined) as T | undefined;
 }
 
-async function load(client: ReadingClient, name: string, slot: Slot, mustReachNode: boolean): Promise<void> {
+async function load(client: ReadingClient, name: string, slot: Slot): Promise<void> {
   const outages: unknown[] = [];
   const node = nodeStore(client);
   const get = (box: string): Promise<Uint8Array | undefined> =>
@@ -110,7 +112,7 @@ async function load(client: ReadingClient, name: string, slot: Slot, mustReachNo
     // Treat a long view from the node as unsaved, so that the next save can also store it on this device.
     slot.stored = head === atNode && head?.pages ? undefined : toJson(slot.view);
   }
-  if (mustReachNode && outages.length > 0 && !('view' in slot)) throw outages[0];
+  if (outages.length > 0 && !('view' in slot)) throw outages[0];
   if (outages.length === 0) slot.missedAtMs = Date.now();
 }
 
