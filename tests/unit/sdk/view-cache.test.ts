@@ -6,6 +6,7 @@ import {
   loadCachedView,
   saveCachedView,
 } from '../../../client/sdk/reading/cache/view-cache.ts';
+import { loadReadMarks, saveReadMarks } from '../../../dashboard/app/worker/browser-store/read-marks.ts';
 
 it('asks the node for a view again after an outage', async () => {
   const lastView = vi.fn(() => Promise.resolve(utf8('{"keptAtMs":1,"view":"saved"}')));
@@ -27,4 +28,13 @@ it('reports an outage only to the concurrent caller that must reach the node', a
   const client = { account: { lastView: () => Promise.reject(new ClientError('unreachable')) } } as never;
   const loads = [false, true].map((mustReachNode) => loadCachedView(client, 'units', { mustReachNode }));
   expect(await Promise.allSettled(loads)).toMatchObject([{ status: 'fulfilled' }, { status: 'rejected' }]);
+});
+
+it('keeps the read marks of other devices when one is saved during an outage', async () => {
+  const lastView = vi.fn<() => Promise<Uint8Array>>().mockRejectedValue(new ClientError('unreachable'));
+  const keys = { root: new Uint8Array(32), id: new Uint8Array(32) };
+  const client = { keys, account: { lastView, keepView: () => Promise.resolve() } } as never;
+  await saveReadMarks(client, new Map([['here', { height: 2, records: 1, unread: 0 }]]));
+  lastView.mockResolvedValue(utf8('{"keptAtMs":1,"view":[["there",1]]}'));
+  expect([...(await loadReadMarks(client)).keys()]).toEqual(['here', 'there']);
 });

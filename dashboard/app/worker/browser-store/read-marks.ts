@@ -56,12 +56,17 @@ async function loadStoredMarks(client: PhrClient): Promise<[string, ReadMark][]>
  * @returns all current marks
  */
 export async function saveReadMarks(client: PhrClient, changed: ReadMarks): Promise<ReadMarks> {
+  // The node's view is replaced only once its marks are known.
+  const isLoaded = await loadCachedView(client, READ_HEIGHTS_VIEW, { mustReachNode: true }).then(
+    () => true,
+    () => false,
+  );
   const marks = new Map(await loadReadMarks(client));
   for (const [other, mark] of changed)
     if (mark.height >= (marks.get(other)?.height ?? 0)) marks.set(other, mark);
   known.set(client, marks);
   const read = [...marks].flatMap(([other, { height }]) => (height === 0 ? [] : [[other, height]]));
-  if (read.length > 0) saveCachedView(client, READ_HEIGHTS_VIEW, read);
+  if (isLoaded && read.length > 0) saveCachedView(client, READ_HEIGHTS_VIEW, read);
   const rows = Array.from({ length: Math.ceil(marks.size / MARKS_PER_ROW) }, (_, page) => {
     const some = [...marks].slice(page * MARKS_PER_ROW, (page + 1) * MARKS_PER_ROW);
     return sealRow(keysOf(client), rowName(page), utf8(JSON.stringify(some)));
