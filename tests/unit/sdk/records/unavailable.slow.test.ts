@@ -191,4 +191,6 @@ it('returns a record that leaves the cache while others are being opened', async
   const open = source.open.bind(source);
   source.open = (...args) => open(...args).finally(() => chart.records.forget(entries.map(({ hit }) => hit)));
   expect((await chart.search()).entries).toHaveLength(entries.length);
+  source.open = (...args) => open(...args).finally(() => chart.records.clear());
+  expect((await chart.search()).missing).toMatchObject([{ reason: 'unavailable' }]);
 });
