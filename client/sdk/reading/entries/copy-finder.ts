@@ -15,8 +15,11 @@ import {
   isFromMessage,
   isGloballyUnique,
   isObject,
+  mayCollide,
+  originOf,
   parseReference,
   partReferencesOf,
+  PERIOD_ALL,
   rowKeywordOf,
   textOf,
   type Resource,
@@ -25,6 +28,7 @@ import { ClientError } from '#node/api';
 import { uniqueBy } from '../../network/collections.ts';
 import { fileInUrl, manifestKeyword, partKeyword } from '../../records/files/manifest.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { LINKED_PART_KEYWORD, linkKeywords } from '../../records/store/placement.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
@@ -200,7 +204,7 @@ export class CopyFinder {
   }
 
   /**
-   * Binaries have no keywords and can be large, so they are opened one by one, starting with those nearest to
+   * Binaries may have no keywords and can be large, so they are opened one by one, starting with those nearest to
    * the document.
    */
   async #binaryOf(attachment: Attachment, others: readonly Attachment[]): Promise<FoundCopy[]> {
@@ -214,17 +218,39 @@ export class CopyFinder {
       // Stop early only for a globally unique URL. An id such as `Binary/1` can come from several sources, so
       // all must be checked.
       if (isGloballyUnique(url) && this.#resolve(attachment).length > 0) break;
-      if (this.#binaries.has(hit)) continue;
-      const [opened] = await this.open([hit], { isCached: false });
-      const binary = opened && parseRecordResource(opened);
-      // Keep a hash of the data, so that Binaries that differ only in their data stay distinct.
-      this.#binaries.set(hit, binary && { ...binary, data: toHex(hit.recordId) });
+      await this.#openBinary(hit);
     }
+    for (const hit of await this.#possibleImports(record, all)) await this.#openBinary(hit);
     const targets = this.#resolve(attachment);
-    const chains = correctionChains(all).filter((chain) => chain.some((hit) => targets.includes(hit)));
-    const hits = chains.flat();
+    const chainsOf = (some: readonly Hit[]): Hit[][] =>
+      correctionChains(all).filter((chain) => chain.some((hit) => some.includes(hit)));
+    const isVersion = (hit: Hit): boolean =>
+      targets.some((one) => one === hit || isSameBinary(this.#binaries.get(one), this.#binaries.get(hit)));
+    const hits = chainsOf(parseReference(url).version === undefined ? all.filter(isVersion) : targets).flat();
     const isShared = others.some((other) => this.#resolve(other).some((hit) => hits.includes(hit)));
-    return copiesOf(hits, 'file', isShared || chains.length > 1);
+    return copiesOf(hits, 'file', isShared || chainsOf(targets).length > 1);
+  }
+
+  async #openBinary(hit: Hit): Promise<void> {
+    if (this.#binaries.has(hit)) return;
+    const [opened] = await this.open([hit], { isCached: false });
+    const binary = opened && parseRecordResource(opened);
+    // Keep a hash of the data, so that Binaries that differ only in their data stay distinct.
+    this.#binaries.set(hit, binary && { ...binary, data: toHex(hit.recordId) });
+  }
+
+  /** The unopened Binaries that may be other versions of an import's files. Earlier releases gave them no link keywords. */
+  async #possibleImports(record: OpenedRecord, all: readonly Hit[]): Promise<Hit[]> {
+    const [resource, rest] = [parseRecordResource(record), all.filter((hit) => !this.#binaries.has(hit))];
+    const links = resource && record.origin ? linkKeywords(resource) : [];
+    if (links.length === 0 || rest.length === 0) return [];
+    const idsWith = async (anyOf: readonly string[]): Promise<Set<string>> =>
+      new Set((await this.find({ anyOf, isByPeople: true })).map(({ recordId }) => toHex(recordId)));
+    const [linked, tagged] = await Promise.all([idsWith(links), idsWith([LINKED_PART_KEYWORD])]);
+    const months = [PERIOD_ALL, record.hit.compartment.period];
+    return rest.filter(({ recordId, compartment }) =>
+      tagged.has(toHex(recordId)) ? linked.has(toHex(recordId)) : months.includes(compartment.period),
+    );
   }
 
   /** The opened Binaries that an attachment may refer to. */
@@ -237,6 +263,13 @@ export class CopyFinder {
     const ids = new Set(context.candidatesFor(url, parseRecordResource(record)).map(({ data }) => data));
     return [...this.#binaries.keys()].filter(({ recordId }) => ids.has(toHex(recordId)));
   }
+}
+
+/** Whether two Binaries are imported versions of one file. A reference resolves only to the newest. */
+function isSameBinary(a: Resource | undefined, b: Resource | undefined): boolean {
+  const [id, { server }] = [textOf(a?.['id']), originOf(a)];
+  if (id === undefined || id !== b?.['id']) return false;
+  return isGloballyUnique(id) || (server === originOf(b).server && (server !== undefined || !mayCollide(id)));
 }
 
 function mayBeIsolate(record: OpenedRecord): boolean {

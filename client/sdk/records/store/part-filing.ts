@@ -2,6 +2,7 @@
 import { isPart, partFinder, partReferencesOf, type Resource } from '#client/clinical';
 import {
   distinct,
+  LINKED_PART_KEYWORD,
   linkKeywords,
   placed,
   placementOfQueued,
@@ -10,8 +11,6 @@ import {
 } from './placement.ts';
 import type { QueuedRecord } from './seal-and-upload.ts';
 
-/** Marks the parts that were filed by this rule, and so can be found by `linkKeywords`. */
-export const LINKED_PART_KEYWORD = 'type:part';
 /** An entry with more parts finds the others through the repair step. */
 const LINKS_MAX = 4;
 

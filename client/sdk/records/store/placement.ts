@@ -119,3 +119,6 @@ export const digestKeyword = (prefix: string, name: string): string =>
 /** The keywords that a part has in common with its entries, so that whichever is written later finds the other. */
 export const linkKeywords = (resource: Resource): string[] =>
   partIdsOf(resource).map((id) => digestKeyword('link', id));
+
+/** Marks the parts that were filed with their entries, and so can be found by `linkKeywords`. */
+export const LINKED_PART_KEYWORD = 'type:part';

@@ -13,8 +13,7 @@ import {
 import { isReplaced, oldestFirst, parseRecordResource } from '../../records/store/versions.ts';
 import { idOf } from '../../reading/checkpoint/key-sources.ts';
 import { chunks, uniqueBy } from '../../network/collections.ts';
-import { LINKED_PART_KEYWORD } from '../../records/store/part-filing.ts';
-import { distinct, linkKeywords } from '../../records/store/placement.ts';
+import { distinct, LINKED_PART_KEYWORD, linkKeywords } from '../../records/store/placement.ts';
 import { entryIdOf, originalOf } from '../../records/store/refiled.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { RepairedShare, RepairRun } from './repair-run.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { bundle, everyWord, medicine, openScene, potassium, RESTRICTED, version } from './scene.ts';
+import { bundle, everyWord, medicine, now, openScene, potassium, RESTRICTED, version } from './scene.ts';
 
 const result = (id: string, effectiveDateTime: string) =>
   potassium({ id, effectiveDateTime, code: { text: id } });
@@ -86,4 +86,31 @@ it('withholds the ingredients that only a restricted prescription has', async ()
   }));
   await scene.own.import(bundle(...mixture('a', ['m', 's'], RESTRICTED), ...mixture('b', ['s']), ...drugs));
   expect(await everyWord(shared)).toBe('zqsyrup');
+});
+
+it.each([
+  ['1', 2021],
+  ['0b1f6c1e-5a52-4c0e-9d53-7f1e2a3b4c5d', 2020],
+])('withholds and erases every imported version of Binary/%s', async (id, letterYear) => {
+  using scene = await openScene();
+  const { shared } = await scene.share();
+  const [date, content] = [now(), [{ attachment: { url: `Binary/${id}` } }]];
+  const send = (word: string, year: number) =>
+    scene.own.import(
+      bundle(
+        {
+          resourceType: 'DocumentReference',
+          ...version('zqletter', Math.min(year, letterYear)),
+          date,
+          content,
+        },
+        { resourceType: 'Binary', ...version(id, year), contentType: 'text/plain', data: btoa(word) },
+      ),
+    );
+  await send('zqdraft', 2020);
+  await send('zqfinal', 2021);
+  await scene.own.withhold(await scene.entry('zqletter'));
+  expect.soft(await everyWord(shared)).toBe('');
+  await scene.own.erase(await scene.entry('zqletter'));
+  expect(await everyWord(scene.own)).toBe('');
 });
