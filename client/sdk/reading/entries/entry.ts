@@ -4,6 +4,7 @@ import { readPerson, stateKeys, type Person } from '#consensus/ledger';
 import {
   authorshipOf,
   mayBeOtherPatient,
+  versionKeyOf,
   withholdingOf,
   type AuthorKind,
   type Resource,
@@ -18,7 +19,7 @@ import { isWithheld } from '../../records/marks/marks.ts';
 import type { ChartContext } from './context.ts';
 import { isQuoted } from './emergency-reading.ts';
 import { authorKindOf, findCorrections, parseRecordResource } from '../../records/store/versions.ts';
-import { originalOf } from '../../records/store/refiled.ts';
+import { entryIdOf, originalOf } from '../../records/store/refiled.ts';
 
 /** The account that signed a record. The ledger proves its id and role, whatever the resource claims. */
 export interface ChartAuthor {
@@ -113,6 +114,24 @@ export function authoredHit({ hit, origin }: OpenedRecord): Hit {
     : { ...hit, writer, timeMs };
 }
 
+/** The other opened records that the patient's imports among these may correct. A narrow search does not return them. */
+function cachedNamesakes(
+  { records: chart }: Pick<ChartContext, 'records'>,
+  records: readonly OpenedRecord[],
+): OpenedRecord[] {
+  const keyOf = (record: OpenedRecord): string | undefined => {
+    const resource = parseRecordResource(record);
+    return resource && versionKeyOf(resource);
+  };
+  const imports = records.filter(({ writerRole, origin }) => writerRole === 'patient' && origin);
+  const keys = new Set(imports.flatMap((one) => keyOf(one) ?? []));
+  if (keys.size === 0) return [];
+  const ids = new Set(records.map(({ hit }) => entryIdOf(hit)));
+  return [...chart.opened.values()].filter(
+    (one) => keys.has(keyOf(one) ?? '') && !ids.has(entryIdOf(one.hit)),
+  );
+}
+
 /** Makes an entry of each record that holds a FHIR resource, keyed by the resource that `parseRecordResource` returns. */
 export async function entriesOf(
   context: Pick<ChartContext, 'client' | 'records'>,
@@ -125,7 +144,7 @@ export async function entriesOf(
     readAuthors(context, [...hits, ...records.map(authoredHit)], options),
     hits[0] && context.client.records.marks({ patient: hits[0].patient, withEvidence }, options),
   ]);
-  const corrections = findCorrections(records);
+  const corrections = findCorrections([...records, ...cachedNamesakes(context, records)]);
   return new Map(
     records.flatMap((record) => {
       const [{ hit }, resource] = [record, parseRecordResource(record)];

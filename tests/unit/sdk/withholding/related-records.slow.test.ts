@@ -114,3 +114,11 @@ it.each([
   await scene.own.erase(await scene.entry('zqletter'));
   expect(await everyWord(scene.own)).toBe('');
 });
+
+it("names the clinician's entry when a search finds only its imported correction", async () => {
+  using scene = await openScene();
+  await scene.doctors.import(bundle(medicine('zqtheirs', version('a', 2020))));
+  await scene.own.import(bundle(medicine('zqhers', version('a', 2021))));
+  const { entries } = await scene.own.search({ text: 'zqhers' });
+  expect(entries).toMatchObject([{ corrects: (await scene.entry('zqtheirs')).id }]);
+});
