@@ -55,21 +55,17 @@ it.each([
   const { lines } = (await doctors.keyInformation()).sections[0]!;
   expect(lines).toContain('Penicillin [stated by the patient]');
   expect(lines).not.toContain('Latex [imported by the patient]');
+  await expect(doctors.import(exportOf(born, 'Nuts'))).rejects.toMatchObject({ code: 'somebody-else' });
 });
 
-it('somebody else who was imported once is still somebody else in a doctor’s import', async () => {
-  const { ove, doctors } = await register('parent');
-  await ove.chart().import(exportOf('2015-01-01', 'Latex'), { people: [RELATIVE] });
-  await expect(doctors.import(exportOf('2015-01-01', 'Nuts'))).rejects.toMatchObject({
-    code: 'somebody-else',
-  });
-});
-
-it('a corrected profile keeps the prefix and suffix of the name', async () => {
+it('a corrected profile keeps the prefix and suffix of the name, and the name in another script', async () => {
   const { ove, patient } = await register('junior');
   const own = async () => (await ove.chart().search({ type: 'Patient' })).entries[0]!;
   const { id, resource } = await own();
-  const name = [{ use: 'official' as const, family: 'Lind', given: ['Ove'], prefix: ['Dr'], suffix: ['Jr'] }];
+  const name = [
+    { use: 'official' as const, family: 'Lind', given: ['Ove'], prefix: ['Dr'], suffix: ['Jr'] },
+    { use: 'official' as const, family: 'ليند', given: ['أوفه'] },
+  ];
   await ove.chart().update(id, { ...resource, name });
   await clinic.administrators[0]!.people.correct(patient, { ...profile, birthDate: '1948-03-02' });
   expect([await updateOwner(ove), await updateOwner(ove)]).toEqual([true, false]);
