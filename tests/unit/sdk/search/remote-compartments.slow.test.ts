@@ -79,6 +79,15 @@ it('counts a record with several slots once, and so still reaches the oldest mon
   expect([found.hits.length, found.complete]).toEqual([24, true]);
 });
 
+it('lists the newest first, and then applies the limit', async () => {
+  const more = { limit: 5 };
+  const { maria } = clinic;
+  const init = { patient: maria.keys.id, categories: ['vital-signs'], keywords: '*', ...more };
+  const { hits } = await maria.records.search(init);
+  expect(hits).not.toEqual([]);
+  expect((await search(more)).found.hits).toEqual(hits);
+});
+
 it('returns nothing for an erased patient, whose tags the node has deleted', async () => {
   const { network, maria } = clinic;
   const patient = maria.keys.id;
@@ -87,9 +96,4 @@ it('returns nothing for an erased patient, whose tags the node has deleted', asy
   expect(await ask()).toEqual(new Uint8Array(64));
   await maria.erasure.erasePerson(patient);
   expect(await ask()).toBeUndefined();
-});
-
-it('lists the records of all months newest first, as a search on the device does', async () => {
-  const { found } = await search();
-  expect(found.hits).toEqual(found.hits.toSorted((a, b) => b.height - a.height || b.sequence - a.sequence));
 });
