@@ -6,7 +6,7 @@ import { CATEGORIES } from '#client/clinical';
 import { PatientLog } from '../../../../client/sdk/records/search/patient-log.ts';
 import { failureCode, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 import { createRecordLog, MemoryRows } from '#testing/fake-record-log.ts';
-import { fetchUrl } from '../support/fake-responses.ts';
+import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
 
 type Anchor = Record<string, unknown> & { transaction: Uint8Array };
 const anchorIn = (bytes: Uint8Array): Anchor => decode(bytes, 1 << 22) as Anchor;
@@ -166,6 +166,26 @@ describe('a node that serves a patient’s record log', () => {
     network.tampering = { log: (anchors) => anchors.filter((anchor) => kindOf(anchor) !== 'record.erase') };
     const found = await foundBy(newcomer());
     expect(await failureCode(newcomer().records.open(found!))).not.toBe('nothing thrown');
+  });
+
+  it('is asked for an erasure again once it has rebuilt its log', async () => {
+    const { maria, network } = clinic;
+    const patient = maria.keys.id;
+    let isBuilding = false;
+    const wire = network.fetchOf();
+    const client = network.clientOver(maria.keys, async (input, init) =>
+      isBuilding && fetchUrl(input).endsWith('/log')
+        ? refusalResponse(503, 'unavailable')
+        : await wire(input, init),
+    );
+    const query = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
+    const hits = async () => (await client.records.search(query, { patienceMs: 0 })).hits;
+    const [first, ...others] = await hits();
+    await maria.submit('record.erase', { patient, records: [first!.recordId] });
+    isBuilding = true;
+    expect(await hits()).toHaveLength(others.length);
+    isBuilding = false;
+    expect(await hits()).toEqual(others);
   });
 
   it('returns every record of a lane that grows while it is being read', async () => {
