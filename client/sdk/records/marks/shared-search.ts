@@ -59,7 +59,9 @@ async function hidesEntries(
   { keywords, anyOf: _anyOf, limit: _limit, ...scope }: SharedQuery,
 ): Promise<boolean> {
   if (scope.isErased) return false;
-  const type = /^type:(\w+)$/.exec([keywords].flat()[0] ?? '')?.[1];
+  const named = /^type:(\w+)$/.exec([keywords].flat()[0] ?? '')?.[1];
+  // Tags ignore case, and an unconverted allergy has no tag of its type.
+  const type = named?.replace(/^allergyintolerance$/i, 'AllergyIntolerance');
   const categories = share.categories
     .filter((name) => scope.categories?.includes(name) ?? true)
     .filter((name) => type === undefined || categoriesOfType(type).some((usual) => usual === name));
