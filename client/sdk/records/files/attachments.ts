@@ -20,10 +20,11 @@ export interface AttachedFile extends FileLocation {
 export function listAttachedFiles(records: readonly ReferencingRecord[]): AttachedFile[] {
   const newestFirst = records.toSorted((a, b) => b.hit.height - a.hit.height);
   return newestFirst.flatMap(({ resource, hit }) => {
-    const attachment = attachmentOf(resource);
-    const file = fileInUrl(attachment.url);
     const { category, period: month } = hit.compartment;
-    return file === undefined ? [] : [{ file, category, month, ...attachment }];
+    return attachmentsOf(resource).flatMap((attachment) => {
+      const file = fileInUrl(attachment.url);
+      return file === undefined ? [] : [{ file, category, month, ...attachment }];
+    });
   });
 }
 
@@ -58,29 +59,28 @@ export async function openAttached(
   return { found, bytes, missing: named.length - found.length };
 }
 
-/** The attachment of a DocumentReference that refers to its uploaded file. Other renditions may precede it. */
-export function uploadedAttachment(resource: unknown): Record<string, unknown> | undefined {
+/** The attachments of a DocumentReference that refer to uploaded files. */
+export function uploadedAttachments(resource: unknown): Record<string, unknown>[] {
   type Content = { attachment?: Record<string, unknown> } | null;
   return [(resource as { content?: Content[] } | null)?.content]
     .flat()
-    .map((content) => content?.attachment)
-    .find((one) => typeof one?.['url'] === 'string' && fileInUrl(one['url']) !== undefined);
+    .map((content) => content?.attachment ?? {})
+    .filter((one) => typeof one['url'] === 'string' && fileInUrl(one['url']) !== undefined);
 }
 
-/** Reads the attachment of a DocumentReference from any writer. Missing fields are empty. */
-function attachmentOf(resource: Uint8Array): Pick<AttachedFile, 'url' | 'title' | 'contentType' | 'size'> {
+/** Reads the attachments of a DocumentReference from any writer. Missing fields are empty. */
+function attachmentsOf(resource: Uint8Array): Pick<AttachedFile, 'url' | 'title' | 'contentType' | 'size'>[] {
   let parsed: unknown;
   try {
     parsed = JSON.parse(new TextDecoder().decode(resource));
   } catch {
     parsed = null;
   }
-  const { url, title, size, contentType } = uploadedAttachment(parsed) ?? {};
-  return {
+  return uploadedAttachments(parsed).map(({ url, title, size, contentType }) => ({
     url: typeof url === 'string' ? url : '',
     // Replace control characters, which a terminal could interpret.
     title: typeof title === 'string' ? title.replaceAll(/\p{C}/gu, ' ').slice(0, 120) : '',
     contentType: typeof contentType === 'string' ? contentType : '',
     size: typeof size === 'number' ? size : 0,
-  };
+  }));
 }

@@ -1,9 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { decodeRecordHeader, sha256, toHex } from '#crypto';
+import { decodeRecordHeader, sha256, toHex, utf8 } from '#crypto';
 import {
   blobSource,
   discardDocumentFile,
   fileInUrl,
+  openAttached,
   type FileProgress,
   type FileSource,
   type PhrClient,
@@ -218,6 +219,29 @@ describe('an interrupted upload', () => {
     expect(await discardDocumentFile(maria, { patient, file, date }, {})).toMatchObject({ parts: 1 });
     await maria.chart().addDocument(bytes, details);
     expect(await discardDocumentFile(maria, { patient, file, date }, {})).toEqual({ parts: 0, height: null });
+  });
+
+  it('is listed even if it is a document’s second file', async () => {
+    const { maria } = clinic;
+    const files: string[] = [];
+    for (const seed of [34, 35]) {
+      const init = uploadOf(maria, patternedBytes(seed, 99), { isContentsOnly: true });
+      files.push((await maria.files.upload(init)).file);
+    }
+    const content = files.map((file) => ({ attachment: { url: `urn:phr-mesh:file:${file}` } }));
+    const resource = utf8(JSON.stringify({ resourceType: 'DocumentReference', content }));
+    const patient = maria.keys.id;
+    await maria.records.upload({ patient, records: [{ ...PLACE, resource, keywords: ['renditions'] }] });
+    const { hits } = await maria.records.search({
+      patient,
+      categories: ['document'],
+      keywords: 'renditions',
+    });
+    const { found } = await openAttached(maria.files, {
+      patient,
+      records: await maria.records.openAll(hits),
+    });
+    expect(found.map(({ file }) => file)).toEqual(files);
   });
 
   it('fails instead of ending early if it is erased while it is open', async () => {
