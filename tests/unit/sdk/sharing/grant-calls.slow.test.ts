@@ -74,3 +74,13 @@ it('does not count erased records towards a limit', async () => {
   const found = await pat.records.search({ patient, categories: ['allergy'], keywords: '*', limit: 1 });
   expect(found).toMatchObject({ hits: [{ recordId }], complete: true });
 });
+
+it('gives the extract of a later letter only to a share for treatment', async () => {
+  using world = await World.open();
+  const own = (await world.as('pat')).chart();
+  const grants = [await world.share('pat', 'bob'), await world.share('pat', 'bob', { purpose: 'PATRQT' })];
+  await own.import(letter(2020, { Allergies: 'zqpenicillin' }));
+  const bob = await world.as('bob');
+  const found = await Promise.all(grants.map((grant) => findExtracts(bob.chart({ grant }).records, {})));
+  expect(found.map(({ length }) => length)).toEqual([1, 0]);
+});
