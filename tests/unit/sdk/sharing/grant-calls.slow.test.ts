@@ -84,3 +84,11 @@ it('gives the extract of a later letter only to a share for treatment', async ()
   const found = await Promise.all(grants.map((grant) => findExtracts(bob.chart({ grant }).records, {})));
   expect(found.map(({ length }) => length)).toEqual([1, 0]);
 });
+
+it('does not vouch for a list that a letter adds to, before there are extracts', async () => {
+  using world = await World.open(5);
+  const own = (await world.as('pat')).chart();
+  await own.import(letter(2020, { Allergies: 'zqpenicillin' }));
+  await world.share('pat', 'bob', { categories: ['allergy', 'medication'] });
+  expect(await own.shares()).toMatchObject([{ incompleteLists: ['allergy'] }]);
+});
