@@ -92,3 +92,15 @@ it('does not vouch for a list that a letter adds to, before there are extracts',
   await world.share('pat', 'bob', { categories: ['allergy', 'medication'] });
   expect(await own.shares()).toMatchObject([{ incompleteLists: ['allergy'] }]);
 });
+
+it('does not take the months of a colleague’s own notes for a gap', async () => {
+  using world = await World.open();
+  const [own, bob] = [(await world.as('pat')).chart(), await world.as('bob')];
+  const { grant } = await own.share({
+    delegate: bob.keys.id,
+    categories: ['allergy', 'medication', 'vital-signs'],
+    expiresAtMs: world.now + DAY_MS,
+    mayTreat: true,
+  });
+  expect((await bob.sharing.search({ grant, keywords: '*', months: ['all'] })).complete).toBe(true);
+});
