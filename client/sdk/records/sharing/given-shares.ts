@@ -155,7 +155,12 @@ export class GivenShares {
       const includesNew =
         running.some((one) => equalBytes(one, id)) && (!terms || reaches(terms.scope, expiresAtMs));
       const notes = parts.flatMap((part) => this.#terms.get(toHex(part.id))?.lists ?? []);
-      const incompleteLists = unvouchedLists(expandScope(terms?.scope ?? []), notes, clock.now());
+      const isCut = state !== 'revoked' && parts.some(({ revokedHeight }) => revokedHeight !== null);
+      const incompleteLists = unvouchedLists(
+        expandScope(terms?.scope ?? []),
+        isCut ? [] : notes,
+        clock.now(),
+      );
       const mayTreat = state === 'running' && treating.has(toHex(id));
       return {
         grant: id,

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { toHex } from '#crypto';
 import { monthAt, parseResource } from '#client/clinical';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { shareConsents } from '../../../../client/sdk/records/sharing/share-consents.ts';
@@ -103,4 +104,16 @@ it('does not take the months of a colleague’s own notes for a gap', async () =
     mayTreat: true,
   });
   expect((await bob.sharing.search({ grant, keywords: '*', months: ['all'] })).complete).toBe(true);
+});
+
+it('does not vouch for a list once a part of its share is revoked', async () => {
+  using world = await World.open();
+  const { sharing } = await world.as('pat');
+  const expiresAtMs = world.now + DAY_MS;
+  const grant = await world.share('pat', 'bob', { expiresAtMs });
+  await world.share('pat', 'bob', { expiresAtMs, months: ['2020-01'], letter: { partOf: toHex(grant) } });
+  await sharing.revoke(grant);
+  expect(await sharing.given(world.patient)).toMatchObject([
+    { state: 'running', incompleteLists: ['allergy'] },
+  ]);
 });
