@@ -12,6 +12,8 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 export const TREATMENT = 'TREAT';
 /** The furthest that any time zone is ahead of UTC. */
 const ZONE_AHEAD_MS = 14 * HOUR_MS;
+/** The furthest that any time zone is behind UTC. */
+export const ZONE_BEHIND_MS = 12 * HOUR_MS;
 
 /** The months that records written from `nowMs` until `expiresAtMs` can be dated in. */
 export function monthsUntil(nowMs: number, expiresAtMs: number): string[] {

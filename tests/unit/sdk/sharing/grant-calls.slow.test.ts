@@ -117,3 +117,13 @@ it('does not vouch for a list once a part of its share is revoked', async () => 
     { state: 'running', incompleteLists: ['allergy'] },
   ]);
 });
+
+it('covers the month that is still current west of Greenwich', async () => {
+  using world = await World.open();
+  const { sharing } = await world.as('pat');
+  const today = new Date(world.now);
+  world.wait((Date.UTC(today.getUTCFullYear(), today.getUTCMonth() + 1, 1, 2) - world.now) / DAY_MS);
+  await world.share('pat', 'bob');
+  const [share] = await sharing.given(world.patient);
+  expect(share?.terms?.scope[0]?.months).toContain(monthAt(today.getTime()));
+});
