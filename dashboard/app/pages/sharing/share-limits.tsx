@@ -29,7 +29,9 @@ export function ShareLimits({
   const withheld = marks.kind === 'ready' ? marks.value : undefined;
   const { emptyCategories = [], incompleteLists = [] } = scope.kind === 'ready' ? scope.value : {};
   const hasExtracts =
-    !isStudy && ['allergy', 'medication', 'condition'].some((name) => categories.includes(name));
+    !isStudy &&
+    input.purpose === 'TREAT' &&
+    ['allergy', 'medication', 'condition'].some((name) => categories.includes(name));
   const empty = isStudy ? emptyCategories : [];
   const missing = [
     { key: 'empty', names: empty },
