@@ -225,3 +225,14 @@ it("does not close a returned referral with the duplicate's earlier answer", asy
     { status: 'declined', isUrgent: true, isReturned: true },
   ]);
 });
+
+it('does not announce a copied medicine as an instruction of the merging doctor', async () => {
+  using scene = await openScene();
+  const { patient, twin, gp, chief, write } = scene;
+  await write('nurse', 'medicine', 'zqdigoxin');
+  await scene.close();
+  await gp.cards.merge(twin);
+  expect((await chief.news.list({ patient })).charts).toMatchObject([
+    { items: [{ kind: 'medicine', action: 'imported', author: { id: gp.keys.id } }] },
+  ]);
+});
