@@ -19,6 +19,8 @@ export interface AuthoredEntry {
   readonly first: ReturnType<typeof originalOf>;
   /** The author's newest version. */
   readonly own: { readonly record: OpenedRecord; readonly resource: Resource };
+  /** The versions that could be opened, oldest first. */
+  readonly versions: readonly AuthoredEntry['own'][];
   /** The current version, which a clinician may have written. */
   readonly resource: Resource;
   readonly isByClinician: boolean;
@@ -52,6 +54,7 @@ export async function openAuthoredEntries(
     const first = originalOf(oldest.record.hit);
     return {
       first,
+      versions,
       own:
         versions.findLast(({ record }) => equalBytes(originalOf(record.hit).writer, first.writer)) ?? oldest,
       resource: current.resource,

@@ -255,3 +255,22 @@ it('a changed message can be answered after many later ones', async () => {
   await alice.messages.send({ patient }, { text: 'Yes' });
   expect(await waitingTexts(pat)).toEqual([]);
 });
+
+it('a Task that was created with the request answers it later', async () => {
+  using world = await World.open();
+  const [{ patient }, team] = [await world.enrol(), await world.team('ward')];
+  const [gp, nurse] = [await world.as('gp'), await world.as('nurse')];
+  const task = { resourceType: 'Task', intent: 'order', owner: { reference: `CareTeam/${toHex(team)}` } };
+  await gp.chart({ patient }).create(serviceRequest(patient, team, 'Chest pain'));
+  const requested = await gp.chart({ patient }).create({ ...task, status: 'requested' });
+  await gp.carePeriods.open({ patient, team });
+  await nurse.chart({ patient }).update(requested, { ...task, status: 'rejected' });
+  expect(await tasksOf(gp)).toMatchObject([
+    {
+      isUrgent: true,
+      referral: { status: 'declined', letter: 'Chest pain', answer: { by: { id: nurse.keys.id } } },
+    },
+  ]);
+  await gp.referrals.send({ patient, team });
+  expect(await tasksOf(nurse)).toMatchObject([{ isUrgent: false, referral: { status: 'waiting' } }]);
+});
