@@ -236,3 +236,16 @@ it('does not announce a copied medicine as an instruction of the merging doctor'
     { items: [{ kind: 'medicine', action: 'imported', author: { id: gp.keys.id } }] },
   ]);
 });
+
+it('returns a copied referral to its sender', async () => {
+  using scene = await openScene();
+  const { world, patient, twin, gp, chief } = scene;
+  const ref = { patient: twin, team: await world.team('casualty') };
+  await chief.referrals.send(ref);
+  await (await world.as('erik')).referrals.decline({ ...ref, reason: 'No beds' });
+  const [original] = (await chief.referrals.list(ref)).referrals;
+  world.wait(2);
+  await scene.close();
+  await gp.cards.merge(twin);
+  expect((await chief.worklist.list()).items).toMatchObject([{ referral: { ...original, patient } }]);
+});

@@ -18,6 +18,7 @@ import {
   findStruckLetters,
   referralQuery,
   returnedRecord,
+  sendingOf,
   type ReferralRecords,
 } from '../../referrals/read-referrals.ts';
 import { unlogged, type CallOptions } from '../../../network/transport/call-options.ts';
@@ -188,7 +189,7 @@ async function findOpenReferrals(search: TaskSearch, isSummary: boolean): Promis
   ]);
   const isOurs = ({ team }: ReferralRecords): boolean => periods.some((one) => one.team === team);
   const isSentByUs = ({ requests }: ReferralRecords): boolean =>
-    isHome || requests.some(({ first }) => toHex(first.writer) === toHex(client.keys.id));
+    isHome || requests.some((one) => toHex(sendingOf(one).writer) === toHex(client.keys.id));
   const open: ReferralRecords[] = [];
   const referrals: NonNullable<ChartTasks['referrals']> = [];
   for (const one of found.all) {
@@ -208,7 +209,7 @@ async function findOpenReferrals(search: TaskSearch, isSummary: boolean): Promis
       referrals.push({
         ...referral,
         mark,
-        timeMs: startOf(one),
+        timeMs: referral.sentMs ?? startOf(one),
         ...(one.status === 'accepted' && { letter: '' }),
       });
   }
