@@ -274,3 +274,14 @@ it('a Task that was created with the request answers it later', async () => {
   await gp.referrals.send({ patient, team });
   expect(await tasksOf(nurse)).toMatchObject([{ isUrgent: false, referral: { status: 'waiting' } }]);
 });
+
+it('a referral is incomplete once a program has replaced its letter', async () => {
+  using world = await World.open();
+  const [{ patient }, gp] = [await world.enrol(), await world.as('gp')];
+  await gp.referrals.send({ patient, team: await world.team('ward'), letter: 'On warfarin' });
+  const [file] = (await gp.chart({ patient }).search({ type: 'Binary' })).entries;
+  await gp.chart({ patient }).update(file, { ...file.resource, data: btoa('On apixaban') });
+  expect((await gp.referrals.list({ patient })).referrals).toMatchObject([
+    { letter: '', isIncomplete: true },
+  ]);
+});
