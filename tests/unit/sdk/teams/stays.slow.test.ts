@@ -154,11 +154,12 @@ it('resumes an enrolment that was interrupted at any step, and refuses to turn a
   for (const kind of ['person.enrol-stay', 'keyring.start', 'record.anchor']) {
     const untilMs = network.timeMs + 3 * DAY_MS;
     const cardRoot = network.backend.random(32);
-    const init = { profile: NILS, team: ward, emergency: false, stay: { untilMs }, cardRoot };
+    const init = { profile: NILS, team: ward, emergency: true, stay: { untilMs }, cardRoot };
     const enrol = (change = {}) =>
       network.client(dayNurse.keys, { node: 1 }).cards.enrol({ ...init, ...change });
     await interrupt(kind, true, enrol);
-    await expect(enrol({ stay: false })).rejects.toMatchObject({ code: 'input-invalid' });
+    for (const change of [{ stay: false }, { emergency: false }, { team: practice }])
+      await expect(enrol(change)).rejects.toMatchObject({ code: 'input-invalid' });
     const { patient, card } = await enrol();
     expect((await gp.carePeriods.of(patient)).periods).toMatchObject([{ team: ward, untilMs }]);
     wait(network, 4 * DAY_MS);
