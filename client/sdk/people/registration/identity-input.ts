@@ -14,7 +14,7 @@ export interface Identity {
 export type IdentityBasis = 'names' | 'number';
 
 /** Letters that do not decompose into a base letter and a combining mark. */
-const TRANSLITERATIONS: Readonly<Record<string, string>> = {
+export const TRANSLITERATIONS: Readonly<Record<string, string>> = {
   ß: 'ss',
   æ: 'a',
   œ: 'o',

@@ -4,6 +4,7 @@ import { readWriters } from '#consensus/ledger';
 import { currentName, medicalRecordNumber, objectsOf, textOf, type Resource } from '#client/clinical';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
+import { TRANSLITERATIONS } from '../../people/registration/identity-input.ts';
 import { DESK_SYSTEM, isOwner, OWNER_RECORD } from '../../records/patient/owner-resource.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { Records } from '../../records/store/records.ts';
@@ -127,7 +128,8 @@ const fold = (text: string): string =>
   text
     .normalize('NFKD')
     .replaceAll(/[\p{M}\p{P}]/gu, '')
-    .toLowerCase();
+    .toLowerCase()
+    .replaceAll(/\P{ASCII}/gu, (letter) => TRANSLITERATIONS[letter] ?? letter);
 
 /** Whether each word of `query` is part of the name, date of birth or number. Case, accents and punctuation are ignored. */
 export function matchesDetails(details: PatientDetails, query: string): boolean {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { detailsOf } from '../../../../client/sdk/teamwork/teams/patient-details.ts';
+import { detailsOf, matchesDetails } from '../../../../client/sdk/teamwork/teams/patient-details.ts';
 import { readPatientName } from '../../../../client/sdk/teamwork/teams/patient-name.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 
@@ -30,4 +30,13 @@ it('does not share a name between charts without personal details', async () => 
     const nameIn = () => Promise.resolve({ name, born: '' });
     expect(await readPatientName(gp, keys.id, {}, { nameIn })).toMatchObject({ name });
   }
+});
+
+it.each([
+  ['Sørensen', 'sorensen'],
+  ['Wałęsa', 'walesa'],
+  ['Weiß', 'WEISS'],
+  ['Yılmaz', 'YILMAZ'],
+])('finds the name %s as %s', (family, query) => {
+  expect(matchesDetails({ family, given: '', birthDate: '', number: '' }, query)).toBe(true);
 });
