@@ -154,6 +154,16 @@ it('lets the patient edit her own entry, cancel an appointment and label a docto
   expect(named((await (await doctor.export()).bundle()).entry, '"Iron"')).toHaveLength(1);
 });
 
+it('keeps an entry and its correction apart when either is labelled', async () => {
+  await doctor.create(drug('Sotalol', 'one'));
+  await own.update((await entriesOf(own, 'Sotalol'))[0], drug('Sotalol', 'two'));
+  const hits = (await entriesOf(own, 'Sotalol')).map(({ hit }) => hit);
+  for (const hit of hits) expect(await alice.records.label([hit], [])).toHaveLength(0);
+  expect(await maria.records.label(hits, [])).toHaveLength(1);
+  const doses = (await entriesOf(doctor, 'Sotalol')).map(({ resource }) => resource.dosage[0].text);
+  expect(new Set(doses)).toEqual(new Set(['one', 'two']));
+});
+
 it('refuses a doctor’s update that would overwrite a correction which she has not seen', async () => {
   await doctor.create(drug('Lithium', 'one'));
   const [entry] = await entriesOf(doctor, 'Lithium');
