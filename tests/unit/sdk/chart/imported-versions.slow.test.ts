@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { at, type Resource } from '#client/clinical';
-import { isReplaced, type Chart, type ChartEntry } from '#client/sdk';
+import { isReplaced, restoreWithdrawn, type Chart, type ChartEntry } from '#client/sdk';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { Tab } from '../views/tab.ts';
@@ -390,6 +390,21 @@ describe("a source's next version of an entry that a doctor has changed", () => 
     await alice.import(stopped!.file(2, { note }));
     await alice.import(changed!.file(2, { status: 'stopped' }));
     expect([await stopped!.states(), await changed!.states()]).toEqual([['active', 'stopped'], ['stopped']]);
+  });
+
+  it('replaces a version that only undid a deletion', async () => {
+    const medicine = atSource({
+      resourceType: 'MedicationRequest',
+      status: 'active',
+      intent: 'order',
+      medicationCodeableConcept: { text: 'Sotalol' },
+    });
+    const dose = (text: string) => ({ dosageInstruction: [{ text }] });
+    for (const file of [medicine.file(1, dose('80 mg')), deletionOf(medicine)]) await alice.import(file);
+    const struck = (await medicine.entries(alice)).map(({ hit }) => hit.recordId);
+    expect(await restoreWithdrawn(await world.as('alice'), world.patient, struck)).toHaveLength(1);
+    await alice.import(medicine.file(2, dose('40 mg')));
+    expect((await medicine.entries(alice)).map(({ resource }) => resource)).toMatchObject([dose('40 mg')]);
   });
 
   it('replaces a version that only added a label', async () => {
