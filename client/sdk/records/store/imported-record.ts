@@ -45,7 +45,7 @@ export function importedRecord(
   };
 }
 
-type RecordReader = Pick<Records, 'anchored' | 'search' | 'openEach'>;
+type RecordReader = Pick<Records, 'anchored' | 'search' | 'openEach' | 'withoutLost'>;
 
 /** Skips the records whose export refers to a record that this patient still has. */
 export async function withoutNamedCopies(
@@ -85,7 +85,6 @@ export function namesAccount(records: readonly UploadRecord[], patient: Uint8Arr
  * opened and compared.
  */
 export async function withoutEqualContent(
-  connection: Connection,
   reader: RecordReader,
   { patient, records }: { readonly patient: Uint8Array; readonly records: readonly UploadRecord[] },
   options: CallOptions,
@@ -103,9 +102,7 @@ export async function withoutEqualContent(
       { patient, categories: [category], ...scope, keywords: '*' },
       options,
     );
-    const ids = hits.map(({ recordId }) => recordId);
-    const lost = await findUnavailable(connection, ids, options);
-    const kept = hits.filter(({ recordId }) => !lost.has(toHex(recordId)));
+    const kept = await reader.withoutLost(hits, options);
     for await (const record of reader.openEach(kept, options)) stored.add(digestOf(record));
   }
   const copies = new Set(compared.filter((record) => stored.has(digestOf(record))));

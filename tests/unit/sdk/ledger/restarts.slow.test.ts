@@ -144,6 +144,19 @@ describe('a client after an agreed network restart', () => {
     }
   });
 
+  it('imports a deletion although another record has no stored copy', async () => {
+    const { network, maria } = await openClinic();
+    const condition = (id: string) => ({ resourceType: 'Condition', id, code: { text: id } });
+    await maria.chart().import(condition('asthma'));
+    network.blocks.delete((await maria.createResource(condition('gout'))).header.toString());
+    network.backUp()();
+    const entry = [{ request: { method: 'DELETE', url: 'Condition/asthma' } }];
+    const chart = network.client(maria.keys).chart();
+    expect(await chart.import({ resourceType: 'Bundle', type: 'history', entry })).toMatchObject({
+      withdrawn: 1,
+    });
+  });
+
   it('resends every kind of revocation on its first call, even after a second restart', async () => {
     const clinic = await openClinic();
     const { network, maria, alice, bob } = clinic;
