@@ -164,6 +164,12 @@ it('keeps an entry and its correction apart when either is labelled', async () =
   expect(new Set(doses)).toEqual(new Set(['one', 'two']));
 });
 
+it('opens a hit after the patient’s keys were dropped from memory', async () => {
+  const { hits } = await alice.records.search({ patient, categories: ['demographics'], keywords: '*' });
+  alice.records.forget(patient);
+  expect((await alice.records.open(hits[0])).hit).toBe(hits[0]);
+});
+
 it('refuses a doctor’s update that would overwrite a correction which she has not seen', async () => {
   await doctor.create(drug('Lithium', 'one'));
   const [entry] = await entriesOf(doctor, 'Lithium');
