@@ -69,6 +69,13 @@ describe('createResource', () => {
     await expect(clinic.maria.createResource(pulse(60), { month })).rejects.toThrow('month must be');
   });
 
+  it('lets only the patient write to a category that has no keys yet', async () => {
+    const { alice, maria } = clinic;
+    const where = { category: 'study-unused', months: ['all'] };
+    expect(await maria.records.canWrite(maria.keys.id, where)).toBe(true);
+    expect(await alice.records.canWrite(maria.keys.id, where)).toBe(false);
+  });
+
   it('requires a doctor to name the patient and hold the patient’s keys', async () => {
     const { alice, bob } = clinic;
     await expect(alice.createResource(pulse(60))).rejects.toThrow('patient is required');
