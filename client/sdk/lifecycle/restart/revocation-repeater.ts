@@ -1,8 +1,10 @@
 import { SerialQueue } from '#base';
+import { equalBytes } from '#crypto';
 import { STATE, type Bodies } from '#consensus/ledger';
 import { ClientError, ledgerRefusalOf } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { isOutage } from '../../network/transport/retry.ts';
 import { isAbandoned, isLater } from '../../network/ledger/position.ts';
 import type { JournalEntry } from '../../network/journal/journal-entry.ts';
 import { inspectRevocation, isJobChange, isOpposite } from '../../network/journal/revocations.ts';
@@ -100,6 +102,7 @@ export class RevocationRepeater {
     changes.push(...entries.filter(isJobChange));
     const patients: Uint8Array[] = [];
     const teams: Uint8Array[] = [];
+    const erasures: JournalEntry[] = [];
     for (const entry of entries.filter((one) => isAbandoned(one, restarts))) {
       if (changes.some((change) => isLater(change, entry) && isOpposite(entry, change))) continue;
       const keptHeight = restarts.find(({ term }) => term > entry.term)?.height ?? 0;
@@ -114,13 +117,17 @@ export class RevocationRepeater {
         const isDone = (await send(core, entry, verdict, options)) && !isJobChange(entry);
         if (!isDone && (await inspect()) !== 'in-force') continue;
       }
-      await this.#journal.put({ ...entry, isRepeated: true });
+      if (entry.kind === 'record.erase') erasures.push(entry);
+      else await this.#journal.put({ ...entry, isRepeated: true });
     }
     for (const team of uniqueIds(teams))
       await client.teams.renewKey(team, options).catch((error: unknown) => {
         // If this fails, the pages remind the team's leads to renew the key.
         if (!(error instanceof ClientError)) throw error;
       });
+    // An erasure stays due until its summaries are gone, because no later writer would erase them.
+    await eraseSummaries(core, erasures, options);
+    for (const entry of erasures) await this.#journal.put({ ...entry, isRepeated: true });
     for (const patient of uniqueIds(patients)) {
       try {
         await client.care.renewKeys(patient, options);
@@ -149,16 +156,29 @@ async function send(
         ...options,
         leaveDuplicates: true,
       });
-    else if (kind === 'record.erase') {
-      const { patient, records } = body as Bodies['record.erase'];
-      // `emergencies.refresh` then erases the summaries that were written since the restart.
-      await client.erasure.erase(patient, records, { ...options, summary: 'later' });
-    } else await client.submit(kind, body as never, options);
+    else await client.submit(kind, body as never, options);
     return true;
   } catch (error) {
     const isForbidden = error instanceof ClientError && error.api?.code === 'forbidden';
     if (!isForbidden && ledgerRefusalOf(error) === undefined) throw error;
     return false;
+  }
+}
+
+/** Erases the summaries that may quote the erased records. @throws if it was interrupted */
+async function eraseSummaries(
+  { client, connection: { state } }: ClientCore,
+  erasures: readonly JournalEntry[],
+  options: CallOptions,
+): Promise<void> {
+  const ids = erasures.flatMap(({ body }) => body['records'] as Bodies['record.erase']['records']);
+  if (ids.length === 0) return;
+  const erased = await state.entries(STATE.record, ids, options);
+  for (const patient of uniqueIds(erased.map((one) => one.patient))) {
+    const own = erased.filter((one) => equalBytes(one.patient, patient));
+    await client.erasure.finishSeries(patient, options, own).catch((error: unknown) => {
+      if (!(error instanceof ClientError) || error.code === 'aborted' || isOutage(error)) throw error;
+    });
   }
 }
 

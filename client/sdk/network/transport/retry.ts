@@ -24,6 +24,10 @@ export function isTransientError(error: unknown): boolean {
   return error.api !== undefined && TRANSIENT_CODES.has(error.api.code);
 }
 
+/** Whether the node or the network fails, rather than one record. */
+export const isOutage = (error: unknown): boolean =>
+  error instanceof ClientError && isTransientError(error) && error.api?.code !== 'block-unavailable';
+
 /**
  * Retries with exponential backoff while the error is transient, for up to `options.patienceMs`.
  *

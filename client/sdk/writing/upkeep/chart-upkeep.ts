@@ -12,7 +12,7 @@ import { withoutView, withView } from '../../network/ledger/proven-view.ts';
 import { SealedTable } from '../../network/offline/offline-store.ts';
 import { throwIfAborted, unlogged, type CallOptions } from '../../network/transport/call-options.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
-import { isTransientError } from '../../network/transport/retry.ts';
+import { isOutage, isTransientError } from '../../network/transport/retry.ts';
 import { bestEffort } from '../../reading/emergency/summary-updater.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import type { ReadingClient } from '../../reading/reading-client.ts';
@@ -245,7 +245,3 @@ export class ChartUpkeep {
     return { ...this.#parts, client: this.#client(), records, now, patient, options, isCheckpointDue: false };
   }
 }
-
-/** Whether the node or the network fails, rather than one record. */
-const isOutage = (error: unknown): boolean =>
-  error instanceof ClientError && isTransientError(error) && error.api?.code !== 'block-unavailable';

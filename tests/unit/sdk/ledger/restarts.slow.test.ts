@@ -290,7 +290,7 @@ describe('a client after an agreed network restart', () => {
     },
   );
 
-  it('also erases a summary that quoted the erased entry since the restart', async () => {
+  it.each([false, true])('erases a newer summary of the erased entry (outage: %s)', async (hasOutage) => {
     const { network, maria, alice } = await openClinic();
     const patient = maria.keys.id;
     const allergy = (text: string) => ({ resourceType: 'AllergyIntolerance', code: { text } });
@@ -300,7 +300,17 @@ describe('a client after an agreed network restart', () => {
     await maria.erasure.erase(patient, [recordId]);
     restore();
     await alice.createResource(allergy('Peanut'), { patient });
-    await maria.restarts.check();
+    if (hasOutage) {
+      const device = network.clientOver(maria.keys, (url, init) =>
+        (url as string).endsWith('/transactions') &&
+        STATE.record.read((key) => network.state.get(key), recordId)?.erasedHeight
+          ? Promise.reject(new TypeError('connection lost'))
+          : network.fetchOf()(url, init),
+      );
+      device.vault.journal = maria.vault.journal!;
+      await device.head();
+    }
+    expect((await maria.restarts.check())?.toRedo).toEqual([]);
     const { hits } = await maria.records.search({
       patient,
       categories: ['emergency'],
