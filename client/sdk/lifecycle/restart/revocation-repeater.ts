@@ -100,12 +100,14 @@ export class RevocationRepeater {
     const restarts = await connection.state.restarts(options);
     const changes = (await this.#journal.rows('changes', from)).flatMap((row) => row.open() ?? []);
     changes.push(...entries.filter(isJobChange));
+    const keptHeightOf = (entry: JournalEntry): number =>
+      restarts.find(({ term }) => term > entry.term)?.height ?? 0;
     const patients: Uint8Array[] = [];
     const teams: Uint8Array[] = [];
     const erasures: JournalEntry[] = [];
     for (const entry of entries.filter((one) => isAbandoned(one, restarts))) {
       if (changes.some((change) => isLater(change, entry) && isOpposite(entry, change))) continue;
-      const keptHeight = restarts.find(({ term }) => term > entry.term)?.height ?? 0;
+      const keptHeight = keptHeightOf(entry);
       const inspect = () => inspectRevocation(entry, { connection, keptHeight, options });
       const verdict = await inspect();
       if (verdict === 'superseded') continue;
@@ -127,7 +129,9 @@ export class RevocationRepeater {
       });
     // An erasure stays due until its summaries are gone, because no later writer would erase them.
     await eraseSummaries(core, erasures, options);
-    for (const entry of erasures) await this.#journal.put({ ...entry, isRepeated: true });
+    for (const entry of erasures)
+      if (!(await isCorrectedSince(core, entry, keptHeightOf(entry), options)))
+        await this.#journal.put({ ...entry, isRepeated: true });
     for (const patient of uniqueIds(patients)) {
       try {
         await client.care.renewKeys(patient, options);
@@ -180,6 +184,20 @@ async function eraseSummaries(
       if (!(error instanceof ClientError) || error.code === 'aborted' || isOutage(error)) throw error;
     });
   }
+}
+
+/** Whether a correction from after the restart still shows an erased entry. Nobody has agreed to erase that one. */
+async function isCorrectedSince(
+  { connection: { state } }: ClientCore,
+  { body }: JournalEntry,
+  keptHeight: number,
+  options: CallOptions,
+): Promise<boolean> {
+  const erased = await state.entries(STATE.record, body['records'] as Uint8Array[], options);
+  const ids = erased.flatMap(({ amendedBy }) => amendedBy ?? []);
+  return (await state.entries(STATE.record, ids, options)).some(
+    ({ height, erasedHeight }) => height > keptHeight && erasedHeight === null,
+  );
 }
 
 /** The patient, if any, whose keys and emergency summary depend on this revocation. */

@@ -354,6 +354,20 @@ describe('a client after an agreed network restart', () => {
     },
   );
 
+  it('lists an erasure if the entry was corrected since the restart', async () => {
+    const { network, maria, alice } = await openClinic();
+    const patient = maria.keys.id;
+    const amends = await maria.createResource({ resourceType: 'Condition', code: { text: 'Gout' } });
+    const restore = network.backUp();
+    await maria.erasure.erase(patient, [amends.recordId]);
+    restore();
+    await alice.createResource(
+      { resourceType: 'Condition', code: { text: 'Mild gout' } },
+      { patient, amends },
+    );
+    expect(await maria.restarts.check()).toMatchObject({ repeated: [], toRedo: [{ kind: 'record.erase' }] });
+  });
+
   describe('a revocation without an answer', () => {
     /** Maria revokes a share, and her connection breaks before or after the node receives the transaction. */
     async function revokeUnanswered(moment: 'before' | 'after') {
