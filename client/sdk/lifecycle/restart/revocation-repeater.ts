@@ -1,8 +1,8 @@
 import { SerialQueue } from '#base';
 import { equalBytes } from '#crypto';
-import { STATE, type Bodies } from '#consensus/ledger';
+import { STATE, WITHHOLD_RECORDS_MAX, type Bodies } from '#consensus/ledger';
 import { ClientError, ledgerRefusalOf } from '#node/api';
-import { uniqueIds } from '../../network/collections.ts';
+import { chunks, uniqueIds } from '../../network/collections.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { isOutage } from '../../network/transport/retry.ts';
 import { isAbandoned, isLater } from '../../network/ledger/position.ts';
@@ -160,7 +160,11 @@ async function send(
         ...options,
         leaveDuplicates: true,
       });
-    else await client.submit(kind, body as never, options);
+    else if (kind === 'record.withhold') {
+      const marks = body as Bodies['record.withhold'];
+      for (const records of chunks(marks.records, WITHHOLD_RECORDS_MAX))
+        await client.submit(kind, { ...marks, records }, options);
+    } else await client.submit(kind, body as never, options);
     return true;
   } catch (error) {
     const isForbidden = error instanceof ClientError && error.api?.code === 'forbidden';

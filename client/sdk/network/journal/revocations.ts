@@ -24,7 +24,6 @@ import {
   STATE,
   stateKeys,
   wasGivenKeys,
-  WITHHOLD_RECORDS_MAX,
   withholds,
   type Bodies,
   type Get,
@@ -297,11 +296,7 @@ function inspectMarks(
     .map((id) => ({ id, ...STATE.mark.read(get, patient, grant ?? patient, id) }))
     .filter(({ id, mark }) => !STATE.record.read(get, id)?.erasedHeight && isMissing(mark));
   const decided = open.map(({ mark, height = 0 }) => (mark === 'lifted' ? height : 0));
-  return verdictOn(
-    { ...body, records: open.slice(0, WITHHOLD_RECORDS_MAX).map(({ id }) => id) },
-    decided,
-    keptHeight,
-  );
+  return verdictOn({ ...body, records: open.map(({ id }) => id) }, decided, keptHeight);
 }
 
 /** The journalled fields of `team.assign`. */

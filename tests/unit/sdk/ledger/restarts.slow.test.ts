@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { decodeCertificate, encodeCertificate, ROUNDS_PER_TERM } from '#consensus';
-import { signKeyChange, STATE, stateKeys } from '#consensus/ledger';
+import { signKeyChange, STATE, stateKeys, WITHHOLD_RECORDS_MAX } from '#consensus/ledger';
 import { deviceAnswer, openVault, sealVault, SUMMARY_KEYWORD, type PhrClient } from '#client/sdk';
 import { journalBody } from '../../../../client/sdk/network/journal/journal-entry.ts';
 import {
@@ -366,6 +366,22 @@ describe('a client after an agreed network restart', () => {
       { patient, amends },
     );
     expect(await maria.restarts.check()).toMatchObject({ repeated: [], toRedo: [{ kind: 'record.erase' }] });
+  });
+
+  it('withholds a new correction although the undone transaction was full', async () => {
+    const { network, maria, alice } = await openClinic();
+    const patient = maria.keys.id;
+    const gout = { resourceType: 'Condition', code: { text: 'Gout' } };
+    const amends = await maria.createResource(gout);
+    const records = Array.from({ length: WITHHOLD_RECORDS_MAX }, (_, i) =>
+      i === 0 ? amends.recordId : new Uint8Array(32).fill(i),
+    );
+    const restore = network.backUp();
+    await maria.submit('record.withhold', { patient, records, grant: null, isWithheld: true });
+    restore();
+    const { recordId } = await alice.createResource(gout, { patient, amends });
+    await maria.head();
+    expect(STATE.mark.read((key) => network.state.get(key), patient, patient, recordId)?.mark).toBe('chosen');
   });
 
   describe('a revocation without an answer', () => {
