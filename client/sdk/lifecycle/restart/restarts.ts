@@ -210,7 +210,9 @@ export class Restarts {
     const revocations = opened((await journal.rows('revocations')).filter(isUndone));
     // Do not ask the person to repeat a grant that was later revoked.
     const stands = (change: JournalEntry): boolean =>
-      !revocations.some((one) => isLater(one, change) && isOpposite(one, change));
+      perPerson(change).some(
+        (part) => !revocations.some((one) => isLater(one, part) && isOpposite(one, part)),
+      );
     const changes = opened((await journal.rows('changes')).filter(isUndone)).filter(stands);
     const unrepeated = revocations.filter((one) => !one.isRepeated && (!isJobChange(one) || stands(one)));
     const unanswered = (await journal.unconfirmed()).filter(({ term }) => term < state.term);
@@ -269,6 +271,13 @@ const opened = (rows: readonly JournalRow[]): JournalEntry[] => rows.flatMap((ro
 
 const allRows = async (journal: WriteJournal): Promise<JournalRow[]> =>
   (await Promise.all([journal.rows('records'), journal.rows('revocations'), journal.rows('changes')])).flat();
+
+/** Splits a cover or a team's new members, because each person's access is ended separately. */
+function perPerson(change: JournalEntry): JournalEntry[] {
+  const field = change.kind === 'team.change' ? 'members' : 'doctors';
+  const ids = change.body[field] as Uint8Array[] | undefined;
+  return ids?.map((id) => ({ ...change, body: { ...change.body, [field]: [id] } })) ?? [change];
+}
 
 const idIn = (value: unknown): Uint8Array | undefined => (value instanceof Uint8Array ? value : undefined);
 

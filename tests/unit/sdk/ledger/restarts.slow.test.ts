@@ -384,6 +384,17 @@ describe('a client after an agreed network restart', () => {
     expect(STATE.mark.read((key) => network.state.get(key), patient, patient, recordId)?.mark).toBe('chosen');
   });
 
+  it('lists a lost cover that was ended for only one of its doctors', async () => {
+    const { network, maria, bob } = await openClinic();
+    const patient = maria.keys.id;
+    const doctors = [bob.keys.id, (await registerAndApprove(network, 'carol', 'doctor')).keys.id];
+    const restore = network.backUp();
+    await maria.guardians.cover({ patient, doctors, untilMs: network.timeMs + DAY_MS });
+    await maria.guardians.endCover(patient, bob.keys.id);
+    restore();
+    expect(kindsOf((await maria.restarts.check())?.toRedo)).toEqual(['cover.create']);
+  });
+
   describe('a revocation without an answer', () => {
     /** Maria revokes a share, and her connection breaks before or after the node receives the transaction. */
     async function revokeUnanswered(moment: 'before' | 'after') {
