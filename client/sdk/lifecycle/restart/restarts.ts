@@ -4,7 +4,7 @@ import { STATE, type NetworkRestart, type TransactionKind } from '#consensus/led
 import { ClientError } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { CertifiedBlocks } from '../../network/ledger/certified-blocks.ts';
-import { uniqueIds } from '../../network/collections.ts';
+import { uniqueBy, uniqueIds } from '../../network/collections.ts';
 import { readCountedList } from '../../network/ledger/counted-list.ts';
 import { isAbandoned, isLater, type Position } from '../../network/ledger/position.ts';
 import { patientLogCacheFor } from '../../records/search/record-log.ts';
@@ -15,6 +15,7 @@ import { findLostRecords, findUnavailable, type LossReason } from '../../network
 import { isJobChange, isOpposite, isScopedMark } from '../../network/journal/revocations.ts';
 import {
   JOURNAL_AGE_MS_MAX,
+  revocationId,
   type JournalRow,
   type WriteJournal,
 } from '../../network/journal/write-journal.ts';
@@ -214,7 +215,8 @@ export class Restarts {
         (part) => !revocations.some((one) => isLater(one, part) && isOpposite(one, part)),
       );
     const changes = opened((await journal.rows('changes')).filter(isUndone)).filter(stands);
-    const unrepeated = revocations.filter((one) => !one.isRepeated && (!isJobChange(one) || stands(one)));
+    const latest = uniqueBy(revocations, (one) => toHex(revocationId(one)));
+    const unrepeated = latest.filter((one) => !one.isRepeated && (!isJobChange(one) || stands(one)));
     const unanswered = (await journal.unconfirmed()).filter(({ term }) => term < state.term);
     const describe = (entries: readonly JournalEntry[]): Promise<UndoneChange[]> =>
       mapConcurrently(

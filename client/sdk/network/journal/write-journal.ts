@@ -169,7 +169,7 @@ export class WriteJournal {
 }
 
 /** The same for every attempt at one revocation. */
-const revocationId = ({ kind, body }: Pick<JournalEntry, 'kind' | 'body'>): Uint8Array =>
+export const revocationId = ({ kind, body }: Pick<JournalEntry, 'kind' | 'body'>): Uint8Array =>
   hash(DOMAIN.draft, utf8(kind), encode(body));
 
 /** A used nonce is not final, because the transaction itself may have used it. */

@@ -395,6 +395,15 @@ describe('a client after an agreed network restart', () => {
     expect(kindsOf((await maria.restarts.check())?.toRedo)).toEqual(['cover.create']);
   });
 
+  it('does not list a revocation that it made again later, and has repeated', async () => {
+    const { network, maria } = await openClinic();
+    await maria.alerts.setNotices(maria.keys.id, true);
+    const restore = network.backUp();
+    for (const isOn of [false, true, false]) await maria.alerts.setNotices(maria.keys.id, isOn);
+    restore();
+    expect(await maria.restarts.check()).toMatchObject({ repeated: [{ kind: 'alert.consent' }], toRedo: [] });
+  });
+
   describe('a revocation without an answer', () => {
     /** Maria revokes a share, and her connection breaks before or after the node receives the transaction. */
     async function revokeUnanswered(moment: 'before' | 'after') {
