@@ -105,8 +105,15 @@ export class Restarts {
     const isUndone = (position: Position): boolean =>
       position.term < newest.term && isAbandoned(position, restarts);
     const { erased, ...changes } = await this.#undoneChanges(isUndone, options);
-    const lostRecords = (await this.#lostRecords(newest, isUndone, options)).filter(
-      ({ recordId }) => !erased.has(toHex(recordId)),
+    const lost = await this.#lostRecords(newest, isUndone, options);
+    const patients = await state.entries(
+      STATE.person,
+      uniqueIds(lost.map(({ patient }) => patient)),
+      options,
+    );
+    for (const { id, status } of patients) if (status === 'revoked') erased.add(toHex(id));
+    const lostRecords = lost.filter(
+      ({ recordId, patient }) => !erased.has(toHex(recordId)) && !erased.has(toHex(patient)),
     );
     if (options.all === true) lostRecords.push(...(await this.#scan(lostRecords, options)));
     const isAffected =

@@ -404,6 +404,15 @@ describe('a client after an agreed network restart', () => {
     expect(await maria.restarts.check()).toMatchObject({ repeated: [{ kind: 'alert.consent' }], toRedo: [] });
   });
 
+  it('does not list the lost records of an erased patient', async () => {
+    const { network, maria, alice } = await openClinic();
+    const restore = network.backUp();
+    await write(alice, 'lost', maria.keys.id);
+    restore();
+    await maria.erasure.erasePerson(maria.keys.id);
+    expect((await alice.restarts.check())?.lostRecords).toEqual([]);
+  });
+
   describe('a revocation without an answer', () => {
     /** Maria revokes a share, and her connection breaks before or after the node receives the transaction. */
     async function revokeUnanswered(moment: 'before' | 'after') {
