@@ -270,7 +270,7 @@ export class TeamKeyKeeper {
           box: linkOf('raw', bytes),
         })),
       },
-      options,
+      { ...options, isUpkeep: added.length === 0 && !isReset },
     );
     return true;
   }

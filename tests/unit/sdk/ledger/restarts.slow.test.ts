@@ -14,6 +14,8 @@ import {
 } from '../support/clinic.ts';
 import { admitFifthNode, fifthNode } from '../support/membership-changes.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
+import { createNetworkKey } from '../support/network-key.ts';
+import { createTeam } from '../support/region.ts';
 
 const DAY_MS = 86_400_000;
 const note = (text: string) => ({
@@ -411,6 +413,30 @@ describe('a client after an agreed network restart', () => {
     restore();
     await maria.erasure.erasePerson(maria.keys.id);
     expect((await alice.restarts.check())?.lostRecords).toEqual([]);
+  });
+
+  it('does not list the resealing of a team’s key or a doctor’s limits', async () => {
+    const { network, maria, alice } = await openClinic();
+    const patient = maria.keys.id;
+    const nurse = await registerAndApprove(network, 'nurse', 'staff');
+    await createNetworkKey(network);
+    const team = await createTeam(network, 'Ward', 0, [
+      alice,
+      nurse,
+      await registerAndApprove(network, 'other', 'staff'),
+    ]);
+    await alice.alerts.setLimits(patient, { limits: {} });
+    const restore = network.backUp();
+    await alice.submit('team.remove', { team, person: nurse.keys.id });
+    await alice.teams.renewKey(team);
+    await maria.care.enrolDevice({
+      ...deviceAnswer(network.backend, { chainId: network.chainId, patient }, network.person('watch')),
+      categories: ['vital-signs'],
+      months: [NOVEMBER],
+    });
+    restore();
+    const reports = [await alice.restarts.check(), await maria.restarts.check()];
+    expect(reports.map((report) => kindsOf(report?.toRedo))).toEqual([[], ['device.enrol']]);
   });
 
   describe('a revocation without an answer', () => {
