@@ -64,17 +64,21 @@ export async function checkCopies(
   const summary = origin.duplicate === undefined ? parseObject(resource) : undefined;
   const duplicates = summary ? duplicatesIn(summary) : [origin.duplicate ?? []].flat();
   if (duplicates.length === 0) return record;
-  const [copy, { merges, undone }] = await Promise.all([
+  const [copy, { merges, undone, isForeign }] = await Promise.all([
     verifyCopy(state, record, claim, options),
     followState(
       state,
       (get) => ({
         merges: duplicates.map((id) => mergeState(get, hit.patient, id)),
         undone: duplicates.filter((id) => isUndone(get, hit.patient, id)),
+        isForeign: origin.duplicate !== undefined && !readPerson(get, fromHex(origin.duplicate)),
       }),
       options,
     ),
   ]);
+  // The original came from a merge in another network, so only the merge that made this copy can be undone here.
+  if (isForeign && copy && copy.patient !== origin.duplicate)
+    return await checkCopies(state, { ...record, origin: { ...origin, duplicate: copy.patient } }, options);
   if (summary)
     return { ...record, merges, ...(undone.length > 0 && { resource: tagSummary(summary, undone) }) };
   // An imported export keeps the tag that it came with.

@@ -11,7 +11,7 @@ import {
   renderPhraseInline,
 } from '#client/clinical';
 import { FhirRouter, TeamAccount } from '#client/fhir';
-import { buildDisplayContext, type Chart, type PhrClient } from '#client/sdk';
+import { buildDisplayContext, resourceRecord, type Chart, type PhrClient } from '#client/sdk';
 import { FileSpool } from '../../../../cli/commands/export/spool.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { resourceOf, tokensIn, TREATING_CATEGORIES } from '../../../sim/lifetimes/entries.ts';
@@ -187,4 +187,21 @@ it('marks the copies in plots, scores and a resumed export, and a copy that is n
   expect(await marks()).toEqual(Array(8).fill(false));
   await world.close('chief', null, 'twin');
   expect(await marks()).toEqual(Array(8).fill(true));
+});
+
+it('marks the copies of entries that another network had merged before they were imported', async () => {
+  using scene = await openScene();
+  const { world, patient, twin, gp } = scene;
+  const origin = { file: 'duplicate record', fileId: 'ab'.repeat(32) };
+  const tokens = ['zqcorrected', 'zqplain'];
+  const records = tokens.map((token) => ({ ...resourceRecord(resourceOf('allergy', token)), origin }));
+  await gp.records.upload({ patient: twin, records });
+  await scene.close();
+  await gp.cards.merge(twin);
+  const chart = gp.chart({ patient });
+  const [entry] = (await chart.search({ text: 'zqcorrected' })).entries;
+  await chart.update(entry, { ...entry.resource, criticality: 'low' });
+  expect(warned(await linesOf(chart))).toEqual([]);
+  await world.close('gp', null, 'twin');
+  expect(warned(await linesOf(chart))).toEqual(tokens);
 });
