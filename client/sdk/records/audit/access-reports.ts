@@ -166,7 +166,7 @@ export class AccessReports {
     const reports = buildAccessReports(patient, records, 'print');
     if (!(await this.queue.add(reports))) return await this.commit(reports, options);
     try {
-      await this.queue.flush(options);
+      await this.queue.flush(options, patient);
     } catch (error) {
       if (!isTransientError(error)) throw error;
     }

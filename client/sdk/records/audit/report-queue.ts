@@ -1,4 +1,5 @@
 import { SerialQueue } from '#base';
+import { equalBytes } from '#crypto';
 import { isInCharge, readPerson, RULES, rulesAt, standing, STATE, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
@@ -79,20 +80,22 @@ export class ReportQueue {
   }
 
   /**
-   * Sends every queued line. A failed line does not block the others.
+   * Sends every queued line, or those of one patient. A failed line does not block the others.
    * @throws ClientError when a line stays queued, `record-invalid` if the current keys cannot decrypt it
    */
-  flush(options: CallOptions): Promise<void> {
+  flush(options: CallOptions, patient?: Uint8Array): Promise<void> {
     // Concurrent flushes would send each line twice.
-    return this.#flushes.run(() => this.#flush(options));
+    return this.#flushes.run(() => this.#flush(options, patient));
   }
 
-  async #flush(options: CallOptions): Promise<void> {
-    const queued = await this.#lines.list();
-    if (queued.size === 0) return;
+  async #flush(options: CallOptions, patient: Uint8Array | undefined): Promise<void> {
+    const queued = [...(await this.#lines.list())].filter(
+      ([, report]) => !patient || (report !== undefined && equalBytes(report.patient, patient)),
+    );
+    if (queued.length === 0) return;
     const isLate = await this.takesLateReports(options);
     const outcomes = await Promise.allSettled(
-      [...queued].map(async ([name, report]) => {
+      queued.map(async ([name, report]) => {
         if (report === undefined) throw new ClientError('record-invalid', { what: 'queued audit line' });
         const { accessedAtMs: _, ...plain } = report;
         try {

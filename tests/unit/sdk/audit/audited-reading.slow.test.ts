@@ -164,6 +164,8 @@ describe('reading without a quorum', () => {
     await administrators[0]!.people.reinstate(patient);
     expect(await failureCode(doctor.records.flushReports())).toBe('record-invalid');
     expect([(await lines('print')).length, await doctor.records.pendingReports()]).toEqual([1, 1]);
+    await doctor.records.printed(patient, []);
+    expect(await lines('print')).toHaveLength(2);
   });
 
   it('drops an audit line only when its patient is erased', async () => {
