@@ -422,11 +422,15 @@ describe('consent', () => {
 it('a manager who lost her keys invites the participant again, and gets the same rows', async () => {
   await odile.chart().create(potassium());
   await world.enrol(odile, rita);
+  const second = { protocol: 'OTHER-1', endsAtMs: world.terms.endsAtMs + DAY_MS };
+  await world.enrol(odile, rita, second);
   const { text } = await exportOf(rita);
   const recovered = await recover(world.network, rita.keys.id, 'recovered');
   vi.setSystemTime(world.network.timeMs);
-  expect(await recovered.studies.list()).toMatchObject({ unreadable: 1 });
+  expect(await recovered.studies.list()).toMatchObject({ unreadable: 2 });
   await expect(exportOf(recovered)).rejects.toThrow('no share of this study can be opened now');
+  await world.enrol(odile, recovered, second);
+  expect(await recovered.studies.list()).toMatchObject({ unreadable: 1 });
   await world.enrol(odile, recovered);
   expect(await exportOf(recovered)).toMatchObject({ text, report: { complete: true } });
 });
