@@ -119,3 +119,13 @@ it('a participant who withdrew and came back is not withdrawn when the study end
   expect(participants.filter((row) => row.person === person)).toMatchObject([{ status: 'ended' }]);
   expect(participants.filter((row) => row.person !== person)).toMatchObject([{ stable: 'false' }]);
 });
+
+it('an invitation that was answered with another share is not unreadable', async () => {
+  const request = await world.invite(rita, patient);
+  const expiresAtMs = world.network.timeMs + DAY_MS;
+  await odile.chart().share({ request, delegate: rita.keys.id, categories: ['condition'], expiresAtMs });
+  expect((await rita.studies.list()).studies).toMatchObject([
+    { protocol: '', participants: [{ status: 'taking-part' }] },
+    { participants: [{ status: 'ended' }] },
+  ]);
+});
