@@ -100,6 +100,8 @@ export class CommittedKeyring implements KeyStore {
   #restartHeight = 0;
   /** The secret that a new patient's first generation will have. Imports need its seeds before they write. */
   #draft: Uint8Array | undefined;
+  /** False while the vault's unpublished seeds come from a lost draft: an earlier session's, or one that failed to start. */
+  #isDraftValid = false;
   /** The generation that this client started last, so that it need not open its own box. */
   #started: Secret | undefined;
   /** Labels and device plans that are not in any supplement yet. */
@@ -125,6 +127,10 @@ export class CommittedKeyring implements KeyStore {
     const { get } = proven;
     const generations = readGenerations(get, patient);
     if (generations === undefined) {
+      const { isPublished, seeds } = this.#keyring;
+      // An import that named its records with such seeds would not recognise them later.
+      if (!isPublished && seeds.length > 0 && !this.#isDraftValid)
+        this.addCategories(seeds.map(({ category }) => category));
       const { card, enrolment } = readCare(get, patient);
       return { ...UNLOADED, needsFirstGeneration: card !== null || enrolment !== null };
     }
@@ -271,6 +277,7 @@ export class CommittedKeyring implements KeyStore {
 
   addCategories(categories: readonly string[]): void {
     if (this.#loaded === undefined) this.#draft ??= this.#connection.backend.random(32);
+    this.#isDraftValid = true;
     for (const category of categories) if (!STANDARD.has(category)) this.#newLabels.add(category);
     this.#updateVault();
   }
@@ -310,7 +317,10 @@ export class CommittedKeyring implements KeyStore {
     const isFirst = this.#loaded === undefined && !followsSeedLists;
     const sealing = { kitSerial: ledgerSerial + Number(renewed && !isFirst), derive, newReaders, isRestart };
     const submitted = await (renewed || isFirst
-      ? this.#start(sealing, categories, options)
+      ? this.#start(sealing, categories, options).catch((error: unknown) => {
+          this.#isDraftValid = false;
+          throw error;
+        })
       : this.#reseal(sealing, options));
     // Only the patient's supplement can remove another author's plan. A revoked device gets no kits either way.
     for (const [name, plan] of this.#newPlans) if (plan.categories.length === 0) this.#newPlans.delete(name);

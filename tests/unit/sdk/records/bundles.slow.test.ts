@@ -13,6 +13,7 @@ import {
   resourceTexts,
   wearableReadings,
 } from '../support/clinic.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
 import { frontRunAnchors, squatNonces } from '../support/front-runner.ts';
 import { anchoredSince } from '../support/key-snapshots.ts';
 
@@ -182,6 +183,22 @@ describe('a whole bundle', () => {
     expect([uploaded.length, anchored]).toEqual([2, 5]);
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
     expect((await maria.records.search(selection)).hits).toHaveLength(7);
+  });
+
+  it.each(['a failure', 'a saved vault'])('recognises a first import that followed %s', async (cause) => {
+    const { network } = await openClinic();
+    const { keys } = await registerAndApprove(network, 'newcomer', 'patient');
+    const init = { patient: keys.id, records: wearableReadings(2, Date.UTC(2026, 10, 20), 9) };
+    let isOffline = true;
+    let client = network.clientOver(keys, async (url, request) => {
+      if (isOffline && fetchUrl(url).endsWith('/store')) throw new TypeError('offline');
+      return await network.fetchOf(0)(url, request);
+    });
+    expect(await failureCode(client.records.uploadOnce(init))).toBe('unreachable');
+    isOffline = false;
+    if (cause === 'a saved vault') client = network.client(keys, { vault: structuredClone(client.vault) });
+    await client.records.uploadOnce(init);
+    expect((await client.records.uploadOnce(init)).anchored).toBe(2);
   });
 
   it('stores a document that spans several blocks', async () => {
