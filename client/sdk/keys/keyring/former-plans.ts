@@ -3,6 +3,7 @@
  * stored under an id that no device has, so every release keeps it and none gives kits for it.
  */
 import { equalBytes } from '#crypto';
+import { monthAt } from '#client/clinical';
 import { KEYRING_DEVICES_MAX, type DevicePlan } from '../../network/vault/keyring-contents.ts';
 
 /** A keyring with this many plans gets no further former one, which leaves room for new devices. */
@@ -23,10 +24,19 @@ export function lifetimePlanOf(plans: readonly DevicePlan[], device: Uint8Array)
   };
 }
 
-/** The former plan to store before `next` replaces a device's plan. Undefined if the device loses no category. */
-export function formerPlanBefore(plans: readonly DevicePlan[], next: DevicePlan): DevicePlan | undefined {
+/**
+ * The former plan to store before `next` replaces a device's plan. Undefined unless the device loses a category, or a
+ * month from before the network began: readers search the later months anyway.
+ */
+export function formerPlanBefore(
+  plans: readonly DevicePlan[],
+  next: DevicePlan,
+  genesisMs: number,
+): DevicePlan | undefined {
   const plan = lifetimePlanOf(plans, next.device);
-  const isNarrowed = plan?.categories.some((name) => !next.categories.includes(name));
+  const isNarrowed =
+    plan?.categories.some((name) => !next.categories.includes(name)) ||
+    plan?.months.some((month) => month < monthAt(genesisMs) && !next.months.includes(month));
   return plan && isNarrowed && plans.length < PLANS_MAX
     ? { ...plan, device: formerIdOf(next.device) }
     : undefined;

@@ -217,6 +217,19 @@ it('has a clinical device’s blood group in the emergency summary', async () =>
   expect((await openInEmergency(scene, owner)).text).toContain('AB negative');
 });
 
+it('finds results older than the network after their device gets other months', async () => {
+  const { network, owner, patient, sensor, allow, query } = await openChart({ isLong: false });
+  const [category, month] = ['laboratory', monthAt(Date.now() - 400 * DAY_MS)];
+  const categories = ['vital-signs', category];
+  await owner.care.giveKits(patient, { device: sensor.client.keys.id, categories, months: [month] });
+  const old = await sensor.write([{ resource: new Uint8Array(2), category, month, keywords: [] }]);
+  await allow(owner, ...categories);
+  const { hits, complete } = await network
+    .client(owner.keys)
+    .records.search({ ...query, categories: [category] });
+  expect({ found: idsOf(hits), complete }).toEqual({ found: idsOf(old), complete: true });
+});
+
 describe('the key information', () => {
   const read = async (chart: Chart) => {
     const { sections, missing } = await chart.keyInformation();
