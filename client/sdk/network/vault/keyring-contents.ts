@@ -117,11 +117,23 @@ export function decodeKeyringContents(bytes: Uint8Array): KeyringContents {
           categories: expectList(plan.categories, 0, PLAN_MAX, 'categories').map((text) =>
             expectText(text, 64, 'category'),
           ),
-          months: expectList(plan.months, 0, PLAN_MAX, 'months').map((text) => expectText(text, 16, 'month')),
+          months: expectList(plan.months, 0, PLAN_MAX, 'months')
+            .map((text) => expectText(text, 16, 'month'))
+            .filter(isPeriod),
         };
       })
       .filter(({ device }) => !equalBytes(device, PADDING_DEVICE_ID)),
   };
+}
+
+/** Releases up to 0.6.0 store a plan's months unchecked, and no kit can be derived for a malformed one. */
+function isPeriod(period: string): boolean {
+  try {
+    checkCompartmentName({ category: 'vital-signs', generation: 0, period });
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function parseCompartmentName(category: unknown, generation: unknown, period: unknown) {

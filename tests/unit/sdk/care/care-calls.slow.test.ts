@@ -1,5 +1,6 @@
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, vi } from 'vitest';
 import { deviceAnswer } from '#client/sdk';
+import { Keyrings } from '../../../../client/sdk/keys/keyring/keyring.ts';
 import { failureCode, NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 
 let clinic: Clinic;
@@ -55,4 +56,18 @@ it('a search for a wrong category does not cost the patient her labels', async (
   await expect.soft(search).rejects.toMatchObject({ code: 'input-invalid' });
   await maria.care.startGeneration(patient);
   expect((await network.client(maria.keys).care.fetchKeys(patient)).categories).toContain('diary');
+});
+
+it('a wrong month that an earlier release stored does not stop the renewal of keys', async () => {
+  const { network, maria, alice } = clinic;
+  const unchecked = vi.spyOn(Keyrings.prototype, 'planDevice');
+  unchecked.mockImplementation(function (this: Keyrings, patient, plan) {
+    unchecked.mockRestore();
+    this.planDevice(patient, { ...plan, months: ['2027-1', ...plan.months] });
+  });
+  const enrolling = network.client(maria.keys).care.enrolDevice(enrolmentOf('scale'));
+  await expect(enrolling).rejects.toThrow('compartment name');
+  await alice.care.startGeneration(maria.keys.id);
+  const scale = network.client(network.person('scale'));
+  expect(await scale.care.fetchKeys(maria.keys.id)).toMatchObject({ kits: 1 });
 });
