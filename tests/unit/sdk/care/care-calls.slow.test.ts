@@ -1,4 +1,5 @@
 import { beforeAll, expect, it, vi } from 'vitest';
+import { MOVE_WINDOW_MS } from '#consensus/ledger';
 import { deviceAnswer } from '#client/sdk';
 import { Keyrings } from '../../../../client/sdk/keys/keyring/keyring.ts';
 import { failureCode, NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
@@ -70,4 +71,16 @@ it('a wrong month that an earlier release stored does not stop the renewal of ke
   await alice.care.startGeneration(maria.keys.id);
   const scale = network.client(network.person('scale'));
   expect(await scale.care.fetchKeys(maria.keys.id)).toMatchObject({ kits: 1 });
+});
+
+it('an institution does not list the request of a patient who has moved away', async () => {
+  const { network, bob, administrators } = clinic;
+  const { care, keys, people } = await registerAndApprove(network, 'mover', 'patient');
+  const requests = () => administrators[0]!.care.assignmentRequests(network.nodes[0]!.id);
+  await care.requestAssignment(keys.id, bob.keys.id);
+  await people.move({ home: network.nodes[1]!.id });
+  expect(await requests()).toHaveLength(1);
+  network.timeMs += MOVE_WINDOW_MS;
+  await network.client(network.administrators[1]![0]!, { node: 1 }).people.receive(keys.id);
+  expect(await requests()).toEqual([]);
 });
