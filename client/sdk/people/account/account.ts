@@ -30,6 +30,7 @@ import {
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { addCredential, changeCredential, type NewCredential } from './credentials.ts';
+import { foldAccountName } from './known-device.ts';
 import { deriveAccountSecrets, legacyPassphrases, type Unlock } from './unlock.ts';
 
 export const ACCOUNT_NAME_LENGTH_MAX = 64;
@@ -233,7 +234,9 @@ export class Account {
     if (legacy === undefined) return;
     legacyPassphrases.delete(this.#connection.keys.root);
     const named = async () =>
-      (await this.wraps(options)).filter(({ kind, label }) => kind === 'passphrase' && label === legacy.name);
+      (await this.wraps(options)).filter(
+        ({ kind, label }) => kind === 'passphrase' && foldAccountName(label) === foldAccountName(legacy.name),
+      );
     const before = await named();
     // Another device may have changed the passphrase since the sign-in.
     if (!(await this.#isStored(legacy.wrapSecrets, options))) return;

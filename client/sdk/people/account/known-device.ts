@@ -16,8 +16,11 @@ interface DeviceAccount extends AccountPlace {
   readonly name: string;
 }
 
+/** The form in which account names are compared, as in `secretsFromPassphrase`. */
+export const foldAccountName = (name: string): string => name.normalize('NFKC').trim().toLowerCase();
+
 function entryName({ chainId, nodeId, name }: DeviceAccount): string {
-  const account = utf8(name.normalize('NFKC').trim().toLowerCase());
+  const account = utf8(foldAccountName(name));
   return toHex(hash(DOMAIN.accountHardening, utf8('device'), chainId, nodeId, account));
 }
 
