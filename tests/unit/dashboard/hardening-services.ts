@@ -15,6 +15,8 @@ export class HardeningServices extends FakeServices {
   away: number[] = [];
   /** An institution that impersonates the others, using its own keys. */
   impostor: number | undefined;
+  /** A change replaces every institution's evaluation key, and loses the old one. */
+  keyOffset = 0;
   evaluations = 0;
   readonly #network: FakeNetwork;
 
@@ -42,7 +44,7 @@ export class HardeningServices extends FakeServices {
       backend,
       chainId,
       keys,
-      hardeningKeys: hardeningKeysOf(by),
+      hardeningKeys: hardeningKeysOf(by + this.keyOffset),
       clock: Date,
     });
     return { node, ...(decode(hardener.answer(this.nodeId, blinded), 512) as Omit<HardeningAnswer, 'node'>) };

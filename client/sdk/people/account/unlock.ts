@@ -187,7 +187,7 @@ async function unlockWithHardening(
   const opened = known && (await open(known));
   if (opened === undefined)
     throw answer.hasFormer ? errorFor('passphrase-upgrade') : new CryptoError('open-failed');
-  return opened;
+  return { ...opened, isFormer: opened.isFormer || answer.mayRenew };
 }
 
 async function connectionTo(

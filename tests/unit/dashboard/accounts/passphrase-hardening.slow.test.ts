@@ -64,6 +64,7 @@ describe('a passphrase hardened by other institutions', () => {
   });
   afterEach(() => {
     lies = {};
+    services.keyOffset = 0;
     services.away = [];
   });
   afterAll(async () => served.dashboard.stop());
@@ -238,6 +239,19 @@ describe('a passphrase hardened by other institutions', () => {
     await createClient(init).account.addPassphrase(unlock);
     services.away = [1, 2];
     expect((await unlockAccount(known, unlock)).id).toEqual(maria.id);
+  });
+
+  it('renews a passphrase that only a known device can open, however its name is typed', async () => {
+    const known = { ...place(), offlineStore: memoryReportStore() };
+    const unlock = { ...MINE, kind: 'passphrase', name: 'stranded' } as const;
+    const init = { ...known, genesis: network.genesisBytes, nodeId: toHex(nodeId) };
+    const { lookup } = await createClient({ ...init, keys: maria }).account.addPassphrase(unlock);
+    services.keyOffset = 10;
+    const keys = await unlockAccount(known, { ...unlock, name: 'Stranded' });
+    const { account } = createClient({ ...init, keys });
+    await account.strengthenPassphrase();
+    expect((await unlockAccount(place(), unlock)).id).toEqual(maria.id);
+    expect((await account.wraps()).map((one) => one.lookup)).not.toContain(lookup);
   });
 
   it('a pending renewal does not undo a change of passphrase on another device', async () => {
