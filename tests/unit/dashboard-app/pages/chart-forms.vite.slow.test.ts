@@ -11,6 +11,7 @@ import { ObservationsForm } from '../../../../dashboard/app/pages/entry/observat
 import { AppointmentsPanel } from '../../../../dashboard/app/pages/entry/upcoming-appointments.tsx';
 import { Page as MessagesPage } from '../../../../dashboard/app/pages/messaging/messages.tsx';
 import { session } from '../../../../dashboard/app/state/session.ts';
+import { expand } from './elements.ts';
 import { mountHook } from './hooks.ts';
 
 const run = vi.hoisted(() => vi.fn());
@@ -83,7 +84,6 @@ it.each([
 });
 
 const chart = { reader: 'doctor', chartRef: { patient: 'ab' } };
-const expand = ({ type, props }) => type(props);
 
 it('an urgent NEWS2 is shown even if the limits cannot be read', async () => {
   const onSaved = vi.fn();

@@ -1,4 +1,3 @@
-import { signal } from '@preact/signals';
 import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
@@ -16,6 +15,7 @@ import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { Page as ReplaceKeys } from '../../../../dashboard/app/pages/account/replace-keys.tsx';
 import { FilterFields } from '../../../../dashboard/app/pages/auditor/filter-fields.tsx';
 import { RemovedEntries } from '../../../../dashboard/app/pages/record/removed-entries.tsx';
+import { mount } from './elements.ts';
 import { mountHook } from './hooks.ts';
 
 const canvas = vi.hoisted(() => ({ isReachable: true }));
@@ -54,27 +54,6 @@ beforeEach(async () => {
   await loadStaffTexts();
 });
 
-const nodesOf = (node) =>
-  [node].flat(Infinity).flatMap((one) => (one?.props ? [one, ...nodesOf(one.props.children)] : [one]));
-
-/** Mounts one component without its children, which are found by a property. */
-async function mount(type, initial = {}) {
-  const props = signal(initial);
-  const hook = await mountHook(() => nodesOf(type(props.value)));
-  const settle = () => act(() => vi.dynamicImportSettled());
-  const find = (prop) => hook.current.findLast((one) => one?.props?.[prop] !== undefined);
-  await settle();
-  return {
-    find,
-    text: () => hook.current.filter((one) => typeof one === 'string').join(' '),
-    update: (next) => act(() => void (props.value = next)),
-    fire: async (prop, value?) => {
-      find(prop).props[prop](value);
-      await settle();
-    },
-  };
-}
-
 it.each([true, false])('a submit button that is busy (%s) stops its form', async (isBusy) => {
   const click = new Event('click', { cancelable: true });
   await (await mount(Button, { type: 'submit', isBusy })).fire('onClick', click);
@@ -110,7 +89,7 @@ it.each([
 
 it('counts the rows that a printed table leaves out', async () => {
   const table = await mount(Table, { rows: [1, 2, 3], keyOf: String, columns: [], pageSize: 1 });
-  const { type, props } = table.find('count');
+  const { type, props } = table.byProp('count');
   expect(type(props).props).toEqual({ class: 'print-only', children: '2 more not printed' });
 });
 
@@ -122,9 +101,9 @@ it('keeps the zoom of a plot through a refresh, but not for another quantity', a
   const plot = await mount(Plot, plotOf('Pulse'));
   await plot.fire('onZoom', [2, 4]);
   await plot.update(plotOf('Pulse'));
-  expect(plot.find('spanMs').props.spanMs).toEqual([2, 4]);
+  expect(plot.byProp('spanMs').props.spanMs).toEqual([2, 4]);
   await plot.update(plotOf('Weight'));
-  expect(plot.find('spanMs').props.spanMs).toEqual([1, 9]);
+  expect(plot.byProp('spanMs').props.spanMs).toEqual([1, 9]);
 });
 
 it.each([
@@ -156,25 +135,25 @@ it('drops the errors of a question on the browser’s Back', async () => {
   const wizard = await mountWizard(() => [{ field: 'name' }]);
   await wizard.fire('onSubmit', new Event('submit'));
   await act(() => void window.dispatchEvent(new Event('popstate')));
-  expect(wizard.find('problems').props.problems).toEqual([]);
+  expect(wizard.byProp('problems').props.problems).toEqual([]);
 });
 
 it('does not renew the errors, which take the focus, while a refused passphrase is retyped', async () => {
   const page = await mount(ReplaceKeys);
   await page.fire('onDone');
-  const { type, props } = page.find('replacement');
+  const { type, props } = page.byProp('replacement');
   const form = await mount(type, props);
-  const { problems } = form.find('problems').props;
+  const { problems } = form.byProp('problems').props;
   await form.fire('set', { passphrase: 'x' });
-  expect(form.find('problems').props.problems).toBe(problems);
+  expect(form.byProp('problems').props.problems).toBe(problems);
 });
 
 it('keeps the answers of a wizard as they are while it sends them', async () => {
   const steps = [{ answers: () => [{ label: 'Passphrase' }], fields: () => null }];
   const wizard = await mount(FormWizard, { steps, startAt: 1 });
   await wizard.update({ steps, isBusy: true });
-  const { type, props } = wizard.find('onChange');
-  expect.soft((await mount(type, props)).find('rows').props.rows[0].action.props.disabled).toBe(true);
+  const { type, props } = wizard.byProp('onChange');
+  expect.soft((await mount(type, props)).byProp('rows').props.rows[0].action.props.disabled).toBe(true);
   await act(() => void window.dispatchEvent(new Event('popstate')));
   expect(wizard.text()).toContain('Step 2 of 2');
 });
@@ -184,21 +163,21 @@ it('shows the first tab when the chosen one is taken away', async () => {
   vi.stubGlobal('history', { state: 'Results' });
   const view = await mount(Tabs, { tabs });
   await view.update({ tabs: tabs.slice(0, 1) });
-  expect([view.text(), view.find('hidden').props.hidden]).toEqual(['Overview', false]);
+  expect([view.text(), view.byProp('hidden').props.hidden]).toEqual(['Overview', false]);
 });
 
 it('counts the removed entries that a printout leaves out', async () => {
   const notice = await mount(RemovedEntries, { chart: {} });
-  expect(notice.find('count').props.count).toBe(2);
+  expect(notice.byProp('count').props.count).toBe(2);
   await notice.fire('onToggle', { currentTarget: { open: true } });
-  expect(notice.find('count')).toBeUndefined();
+  expect(notice.byProp('count')).toBeUndefined();
 });
 
 it('marks a date that the audit filter cannot use', async () => {
   const filter = await mount(FilterFields, { form: { to: '' } });
   const inputs = [{ id: 'to', value: '', validity: { badInput: true } }];
   await filter.fire('onFocusOut', { currentTarget: { querySelectorAll: () => inputs } });
-  expect(filter.find('problems').props.problems).toMatchObject([{ field: 'to' }]);
+  expect(filter.byProp('problems').props.problems).toMatchObject([{ field: 'to' }]);
 });
 
 /** The options and data that uPlot receives for equal readings at these times. */

@@ -1,5 +1,4 @@
 import { signal } from '@preact/signals';
-import { toChildArray, type VNode } from 'preact';
 import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
@@ -16,6 +15,7 @@ import { Page as SharedPage } from '../../../../dashboard/app/pages/doctor/share
 import { TaskPanels } from '../../../../dashboard/app/pages/doctor/task-panels.tsx';
 import { navigate } from '../../../../dashboard/app/router/location.ts';
 import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
+import { elementsOf, find, mount } from './elements.ts';
 import { mountHook } from './hooks.ts';
 
 const states = signal<Record<string, object>>({});
@@ -52,12 +52,6 @@ beforeEach(async () => {
 
 const answer = (name: string, value: unknown) =>
   act(() => void (states.value = { [name]: { kind: 'ready', value } }));
-const elements = (tree): VNode[] =>
-  toChildArray(tree).flatMap((one) =>
-    typeof one === 'object' ? [one, ...elements(one.props.children)] : [],
-  );
-const find = (tree, component: string) => elements(tree).find(({ type }) => type.name === component);
-const mount = (element) => mountHook(() => element.type(element.props));
 
 const patient = 'ab'.repeat(32);
 const person = { name: 'HOLM, Nils', born: '1941-03-02' };
@@ -203,14 +197,14 @@ it("a late admission leaves the next arrival's form open, and is reported afterw
   await act(() => endFirst('mismatch'));
   expect(find(desk.current, 'CardForm')).toBeDefined();
   await act(() => endSecond('recorded'));
-  expect(elements(desk.current).flatMap(({ props }) => props.tone ?? [])).toEqual(['halt', 'good']);
+  expect(elementsOf(desk.current).flatMap(({ props }) => props.tone ?? [])).toEqual(['halt', 'good']);
 });
 
 it('the two team fields among the arrivals have different names', async () => {
   const own = await mount(find(ArrivalsPage(), 'OwnTeam'));
   const { name } = find(own.current.props.children([team, { id: 'u' }]), 'SelectField').props;
   const form = await mountEnrolForm(() => {});
-  expect(elements(form.current).map(({ props }) => props.name)).not.toContain(name);
+  expect(elementsOf(form.current).map(({ props }) => props.name)).not.toContain(name);
 });
 
 it.each(['loading', 'failed'])('an emergency summary follows changes while the list is %s', async (kind) => {
@@ -237,7 +231,7 @@ it("the cover page reports only its last action's failure", async () => {
     [onResume, 'team.arrangeCover'],
   ]) {
     await act(() => action({ doctor: 'd' }));
-    expect(elements(page.current).flatMap(({ props }) => props.of?.name ?? [])).toEqual([call]);
+    expect(elementsOf(page.current).flatMap(({ props }) => props.of?.name ?? [])).toEqual([call]);
   }
 });
 

@@ -12,7 +12,7 @@ import { AuditConcern } from '../../../../dashboard/app/pages/patient/audit-conc
 import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
 import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
 import history from '../../../../dashboard/app/i18n/en/patient-home.json' with { type: 'json' };
-import { mountHook } from './hooks.ts';
+import { elementsOf, find, fire, mount } from './elements.ts';
 
 const { useAction, useCall } = vi.hoisted(() => ({ useAction: vi.fn(), useCall: vi.fn() }));
 vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction }));
@@ -34,15 +34,6 @@ beforeEach(() => {
   vi.stubGlobal('window', globalThis);
   vi.stubGlobal('document', {});
 });
-
-const elementsOf = (node) =>
-  [node]
-    .flat(Infinity)
-    .flatMap((one) => (one?.props ? [one, ...elementsOf([one.props.children, one.props.end])] : []));
-/** Finds an element by its component's name or its text. */
-const find = (node, name: string) =>
-  elementsOf(node).find(({ type, props }) => type.name === name || props.children === name);
-const mount = ({ type, props }) => mountHook(() => type(props));
 
 /** The warning in the confirmation that the components in `path` lead to. */
 async function warning(type, rows: object, ...path: string[]): Promise<string | undefined> {
@@ -116,7 +107,7 @@ it.each([
 });
 
 async function emergencySection(name: string, accesses: object[] = []) {
-  const page = await mount({ type: EmergencyPage, props: { parameters: {} } });
+  const page = await mount(EmergencyPage, { parameters: {} });
   const view = { setting: { kind: 'deposit' }, accesses };
   return await mount(find(find(page.current, 'CallResult').props.children(view), name));
 }
@@ -136,7 +127,7 @@ it('reports only the last change of the emergency setting', async () => {
   );
   const choice = await emergencySection('Choice');
   const press = async (label: string) => {
-    await act(async () => await find(choice.current, label).props.onClick());
+    await fire(find(choice.current, label), 'onClick');
     return [
       find(choice.current, 'ErrorMessage').props.error,
       find(choice.current, 'CommitNotice').props.height,
@@ -149,21 +140,21 @@ it('reports only the last change of the emergency setting', async () => {
 it('replaces a device code that has expired', async () => {
   const codes = ['old', 'new'];
   useAction.mockReturnValue({ run: () => ({ code: codes.shift(), expiresAtMs: 0 }) });
-  const panel = await mount({ type: EnrolDevice, props: { patient: '' } });
+  const panel = await mount(EnrolDevice, { patient: '' });
   for (const label of ['patient.devices.invite', 'patient.devices.invite.again'])
-    await act(async () => await find(panel.current, label).props.onClick());
+    await fire(find(panel.current, label), 'onClick');
   expect(find(panel.current, 'CopyCode').props.code).toBe('new');
 });
 
 it('asks for more of the access history when half of its entries are hidden marks', async () => {
-  const page = await mount({ type: AuditPage, props: { parameters: {} } });
+  const page = await mount(AuditPage, { parameters: {} });
   const view = { rows: Array.from({ length: 50 }, () => ({})), older: 9 };
   await act(find(find(page.current, 'CallResult').props.children(view), 'ShowMore').props.onMore);
   expect(useCall).toHaveBeenLastCalledWith('patient.getAuditLog', { limit: 200, patient: '' });
 });
 
 const concern = (facts: object) =>
-  mount({ type: AuditConcern, props: { row: { ward: '', team: null, actorRole: 'patient', ...facts } } });
+  mount(AuditConcern, { row: { ward: '', team: null, actorRole: 'patient', ...facts } });
 
 it.each([
   ['erasure.request', '', true],
@@ -185,7 +176,7 @@ it('shows no earlier confirmation beside a failure to end an emergency', async (
   useAction.mockImplementation((name) => (name === 'patient.endEmergencyAsPatient' ? end : {}));
   const list = await emergencySection('Accesses', [{ doctorName: 'Bob', reason: 'ETREAT', phase: 'open' }]);
   const press = async () => {
-    await act(async () => await find(list.current, 'sharing.emergency.end').props.onClick());
+    await fire(find(list.current, 'sharing.emergency.end'), 'onClick');
     return find(list.current, 'CommitNotice').props.height;
   };
   expect(await press()).toBe(7);
@@ -194,7 +185,7 @@ it('shows no earlier confirmation beside a failure to end an emergency', async (
 });
 
 it('marks new studies as seen when the tasks are counted after the page has loaded', async () => {
-  await mount({ type: Shares, props: { ward: '', list: { shares: [] } } });
+  await mount(Shares, { ward: '', list: { shares: [] } });
   await act(() => void (countedTasks.value = { '/patient/sharing/studies': 1 }));
   await act(() => void (countedTasks.value = {}));
   expect(call).toHaveBeenCalledExactlyOnceWith('study.markEnrolmentsSeen', { patient: '' });

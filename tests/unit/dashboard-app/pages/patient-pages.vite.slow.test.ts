@@ -1,4 +1,3 @@
-import { act } from 'preact/test-utils';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { FormWizard } from '../../../../dashboard/app/design/forms/wizard.tsx';
@@ -11,7 +10,7 @@ import { ImportQuestions } from '../../../../dashboard/app/pages/patient/import/
 import { ImportFile } from '../../../../dashboard/app/pages/patient/import/import-file.tsx';
 import { LastNote } from '../../../../dashboard/app/pages/record/last-note.tsx';
 import { Page as Requests } from '../../../../dashboard/app/pages/patient/requests.tsx';
-import { mountHook } from './hooks.ts';
+import { mount } from './elements.ts';
 
 /** The state of each call, by its name. */
 const calls = vi.hoisted(() => new Map());
@@ -35,21 +34,6 @@ beforeEach(async () => {
   await loadDeferredTexts();
 });
 
-const elementsOf = (node) =>
-  [node].flat(Infinity).flatMap((one) => (one?.props ? [one, ...elementsOf(one.props.children)] : []));
-
-/** Mounts one component without its children, which are found by a property. */
-async function mount({ type, props = {} }) {
-  const hook = await mountHook(() => type(props));
-  const find = (prop) => elementsOf(hook.current).findLast((one) => one.props[prop] !== undefined);
-  const fire = (prop, value?) =>
-    act(async () => {
-      await find(prop).props[prop](value);
-      await new Promise(setImmediate);
-    });
-  return { find, fire };
-}
-
 it.each([
   ['long enough', true],
   ['x', false],
@@ -59,13 +43,13 @@ it.each([
     { fields, check: () => [] },
     { fields, check: (values) => (values.text.length < 5 ? [{ field: 'text' }] : []) },
   ];
-  const form = await mount({ type: FormWizard, props: { steps, initial: { text: 'first' }, startAt: 1 } });
+  const form = await mount(FormWizard, { steps, initial: { text: 'first' }, startAt: 1 });
   await form.fire('onSubmit', new Event('submit'));
   await form.fire('onChange', 1);
   await form.fire('set', { text });
   await form.fire('onBack');
   await form.fire('onSubmit', new Event('submit'));
-  expect(form.find('values') !== undefined).toBe(isOffered);
+  expect(form.byProp('values') !== undefined).toBe(isOffered);
 });
 
 it.each([
@@ -74,7 +58,7 @@ it.each([
 ])('does not offer to cancel %s that is being sent', async (_, type, part) => {
   calls.set('account.unlockWithRecoveryCode', { isRunning: true });
   const page = await mount({ type, props: { steps: [], isBusy: true, onCancel: vi.fn() } });
-  expect((await mount(page.find(part))).find('onClick').props.disabled).toBe(true);
+  expect((await mount(page.byProp(part))).byProp('onClick').props.disabled).toBe(true);
 });
 
 it.each([
@@ -82,25 +66,25 @@ it.each([
   ['proof-invalid', 'This file failed verification'],
 ])('after the error %s, gives a proof the verdict %s', async (code, verdict) => {
   calls.set('account.checkUploadedProof', { error: { code } });
-  expect((await mount({ type: VerifyProof })).find('tone')?.props.title).toBe(verdict);
+  expect((await mount(VerifyProof)).byProp('tone')?.props.title).toBe(verdict);
 });
 
 it('tells a guardian without keys that a ward’s alerts failed to load', async () => {
   const wards = [{ patient: 'ab', patientName: 'Ida', state: 'active', hasKeys: false }];
   calls.set('patient.listGuardians', { kind: 'ready', value: { wards } });
   calls.set('ward.hasOpenAlerts', { kind: 'failed', error: { code: 'unreachable' } });
-  const news = await mount({ type: WardNews });
-  expect((await mount(news.find('patient'))).find('of')).toBeDefined();
+  const news = await mount(WardNews);
+  expect((await mount(news.byProp('patient'))).byProp('of')).toBeDefined();
 });
 
 it('does not call an abandoned record unlocked', async () => {
   const value = { isSealed: true, claim: null, recoveredMs: null, shares: 0, canStartAnew: true };
   calls.set('patient.getSealedStatus', { kind: 'ready', value, reload: vi.fn() });
-  const page = await mount({ type: UnsealRecord });
-  const offer = await mount((await mount(page.find('state').props.children(value))).find('onDone'));
+  const page = await mount(UnsealRecord);
+  const offer = await mount((await mount(page.byProp('state').props.children(value))).byProp('onDone'));
   await offer.fire('onClick');
   await offer.fire('onDone', { height: 7 });
-  expect(page.find('tone').props.title).toContain('Your old record stays locked');
+  expect(page.byProp('tone').props.title).toContain('Your old record stays locked');
 });
 
 it.each([
@@ -109,8 +93,8 @@ it.each([
   [{ line: 3, about: { column: 'Weight', count: 4 } }, 'Weight'],
   [{ line: 1, about: { column: 'empty.csv' } }, 'empty.csv'],
 ])('locates the skipped item %j at "%s"', async (row, place) => {
-  const list = await mount({ type: SkippedRowsTable, props: { rows: [row] } });
-  const [{ cell }] = (await mount(list.find('rows'))).find('columns').props.columns;
+  const list = await mount(SkippedRowsTable, { rows: [row] });
+  const [{ cell }] = (await mount(list.byProp('rows'))).byProp('columns').props.columns;
   expect(cell(row).props?.children).toBe(place);
 });
 
@@ -120,8 +104,8 @@ it('offers the people of every file in an import', async () => {
     ['Bo', '2'],
   ].map((choices) => ({ code: 'person-missing', about: { choices } }));
   const overview = { leftOut, people: [{ id: 'p1', name: 'Ann Roth', isTaken: false }] };
-  const form = await mount({ type: ImportQuestions, props: { overview, answers: {} } });
-  expect(form.find('choices').props.choices.map(({ value }) => value)).toEqual(['p1', 'Ann', 'Bo', '2']);
+  const form = await mount(ImportQuestions, { overview, answers: {} });
+  expect(form.byProp('choices').props.choices.map(({ value }) => value)).toEqual(['p1', 'Ann', 'Bo', '2']);
 });
 
 const importPage = { type: ImportFile, props: { chart: { base: '/patient', chartRef: { patient: '' } } } };
@@ -129,9 +113,9 @@ const importPage = { type: ImportFile, props: { chart: { base: '/patient', chart
 it('drops the error of an import when another file is chosen', async () => {
   calls.set('patient.importFile', { error: { code: 'unreachable' } });
   const page = await mount(importPage);
-  expect(page.find('error')).toBeDefined();
+  expect(page.byProp('error')).toBeDefined();
   await page.fire('onChoose', [{ webkitRelativePath: '' }]);
-  expect(page.find('error')).toBeUndefined();
+  expect(page.byProp('error')).toBeUndefined();
 });
 
 it.each([
@@ -150,8 +134,8 @@ it.each([
 
 it('counts the skipped items of a preview that lists only some', async () => {
   calls.set('patient.previewImport', { answer: { people: [], leftOut: [{ line: 1 }], leftOutCount: 300 } });
-  const preview = await mount((await mount(importPage)).find('overview'));
-  expect(preview.find('rows').props.rows).toEqual([{ label: 'Not imported', value: '300' }]);
+  const preview = await mount((await mount(importPage)).byProp('overview'));
+  expect(preview.byProp('rows').props.rows).toEqual([{ label: 'Not imported', value: '300' }]);
 });
 
 it('asks once for the unit of a heading that two files have, and says so', async () => {
@@ -161,7 +145,7 @@ it('asks once for the unit of a heading that two files have, and says so', async
     type: ImportQuestions,
     props: { overview: { leftOut, people: [] }, answers: {} },
   });
-  expect((await mount(form.find('open'))).find('choices').props).toMatchObject({
+  expect((await mount(form.byProp('open'))).byProp('choices').props).toMatchObject({
     name: 'import-unit-0',
     hint: expect.stringContaining('separately'),
   });
@@ -169,29 +153,32 @@ it('asks once for the unit of a heading that two files have, and says so', async
 
 it('shows the tags of the last note, such as a patient’s correction', async () => {
   const read = { head: 'Note', correction: 'ab' };
-  const note = await mount({ type: LastNote, props: { chart: {}, state: {} } });
-  const excerpt = await mount({ type: note.find('state').props.children, props: { read, attachments: [] } });
-  expect(excerpt.find('read')?.props.read).toBe(read);
+  const note = await mount(LastNote, { chart: {}, state: {} });
+  const excerpt = await mount({
+    type: note.byProp('state').props.children,
+    props: { read, attachments: [] },
+  });
+  expect(excerpt.byProp('read')?.props.read).toBe(read);
 });
 
 it('offers the older requests if the newest are all about wards', async () => {
-  const page = await mount({ type: Requests, props: { parameters: {} } });
-  const list = await mount({ type: page.find('state').props.children, props: { rows: [], older: 2 } });
-  expect(list.find('older')).toBeDefined();
-  expect(list.find('requests')).toBeUndefined();
+  const page = await mount(Requests, { parameters: {} });
+  const list = await mount({ type: page.byProp('state').props.children, props: { rows: [], older: 2 } });
+  expect(list.byProp('older')).toBeDefined();
+  expect(list.byProp('requests')).toBeUndefined();
 });
 
 it('does not call a partly abandoned record unlocked', async () => {
   const value = { isSealed: true, claim: null, recoveredMs: null, shares: 0, canStartAnew: true };
   calls.set('patient.getSealedStatus', { kind: 'ready', value, reload: vi.fn() });
   calls.set('account.restoreWithCode', { error: { reason: 'keys-outdated' } });
-  const page = await mount({ type: UnsealRecord });
-  const form = await mount((await mount(page.find('state').props.children(value))).find('canStartAnew'));
+  const page = await mount(UnsealRecord);
+  const form = await mount((await mount(page.byProp('state').props.children(value))).byProp('canStartAnew'));
   await form.fire('onInput', 'code');
-  const offer = await mount(form.find('call'));
+  const offer = await mount(form.byProp('call'));
   await offer.fire('onClick');
   await offer.fire('onDone', { height: 7 });
-  expect(page.find('tone').props.title).toContain('newer records stay locked');
+  expect(page.byProp('tone').props.title).toContain('newer records stay locked');
 });
 
 it('counts the documents that an import’s report does not list', async () => {
@@ -201,5 +188,5 @@ it('counts the documents that an import’s report does not list', async () => {
   const page = await mount(importPage);
   await page.fire('onChoose', [{ webkitRelativePath: '' }]);
   await page.fire('onSubmit');
-  expect((await mount(page.find('report'))).find('documents').props.count).toBe(300);
+  expect((await mount(page.byProp('report'))).byProp('documents').props.count).toBe(300);
 });

@@ -16,6 +16,7 @@ import { useRecordPages } from '../../../../dashboard/app/pages/record/use-recor
 import { Page as SeriesPage } from '../../../../dashboard/app/pages/record/measurements/series.tsx';
 import { observationSets } from '../../../../dashboard/app/worker/record/measurements/observation-sets.ts';
 import { TaggedValue } from '../../../../dashboard/app/pages/record/resource-row.tsx';
+import { textOf } from './elements.ts';
 import { mountHook } from './hooks.ts';
 
 const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
@@ -36,17 +37,8 @@ beforeEach(() => {
   vi.stubGlobal('location', new URL('http://localhost/'));
 });
 
-/** The text of a tree. Its components share the hooks of the caller. */
-function textOf(node): string {
-  if (Array.isArray(node)) return node.map(textOf).join('');
-  if (node == null || typeof node === 'boolean') return '';
-  if (typeof node !== 'object') return String(node);
-  const { type, props } = node;
-  return textOf(typeof type === 'function' && !type.Consumer ? type(props) : props.children);
-}
-
-const mount = (component, props) => mountHook(() => textOf(h(component, props)));
-const shown = async (component, props): Promise<string> => (await mount(component, props)).current;
+const mountText = (component, props) => mountHook(() => textOf(h(component, props)));
+const shown = async (component, props): Promise<string> => (await mountText(component, props)).current;
 const viewOf = (resource) =>
   resourceDisplayView(resource, createRecordContext([resource], { nowMs: Date.UTC(2026, 0) }));
 const result = (text: string, value: number, flag = 'N') => ({
@@ -124,7 +116,10 @@ it('stamps a printed share with the time of printing', async () => {
 });
 
 it('lists the erased note of a treating colleague among the documents', async () => {
-  const page = await mount(RemovedEntries, { chart: { chartRef: { patient: '' } }, category: 'document' });
+  const page = await mountText(RemovedEntries, {
+    chart: { chartRef: { patient: '' } },
+    category: 'document',
+  });
   const author = { kind: 'doctor', name: 'Bob' };
   await act(async () => calls[0]!.resolve([{ author, category: 'emergency', writtenMs: 0, count: 1 }]));
   expect(page.current).toMatch(/ocuments.*1 entry/);

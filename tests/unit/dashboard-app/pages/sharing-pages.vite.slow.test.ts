@@ -14,7 +14,7 @@ import { previewPlannedShare } from '../../../../dashboard/app/pages/sharing/pre
 import { lastPreview } from '../../../../dashboard/app/state/share-preview.ts';
 import { useNetworkTeams } from '../../../../dashboard/app/pages/team/network-teams.tsx';
 import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
-import { mountHook } from './hooks.ts';
+import { mountWith } from './elements.ts';
 
 const { run, navigate, answers } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn(), answers: {} }));
 vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction: () => ({ run }) }));
@@ -44,60 +44,44 @@ beforeEach(() => {
   vi.stubGlobal('document', new EventTarget());
 });
 
-/** Mounts a component together with the named ones inside it. Elements are found by a property. */
-async function mount(type, props, ...inner: string[]) {
-  const expand = (node) =>
-    [node].flat(Infinity).flatMap((one) => {
-      if (!one?.props) return [];
-      const { children, state } = one.props;
-      if (inner.includes(one.type.name)) return expand(one.type(one.props));
-      return [
-        one.props,
-        ...expand(typeof children === 'function' ? children(state?.value, null, {}) : children),
-      ];
-    });
-  const hook = await mountHook(() => expand(type(props)));
-  return (prop, value?) => hook.current.findLast((one) => (value ? one[prop] === value : prop in one));
-}
-
 it.each([
   ['/doctor/admit', 1],
   ['/doctor/patients/other', 0],
 ])('with the user at %s when an admission ends, opens the chart %i times', async (path, times) => {
   currentPath.value = '/doctor/admit';
-  const find = await mount(AdmitPage, {}, 'AdmitForm');
+  const page = await mountWith(AdmitPage, {}, 'AdmitForm');
   run.mockImplementation(async () => {
     currentPath.value = path;
     return 'admitted';
   });
-  await act(() => find('onInput').onInput('card'));
-  await act(() => find('onSubmit').onSubmit());
+  await act(() => page.byProp('onInput').props.onInput('card'));
+  await act(() => page.byProp('onSubmit').props.onSubmit());
   expect(navigate).toHaveBeenCalledTimes(times);
 });
 
 const NOBODY = { people: [], search: null };
 const mountShareForm = () =>
-  mount(ShareForm, { sharer: 'patient', patient: '', recipients: NOBODY }, 'Access', 'Presets');
+  mountWith(ShareForm, { sharer: 'patient', patient: '', recipients: NOBODY }, 'Access', 'Presets');
 
 it('takes back what treatment added to a share when it becomes read-only again', async () => {
-  const find = await mountShareForm();
+  const page = await mountShareForm();
   const choose = async (access: string) => {
-    await act(() => find('name', 'access').onChange(access));
-    return find('input').input;
+    await act(() => page.byProp('name', 'access').props.onChange(access));
+    return page.byProp('input').props.input;
   };
-  const { input } = find('input');
+  const { input } = page.byProp('input').props;
   const treating = await choose('treat');
-  await act(() => find('name', 'message').onInput('Hello'));
+  await act(() => page.byProp('name', 'message').props.onInput('Hello'));
   expect(await choose('read')).toEqual({ ...input, message: 'Hello' });
   expect(await choose('treat')).toEqual({ ...treating, message: 'Hello' });
 });
 
 it.each([13, 14])('keeps a chosen end of a share after %i days when the preset changes', async (days) => {
-  const find = await mountShareForm();
-  const until = calendarDay(find('nowMs').nowMs, days);
-  await act(() => find('name', 'until').onInput(until));
-  await act(() => find('name', 'preset').onChange('everything'));
-  expect(find('name', 'until').value).toBe(until);
+  const page = await mountShareForm();
+  const until = calendarDay(page.byProp('nowMs').props.nowMs, days);
+  await act(() => page.byProp('name', 'until').props.onInput(until));
+  await act(() => page.byProp('name', 'preset').props.onChange('everything'));
+  expect(page.byProp('name', 'until').props.value).toBe(until);
 });
 
 it.each([0.004, 1.015, 120.25])('shows a cohort’s value of %d', (highest) => {
@@ -111,8 +95,8 @@ it.each([
 ])('tells a researcher that the months %j are shared', async (months, text) => {
   const share = { months, incompleteLists: [] };
   answers['researcher.listStudies'] = { studies: [{ protocol: 'P-1', participants: [], shared: [share] }] };
-  const find = await mount(StudyPage, { parameters: { protocol: 'P-1' } }, 'StudyDetails', 'OwnShares');
-  expect(find('columns').columns[2].cell(share).props.children[0]).toMatchObject({
+  const page = await mountWith(StudyPage, { parameters: { protocol: 'P-1' } }, 'StudyDetails', 'OwnShares');
+  expect(page.byProp('columns').props.columns[2].cell(share).props.children[0]).toMatchObject({
     props: { children: text },
   });
 });
@@ -123,58 +107,58 @@ async function mountInvitation() {
     ...NOBODY,
     people: [{ id: 'shown', name: 'Ada', home: 'North' }],
   };
-  return await mount(InvitePage, {}, 'WithColleagues', 'RequestForm');
+  return await mountWith(InvitePage, {}, 'WithColleagues', 'RequestForm');
 }
 
 it('names no data manager in an invitation whom its form does not show', async () => {
-  const find = await mountInvitation();
-  const { initial, onSubmit } = find('steps');
+  const page = await mountInvitation();
+  const { initial, onSubmit } = page.byProp('steps').props;
   await act(() => onSubmit({ ...initial, second: 'gone', third: 'shown', cards: 'a'.repeat(64) }));
-  expect(find('requests').requests[0].study.managers).toEqual(['shown']);
+  expect(page.byProp('requests').props.requests[0].study.managers).toEqual(['shown']);
 });
 
 it.each([
   ['phr-2026', 'capital letter'],
   ['A1', '3 or more'],
 ])('says why %s is no protocol number', async (protocol, reason) => {
-  const { steps, initial } = (await mountInvitation())('steps');
+  const { steps, initial } = (await mountInvitation()).byProp('steps').props;
   expect(JSON.stringify(steps[0].check({ ...initial, protocol }))).toContain(reason);
 });
 
 it('takes back what treatment added to a share that is restored from its draft', async () => {
   const [first, second] = [await mountShareForm(), await mountShareForm()];
-  const { input } = first('input');
-  await act(() => first('name', 'access').onChange('treat'));
-  await act(() => second('errors').set(first('errors').values));
-  await act(() => second('name', 'access').onChange('read'));
-  expect(second('input').input).toEqual(input);
+  const { input } = first.byProp('input').props;
+  await act(() => first.byProp('name', 'access').props.onChange('treat'));
+  await act(() => second.byProp('errors').props.set(first.byProp('errors').props.values));
+  await act(() => second.byProp('name', 'access').props.onChange('read'));
+  expect(second.byProp('input').props.input).toEqual(input);
 });
 
 it('states a study’s limits for any share whose purpose is research', async () => {
-  const find = await mountShareForm();
-  await act(() => find('errors').set({ purpose: 'HRESCH' }));
-  expect(find('input').isStudy).toBe(true);
+  const page = await mountShareForm();
+  await act(() => page.byProp('errors').props.set({ purpose: 'HRESCH' }));
+  expect(page.byProp('input').props.isStudy).toBe(true);
 });
 
 it('tells a researcher that the home team answers for a patient who has no keys', async () => {
   const [id, set] = ['a'.repeat(64), vi.fn()];
   answers['doctor.listRequestRecipients'] = [{ id, kind: 'home-team', name: '' }];
-  const { fields } = (await mountInvitation())('steps').steps[2];
-  const find = await mount(fields, { values: { cards: id, doctor: null }, set }, 'RecipientFields');
-  expect(find('choices').choices[0].label).toContain('home team');
-  find('choices').onChange(id);
+  const { fields } = (await mountInvitation()).byProp('steps').props.steps[2];
+  const page = await mountWith(fields, { values: { cards: id, doctor: null }, set }, 'RecipientFields');
+  expect(page.byProp('choices').props.choices[0].label).toContain('home team');
+  page.byProp('choices').props.onChange(id);
   expect(set).toHaveBeenCalledWith({ doctor: null });
 });
 
 it('empties the card’s field after a refused handover', async () => {
   answers['team.getCare'] = { periods: [], isHomeDoctor: true, canRefer: true };
   answers['team.listAllTeams'] = { teams: [{ id: 'ward' }], institutions: [] };
-  const find = await mount(ReferralForm, { chart: { chartRef: { patient: 'p' } } }, 'Fields');
-  const card = () => find('hint', t('team.refer.card'));
-  await act(() => find('teams').onChange('ward'));
-  await act(() => find('name', 'kind').onChange('home'));
+  const page = await mountWith(ReferralForm, { chart: { chartRef: { patient: 'p' } } }, 'Fields');
+  const card = () => page.byProp('hint', t('team.refer.card')).props;
+  await act(() => page.byProp('teams').props.onChange('ward'));
+  await act(() => page.byProp('name', 'kind').props.onChange('home'));
   await act(() => card().onInput('blocked'));
-  await act(() => find('onSubmit').onSubmit());
+  await act(() => page.byProp('onSubmit').props.onSubmit());
   expect(run.mock.calls[0][0].card).toBe('blocked');
   expect(card().value).toBe('');
 });
@@ -188,14 +172,16 @@ it.each([
   previewPlannedShare(patient, {});
   delete lastPreview.planned;
   const share = navigate.mock.calls[0][0].split('/').at(-1);
-  expect((await mount(PreviewPage, { parameters: { patient, share } }))('to').to).toBe(path + query);
+  expect((await mountWith(PreviewPage, { parameters: { patient, share } })).byProp('to').props.to).toBe(
+    path + query,
+  );
 });
 
 it('loads an institution’s teams again after a failure', async () => {
   call.mockRejectedValueOnce({ code: 'unreachable' }).mockResolvedValue({ teams: [] });
-  const find = await mount(() => useNetworkTeams({ teams: [], institutions: [{}] }, '').field, {});
-  await act(() => find('options').onChange('north'));
-  await vi.waitUntil(() => find('error')?.error);
-  await act(() => find('error').onRetry());
+  const page = await mountWith(() => useNetworkTeams({ teams: [], institutions: [{}] }, '').field, {});
+  await act(() => page.byProp('options').props.onChange('north'));
+  await vi.waitUntil(() => page.byProp('error')?.props.error);
+  await act(() => page.byProp('error').props.onRetry());
   expect(call).toHaveBeenCalledTimes(2);
 });

@@ -1,4 +1,3 @@
-import { toChildArray, type ComponentChildren } from 'preact';
 import { act } from 'preact/test-utils';
 import { beforeAll, expect, it, vi } from 'vitest';
 import { defaultLimits, GLUCOSE, parseLocalCodes } from '#client/clinical';
@@ -16,6 +15,7 @@ import * as filters from '../../../../dashboard/app/pages/auditor/filter.ts';
 import { session } from '../../../../dashboard/app/state/session.ts';
 import { useConfirmation } from '../../../../dashboard/app/state/use-confirmation.ts';
 import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
+import { elementsOf, find, fire, mount } from './elements.ts';
 import { mountHook } from './hooks.ts';
 
 const { run, useCall } = vi.hoisted(() => ({
@@ -35,25 +35,7 @@ beforeAll(async () => {
   vi.stubGlobal('document', new EventTarget());
 });
 
-interface Part {
-  type: (props: object) => unknown;
-  props: Record<string, unknown>;
-}
-
-const partsOf = (tree: unknown): Part[] =>
-  toChildArray(tree as ComponentChildren).flatMap((node) =>
-    typeof node === 'object' ? [node as unknown as Part, ...partsOf(node.props.children)] : [],
-  );
-const find = (tree: unknown, name: string): Part => partsOf(tree).find(({ type }) => type.name === name)!;
-/** Calls a function among a component's props. */
-const invoke = ({ props }: Part, name: string, input?: unknown): unknown =>
-  (props[name] as (input: unknown) => unknown)(input);
-const fire = (part: Part, name: string, input?: unknown) =>
-  act(async () => void (await invoke(part, name, input)));
-/** Runs one component, without the components inside it. */
-const mount = ({ type, props }: Part) => mountHook(() => type(props));
-const loaded = (tree: unknown, value: unknown): unknown =>
-  invoke(find(tree, 'CallResult'), 'children', value);
+const loaded = (tree: unknown, value: unknown): unknown => find(tree, 'CallResult').props.children(value);
 
 it.each([
   ['South', []],
@@ -92,7 +74,7 @@ it('an auditor exports the history of the patient who was chosen last', async ()
   await fire(find(page.current, 'TextField'), 'onInput', 'aaaaaaaa');
   const filter = find(page.current, 'FilterFields');
   await fire(filter, 'onChange', { ...(filter.props['form'] as object), concerning: 'bb', name: 'Pia Berg' });
-  await fire(partsOf(page.current).filter(({ type }) => type.name === 'DownloadButton')[2]!, 'file');
+  await fire(elementsOf(page.current).filter(({ type }) => type.name === 'DownloadButton')[2]!, 'file');
   expect(run).toHaveBeenLastCalledWith({ format: 'proof', patient: 'bb' });
 });
 
@@ -115,7 +97,7 @@ it("after a partial replay, nodes are compared with this node's height", async (
     expect.objectContaining({ label: 'Last verified block' }),
   );
   const table = await mount(find(report.current, 'Nodes'));
-  const columns = find(table.current, 'Table').props['columns'] as { cell: (row: unknown) => Part }[];
+  const columns = find(table.current, 'Table').props['columns'];
   expect(columns.at(-1)!.cell(nodes[1]).props).toMatchObject({ heard: 500, height: 900 });
 });
 
@@ -132,7 +114,7 @@ it("an institution's limit in another unit is not saved as the patient's own", a
   expect(defaults[GLUCOSE.code]?.high).toBeCloseTo(22.2, 1);
   const page = await mountHook(() => LimitsForm({ chart: { chartRef: { patient: 'pia' } } } as never));
   const form = await mount(find(loaded(page.current, { defaults, own: {}, settling: [] }), 'Limits'));
-  expect(invoke(find(form.current, 'DraftForm'), 'input')).toHaveProperty('limits', {});
+  expect(find(form.current, 'DraftForm').props.input()).toHaveProperty('limits', {});
 });
 
 it.each([
@@ -143,7 +125,7 @@ it.each([
   const mailed = times.map((timeMs) => ({ id: 'bob', name: 'Bob', timeMs }));
   const value = { alerts: [{ seenBy: null, firstMs: 20 }], hasDoctor: true, isRaised, mailed };
   const told = await mount(find(AlertPanels({ state: { kind: 'ready', value } as never }), 'Told'));
-  expect(partsOf(told.current).at(-1)?.props['children']).toMatch(text);
+  expect(elementsOf(told.current).at(-1)?.props['children']).toMatch(text);
 });
 
 it('a change that ends after its dialog was closed leaves the next dialog open', async () => {
@@ -170,7 +152,7 @@ it('an application is not approved if Decline was selected during its duplicate 
   const form = await mount({ type, props: { ...props, duplicateCheck } });
   run.mockClear();
   await fire(find(form.current, 'RadiosField'), 'onChange', 'approve');
-  const submitted = invoke(find(form.current, 'Form'), 'onSubmit');
+  const submitted = find(form.current, 'Form').props.onSubmit();
   await fire(find(form.current, 'RadiosField'), 'onChange', 'refuse');
   check.resolve({ matches: [], identifiers: [] });
   await submitted;
@@ -186,7 +168,7 @@ it("a recovery's failure is shown only beside its own file", async () => {
     await fire(find(start.current, 'FileField'), 'onChoose', [{ size: 2, text: () => '{}' }]);
     await vi.waitUntil(() => find(start.current, 'Button'));
   };
-  const errors = () => partsOf(start.current).flatMap(({ props }) => props['error'] ?? []);
+  const errors = () => elementsOf(start.current).flatMap(({ props }) => props['error'] ?? []);
   await choose();
   await fire(find(start.current, 'Button'), 'onClick');
   expect(errors()).toEqual(['failure']);
