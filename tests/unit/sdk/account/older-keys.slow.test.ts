@@ -94,6 +94,9 @@ it('renews a used deposit, so that a second recovery is possible', async () => {
   await tom.recoveries.deposit({ passphrase: null, threshold: 4 });
   const second = await loseKeys();
   expect(await second.recoveries.isDeposited(patient)).toBe(true);
+  await expect(second.recoveries.deposit({ passphrase: null })).rejects.toMatchObject({
+    reason: 'record-sealed',
+  });
   await second.recoveries.regain(null);
   await write(second, 'second');
   const third = await loseKeys();
