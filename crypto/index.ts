@@ -165,7 +165,13 @@ export {
   sealDraft,
   type DraftKeys,
 } from './keystore/draft.ts';
-export { unwrapRoot, wrapRoot, type PassphraseKdf, type WrapRootInit } from './keystore/keystore.ts';
+export {
+  passphraseBytes,
+  unwrapRoot,
+  wrapRoot,
+  type PassphraseKdf,
+  type WrapRootInit,
+} from './keystore/keystore.ts';
 export { recoveryCodeOf, rootFromRecoveryCode } from './keystore/recovery-code.ts';
 export {
   CID,

@@ -7,9 +7,11 @@ import {
   derivePersonKeys,
   equalBytes,
   nobleBackend,
+  passphraseBytes,
   recoveryCodeOf,
   ROOT_BYTES,
   rootFromRecoveryCode,
+  wipe,
   type Backend,
   type PersonKeys,
 } from '#crypto';
@@ -95,7 +97,11 @@ export async function runKeyReplacement(
   { recoveryCode, credential }: ReplaceKeysInit,
   options: CallOptions,
 ): Promise<ReplacedKeys> {
-  if (credential !== undefined) checkAccountName(credential.name);
+  // An invalid name or passphrase must be refused before the new code is stored.
+  if (credential !== undefined) {
+    checkAccountName(credential.name);
+    wipe(passphraseBytes(credential.passphrase));
+  }
   const next = await nextKeys(access, keys, recoveryCode, options);
   const [previous] = next.former ?? [];
   // An unused code has no predecessor either, if the caller's keys were replaced elsewhere.

@@ -282,11 +282,15 @@ describe('replacing keys', () => {
     expect(await client.care.readers(keys.id)).toContainEqual({ id: keys.id, hasKeys: true });
   });
 
-  it('stores nothing if the account name is invalid', async () => {
+  it('stores nothing if the account name or passphrase is invalid', async () => {
     const { node, maria, recoveryCode } = await open();
     const old = await node.connect(maria.keys);
-    const credential = { ...NEW, name: 'm'.repeat(65) };
-    expect(await failureCode(old.rotation.replaceKeys({ recoveryCode, credential }))).toBe('input-invalid');
+    for (const invalid of [{ name: 'm'.repeat(65) }, { passphrase: '' }]) {
+      const credential = { ...NEW, ...invalid };
+      await expect(old.rotation.replaceKeys({ recoveryCode, credential })).rejects.toMatchObject({
+        code: 'input-invalid',
+      });
+    }
     expect(await old.account.wraps()).toEqual([]);
   });
 
