@@ -15,6 +15,7 @@ const TRANSIENT_REASONS = new Set([
   'access-unknown',
   'emergency-unknown',
   'not-countersigned',
+  'not-recoverable',
   'unavailable',
   'timeout',
   'busy',

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
 import { readKitSerial, readRunningGrant, RULES_KNOWN } from '#consensus/ledger';
 import { receivedShares } from '#client/sdk';
 import { resourceOf } from '../../../sim/lifetimes/entries.ts';
@@ -273,4 +274,20 @@ describe('a sealed note', () => {
     world.network.blocks.delete(String(request.reason));
     expect(await (await world.fresh('rosa')).sharing.refusal(request)).toBeUndefined();
   });
+});
+
+it('asks again for a deposit whose holders have not seen the recovery yet', async () => {
+  using world = await World.open();
+  await (await world.as('alice')).recoveries.deposit({ passphrase: null });
+  const alice = await world.recover('alice');
+  const refusals = (await alice.consortium.members()).map(({ id }) => ({
+    node: toHex(id),
+    code: 'not-recoverable',
+  }));
+  world.wire.intercept = async (path, send) => {
+    if (path !== '/releases') return await send();
+    world.wire.intercept = undefined;
+    return Response.json({ answers: [], refusals });
+  };
+  expect(await outcomeOf(alice.recoveries.regain(null))).toBe('ok');
 });
