@@ -195,11 +195,16 @@ const profileTasks: TaskFinder = async (client, change, options) => {
 };
 
 const applicationTasks: TaskFinder = async (client, change, options) => {
-  const waiting = change.role === 'administrator' ? await client.people.waiting(change.home, options) : [];
-  if (
-    waiting.every(({ profile, registeredHeight }) => profile === null || change.hasKeysOf(registeredHeight))
-  )
-    return [];
+  if (change.role !== 'administrator') return [];
+  const [waiting, moving] = await Promise.all([
+    client.people.waiting(change.home, options),
+    client.people.moving(change.home, options),
+  ]);
+  const applications = [
+    ...waiting.map(({ profile, registeredHeight: height }) => ({ profile, height })),
+    ...moving,
+  ];
+  if (applications.every(({ profile, height }) => profile === null || change.hasKeysOf(height))) return [];
   return [{ kind: 'applications', helpers: await otherAdministrators(client, change, options) }];
 };
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { readKitSerial, readRunningGrant, RULES_KNOWN } from '#consensus/ledger';
-import { receivedShares } from '#client/sdk';
+import { emptyProfile, receivedShares } from '#client/sdk';
 import { resourceOf } from '../../../sim/lifetimes/entries.ts';
 import { outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 
@@ -290,4 +290,14 @@ it('asks again for a deposit whose holders have not seen the recovery yet', asyn
     return Response.json({ answers: [], refusals });
   };
   expect(await outcomeOf(alice.recoveries.regain(null))).toBe('ok');
+});
+
+it('tells a recovered administrator of a waiting move that she cannot read', async () => {
+  using world = await World.open();
+  const { nodeId: home } = await world.as('third');
+  await world.move('pat', 1);
+  await (
+    await world.as('pat')
+  ).people.move({ home, profile: { ...emptyProfile, given: 'Pat', family: 'Example' } });
+  expect(await (await world.recover('third')).rotation.remaining()).toMatchObject([{ kind: 'applications' }]);
 });
