@@ -1,5 +1,5 @@
 import type { PhrClient } from '../phr-client.ts';
-import { usableGrants } from '../../records/sharing/given-shares.ts';
+import { onePerShare, usableGrants } from '../../records/sharing/given-shares.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 
 /**
@@ -50,7 +50,7 @@ export async function reviewAccess(client: PhrClient, options: CallOptions = {})
     guardians: guardianships
       .filter(({ status, untilMs }) => status !== 'ended' && time < untilMs)
       .map(({ guardian }) => guardian),
-    shares: (await usableGrants(client, grants, options, time)).map(({ delegate }) => delegate),
+    shares: onePerShare(await usableGrants(client, grants, options, time)).map(({ delegate }) => delegate),
     devices: devices.filter(({ status }) => status === 'active').map((device) => device.id),
     teams: care.periods.map(({ team }) => team),
     hasCard: care.card !== null,

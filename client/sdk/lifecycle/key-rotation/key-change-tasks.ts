@@ -15,7 +15,7 @@ import { uniqueIds } from '../../network/collections.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { readableProfile } from '../../people/registration/readable-profile.ts';
-import { mayBeOneShare, readShareStates } from '../../records/sharing/given-shares.ts';
+import { onePerShare, readShareStates } from '../../records/sharing/given-shares.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import {
@@ -178,14 +178,12 @@ const shareTasks: TaskFinder = async (client, _, options) => {
     (grant) =>
       stateOf(grant) === 'keys-changed' && !running.some(({ patient }) => equalBytes(patient, grant.patient)),
   );
-  return lost
-    .filter((grant) => lost.find((first) => mayBeOneShare(first, grant)) === grant)
-    .map(({ id: grant, patient, issuer }) => ({
-      kind: 'share',
-      grant,
-      patient,
-      helpers: uniqueIds([issuer, patient]),
-    }));
+  return onePerShare(lost).map(({ id: grant, patient, issuer }) => ({
+    kind: 'share',
+    grant,
+    patient,
+    helpers: uniqueIds([issuer, patient]),
+  }));
 };
 
 const profileTasks: TaskFinder = async (client, change, options) => {

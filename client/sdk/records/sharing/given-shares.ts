@@ -117,6 +117,10 @@ export const mayBeOneShare = (a: Grant, b: Grant): boolean =>
   a.expiresAtMs === b.expiresAtMs &&
   (['patient', 'issuer', 'delegate'] as const).every((party) => equalBytes(a[party], b[party]));
 
+/** One grant for each share, judged by `mayBeOneShare`. Every recipient stays in the list. */
+export const onePerShare = (grants: readonly Grant[]): Grant[] =>
+  grants.filter((grant) => grants.find((first) => mayBeOneShare(first, grant)) === grant);
+
 export class GivenShares {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;

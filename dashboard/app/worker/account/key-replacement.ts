@@ -2,6 +2,7 @@ import { derivePersonKeys, fromHex, rootFromRecoveryCode, toHex } from '#crypto'
 import {
   keysUnderId,
   newRecoveryCode,
+  onePerShare,
   reviewAccess,
   usableGrants,
   type PhrClient,
@@ -118,7 +119,7 @@ export async function replacementStatus({
     client.head({ signal }),
   ]);
   const running = await usableGrants(client, grants, { signal }, time);
-  return { obstacle: null, shares: running.length };
+  return { obstacle: null, shares: onePerShare(running).length };
 }
 
 /** `AccessReview` with names. */

@@ -1,6 +1,6 @@
 /** The options for a patient whose record is still encrypted to the keys from before a recovery. */
 
-import { usableGrants } from '#client/sdk';
+import { onePerShare, usableGrants } from '#client/sdk';
 import { getClaimStep, type ClaimStep } from '../desk/claim-step.ts';
 import { lookUpPeople } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
@@ -41,7 +41,7 @@ export async function getSealedStatus(context: WorkerContext): Promise<SealedVie
     helpers: helpers.map(who).flatMap(({ role, ...helper }) => (role === '' ? [] : [helper])),
     hasDeposit,
     canStartAnew,
-    shares: (await usableGrants(client, grants, options, head.time)).length,
+    shares: onePerShare(await usableGrants(client, grants, options, head.time)).length,
   };
 }
 

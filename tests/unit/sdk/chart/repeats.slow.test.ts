@@ -2,7 +2,10 @@
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { monthsBetween } from '#client/clinical';
+import { reviewAccess } from '#client/sdk';
 import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
+import { replacementStatus } from '../../../../dashboard/app/worker/account/key-replacement.ts';
+import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { DAY_MS } from '../../../sim/lifetimes/world.ts';
 import { allergy, drug, openScene, PART, reasonOf } from '../treating/scene.ts';
 import { pulse } from '../worklist/support.ts';
@@ -129,11 +132,18 @@ it('gives a share once if its first attempt waits in the mempool under the same 
 it('finishes a share in parts, although the first attempt goes on beside it', async () => {
   const months = monthsBetween('2020-01', '2022-12');
   const terms = await termsFor('carl', { months, includeNew: false });
+  vi.spyOn((await world.as('pat')).mail, 'find').mockResolvedValue({} as never);
+  const countShares = async () => [
+    (await reviewAccess(await world.as('pat'))).shares.length,
+    (await replacementStatus(fakeWorkerContext(await world.as('carl'), 'doctor'))).shares,
+  ];
+  const before = await countShares();
   await loseAnswer('grant.create', () => doctor.share(terms));
   const repeat = async () => await (await chartOf('alice')).share(terms);
   const [first, second] = await overtake('grant.create', repeat, repeat);
   expect(second.grant).toEqual(first.grant);
   expect(await sharesWith(terms)).toMatchObject([{ parts: [{}, {}], terms: { scope: [{ months }] } }]);
+  expect(await countShares()).toEqual(before.map((count) => count + 1));
   await doctor.revoke(first.grant);
 });
 
