@@ -16,7 +16,7 @@ import { DraftForm } from '../common/draft-form.tsx';
 import { parsePastDate } from '../common/typed-date.ts';
 import { parseTypedPhone } from '../common/typed-phone.ts';
 import { parseErrors, type Parsed } from '../common/typed-text.ts';
-import { CHART_FORMS, mayUseForm, type ChartFormProps } from './chart-forms.ts';
+import type { ChartFormProps } from './chart-forms.ts';
 import { CorrectionLead } from './key-information-forms.tsx';
 import { SavedNotice } from './saved-notice.tsx';
 
@@ -134,7 +134,9 @@ function HistoryForm({
     kind,
     ...Object.fromEntries(fields.map((one) => [one.name, parsed(one).value])),
   } as HistoryEntry;
-  const mayBeCondition = kind === 'operation' && record === '' && mayUseForm(CHART_FORMS.condition, chart);
+  const writesConditions =
+    chart.reader !== 'colleague' || chart.treatment?.categories.includes('condition') === true;
+  const mayBeCondition = kind === 'operation' && record === '' && writesConditions;
   const isAlsoCondition = mayBeCondition && values.isAlsoCondition;
   return (
     <DraftForm
