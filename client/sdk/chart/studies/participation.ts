@@ -172,7 +172,7 @@ export async function decline(
   if (invitation !== undefined && (await care.standing(request.patient, options)).acts.has('share')) {
     // An acceptance that was interrupted has left shares for some of the managers.
     for (const { parts } of runningUnder(id, await sharing.given(request.patient, options)))
-      for (const part of parts) if (part.revokedHeight === null) await sharing.revoke(part.id, options);
+      for (const part of parts) if (part.revokedHeight === null) await sharing.revokeGrants(part.id, options);
     // Somebody who cannot write can still refuse. The refusal then covers all of this researcher's studies.
     await recordRefusal(context, request, studyRefOf(invitation), options).catch((error: unknown) => {
       if (!(error instanceof ClientError) || !['no-access', 'refused'].includes(error.code)) throw error;

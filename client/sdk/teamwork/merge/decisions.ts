@@ -88,7 +88,7 @@ export async function applyDecisions(
   const [grant, ...others] = shares.flatMap(({ parts }) =>
     parts.flatMap(({ id, revokedHeight }) => (revokedHeight === null ? [id] : [])),
   );
-  if (grant && decisions.shares === 'end') await client.sharing.revoke(grant, { ...options, others });
+  if (grant && decisions.shares === 'end') await client.sharing.revokeGrants(grant, { ...options, others });
   for (const device of decisions.devices === 'disconnect' ? devices : [])
     await client.care.revokeDevice(device, options);
 }

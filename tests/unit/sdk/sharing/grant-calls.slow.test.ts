@@ -112,7 +112,7 @@ it('does not vouch for a list once a part of its share is revoked', async () => 
   const expiresAtMs = world.now + DAY_MS;
   const grant = await world.share('pat', 'bob', { expiresAtMs });
   await world.share('pat', 'bob', { expiresAtMs, months: ['2020-01'], letter: { partOf: toHex(grant) } });
-  await sharing.revoke(grant);
+  await (await world.as('pat')).submit('grant.revoke', { grant });
   expect(await sharing.given(world.patient)).toMatchObject([
     { state: 'running', incompleteLists: ['allergy'] },
   ]);
@@ -126,4 +126,22 @@ it('covers the month that is still current west of Greenwich', async () => {
   await world.share('pat', 'bob');
   const [share] = await sharing.given(world.patient);
   expect(share?.terms?.scope[0]?.months).toContain(monthAt(today.getTime()));
+});
+
+it('revokes every part of a share by its id, and no similar share', async () => {
+  using world = await World.open();
+  const { sharing } = await world.as('pat');
+  const expiresAtMs = world.now + DAY_MS;
+  const grant = await world.share('pat', 'bob', { expiresAtMs });
+  const part = await world.share('pat', 'bob', {
+    expiresAtMs,
+    months: ['2020-01'],
+    letter: { partOf: toHex(grant) },
+  });
+  await world.share('pat', 'bob', { expiresAtMs, months: ['2021-01'] });
+  await sharing.revoke(grant);
+  expect(await sharing.given(world.patient)).toMatchObject([{ state: 'running' }, { state: 'revoked' }]);
+  // A program may revoke the parts one by one.
+  expect(await outcomeOf(sharing.revoke(part))).toBe('ok');
+  expect(await outcomeOf(sharing.revoke(part))).toBe('grant-revoked');
 });
