@@ -1,12 +1,12 @@
 /** Writes to a chart under a submission key. */
-import { deviceStreamOf, isEnteredInError } from '#client/clinical';
+import { deviceStreamOf, isCurrentListEntry, isEnteredInError } from '#client/clinical';
 import { isListEntry, isServerWrite, objectsOf } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { Act, SubmissionKey } from '../network/submission-key.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
 import { bestEffort } from '../reading/emergency/summary-updater.ts';
 import { noteNewVersion, patientToTreat, type ChartContext } from '../reading/entries/context.ts';
-import { openVersionToChange } from '../reading/entries/version-to-change.ts';
+import { openVersionToChange, requireNoLaterImport } from '../reading/entries/version-to-change.ts';
 import {
   createResource,
   prepareResource,
@@ -91,6 +91,9 @@ export async function updateEntry(
   );
   const write = async (upload: Upload): Promise<UploadedRecord[]> => {
     const before = await openVersionToChange(context.records, id, seen, options);
+    // The check costs a search, so it is made only where the change could undo a stop.
+    if (records.some((record) => isCurrentListEntry(tryParseResource(record), context.now())))
+      await requireNoLaterImport(context.records, before, options);
     const isRetracted =
       deviceStreamOf(parseRecordResource(before)) !== undefined &&
       records.some((record) => isEnteredInError(tryParseResource(record) ?? {}));

@@ -87,3 +87,20 @@ it('does not overwrite a stop by the patient that the doctor has not seen', asyn
     await expect(doctor.changeDose(target, DOSE)).rejects.toMatchObject({ code: 'refused' });
   expect(await sectionsOf('Stopped: Codeine')).toEqual(['drugs']);
 });
+
+it('refuses to reactivate an entry written here that an import has stopped', async () => {
+  const id = '7b0c1c52-5d0e-4a55-9f3e-0a1b2c3d4e50';
+  const stale = await doctor.create(drug('Ibuprofen', { id }));
+  const resource = drug('Ibuprofen', {
+    id,
+    status: 'stopped',
+    meta: { lastUpdated: '2026-10-03T08:00:00Z' },
+  });
+  const entry = [{ fullUrl: `urn:uuid:${id}`, resource }];
+  await doctor.import({ resourceType: 'Bundle', type: 'collection', entry });
+  await expect(doctor.update(stale, drug('Ibuprofen', { id }))).rejects.toMatchObject(
+    refusal('entry-outdated'),
+  );
+  await expect(doctor.changeDose(stale, DOSE)).rejects.toMatchObject({ code: 'input-invalid' });
+  expect(await sectionsOf('Ibuprofen')).toEqual(['drugs-ended']);
+});
