@@ -31,7 +31,7 @@ export interface VersionLookup {
 
 /**
  * The ledger accepts no successor to an erased record. After the patient has erased her correction, the clinician's next
- * version therefore names the record that it replaces by this keyword.
+ * version therefore names the record that it replaces by this keyword. So does every version of her next correction.
  */
 export const replacesKeyword = (recordId: Uint8Array): string => `replaces:${toHex(recordId)}`;
 
@@ -170,8 +170,17 @@ class VersionWalker {
     }
     if (!(await this.#byClinician(hit, patient))) return hit;
     const isErased = this.#connection.erased.has(toHex(last.id));
-    for (const later of isErased ? await this.#lookup.search(replacesKeyword(recordId)) : [])
+    let again: VersionLink | undefined;
+    for (const found of isErased ? await this.#lookup.search(replacesKeyword(recordId)) : []) {
+      const later = await this.#withoutRefiled(linkOf(found));
       if (await this.#byClinician(later, patient)) return hit;
+      if (later.amendedBy === null && !this.#connection.erased.has(toHex(later.id))) again ??= later;
+    }
+    if (again)
+      return {
+        ...hit,
+        upheld: { recordId: again.id, header: again.header, isErased: false, isUnlinked: true },
+      };
     return { ...hit, upheld: { recordId: last.id, header: last.header, isErased } };
   }
 

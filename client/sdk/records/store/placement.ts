@@ -26,6 +26,8 @@ export interface Version {
   readonly placement: Placement;
   /** Whether it is a stored record that corrects another. */
   readonly isEdited?: boolean;
+  /** The keywords that link a correction to its entry, and that this writer's next version keeps. */
+  readonly links?: readonly string[];
 }
 
 /** A record's slots share its 64 search tags, so an entry that changes every month keeps only its first and latest months. */

@@ -27,12 +27,15 @@ import {
 } from '#client/clinical';
 import type { OpenedRecord } from './open-record.ts';
 import type { Hit } from '../search/search.ts';
+import { replacedIdsOf } from '../search/upheld.ts';
 import { entryIdOf, originalOf } from './refiled.ts';
 
-/** A decrypted record without its keywords. */
+/** A decrypted record, which may lack its keywords. */
 export type RecordContent = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' | 'origin' | 'writerRole'> & {
   /** The authorship of an entry quoted from the emergency summary. Such an entry has the summary's hit. */
   readonly quotedAuthorship?: Authorship | undefined;
+  /** @internal */
+  readonly keywords?: OpenedRecord['keywords'];
 };
 
 /** The id of the version that replaced a record, as far as its hit shows. */
@@ -57,6 +60,16 @@ export function authorKindOf(
   return role === 'doctor' || role === 'device' ? role : 'staff';
 }
 
+/** The hex id of the clinician's record that this one corrects. After an erased correction, the hit cannot show it. */
+function correctedIdOf({
+  hit,
+  writerRole,
+  keywords = [],
+}: Omit<RecordContent, 'mediaType' | 'resource'>): string | undefined {
+  if (hit.corrects) return toHex(hit.corrects);
+  return (hit.refiled?.writerRole ?? writerRole) === 'patient' ? replacedIdsOf({ keywords })[0] : undefined;
+}
+
 /**
  * The authorship of a record. It comes from the ledger, except that the writer declares whether the record
  * was imported.
@@ -66,7 +79,8 @@ export function recordAuthorship(
 ): Authorship | undefined {
   const { hit, writerRole, origin, quotedAuthorship } = record;
   if (writerRole === undefined) return quotedAuthorship;
-  const { patient, previous, corrects } = hit;
+  const { patient, previous } = hit;
+  const corrects = correctedIdOf(record);
   const { recordId, writer, timeMs, writerRole: role = writerRole } = originalOf(hit);
   // A result that was not imported can have an origin too, for its local codes.
   const hasSource = origin !== undefined && Object.keys(origin).join() !== 'local';
@@ -89,7 +103,7 @@ export function recordAuthorship(
     ...(origin?.duplicate && { duplicate: origin.duplicate }),
     ...(!equalBytes(writer, hit.writer) && { refiledBy: authorKindOf(hit, writerRole) }),
     ...(previous && { previous: toHex(previous) }),
-    ...(corrects && { corrects: toHex(corrects) }),
+    ...(corrects && { corrects }),
   };
 }
 

@@ -1,4 +1,4 @@
-import { decodeRecordHeader, equalBytes, toHex } from '#crypto';
+import { decodeRecordHeader, equalBytes, fromHex, toHex } from '#crypto';
 import {
   buildDisplayContext,
   correctionChains,
@@ -27,6 +27,7 @@ import {
   textOf,
   type AlsoSent,
   type JsonObject,
+  authorshipOf,
   claimedAuthorOf,
   type NamedAuthor,
 } from '#client/clinical';
@@ -174,7 +175,9 @@ export async function recordView(
  * have retracted a note. A delegate's share may not include it.
  */
 async function openCounterpart(chart: ChartAccess, opened: OpenedRecord): Promise<OpenedRecord[]> {
-  const { upheld, corrects } = opened.hit;
+  const { upheld } = opened.hit;
+  const named = authorshipOf(parseRecordResource(opened))?.corrects;
+  const corrects = opened.hit.corrects ?? (named === undefined ? undefined : fromHex(named));
   const next =
     parseRecordResource(opened)?.resourceType === 'DocumentReference' ? successorOf(opened.hit) : undefined;
   const id = upheld?.isErased === false ? upheld.recordId : (corrects ?? next ?? undefined);

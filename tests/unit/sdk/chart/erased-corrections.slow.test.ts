@@ -70,3 +70,23 @@ it('leaves the report and the message of a corrected result', async () => {
   const correction = await own.update(result, { ...result.resource, status: 'entered-in-error' });
   expect(await own.erase(correction)).toMatchObject({ erased: [{ id: correction.recordId }], kept: [] });
 });
+
+it.each([
+  ['acceptCorrection', undefined, 'stopped'],
+  ['rejectCorrection', '7b0c1c52-5d0e-4a55-9f3e-0a1b2c3d4e50', 'active'],
+] as const)('lists a second correction as a task, which %s closes', async (answer, id, status) => {
+  const text = `zqagain${status}`;
+  const tasks = async () =>
+    (await scene.alice.worklist.list()).items.filter(({ kind }) => kind === 'correction');
+  const first = await doctors.create(medicine(text, { id }));
+  await own.erase(await own.update(first, medicine(text, { id, status: 'on-hold' })));
+  const stale = await scene.entry(text);
+  const second = await own.update(first, medicine(text, { id, status: 'completed' }));
+  const last = await own.update(id ? first : second, medicine(text, { id, status: 'stopped' }));
+  expect(await tasks()).toHaveLength(1);
+  await expect(doctors.update(stale, medicine(text))).rejects.toMatchObject({ code: 'refused' });
+  await doctors[answer](last);
+  expect(await tasks()).toEqual([]);
+  for (const chart of [own, shared])
+    expect((await chart.search({ text })).entries).toMatchObject([{ resource: { status } }]);
+});

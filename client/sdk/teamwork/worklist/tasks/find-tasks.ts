@@ -8,6 +8,8 @@ import { loadCachedView } from '../../../reading/cache/view-cache.ts';
 import type { AuthoredEntry } from '../../../reading/entries/authored-entries.ts';
 import type { ChartRecords } from '../../../reading/entries/chart-records.ts';
 import { recordGaps, searchGaps, type ChartGap } from '../../../reading/entries/gaps.ts';
+import type { Hit } from '../../../records/search/search.ts';
+import { isClinicalCompartment } from '../../../records/sharing/treating-scope.ts';
 import { findCorrections, isReplaced } from '../../../records/store/versions.ts';
 import { followState } from '../../../network/ledger/follow-state.ts';
 import { READ_HEIGHTS_VIEW } from '../../messages/messages.ts';
@@ -143,9 +145,29 @@ async function findMessages(search: TaskSearch): Promise<FoundTasks> {
   };
 }
 
-async function findOpenCorrections({ index, chart, sinceMs, options }: TaskSearch): Promise<FoundTasks> {
+/** Adds `corrects` to the corrections that follow an erased one. Only their entries' hits show them. */
+async function withUnlinked(
+  { entry, chart, options }: TaskSearch,
+  hits: readonly Hit[],
+): Promise<readonly Hit[]> {
+  if (chart.erased.size === 0 || !entry.facts.erasureCount) return hits;
+  const possible = hits.filter((hit) => !hit.corrects && isClinicalCompartment(hit.compartment));
+  const roles = await chart.writerRoles(possible, options);
+  if (!possible.some(({ writer }) => roles.get(toHex(writer)) === 'patient')) return hits;
+  const all = await chart.find({ isByPeople: true }, options);
+  const entries = new Map(
+    all.hits.flatMap(({ upheld, recordId }) =>
+      upheld?.isUnlinked ? [[toHex(upheld.recordId), recordId] as const] : [],
+    ),
+  );
+  return hits.map((hit) => ({ ...hit, corrects: hit.corrects ?? entries.get(toHex(hit.recordId)) }));
+}
+
+async function findOpenCorrections(search: TaskSearch): Promise<FoundTasks> {
+  const { index, chart, sinceMs, options } = search;
   const found = await chart.find({ isByPeople: true, sinceMs }, options);
-  const hits = found.hits.filter((hit) => hit.corrects && !isReplaced(hit) && hit.timeMs >= index.startMs);
+  const recent = found.hits.filter((hit) => !isReplaced(hit) && hit.timeMs >= index.startMs);
+  const hits = (await withUnlinked(search, recent)).filter((hit) => hit.corrects);
   if (hits.length === 0) return { ...NOTHING, gaps: searchGaps(found) };
   // Only the content tells a correction from a version that adds a study's label.
   const corrected = await chart.ledgerEntries(
