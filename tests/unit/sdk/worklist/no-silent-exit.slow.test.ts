@@ -152,6 +152,18 @@ describe('a new version', () => {
     await expectListed(world, 'chief');
   });
 
+  it('by a program leaves a result open after the ledger has dropped its job', async () => {
+    using world = await World.open();
+    await joinHomeTeam(world, 'ward');
+    await hireProgram(world);
+    const id = await add(world, 'trainee', potassium(5.4));
+    await replace(world, 'trainee', id, potassium(4.2));
+    const [{ teams }, ward] = [await world.as('chief'), await world.team('ward')];
+    await teams.removeMember(ward, await world.id('trainee'));
+    await teams.addMembers(ward, [await world.id('night')], { job: 'program' });
+    await expectListed(world, 'chief', results(id));
+  });
+
   it('takes the place of its writer’s earlier result, if it is listed itself', async () => {
     using world = await World.open();
     await joinHomeTeam(world, 'ward');
