@@ -1,4 +1,5 @@
 import './alerts.css';
+import { Fragment } from 'preact';
 import { useRef } from 'preact/hooks';
 import { SILENCE_HOURS_MAX } from '#consensus/ledger';
 import {
@@ -60,7 +61,7 @@ const typedOf = (limits: PatientLimits): Typed =>
   );
 
 /**
- * Parses the limits; an empty field means no limit. Only values that differ from the defaults are kept, so
+ * Parses the limits; an empty field means no limit. Only measures that differ from the defaults are kept, so
  * the others still adjust with the patient's age.
  */
 function parseLimits(
@@ -122,7 +123,12 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
   const wasLabShown = useRef(false);
   wasLabShown.current ||= hasOwnLabLimits;
   const row = (measure: UrgentMeasure) => (
-    <LimitRow key={measure.code} measure={measure} defaults={defaults} form={form} />
+    <Fragment key={measure.code}>
+      <LimitRow measure={measure} defaults={defaults} form={form} />
+      {!isAdult && Object.hasOwn(limits, measure.code) ? (
+        <Notice tone="wait" text={t('urgent.limits.fixed', { name: nameOf(measure.code) })} />
+      ) : null}
+    </Fragment>
   );
   return (
     <DraftForm

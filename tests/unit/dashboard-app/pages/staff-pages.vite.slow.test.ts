@@ -118,6 +118,19 @@ it("an institution's limit in another unit is not saved as the patient's own", a
 });
 
 it.each([
+  [2, 1],
+  [40, 0],
+])('own limits at the age of %i get %i warnings that both sides stay fixed', async (years, count) => {
+  const birthDate = `${new Date().getFullYear() - years}-01-01`;
+  const own = { '8867-4': { low: 70, high: 150 } };
+  const view = { defaults: defaultLimits(birthDate, Date.now()), own, birthDate, settling: [] };
+  const page = await mountHook(() => LimitsForm({ chart: { chartRef: { patient: birthDate } } } as never));
+  const form = await mount(find(loaded(page.current, view), 'Limits'));
+  const warnings = elementsOf(form.current).filter(({ props }) => /both limits/.test(props['text']));
+  expect(warnings).toHaveLength(count);
+});
+
+it.each([
   ['an email about it', [30], true, /^Email sent/],
   ['only an email from before it', [10], true, /^No email has been sent so far/],
   ['emails turned off since', [], false, /^Alert emails are off for this value/],
