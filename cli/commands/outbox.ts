@@ -200,6 +200,9 @@ function entryLines(entry: OutboxEntry): string[] {
     `  written ${new Date(createdAtMs).toISOString()} for patient ${toHex(patient)}`,
     ...records.map(({ resource }) => `  ${resourceLine(parseResource(resource))}`),
     ...(isUrgent ? ['  URGENT VALUE. Nobody has been told: phone the care team now.'] : []),
+    ...(entry.isUnchecked
+      ? ['  NOT CHECKED against personal alert limits. If a value worries you, phone the care team.']
+      : []),
   ];
 }
 

@@ -3,7 +3,7 @@ import { CryptoError, draftSlot, recordIdOf, toHex } from '#crypto';
 import { faultBound } from '#consensus';
 import { ClientError, hasReason, errorFor, ledgerRefusalOf } from '#node/api';
 import type { LimitsStore } from './alerts/limits-store.ts';
-import { hasUrgentValue } from './alerts/screen-upload.ts';
+import { judgeUrgency, type Urgency } from './alerts/screen-upload.ts';
 import type { ReadingClient } from '../reading/reading-client.ts';
 import type { Connection } from '../network/connection.ts';
 import type { UploadedRecord, UploadRecord } from '../records/store/seal-and-upload.ts';
@@ -46,6 +46,8 @@ export interface PendingEntry {
    * True if it has a value beyond the patient's urgent limits. Tell the writer that nobody has been alerted.
    */
   readonly isUrgent: boolean;
+  /** True if the patient's limits could not be read, so a value may be urgent although `isUrgent` is false. */
+  readonly isUnchecked?: boolean;
   /**
    * The reason why it cannot be stored, as a code from docs/ERRORS.md. Null while it is only waiting for the
    * network.
@@ -105,7 +107,7 @@ export class Outbox {
    */
   readonly #refusals: SealedTable<string>;
   /** Whether each entry is urgent. This is cached, because reading a patient's limits is audited. */
-  readonly #urgency = new Map<string, boolean>();
+  readonly #urgency = new Map<string, Urgency>();
   readonly #sending = new SerialQueue();
   #wasUnreachable = false;
 
@@ -280,11 +282,12 @@ export class Outbox {
     const load =
       share &&
       (async () => await (await loadTreating()).limitsByAge(this.#client().chart(share).records, options));
-    const isUrgent =
-      this.#urgency.get(id) ?? (await hasUrgentValue(this.#limits, row, row.createdAtMs, options, load));
+    const urgency =
+      this.#urgency.get(id) ?? (await judgeUrgency(this.#limits, row, row.createdAtMs, options, load));
     throwIfAborted(options);
-    this.#urgency.set(id, isUrgent);
-    return { kind: 'pending', id, ...row, isUrgent, refusal };
+    this.#urgency.set(id, urgency);
+    const [isUrgent, isUnchecked] = [urgency === 'urgent', urgency === 'unchecked'];
+    return { kind: 'pending', id, ...row, isUrgent, isUnchecked, refusal };
   }
 
   /**

@@ -156,6 +156,7 @@ function EntryContent(content: Content) {
         </p>
       ))}
       {isUrgent ? <Notice tone="halt" {...titleAndText('outbox.urgent')} /> : null}
+      {content.isUnchecked ? <Notice tone="wait" text={t('outbox.unchecked')} /> : null}
       {refusal === null ? null : (
         <Notice tone="halt" title={t('outbox.refused')}>
           <p>

@@ -23,6 +23,7 @@ export function PendingWriteNotice({ id, pending }: PendingWrite) {
   return (
     <div class="stack" ref={box}>
       {content.isUrgent ? <Notice tone="halt" {...titleAndText('outbox.urgent')} /> : null}
+      {content.isUnchecked ? <Notice tone="wait" text={t('outbox.unchecked')} /> : null}
       {content.refusal === null ? (
         <Notice tone="wait" {...titleAndText('outbox.pending')} />
       ) : (

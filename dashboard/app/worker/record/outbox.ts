@@ -29,7 +29,7 @@ import { shareTarget } from '../sharing/share-reader.ts';
 /** An entry of the outbox. An unreadable one has only its id. */
 export interface OutboxItem {
   id: string;
-  content?: Pick<PendingEntry, 'createdAtMs' | 'isUrgent' | 'refusal'> & {
+  content?: Pick<PendingEntry, 'createdAtMs' | 'isUrgent' | 'isUnchecked' | 'refusal'> & {
     patient: string;
     /** The entry's title, value and time. */
     summary: Phrase[];
@@ -79,7 +79,7 @@ const resourcesOf = ({ records }: PendingEntry): Resource[] =>
 
 function itemOf(entry: OutboxEntry): OutboxItem {
   if (entry.kind === 'unreadable') return { id: entry.id };
-  const { id, patient, createdAtMs, isUrgent, refusal } = entry;
+  const { id, patient, createdAtMs, isUrgent, isUnchecked, refusal } = entry;
   const resources = resourcesOf(entry);
   const summary = resources
     .filter(({ resourceType }) => resourceType !== 'Binary')
@@ -91,6 +91,7 @@ function itemOf(entry: OutboxEntry): OutboxItem {
       patient: toHex(patient),
       createdAtMs,
       isUrgent,
+      ...(isUnchecked && { isUnchecked }),
       refusal,
       summary,
       texts: resources.flatMap(textsOf),

@@ -71,7 +71,7 @@ describe('the outbox', () => {
     await alice.alerts.setLimits(patient, { limits: { '8867-4': { low: 50, high: 90 } } });
     await queue(70, 95);
     expect(await start().list()).toMatchObject([
-      { isUrgent: false, refusal: null },
+      { isUrgent: false, isUnchecked: false, refusal: null },
       { isUrgent: true, refusal: null },
     ]);
     const disk = [...offlineStore.boxes].map(([name, box]) => name + toHex(box)).join();
@@ -167,7 +167,7 @@ describe('the outbox', () => {
     await alice.alerts.setLimits(patient, { limits: { '8867-4': { low: 50, high: 90 } } });
     let wire: typeof fetch = () => Promise.reject(new TypeError('offline'));
     const { outbox } = network.clientOver(alice.keys, (...args) => wire(...args), 0, { offlineStore });
-    await outbox.save(pulse(95));
+    expect(await outbox.save(pulse(95))).toMatchObject({ isUnchecked: true });
     network.tampering = { isStopped: true };
     wire = network.fetchOf();
     await outbox.flush();

@@ -159,6 +159,13 @@ it('applies her own limits, and reaches a share of the prescription’s month al
     ).searchResources(scene.earlier);
     expect([statusesOf(resources, 'Apixaban'), complete]).toEqual([['stopped'], true]);
   }
+  const { world, patient, grant } = scene;
+  const { outbox } = world.network.clientOver((await world.as('bob')).keys, world.network.fetchOf(2), 2, {
+    offlineStore: memoryReportStore(),
+  });
+  world.network.tampering = { isStopped: true };
+  const waiting = await outbox.create({ patient, share: { grant }, resources: [pulse(105)] });
+  expect(waiting).toMatchObject({ isUrgent: false, isUnchecked: true });
 });
 
 it('refuses his stale change, and upholds his entry beside the patient’s correction', async () => {
