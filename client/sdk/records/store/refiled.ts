@@ -19,6 +19,13 @@ export const isRefiled = ({
 }: Pick<RecordEntry, 'id' | 'patient' | 'writer' | 'previous'>): boolean =>
   previous !== null && equalBytes(id, recordIdOf(patient, writer, previous));
 
+/** Whether a deposit's renewal copied this emergency note. It has a refiled version's nonce, but replaces its original. */
+export const isMoved = (hit: Hit): boolean =>
+  Boolean(hit.previous) &&
+  hit.compartment.category === 'emergency' &&
+  hit.compartment.period === 'all' &&
+  isRefiled({ ...hit, id: hit.recordId });
+
 /** The record that a hit stands for: its own, unless it is a refiled version. */
 export const originalOf = (hit: Hit): NonNullable<Hit['refiled']> => hit.refiled ?? hit;
 

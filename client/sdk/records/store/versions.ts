@@ -28,7 +28,7 @@ import {
 import type { OpenedRecord } from './open-record.ts';
 import type { Hit } from '../search/search.ts';
 import { replacedIdsOf } from '../search/upheld.ts';
-import { entryIdOf, originalOf } from './refiled.ts';
+import { entryIdOf, isMoved, originalOf } from './refiled.ts';
 
 /** A decrypted record, which may lack its keywords. */
 export type RecordContent = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' | 'origin' | 'writerRole'> & {
@@ -89,7 +89,7 @@ export function recordAuthorship(
   return {
     kind,
     writer: toHex(writer),
-    isImported: hasSource && previous === null,
+    isImported: (hasSource && previous === null) || isMoved(hit),
     record: toHex(recordId),
     timeMs,
     ...(copy && {

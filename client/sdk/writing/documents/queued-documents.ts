@@ -18,7 +18,7 @@ export function mayChangeExtracts(record: QueuedRecord): boolean {
 export function documentOf(record: QueuedRecord): Resource | undefined {
   const { keywords, nonce, amends } = record;
   // The repair that refiles a document goes on to update its extracts.
-  const isRefiled = nonce && amends && equalBytes(nonce, amends.recordId);
+  const isRefiled = record.category !== 'emergency' && nonce && amends && equalBytes(nonce, amends.recordId);
   if (isRefiled || !keywords.some((keyword) => DOCUMENT_KEYWORD.test(keyword))) return undefined;
   const resource = toR4(parseQueued(record));
   return resource && !isHl7Original(resource) ? resource : undefined;

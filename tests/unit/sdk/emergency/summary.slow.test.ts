@@ -73,6 +73,25 @@ async function scene(init: { rules?: number; threshold?: number } = {}) {
 const CURRENT = { allergies: ['Latex', 'Penicillin'], complete: true, summary: 'current' };
 const BEHIND = { allergies: ['Latex'], complete: false, summary: 'behind' };
 
+it('renewing a deposit does not make the renewer the author of a note', async () => {
+  const { alice, maria, bob, patient, begin } = await scene();
+  const note = { ...uploadRecordFixture(allergyFixture('Peanut')), category: 'emergency', month: 'all' };
+  await alice.records.upload({ patient, records: [note] });
+  await maria.emergencies.renew({ patient });
+  await maria.emergencies.renew({ patient });
+  const notesIn = async (chart: ReturnType<PhrClient['chart']>) =>
+    (await chart.search({ type: 'AllergyIntolerance' })).entries.filter(({ resource }) =>
+      JSON.stringify(resource).includes('Peanut'),
+    );
+  expect(await notesIn(bob.chart({ emergency: await begin() }))).toMatchObject([
+    { author: { id: alice.keys.id }, refiledBy: { id: patient } },
+  ]);
+  const [own] = await notesIn(maria.chart());
+  expect(own).toMatchObject({ isImported: true });
+  await maria.chart().erase(own!);
+  expect(await notesIn(maria.chart())).toEqual([]);
+});
+
 describe('the emergency summary', () => {
   it('includes an allergy entered after a share ended, without the patient signing in', async () => {
     const { alice, patient, enter, endShare, inEmergency } = await scene({ threshold: 4 });

@@ -2,7 +2,7 @@
  * Emergency access by deposit (SCHEME 7): the key of one generation of the emergency compartment, split among the
  * institutions. Only networks without a network key need it. It keeps working and gains no features.
  */
-import { emergencySecret, sharingIdOf } from '#crypto';
+import { emergencySecret, equalBytes, sharingIdOf } from '#crypto';
 import {
   holdsDeposit,
   readEmergency,
@@ -20,6 +20,9 @@ import { Consortium } from '../../../network/consortium/consortium.ts';
 import { readNewest } from '../../../network/ledger/counted-list.ts';
 import { storeDeposit } from '../../../keys/threshold/store-deposit.ts';
 import type { CallOptions } from '../../../network/transport/call-options.ts';
+import { recordAuthorship } from '../../../records/store/versions.ts';
+import type { OpenedRecord } from '../../../records/store/open-record.ts';
+import { isSummary } from '../summary-document.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyDependencies } from '../compartment.ts';
 import type { Renewal } from '../summary-audience.ts';
 
@@ -117,7 +120,7 @@ async function mayRenewDeposit(
  * @returns the number of records moved
  */
 export async function moveToNewestGeneration(
-  { keyrings, records, uploader }: EmergencyDependencies,
+  { connection, keyrings, records, uploader }: EmergencyDependencies,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<number> {
@@ -131,6 +134,8 @@ export async function moveToNewestGeneration(
   );
   const opened = left.length === 0 ? [] : await records.openAll(left, options);
   if (opened.length === 0) return 0;
+  const hasOtherAuthor = (record: OpenedRecord): boolean =>
+    !equalBytes(record.hit.writer, connection.keys.id) || recordAuthorship(record)?.isImported === true;
   const moved = opened.map((record) => ({
     resource: record.resource,
     mediaType: record.mediaType,
@@ -139,6 +144,8 @@ export async function moveToNewestGeneration(
     month: period,
     keywords: record.keywords.map(({ keyword }) => keyword),
     amends: { recordId: record.hit.recordId, header: record.hit.header },
+    // The nonce marks a copy; see `isMoved`. A summary names the authors of its entries itself.
+    ...(!isSummary(record) && hasOtherAuthor(record) && { nonce: record.hit.recordId }),
   }));
   await uploader.upload({ patient, records: moved }, options);
   return moved.length;

@@ -7,7 +7,14 @@ import {
   type DelegateCompartment,
   type RecordHeader,
 } from '#crypto';
-import { ACCESS_ITEMS_MAX, STATE, type Emergency, type EmergencySharing } from '#consensus/ledger';
+import {
+  ACCESS_ITEMS_MAX,
+  readPerson,
+  readRecord,
+  STATE,
+  type Emergency,
+  type EmergencySharing,
+} from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
 import { mapConcurrently } from '../../../network/transport/concurrency.ts';
 import type { Connection } from '../../../network/connection.ts';
@@ -37,6 +44,12 @@ import { readSummaryStatus } from '../summary-status.ts';
 import { uniqueBy } from '../../../network/collections.ts';
 import { hasEntriesElsewhere } from '../../../records/duplicates/uncopied-entries.ts';
 import { readHolders } from '../../../keys/threshold/read-holders.ts';
+import { followState } from '../../../network/ledger/follow-state.ts';
+import { isMoved, isRefiled } from '../../../records/store/refiled.ts';
+import { tolerateFailure } from '../../../network/transport/tolerate-failure.ts';
+
+/** Each renewal of a note costs a request, and an emergency cannot wait. */
+const RENEWALS_MAX = 16;
 
 interface OpenedBatch {
   readonly records: readonly OpenedRecord[];
@@ -82,7 +95,8 @@ export async function openDeposit(
   const mayMissVersions = !isAll && found.hits.some(({ amendedBy }) => amendedBy !== null);
   const versions = mayMissVersions ? await search(connection, { ...init, keywords: '*' }, options) : found;
   const ids = new Set(versions.hits.map(({ recordId }) => toHex(recordId)));
-  const hits = found.hits.filter(({ amendedBy }) => amendedBy === null || !ids.has(toHex(amendedBy)));
+  const current = found.hits.filter(({ amendedBy }) => amendedBy === null || !ids.has(toHex(amendedBy)));
+  const hits = await withFirstAuthors(connection, current, options);
   const batches: OpenedBatch[] = [{ ...index, records: [] }];
   const unavailable: Hit[] = [];
   const tolerant = skippingUnavailable(options, unavailable);
@@ -111,6 +125,26 @@ export async function openDeposit(
     liars: uniqueBy(falseAnswers, ({ node }) => toHex(node)),
     refusals: batches.at(-1)?.releases.refusals ?? [],
   };
+}
+
+/** Names the original of each note that a renewal copied. If that fails, the note counts as the renewer's import. */
+async function withFirstAuthors({ state }: Connection, hits: Hit[], options: CallOptions): Promise<Hit[]> {
+  if (!hits.some(isMoved)) return hits;
+  const named = followState(
+    state,
+    (get) =>
+      hits.map((hit): Hit => {
+        let first = hit.previous && isMoved(hit) ? readRecord(get, hit.previous) : undefined;
+        for (let step = 1; first?.previous && isRefiled(first); step += 1)
+          first = step < RENEWALS_MAX ? readRecord(get, first.previous) : undefined;
+        if (first?.erasedHeight !== null) return hit;
+        const { id: recordId, writer, sequence, height, timeMs, previous } = first;
+        const writerRole = readPerson(get, writer)?.role;
+        return { ...hit, previous, refiled: { recordId, writer, sequence, height, timeMs, writerRole } };
+      }),
+    options,
+  );
+  return (await named.catch(tolerateFailure(options))) ?? hits;
 }
 
 /**
