@@ -7,6 +7,7 @@ import {
   decodeManifest,
   FILE_MANIFEST_TYPE,
   FILE_PART_TYPE,
+  inlineKeyword,
   manifestKeyword,
   partKeyword,
   partNonceOf,
@@ -75,19 +76,25 @@ export class Files {
   }
 
   /** Returns a test of whether a file was uploaded as a document, under any date, and then erased. @internal */
-  async findErased(patient: Uint8Array, options: CallOptions = {}): Promise<(file: string) => boolean> {
+  async findErased(
+    patient: Uint8Array,
+    options: CallOptions = {},
+  ): Promise<(file: string) => Promise<boolean>> {
     const { keyrings, records } = this.#client;
     const query = { patient, categories: ['document'], keywords: 'type:DocumentReference', isErased: true };
     const { hits } = await records.search(query, options);
     const erased = new Set(hits.map(({ recordId }) => toHex(recordId)));
     const lanes = uniqueBy(hits, ({ writer, compartment }) => `${toHex(writer)} ${compartment.period}`);
-    return (file) =>
+    const hadParts = (file: string): boolean =>
       lanes.some(({ writer, compartment: { category, period } }) =>
         keyrings.compartments(patient, [category], [period]).some((compartment) => {
           const nonce = partNonceOf(compartment, fromHex(file), REFERENCE_INDEX, 0);
           return erased.has(toHex(recordIdOf(patient, writer, nonce)));
         }),
       );
+    const wasInline = async (file: string): Promise<boolean> =>
+      (await records.search({ ...query, keywords: [inlineKeyword(file)] }, options)).hits.length > 0;
+    return async (file) => hits.length > 0 && (hadParts(file) || (await wasInline(file)));
   }
 
   /** Opens a file of a patient whose keys the caller holds. @throws ClientError `not-found`, `no-access` */

@@ -117,6 +117,8 @@ export function fileInUrl(url: string): string | undefined {
 }
 
 export const partKeyword = (file: Uint8Array): string => `file:${toHex(file)}`;
+/** Marks the Binary of a small upload. Its tag outlasts an erasure, so that an import can leave the file out. */
+export const inlineKeyword = (file: string): string => `file-inline:${file}`;
 export const manifestKeyword = (file: Uint8Array): string => `file-manifest:${toHex(file)}`;
 
 export const encodeManifest = (manifest: FileManifest): Uint8Array => encode({ version: 1, ...manifest });
