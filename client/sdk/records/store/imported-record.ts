@@ -63,8 +63,10 @@ export async function withoutNamedCopies(
   );
   const lost = await findUnavailable(connection, own, options);
   const skipped = new Set(own.map((id) => toHex(id)).filter((id) => !lost.has(id)));
-  for (const entry of isRestoring ? [] : entries)
-    if (entry?.erasedHeight && equalBytes(entry.patient, patient)) skipped.add(toHex(entry.id));
+  for (const [i, id] of ids.entries()) {
+    const entry = entries[i];
+    if (!isRestoring && entry?.erasedHeight && equalBytes(entry.patient, patient)) skipped.add(toHex(id));
+  }
   return records.filter(({ copyOf }) => copyOf === undefined || !skipped.has(toHex(copyOf)));
 }
 
@@ -81,6 +83,13 @@ export function namesAccount(records: readonly UploadRecord[], patient: Uint8Arr
     );
   });
 }
+
+/** Whether records come from one of our NDJSON exports and name no patient, as a file of Binaries does. */
+export const isUnnamedExport = (records: readonly UploadRecord[]): boolean =>
+  records.every((record) => {
+    const resource = record.origin?.author && !record.copyOf ? tryParseResource(record) : undefined;
+    return resource !== undefined && !referencesIn(resource).some((one) => one.startsWith('Patient/'));
+  });
 
 /**
  * Skips the records whose content the patient already has. An NDJSON export cannot carry record ids, and
@@ -111,7 +120,8 @@ export async function withoutEqualContent(
     const gone = await reader.search({ ...query, isErased: true }, options);
     const times = new Set<number | undefined>(gone.hits.map(({ timeMs }) => timeMs));
     // A record that the network has lost must be restored, even if another one of its block was erased.
-    for (const { timeMs } of new Set(hits).difference(new Set(kept))) times.delete(timeMs);
+    const available = new Set(kept);
+    for (const hit of hits) if (!available.has(hit)) times.delete(hit.timeMs);
     for (const record of timed) if (times.has(record.origin?.author?.timeMs)) erased.add(record);
   }
   const copies = new Set(compared.filter((record) => stored.has(digestOf(record))));
