@@ -10,10 +10,12 @@ export interface LineAuthor extends Pick<Authorship, 'kind' | 'writer' | 'isImpo
   readonly name?: string;
 }
 
-/** The distinct authors of some entries. */
+/** The distinct authors of some entries. `writer` is empty if only the author's kind is known. */
 export function authorsOf(entries: readonly { readonly resource: unknown }[]): LineAuthor[] {
-  const authors = entries.flatMap(({ resource }) => authorshipOf(resource) ?? []);
-  const distinct = new Map(authors.map((one) => [`${one.writer} ${one.isImported}`, one]));
+  const authors = entries
+    .flatMap(({ resource }) => authorshipOf(resource) ?? [])
+    .map((one) => (one.repeats ? { ...one, kind: one.repeats, writer: '' } : one));
+  const distinct = new Map(authors.map((one) => [`${one.writer || one.kind} ${one.isImported}`, one]));
   return [...distinct.values()].map(({ kind, writer, isImported }) => ({ kind, writer, isImported }));
 }
 

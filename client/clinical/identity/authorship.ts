@@ -26,6 +26,8 @@ export interface Authorship {
   readonly copiedBy?: AuthorKind;
   /** The kind of author that an imported export names. It can only lower the entry's rank. @internal */
   readonly claimed?: AuthorKind;
+  /** For a labelled or restored version of somebody else's entry: that person's kind. @internal */
+  readonly repeats?: AuthorKind;
   /** See `Origin.duplicate`. @internal */
   readonly duplicate?: string;
 }
@@ -130,13 +132,14 @@ export function readEntryAuthorship({ extension }: JsonObject): Authorship | und
   ].map((name) => /^[0-9a-f]{64}$/.exec(textOf(value[name]) ?? '')?.[0]);
   const timeMs = new Date(Number(value['timeMs'])).getTime();
   if (!kind || !writer || !record || Number.isNaN(timeMs)) return undefined;
-  const [refiledBy, copiedBy, claimed] = ['refiledBy', 'copiedBy', 'claimed'].map((name) =>
-    AUTHOR_KINDS.find((one) => one === value[name]),
+  const [refiledBy, copiedBy, claimed, repeats] = ['refiledBy', 'copiedBy', 'claimed', 'repeats'].map(
+    (name) => AUTHOR_KINDS.find((one) => one === value[name]),
   );
   const links = {
     ...(refiledBy && { refiledBy }),
     ...(copiedBy && { copiedBy }),
     ...(claimed && { claimed }),
+    ...(repeats && { repeats }),
     ...(duplicate && { duplicate }),
     ...(previous && { previous }),
     ...(corrects && { corrects }),

@@ -66,6 +66,7 @@ export function findConfirmation(
   const [resource] = context.resources
     .filter((one) => isMedicationConfirmation(one) && isByClinician(one) && !isEnteredInError(one))
     .filter((one) => authorshipOf(one)?.isImported === false && !authorshipOf(one)?.copiedBy)
+    .filter((one) => !authorshipOf(one)?.repeats)
     .toSorted((a, b) => timeOf(b) - timeOf(a));
   if (resource === undefined) return undefined;
   const confirmed = objectsOf(resource['entry']).map((one) =>

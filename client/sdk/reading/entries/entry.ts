@@ -58,7 +58,10 @@ export interface ChartEntry {
    * entries stay current.
    */
   readonly corrects?: Uint8Array;
-  /** For a delegate: who refiled the author's record so that the share covers it. That person vouches for its content. */
+  /**
+   * For a delegate: who refiled the author's record so that the share covers it. That person vouches for its content.
+   * It equals `author` if that person only labelled or restored somebody else's entry.
+   */
   readonly refiledBy?: ChartAuthor;
   /**
    * The clinician who copied the entry from a merged duplicate. The ledger proves that `author` wrote a record there at

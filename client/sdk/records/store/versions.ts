@@ -9,8 +9,10 @@
  */
 import { equalBytes, toHex, utf8 } from '#crypto';
 import {
+  AUTHOR_KINDS,
   createRecordContext,
   findVersions,
+  isClinicianKind,
   isObject,
   markCorrection,
   parseResource,
@@ -104,6 +106,47 @@ export function recordAuthorship(
     ...(!equalBytes(writer, hit.writer) && { refiledBy: authorKindOf(hit, writerRole) }),
     ...(previous && { previous: toHex(previous) }),
     ...(corrects && { corrects }),
+    ...(!corrects && repeatedAuthorship(record, kind)),
+  };
+}
+
+/** The keyword names the predecessor, so that it means nothing if a later edit copies it. */
+const repeatKeyword = (previous: Uint8Array, source: AuthorKind | 'import'): string =>
+  `repeats:${toHex(previous).slice(0, 16)}.${source}`;
+
+/** Adds the keywords by which a version says that it only repeats a record, and is not its signer's statement. */
+export function withRepeatKeywords(
+  keywords: readonly string[],
+  record: RecordContent,
+  { signer, amends }: { readonly signer: Uint8Array; readonly amends: Hit },
+): string[] {
+  const author = recordAuthorship(record);
+  const kind = author?.repeats ?? (author?.writer === toHex(signer) ? undefined : author?.kind);
+  const previous = (amends.upheld ?? originalOf(amends)).recordId;
+  return [
+    ...(kind ? [repeatKeyword(previous, kind)] : []),
+    ...(author?.isImported ? [repeatKeyword(previous, 'import')] : []),
+    ...keywords.filter((keyword) => !keyword.startsWith('repeats:')),
+  ];
+}
+
+/** Only the signer vouches for these keywords, so they name no person and never raise an entry's rank. */
+function repeatedAuthorship(
+  { hit: { previous }, keywords = [], origin }: Pick<RecordContent, 'hit' | 'keywords' | 'origin'>,
+  signer: AuthorKind,
+): Partial<Authorship> {
+  if (!previous || !keywords.some(({ keyword }) => keyword.startsWith('repeats:'))) return {};
+  const has = (source: AuthorKind | 'import'): boolean =>
+    keywords.some(({ keyword }) => keyword === repeatKeyword(previous, source));
+  const repeats = AUTHOR_KINDS.find(
+    (kind) => has(kind) && (isClinicianKind(signer) || !isClinicianKind(kind)),
+  );
+  const isLowered = repeats !== undefined && isClinicianKind(signer) && !isClinicianKind(repeats);
+  const claimed = isLowered ? repeats : has('import') && origin?.author?.kind;
+  return {
+    ...(has('import') && { isImported: true }),
+    ...(repeats && { repeats, refiledBy: signer }),
+    ...(claimed && { claimed }),
   };
 }
 

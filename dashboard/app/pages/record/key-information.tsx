@@ -145,7 +145,7 @@ export function ChartKeyInformation(
   const { chart, view, sections = view.sections, hasGapNotice = false } = props;
   const authors = sections.flatMap(({ lines }) => lines.flatMap((line) => line.authors ?? []));
   const unnamed = ['patient', 'device', ...(chart.reader === 'colleague' ? ['guardian'] : [])];
-  const named = authors.filter(({ kind }) => !unnamed.includes(kind));
+  const named = authors.filter(({ kind, writer }) => writer !== '' && !unnamed.includes(kind));
   const writers = [...new Set(named.map(({ writer }) => writer))].toSorted();
   const names = useCall('record.listAuthorNames', { writers });
   return (

@@ -154,6 +154,17 @@ it('lets the patient edit her own entry, cancel an appointment and label a docto
   expect(named((await (await doctor.export()).bundle()).entry, '"Iron"')).toHaveLength(1);
 });
 
+it('does not make a doctor the author of an entry that she only labelled', async () => {
+  await own.create(drug('Biotin', 'one'));
+  for (let i = 0; i < 2; i += 1) await alice.records.label([(await entriesOf(doctor, 'Biotin'))[0].hit], []);
+  for (const reader of [doctor, shared])
+    expect(await linesOf(reader, 'Biotin')).toEqual([
+      expect.stringMatching(/refiled by a doctor.*\[stated by the patient\]$/),
+    ]);
+  await doctor.update((await entriesOf(doctor, 'Biotin'))[0], drug('Biotin', 'two'));
+  expect(await linesOf(doctor, 'Biotin')).toEqual([expect.stringMatching(/\[stated by a doctor\]$/)]);
+});
+
 it('keeps an entry and its correction apart when either is labelled', async () => {
   await doctor.create(drug('Sotalol', 'one'));
   await own.update((await entriesOf(own, 'Sotalol'))[0], drug('Sotalol', 'two'));

@@ -403,6 +403,7 @@ describe("a source's next version of an entry that a doctor has changed", () => 
     for (const file of [medicine.file(1, dose('80 mg')), deletionOf(medicine)]) await alice.import(file);
     const struck = (await medicine.entries(alice)).map(({ hit }) => hit.recordId);
     expect(await restoreWithdrawn(await world.as('alice'), world.patient, struck)).toHaveLength(1);
+    expect(await medicine.entries(alice)).toMatchObject([{ isImported: true }]);
     await alice.import(medicine.file(2, dose('40 mg')));
     expect((await medicine.entries(alice)).map(({ resource }) => resource)).toMatchObject([dose('40 mg')]);
   });
@@ -412,6 +413,7 @@ describe("a source's next version of an entry that a doctor has changed", () => 
     await alice.import(condition.file(1));
     const { records } = await world.as('alice');
     await records.label([(await condition.entries(alice))[0]!.hit], []);
+    expect(await condition.entries(alice)).toMatchObject([{ isImported: true }]);
     await alice.import(condition.file(2, { note }));
     expect(await condition.entries(alice)).toMatchObject([{ resource: { note } }]);
   });
