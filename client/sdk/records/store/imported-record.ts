@@ -12,7 +12,6 @@ import {
 import type { Connection } from '../../network/connection.ts';
 import { findUnavailable } from '../../network/journal/lost-records.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
-import type { UnanchoredInit } from './deduplicate.ts';
 import type { Records } from './records.ts';
 import { asHistory, resourceRecord, tryParseResource, type ResourceRecordInit } from './resource-record.ts';
 import type { UploadRecord } from './seal-and-upload.ts';
@@ -48,11 +47,11 @@ export function importedRecord(
 
 type RecordReader = Pick<Records, 'anchored' | 'search' | 'openEach' | 'withoutLost'>;
 
-/** Skips the records whose export refers to a record that this patient still has, or has erased. */
+/** Skips the records whose export refers to a record that this patient still has. */
 export async function withoutNamedCopies(
   connection: Connection,
   reader: RecordReader,
-  { patient, records, isRestoring }: UnanchoredInit,
+  { patient, records }: { readonly patient: Uint8Array; readonly records: readonly UploadRecord[] },
   options: CallOptions,
 ): Promise<readonly UploadRecord[]> {
   const ids = records.flatMap(({ copyOf }) => copyOf ?? []);
@@ -62,12 +61,8 @@ export async function withoutNamedCopies(
     (_, i) => entries[i]?.erasedHeight === null && equalBytes(entries[i].patient, patient),
   );
   const lost = await findUnavailable(connection, own, options);
-  const skipped = new Set(own.map((id) => toHex(id)).filter((id) => !lost.has(id)));
-  for (const [i, id] of ids.entries()) {
-    const entry = entries[i];
-    if (!isRestoring && entry?.erasedHeight && equalBytes(entry.patient, patient)) skipped.add(toHex(id));
-  }
-  return records.filter(({ copyOf }) => copyOf === undefined || !skipped.has(toHex(copyOf)));
+  const kept = new Set(own.map((id) => toHex(id)).filter((id) => !lost.has(id)));
+  return records.filter(({ copyOf }) => copyOf === undefined || !kept.has(toHex(copyOf)));
 }
 
 /**
@@ -84,46 +79,32 @@ export function namesAccount(records: readonly UploadRecord[], patient: Uint8Arr
   });
 }
 
-/** Whether records come from one of our NDJSON exports and name no patient, as a file of Binaries does. */
-export const isUnnamedExport = (records: readonly UploadRecord[]): boolean =>
-  records.every((record) => {
-    const resource = record.origin?.author && !record.copyOf ? tryParseResource(record) : undefined;
-    return resource !== undefined && !referencesIn(resource).some((one) => one.startsWith('Patient/'));
-  });
-
 /**
  * Skips the records whose content the patient already has. An NDJSON export cannot carry record ids, and
  * manually entered records have random nonces, so the stored records of the same category and month are
- * opened and compared. An erased record is recognised by its category and the time of its block.
+ * opened and compared.
  */
 export async function withoutEqualContent(
   reader: RecordReader,
-  { patient, records, isRestoring }: UnanchoredInit,
+  { patient, records }: { readonly patient: Uint8Array; readonly records: readonly UploadRecord[] },
   options: CallOptions,
 ): Promise<UploadRecord[]> {
   const digestOf = ({ resource }: Pick<UploadRecord, 'resource'>): string =>
     toHex(sha256(compactJson(resource)));
   const compared = records.filter(({ origin }) => origin !== undefined && origin.server === undefined);
   const stored = new Set<string>();
-  const erased = new Set<UploadRecord>();
   for (const [category, group] of Map.groupBy(compared, (record) => record.category)) {
     const months = [...new Set([PERIOD_ALL, ...group.map(({ month }) => month)])];
     // A list entry can be filed under any month in which somebody entered it, and a Binary under that of its entry.
     const hasBinary = group.some(({ keywords }) => keywords.includes('type:binary'));
     const scope = LIST_CATEGORIES.includes(category) || hasBinary ? {} : { months };
-    const query = { patient, categories: [category], ...scope, keywords: '*' };
-    const { hits } = await reader.search(query, options);
+    const { hits } = await reader.search(
+      { patient, categories: [category], ...scope, keywords: '*' },
+      options,
+    );
     const kept = await reader.withoutLost(hits, options);
     for await (const record of reader.openEach(kept, options)) stored.add(digestOf(record));
-    const timed = group.filter((record) => record.origin?.author && !stored.has(digestOf(record)));
-    if (isRestoring || timed.length === 0) continue;
-    const gone = await reader.search({ ...query, isErased: true }, options);
-    const times = new Set<number | undefined>(gone.hits.map(({ timeMs }) => timeMs));
-    // A record that the network has lost must be restored, even if another one of its block was erased.
-    const available = new Set(kept);
-    for (const hit of hits) if (!available.has(hit)) times.delete(hit.timeMs);
-    for (const record of timed) if (times.has(record.origin?.author?.timeMs)) erased.add(record);
   }
   const copies = new Set(compared.filter((record) => stored.has(digestOf(record))));
-  return records.filter((record) => !copies.has(record) && !erased.has(record));
+  return records.filter((record) => !copies.has(record));
 }

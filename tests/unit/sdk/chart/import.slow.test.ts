@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { toHex, utf8 } from '#crypto';
-import { ndjsonOf, openRecords } from '#client/clinical';
+import { openRecords } from '#client/clinical';
 import { emptyProfile } from '#client/sdk';
 import { byTier } from '../../../tier.ts';
 import { failureCode, openClinic, registerAndApprove, resourceTexts } from '../support/clinic.ts';
@@ -163,7 +163,7 @@ describe('chart.import', () => {
     const { found: files } = await exported.openFiles();
     const input = await exported.bundle({ files });
     await chart.erase(original);
-    await chart.import(await exported.bundle(), { isRestoring: true });
+    await chart.import(await exported.bundle());
     await chart.import(input);
     await chart.openFile(files[0]);
     await chart.erase((await chart.search({ type: 'DocumentReference' })).entries[0]);
@@ -190,21 +190,6 @@ describe('chart.import', () => {
     const input = folder({ 'a.txt': 'Dear Dr Ek', 'b.txt': 'Dear Dr Wu' });
     expect(await chart.import(input)).toMatchObject({ stored: 1 });
     expect(await chart.import(input, { isRestoring: true })).toMatchObject({ stored: 1 });
-  });
-
-  it.each(['bundle', 'ndjson'])('leaves a typed entry erased when her own %s has it', async (format) => {
-    const chart = (await openClinic()).maria.chart();
-    const entry = await chart.create({ resourceType: 'AllergyIntolerance', code: { text: 'Latex' } });
-    const exported = await chart.export();
-    const input =
-      format === 'bundle'
-        ? await exported.bundle()
-        : new Blob(await Array.fromAsync(ndjsonOf(exported.standaloneEntries())));
-    await chart.erase(entry);
-    await chart.import(input);
-    expect(await allergies(chart)).toEqual([]);
-    await chart.import(input, { isRestoring: true });
-    expect(await allergies(chart)).toEqual(['Latex']);
   });
 
   it('reports no failure when it resumes with the whole of a truncated file', async () => {
