@@ -55,8 +55,8 @@ export function Page() {
   const [lastOpened, setOpened] = useState<{ id: string; patient: string; content: EmergencyOpened }>();
   // Hide the summary when its emergency access ends.
   const opened = mine.some((row) => isOpen(row) && row.id === lastOpened?.id) ? lastOpened : undefined;
-  // The summary stays mounted while the list is unknown, so that it misses no change to the record.
-  const followed = state.kind === 'ready' ? opened : lastOpened;
+  // The summary stays mounted while the list is unknown or the page locked, so that it misses no change.
+  const followed = state.kind === 'ready' && session.value.kind !== 'locked' ? opened : lastOpened;
   const asked = rows.find(({ requestedHeight }) => requestedHeight === height);
   // The form returns when its request has lapsed or ended.
   useEffect(() => {

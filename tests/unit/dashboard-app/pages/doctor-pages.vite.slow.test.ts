@@ -14,6 +14,7 @@ import { RequestList } from '../../../../dashboard/app/pages/doctor/request-list
 import { Page as SharedPage } from '../../../../dashboard/app/pages/doctor/shared-record.tsx';
 import { TaskPanels } from '../../../../dashboard/app/pages/doctor/task-panels.tsx';
 import { navigate } from '../../../../dashboard/app/router/location.ts';
+import { session } from '../../../../dashboard/app/state/session.ts';
 import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
 import { elementsOf, find, mount } from './elements.ts';
 import { mountHook } from './hooks.ts';
@@ -213,6 +214,17 @@ it.each(['loading', 'failed'])('an emergency summary follows changes while the l
   await act(() => find(page.current, 'EmergencyItem').props.onOpened({ records: [] }));
   await act(() => void (states.value = { 'doctor.listDoctorEmergencies': { kind } }));
   expect(find(page.current, 'Opened')?.props.isHidden).toBe(true);
+});
+
+it('an emergency summary follows changes while the page is locked', async () => {
+  session.value = { kind: 'signed-in', person: { id: 'd' } };
+  await answer('doctor.listDoctorEmergencies', { rows: [{ id: 'e', doctor: 'd', patient, phase: 'open' }] });
+  const page = await mountHook(EmergencyPage);
+  await act(() => find(page.current, 'EmergencyItem').props.onOpened({ records: [] }));
+  await act(() => void (session.value = { kind: 'locked', reason: 'idle' }));
+  const summary = find(page.current, 'Opened');
+  session.value = { kind: 'signed-out' };
+  expect(summary?.props.isHidden).toBe(true);
 });
 
 it('the name of a picked patient can be edited in an emergency request', async () => {
