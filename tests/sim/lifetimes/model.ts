@@ -93,6 +93,8 @@ export interface Share {
    * (ACCOUNT.md).
    */
   isForFormerKeys?: boolean;
+  /** Before rules version 6, a share cannot vouch for the allergies if an unread letter stays outside it. */
+  omitsLetter?: boolean;
 }
 
 export class Model {

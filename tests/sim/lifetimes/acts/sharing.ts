@@ -33,7 +33,8 @@ export const SHARING_ACTS: Acts = {
       const lastDay = to === 'rosa' ? model.day : until;
       const isRunning = to !== 'rosa' && model.rules >= 4;
       const promised = model.isBehind(by) ? 0 : isRunning ? Infinity : model.entriesWritten;
-      model.shares.set(to, { by, until, lastDay, promised, via: model.teamsBehind(by) });
+      const omitsLetter = model.rules < 6 && model.currentEntries.some(({ kind }) => kind === 'file');
+      model.shares.set(to, { by, until, lastDay, promised, omitsLetter, via: model.teamsBehind(by) });
     },
     run: (world, _model, by, to) => world.share(by, to, to === 'rosa' ? STUDY : {}),
   },

@@ -255,7 +255,12 @@ async function checkShare(reader: Reader, share: Share): Promise<void> {
     shared,
     mayLag ? [] : shared.filter(({ number, versionNumber = number }) => versionNumber <= share.promised),
   );
-  must(isWhole || mayLag || share.promised < Infinity, 'a running share is incomplete', found.gap);
+  const isExplained = share.omitsLetter === true && found.gap === 'not-shared';
+  must(
+    isWhole || isExplained || mayLag || share.promised < Infinity,
+    'a running share is incomplete',
+    found.gap,
+  );
   if (share.mayTreat && isWhole) await checkMedicines(reader, { grant: world.grants.get(name)! });
   if (found.complete) return;
   // See `ShareInit`: a search with explicit months is exempt from some warnings, but must still
