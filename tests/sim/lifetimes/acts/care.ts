@@ -212,8 +212,11 @@ export const CARE_ACTS: Acts = {
       !isHomeTeam(model, team) &&
       (model.jobOf(by, team) || model.isHerSide(by) || standsIn(model, by)),
     apply: (model, _by, team) => endCare(model, (period) => period.team === team),
-    run: async (world, _model, by, team) =>
-      await (await world.as(by)).carePeriods.end(world.patient, await world.team(team)),
+    run: async (world, model, by, team) => {
+      // Without her card, the ward of a single stay must confirm that only it can open her record again.
+      const options = team === model.dormantTeam && !model.hasCard ? { allowKeyLoss: true } : {};
+      return await (await world.as(by)).carePeriods.end(world.patient, await world.team(team), options);
+    },
   },
 
   bar: {
