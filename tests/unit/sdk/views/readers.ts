@@ -118,6 +118,7 @@ const wardValues: View = {
 };
 
 const latestResults: View = {
+  searches: ['pulse'],
   shows: ['result'],
   async read(tab) {
     const { results, proof } = await tab.call('record.getLatestMeasurements');
@@ -126,6 +127,7 @@ const latestResults: View = {
 };
 
 const worklist: View = {
+  searches: ['pulse'],
   shows: ['result'],
   skipsOld: true,
   async read({ client }) {
