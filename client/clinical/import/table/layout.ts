@@ -184,7 +184,7 @@ export function withPanel(layout: TableLayout, rows: SampleRows): TableLayout {
 const isMeasure = (cell: string): boolean =>
   analyteByName(cell) !== undefined || isVitalRole(parseHeading(cell).role);
 
-/** Of several columns such as "Type" and "Parameter", takes the first whose cells name a measure. */
+/** Takes the first column, such as "Type" or "Parameter", whose cells name a measure. */
 function withNamingKind(layout: TableLayout, rows: SampleRows): TableLayout {
   const { columns, at } = layout;
   const kinds = columns.filter(({ role }) => role === 'kind');
