@@ -1,6 +1,7 @@
 import { afterAll, vi } from 'vitest';
 
 const { fetch } = globalThis;
+const { now } = Date;
 
 /**
  * Resets global state after each test file. The quick test files share one module environment, because
@@ -13,4 +14,5 @@ afterAll(() => {
   vi.unstubAllEnvs();
   // Restoring a spy on a stub puts the stub back, even if its file has removed it.
   globalThis.fetch = fetch;
+  Date.now = now;
 });

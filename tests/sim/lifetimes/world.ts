@@ -107,7 +107,8 @@ export class World {
   operate = (client: PhrClient): PhrClient => client;
   #restore: (() => void) | undefined;
   readonly #administrators = new Map<string, PhrClient>();
-  readonly #realNow = Date.now;
+  /** Fake timers may replace the global `Date` while the world is open. */
+  readonly #clock = { Date, now: Date.now };
   #resharing: FakeResharing | undefined;
   #serial = 0;
 
@@ -129,7 +130,7 @@ export class World {
   }
 
   [Symbol.dispose](): void {
-    Date.now = this.#realNow;
+    this.#clock.Date.now = this.#clock.now;
   }
 
   get now(): number {
