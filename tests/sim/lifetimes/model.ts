@@ -402,6 +402,7 @@ export class Model {
 
   personalKeysChanged(name: string): void {
     this.exposure.changeKeys(name, this.day);
+    if (name === 'pat') this.hasRecoveryDeposit = false;
     const share = this.shares.get(name);
     if (share) share.isForFormerKeys = true;
   }

@@ -102,7 +102,7 @@ export const ACCOUNT_ACTS: Acts = {
     when: (model, name) => hasAccount(model, name) && hasOffice(model, name),
     apply(model, name) {
       recover(model, name);
-      if (name === 'pat') Object.assign(model, { patientHasKeys: false, hasRecoveryDeposit: false });
+      if (name === 'pat') model.patientHasKeys = false;
       const appointment = model.appointments.get(name);
       if (appointment) appointment.hasKeys = false;
       for (const team of model.teams.keys()) leaveTeam(model, team, name);
