@@ -12,7 +12,7 @@ import {
   verifyTagged,
   type Backend,
 } from '#crypto';
-import { ACCESS_ITEMS_MAX, INSTITUTIONS_MAX } from '#consensus/ledger';
+import { ACCESS_ITEMS_MAX, SEATS_MAX } from '#consensus/ledger';
 import { RELEASE_GROUNDS, type ReleaseGround } from '../schemas/records.ts';
 
 /** One slot of one anchored record. */
@@ -139,7 +139,7 @@ export function decodeReleasePayload(payload: unknown, signature: unknown): Unve
   return {
     ...parseReleaseRequest(map.ground, map.id, map.items),
     node: expectBytes(map.node, 32, 'node'),
-    index: expectInteger(map.index, 1, INSTITUTIONS_MAX, 'index'),
+    index: expectInteger(map.index, 1, SEATS_MAX, 'index'),
     height: expectInteger(map.height, 1, Number.MAX_SAFE_INTEGER, 'height'),
     sharesHeight: expectInteger(map.sharesHeight, 1, Number.MAX_SAFE_INTEGER, 'height'),
     view: {

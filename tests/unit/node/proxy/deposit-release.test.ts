@@ -1,7 +1,13 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createSharing, emergencySecret, equalBytes } from '#crypto';
-import { hashTransaction, nodesOf } from '#consensus/ledger';
-import { decodeReleaseAnswer, encodeReleaseRequest, verifyReleaseAnswer, type ReleaseItem } from '#node/api';
+import { hashTransaction, nodesOf, SEATS_MAX } from '#consensus/ledger';
+import {
+  decodeReleaseAnswer,
+  encodeReleaseAnswer,
+  encodeReleaseRequest,
+  verifyReleaseAnswer,
+  type ReleaseItem,
+} from '#node/api';
 import { decodeProxyReply } from '../../../../node/proxy/reencryption-proxy.ts';
 import { backend, INSTITUTIONS, node, person, type InstitutionName } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
@@ -62,6 +68,13 @@ describe('a node asked to release its share', () => {
     expect(answer).toMatchObject({ ground: 'emergency', id: emergency, node: node('south').id });
     expect(answer.view.height).toBe(world.chain.height);
     expect(answer.height).toBe(world.chain.height);
+  });
+
+  test('can answer with the highest share index that the ledger assigns', async () => {
+    const answer = await ask('south', []);
+    if (typeof answer === 'string') throw new Error(answer);
+    const bytes = encodeReleaseAnswer({ ...answer, index: SEATS_MAX }, () => answer.signature);
+    expect(decodeReleaseAnswer(bytes).index).toBe(SEATS_MAX);
   });
 
   test('refuses an unknown emergency, an unknown or erased record, another patient’s record and an unknown slot', async () => {
