@@ -9,7 +9,7 @@ export type MailLanguage = (typeof MAIL_LANGUAGES)[number];
 
 /** RFC 5321 allows 64 octets before the @ and 255 after it. Quoted local parts are not accepted. */
 const ADDRESS =
-  /^[\w.!#$%&'*+/=?^`{|}~-]{1,64}@([A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?\.)+[A-Za-z]{2,63}$/;
+  /^[\w.!#$%&'*+/=?^`{|}~-]{1,64}@([A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?\.)+([A-Za-z]{2,63}|xn--[a-z0-9-]{0,58}[a-z0-9])$/;
 export const MAIL_ADDRESS_LENGTH_MAX = 254;
 const topics = z.array(z.enum(MAIL_TOPICS)).check(z.maxLength(MAIL_TOPICS.length));
 

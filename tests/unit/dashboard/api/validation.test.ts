@@ -24,6 +24,15 @@ function counted(item, length) {
 }
 
 describe('a request', () => {
+  it.each([
+    ['huda@example.org', true],
+    ['huda@xn--mgbh0fb.xn--wgbh1c', true],
+    ['huda@example.xn--', false],
+    ['huda@192.0.2.10', false],
+  ])('the email address %s is valid: %s', (address, isValid) => {
+    expect(z.validate(api.mailRequestSchema, { address, topics: [], language: 'ar' })).toBe(isValid);
+  });
+
   it('no request schema accepts unknown keys or an unbounded list', () => {
     const types = new Set();
     const visit = (jsonSchema) => {
