@@ -77,6 +77,7 @@ const SENTENCES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'key of the signer': "The signer's public key is not on the ledger.",
     'key of the team or the network': 'The team or the network has no key yet.',
     issuer: "The public key of the grant's issuer is not on the ledger.",
+    'personal details': 'The chart has no personal details to change.',
     'dormant team': 'The patient has no dormant team.',
   },
 
@@ -84,6 +85,8 @@ const SENTENCES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'somebody has the keys': 'Somebody else still holds the keys to this record and can give them back.',
     members: 'The members of the network changed while the audit log was being downloaded.',
     erasure: 'Records that were unavailable have come back, so the erasure must be started again.',
+    export: 'Records that were unavailable have come back, so the export must be started again.',
+    grant: 'Another attempt created this share at the same time.',
     deposit: 'The emergency deposit could not be stored, because of concurrent changes.',
     file: 'Some parts of the file are not stored yet.',
     keyring: "Another client kept changing the patient's keys.",

@@ -70,5 +70,5 @@ async function openPatient({ records: chart }: ChartContext, patient: Uint8Array
     return { hit: record.hit, resource, shown: buildDisplayContext(records, resource).details ?? resource };
   // The search throws `no-access` for a caller who may not read personal details.
   await chart.source.search({ categories: ['demographics'] }, options);
-  throw new ClientError('not-found', { what: 'The chart has no personal details to change.' });
+  throw new ClientError('not-found', { what: 'personal details' });
 }

@@ -31,6 +31,13 @@ it.each([
   ['no-access', 'no seeds of this patient', 'This account does not have the keys for this patient.'],
   ['not-found', 'a device’s record', 'The device’s record was not found.'],
   ['not-found', 'grant', 'The grant was not found.'],
+  ['not-found', 'personal details', 'The chart has no personal details to change.'],
+  ['contended', 'grant', 'Another attempt created this share at the same time.'],
+  [
+    'contended',
+    'export',
+    'Records that were unavailable have come back, so the export must be started again.',
+  ],
   ['input-invalid', 'profile.given', 'The value of "profile.given" is not valid.'],
   ['input-invalid', 'constructor', 'The value of "constructor" is not valid.'],
   ['input-invalid', 'limit must be a positive integer', 'limit must be a positive integer'],
