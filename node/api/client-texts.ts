@@ -35,7 +35,7 @@ export const CLIENT_ERROR_TEXTS: Readonly<Record<ClientErrorCode, ErrorHelp>> = 
   ],
   'no-keys': ['This operation needs your keys.', 'Unlock the account.'],
   'no-access': [
-    'None of your keys can decrypt this data.',
+    'You do not have the keys or the permission for this.',
     'Ask the patient or the doctor in charge for access.',
   ],
   'not-found': ['The network has proved that this item does not exist.', 'Check the id.'],

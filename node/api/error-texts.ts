@@ -129,9 +129,10 @@ const SERVICE_TEXTS: Record<ServiceErrorCode, ErrorText> = {
   },
   'quota-reached': {
     status: 507,
-    message: 'You have reached the limit for unfinished uploads (512 MiB).',
+    message: 'You have reached the limit for unfinished uploads (512 MiB), or for replies in one share.',
     safe: 'Your saved records are not affected.',
-    action: 'Finish your pending uploads, or wait a day until they are deleted.',
+    action:
+      'Finish your pending uploads, or wait a day until they are deleted. For more replies, use a new share.',
   },
   'not-enough-holders': {
     status: 503,

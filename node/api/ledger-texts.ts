@@ -124,7 +124,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'shares-wrong': ['The grant does not give every institution its share.', 'Create the grant again.'],
   'expiry-wrong': [
-    'The grant or application has expired, or its expiry is too far ahead.',
+    'The end date has passed, or is too far ahead.',
     'Choose another date. An applicant must sign a new application.',
   ],
   'rekey-unknown': ['The grant has no key with this number.', 'Use a key number from the grant’s terms.'],

@@ -272,6 +272,14 @@ it.each([
   expect(describeError(new ClientError('refused', {}, { api }))).toMatchObject({ exitCode });
 });
 
+it.each([
+  ['no-access', 'permission'],
+  ['quota-reached', 'replies'],
+  ['expiry-wrong', 'The end date'],
+])('the advice for %s fits each of its causes', (code, advice) => {
+  expect(describeError(Object.assign(new Error(code), { code })).advice).toContain(advice);
+});
+
 it('does not blame the address of the node for a wrong id or passphrase', () => {
   expect(describeError(new ClientError('not-found', { what: 'person' })).advice).toContain('Check the id');
   const error = new ClientError('unreachable', { what: 'known-device' }, { reason: 'known-device' });
