@@ -33,6 +33,8 @@ export class PeerRoster {
    * unchanged.
    */
   #entries: readonly InstitutionEntry[] = [];
+  /** Configured peers that the ledger does not know. */
+  #strangers: readonly RosterPeer[] = [];
 
   constructor(member: NodeContext, application: LedgerApplication) {
     this.#context = member;
@@ -81,17 +83,20 @@ export class PeerRoster {
     const members = membersAt(this.#get, height + 1);
     const upcoming = membersAt(this.#get, last.fromHeight);
     const entries = [...members, ...upcoming];
-    if (entries.length === this.#entries.length && entries.every((entry, i) => entry === this.#entries[i]))
-      return;
+    const isUnknown = ({ id }: RosterPeer): boolean => this.institution(id) === undefined;
+    const isSame =
+      entries.length === this.#entries.length && entries.every((entry, i) => entry === this.#entries[i]);
+    // A snapshot can skip both the admission and the removal of a configured peer.
+    if (isSame && this.#strangers.every(isUnknown)) return;
     this.#entries = entries;
     const fromConfig = this.#context.config.peers.map(({ node, peerId, addresses }) => ({
       id: new Uint8Array(Buffer.from(node, 'hex')),
       peerId,
       addresses,
     }));
-    const strangers = fromConfig.filter(({ id }) => this.institution(id) === undefined);
+    this.#strangers = fromConfig.filter(isUnknown);
     const peers = new Map(
-      [...entries, ...strangers].map((peer): [string, RosterPeer] => {
+      [...entries, ...this.#strangers].map((peer): [string, RosterPeer] => {
         // Configured addresses come first, in case the member has moved since the ledger recorded its
         // address.
         const configured = findById(fromConfig, peer.id) ?? peer;

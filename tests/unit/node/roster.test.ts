@@ -47,3 +47,15 @@ it('dials a member that has moved at its configured address first, and then at t
     ...others.map(({ addresses }) => addresses),
   ]);
 });
+
+it('drops a configured peer that joined and left within the heights that a snapshot skipped', () => {
+  const chain = new Consortium();
+  const { id } = node('fifth');
+  const roster = new PeerRoster(
+    { config: { peers: [{ node: toHex(id), peerId: 'fifth', addresses: [] }] } } as unknown as NodeContext,
+    chain as unknown as LedgerApplication,
+  );
+  expect(findById(roster.peers(), id)).toBeDefined();
+  chain.advance(chain.exchange('fifth', 'fifth' as never));
+  expect(findById(roster.peers(), id)).toBeUndefined();
+});
