@@ -186,9 +186,12 @@ export class BlockExchange implements BlockBroker {
   async #serveBatch(from: NodeId, request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const blocks: (Uint8Array | null)[] = [];
     let size = 0;
+    // Reads from a bucket can together outlast the timeout, which would lose the whole batch.
+    const endMs = performance.now() + this.#init.limits.blockTimeoutMs / 2;
     for (const cid of decodeLinks(request)) {
       signal.throwIfAborted();
-      const isServed = size < BATCH_BYTES_MAX && (await this.#isAuthorized(from, cid));
+      const hasRoom = size < BATCH_BYTES_MAX && performance.now() < endMs;
+      const isServed = hasRoom && (await this.#isAuthorized(from, cid));
       const block = isServed ? await this.#init.read(cid) : undefined;
       size += block?.length ?? 0;
       blocks.push(block ?? null);

@@ -50,6 +50,18 @@ it('stops adding blocks to a response after one megabyte', async () => {
   expect(await prefetched(await storedAt([1, 2], 4, 600_000))).toEqual([true, true, false, false]);
 });
 
+it('answers with the blocks read so far when a slow store would outlast the timeout', async () => {
+  const cids = await storedAt([1], 3);
+  const { blockstore } = mesh.node(1);
+  let nowMs = performance.now();
+  using _now = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  using _find = vi.spyOn(blockstore, 'find').mockImplementation((cid) => {
+    nowMs += 1_900;
+    return blockstore.findEvenErased(cid);
+  });
+  expect(await prefetched(cids)).toEqual([true, true, false]);
+});
+
 it.each([
   ['wrong blocks', encode([Uint8Array.of(1), Uint8Array.of(2)])],
   ['too few blocks', encode([null])],
