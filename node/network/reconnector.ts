@@ -37,6 +37,8 @@ export class Reconnector {
   readonly #misses = new Map<string, number>();
   /** Members with an unanswered ping. `@libp2p/ping` refuses a second one. */
   readonly #pinging = new Set<string>();
+  /** When a heartbeat first saw each connection. libp2p's own `timeline` moves with the time of day. */
+  readonly #firstSeenMs = new WeakMap<Connection, number>();
   #timer: NodeJS.Timeout | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
@@ -111,15 +113,21 @@ export class Reconnector {
   #checkGossip(member: KnownMember): void {
     const { libp2p, limits, logger } = this.#init;
     const connections = libp2p.getConnections(member.peer);
-    const isHealthy = ({ timeline, streams }: Connection): boolean =>
-      Date.now() - timeline.open < limits.gossipOpenMs ||
-      streams.some(
+    const isHealthy = (connection: Connection): boolean =>
+      this.#ageMs(connection) < limits.gossipOpenMs ||
+      connection.streams.some(
         ({ direction, protocol, writeStatus }) =>
           direction === 'outbound' && writeStatus === 'writable' && GOSSIP_PROTOCOL.test(protocol),
       );
     if (connections.length === 0 || connections.some(isHealthy)) return;
     logger.warn({ peer: member.key }, 'gossip-stream-lost');
     for (const connection of connections) connection.abort(new Error('no gossip'));
+  }
+
+  #ageMs(connection: Connection): number {
+    const firstSeenMs = this.#firstSeenMs.get(connection) ?? performance.now();
+    this.#firstSeenMs.set(connection, firstSeenMs);
+    return performance.now() - firstSeenMs;
   }
 
   #missed(member: KnownMember): void {

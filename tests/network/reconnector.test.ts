@@ -9,7 +9,7 @@ afterEach(() => void vi.useRealTimers());
  * Runs heartbeats against a member that never answers pings. `hasReceived` says whether the member sent
  * bytes before each heartbeat.
  */
-async function kept(connections: number, hasReceived: readonly boolean[]) {
+async function kept(connections: number, hasReceived: readonly boolean[], overrides: object = {}) {
   vi.useFakeTimers();
   const seen = { pings: 0, aborted: 0 };
   const answers = [...hasReceived];
@@ -17,6 +17,7 @@ async function kept(connections: number, hasReceived: readonly boolean[]) {
     timeline: { open: 0 },
     streams: [{ direction: 'outbound', writeStatus: 'writable', protocol: '/meshsub/1.2.0' }],
     abort: () => (seen.aborted += 1),
+    ...overrides,
   };
   const libp2p = {
     addEventListener: () => undefined,
@@ -55,4 +56,14 @@ it('bytes keep a connection whose ping waits behind them', async () => {
 
 it('a member with two connections is pinged even though it sends bytes', async () => {
   expect(await kept(2, [true, true, true, true, true])).toEqual({ pings: 1, aborted: 2 });
+});
+
+it.each([
+  ['back', 3_600_000],
+  ['forward', -3_600_000],
+])('a connection gets its usual time to open gossip when the clock is set %s', async (_, offsetMs) => {
+  const connection = { timeline: { open: Date.now() + offsetMs }, streams: [] };
+  const beats = Array.from({ length: limits.gossipOpenMs / limits.heartbeatMs }, () => true);
+  expect((await kept(1, beats, connection)).aborted).toBe(0);
+  expect((await kept(1, [...beats, true], connection)).aborted).toBe(1);
 });
