@@ -1,4 +1,4 @@
-import type { Connection, Libp2p, Stream } from '@libp2p/interface';
+import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface';
 import { equalBytes, toHex } from '#crypto';
 import { DirectChannel } from './direct-channel.ts';
 import { FrameStream } from './frame-stream.ts';
@@ -21,8 +21,8 @@ export class DirectMessaging implements NetworkDirect {
   readonly #channels = new Map<string, DirectChannel>();
   readonly #inbound = new Map<string, FrameStream>();
   readonly #handlers: DirectHandler[] = [];
-  /** Connected members that have advertised the protocol. */
-  readonly #supportingPeers = new Set<string>();
+  /** Connected members that have advertised the protocol, each with the peer id that did so. */
+  readonly #supportingPeers = new Map<string, PeerId>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
@@ -36,7 +36,7 @@ export class DirectMessaging implements NetworkDirect {
     libp2p.addEventListener('peer:identify', ({ detail: { peerId, protocols, connection } }) => {
       const member = this.#init.membership.ofPeer(peerId);
       if (member === undefined || connection.status !== 'open') return;
-      if (protocols.includes(this.#protocol)) this.#supportingPeers.add(member.key);
+      if (protocols.includes(this.#protocol)) this.#supportingPeers.set(member.key, peerId);
       // The peer now runs an earlier release, so drop the queue instead of retrying for ever.
       else this.#channels.get(member.key)?.stop();
     });
@@ -64,14 +64,14 @@ export class DirectMessaging implements NetworkDirect {
   }
 
   reaches(node: NodeId): boolean {
-    return this.#supportingPeers.has(toHex(node)) && this.#init.membership.ofNode(node) !== undefined;
+    const peer = this.#supportingPeers.get(toHex(node));
+    return peer !== undefined && this.#init.membership.ofPeer(peer) !== undefined;
   }
 
   /** Drops the queues of nodes that are no longer members or have changed their key. */
   prune(): void {
     for (const [key, channel] of this.#channels) {
       if (this.#init.membership.ofPeer(channel.member.peer)?.key === key) continue;
-      this.#supportingPeers.delete(key);
       channel.stop();
       this.#channels.delete(key);
     }

@@ -1,5 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { peerIdFromSeed } from '../../node/network/peer-key.ts';
 import { Mesh, nextTimerTurn, text, textOf } from './mesh.ts';
 import { untilTrue } from '../until.ts';
 
@@ -147,6 +148,20 @@ describe('direct messages', () => {
 });
 
 describe('transactions forwarded to a proposer', () => {
+  it('does not reach a member whose new key has not connected yet', async () => {
+    const mesh = await Mesh.start(2);
+    try {
+      const [{ network }, { id }] = [mesh.node(0), mesh.node(1)];
+      await untilTrue(() => network.forwarding.reaches(id));
+      const peerId = await peerIdFromSeed(new Uint8Array(32));
+      mesh.members = mesh.members.with(1, { id, peerId, addresses: [] });
+      network.membersChanged();
+      expect([network.connected(), network.forwarding.reaches(id)]).toEqual([[], false]);
+    } finally {
+      await mesh.stop();
+    }
+  });
+
   it('sends transactions on a separate stream, and only to connected members that support the protocol', async () => {
     const heard: string[] = [];
     const mesh = await Mesh.start(2, undefined, (network) => {
