@@ -158,9 +158,7 @@ export class Mempool {
   candidates(countMax: number): DecodedTransaction[] {
     const urgent: DecodedTransaction[] = [];
     const lanes = new Map<string, DecodedTransaction[]>();
-    const inOrder = [...this.#entries.values()].toSorted(
-      (a, b) => a.decoded.transaction.nonce - b.decoded.transaction.nonce,
-    );
+    const inOrder = this.#executable();
     for (const { decoded, home } of inOrder) {
       if (isPriority(decoded.transaction.kind)) urgent.push(decoded);
       const lane = lanes.get(home) ?? [];
@@ -323,6 +321,24 @@ export class Mempool {
   #mark(entry: Entry, ready: boolean): void {
     this.#ready += Number(ready) - Number(entry.ready);
     entry.ready = ready;
+  }
+
+  /**
+   * Each sender's ready transaction and those that follow it without a gap, with the senders taking turns.
+   * Transactions behind a missing nonce are left out, because they would use up the room in every block.
+   */
+  #executable(): Entry[] {
+    const nonceOf = ({ decoded }: Entry): number => decoded.transaction.nonce;
+    const turns: Entry[][] = [];
+    for (const entries of Map.groupBy(this.#entries.values(), ({ sender }) => sender).values()) {
+      let next = -1;
+      for (const [turn, entry] of entries.toSorted((a, b) => nonceOf(a) - nonceOf(b)).entries()) {
+        if (!entry.ready && nonceOf(entry) > next) continue;
+        next = nonceOf(entry) + 1;
+        (turns[turn] ??= []).push(entry);
+      }
+    }
+    return turns.flat();
   }
 
   /** A priority transaction can only apply after the same sender's earlier ones. */

@@ -150,6 +150,26 @@ describe('the mempool', () => {
     expect(await waits).toMatchObject({ kind: 'refused', refusal: { code: 'expired' } });
   });
 
+  test('gives no room in a block to transactions behind a missing nonce, even to revocations', () => {
+    const chain = standardConsortium();
+    const pool = poolOf(chain);
+    const [body, nonce] = [{ device: person('gateway').id }, chain.nonce('maria') + 1];
+    const stranded = [chain.sign('maria', 'device.revoke', body, { nonce }), report(chain, 'alice', 3)];
+    const wires = [report(chain, 'alice'), report(chain, 'alice', 1)];
+    for (const wire of [...stranded, ...wires]) expect(pool.admit(wire, true).kind).toBe('new');
+    for (const room of [1, 9])
+      expect(pool.candidates(room).map(({ wire }) => wire)).toEqual(wires.slice(0, room));
+  });
+
+  test('lets an institution’s senders take turns, however many transactions each has sent before', () => {
+    const chain = standardConsortium();
+    for (let i = 0; i < 9; i++) chain.apply(report(chain, 'alice'));
+    const pool = poolOf(chain);
+    const [old, next, young] = [report(chain, 'alice'), report(chain, 'alice', 1), report(chain, 'maria')];
+    for (const wire of [old, next, young]) pool.admit(wire, true);
+    expect(pool.candidates(3).map(({ wire }) => wire)).toEqual([old, young, next]);
+  });
+
   test('puts a revocation ahead of everything except its sender’s earlier transactions', () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
