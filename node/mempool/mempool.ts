@@ -9,6 +9,8 @@ import {
 
 export const MEMPOOL_TRANSACTIONS_MAX = 4096;
 export const MEMPOOL_BYTES_MAX = 32 * 1024 * 1024;
+/** Priority transactions may exceed both limits by this factor, so that they get into a full pool. */
+const PRIORITY_HEADROOM = 1.125;
 /** Maximum pending transactions from one sender, including those that wait for an earlier nonce. */
 export const MEMPOOL_SENDER_MAX = 64;
 /**
@@ -289,7 +291,9 @@ export class Mempool {
     // Restart approvals are admitted even to a full mempool, because a stopped network cannot drain its
     // mempools until it restarts. The per-sender limit still applies.
     const isRestart = ready && decoded.transaction.kind === 'network.restart';
-    if (!isRestart && !this.#hasRoom(decoded) && !(ready && this.#makeRoom(decoded))) return { kind: 'full' };
+    const headroom = ready && isPriority(decoded.transaction.kind) ? PRIORITY_HEADROOM : 1;
+    if (!isRestart && !this.#hasRoom(decoded, headroom) && !(ready && this.#makeRoom(decoded)))
+      return { kind: 'full' };
     const home = this.#ledger.homeOf(decoded.transaction.sender);
     const entry: Entry = { decoded, sender, home, own, ready: false };
     this.#entries.set(key, entry);
@@ -299,8 +303,11 @@ export class Mempool {
     return { kind: 'new', hash: decoded.hash };
   }
 
-  #hasRoom({ wire }: DecodedTransaction): boolean {
-    return this.#entries.size < MEMPOOL_TRANSACTIONS_MAX && this.#bytes + wire.length <= MEMPOOL_BYTES_MAX;
+  #hasRoom({ wire }: DecodedTransaction, headroom = 1): boolean {
+    return (
+      this.#entries.size < headroom * MEMPOOL_TRANSACTIONS_MAX &&
+      this.#bytes + wire.length <= headroom * MEMPOOL_BYTES_MAX
+    );
   }
 
   /**

@@ -170,6 +170,22 @@ describe('the mempool', () => {
     expect(pool.candidates(3).map(({ wire }) => wire)).toEqual([old, young, next]);
   });
 
+  test('admits a bounded number of revocations to a pool that is full of ready transactions', () => {
+    const chain = standardConsortium();
+    let decoded = decodeTransaction(report(chain, 'alice'));
+    const pool = new Mempool({
+      check: () => ({ ok: true }),
+      homeOf: () => '',
+      decode: (id) => ({ ...decoded, hash: id, transaction: { ...decoded.transaction, sender: id } }),
+    });
+    const fill = (): number => {
+      for (;;) if (pool.admit(encode(pool.size), true).kind !== 'new') return pool.size;
+    };
+    expect(fill()).toBe(MEMPOOL_TRANSACTIONS_MAX);
+    decoded = decodeTransaction(chain.sign('maria', 'device.revoke', { device: person('gateway').id }));
+    expect(fill()).toBe(MEMPOOL_TRANSACTIONS_MAX + 512);
+  });
+
   test('puts a revocation ahead of everything except its sender’s earlier transactions', () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
