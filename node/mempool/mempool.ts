@@ -78,6 +78,8 @@ export class Mempool {
   #waiting = new Map<string, Set<(settlement: TransactionOutcome) => void>>();
   #bytes = 0;
   #ready = 0;
+  /** Calls of `recheckIfIdle` since the last block that could have invalidated an entry. */
+  #idleTicks = Number.POSITIVE_INFINITY;
   /** Called when a transaction submitted here is refused after admission, before its sender is told. */
   onOwnRefused: (wire: Uint8Array) => void = () => undefined;
 
@@ -207,6 +209,7 @@ export class Mempool {
   committed(height: number, included: readonly { hash: Uint8Array; sender: Uint8Array }[]): void {
     // Fast path: most members first see a transaction in its block, so their pool is empty.
     if (this.#entries.size + this.#waiting.size + this.#parked.size === 0) return;
+    this.#idleTicks = 0;
     const senders = new Set<string>();
     for (const { hash, sender } of included) {
       const key = toHex(hash);
@@ -254,6 +257,14 @@ export class Mempool {
   /** Revalidates everything after this node skipped blocks, which may have changed any nonce. */
   recheckAll(): void {
     for (const [key, entry] of this.#entries) this.#judge(key, entry);
+  }
+
+  /**
+   * Revalidates everything once, when no block has come between two calls. An entry that the last block made
+   * invalid would otherwise count as pending work until this node proposes. Call it at regular intervals.
+   */
+  recheckIfIdle(): void {
+    if (++this.#idleTicks === 2) this.recheckAll();
   }
 
   #judge(key: string, entry: Entry): boolean {

@@ -72,6 +72,7 @@ export class TransactionRelay {
 
   #repeat(): void {
     this.#cancelRepeat = this.#init.clock.setTimeout(() => {
+      this.#init.mempool.recheckIfIdle();
       const pending = this.#init.mempool.ownPending().filter((wire) => !this.forwarder.holds(wire));
       this.#isRepeating ||= pending.length > 0;
       this.#queue.push(...pending);

@@ -211,6 +211,20 @@ describe('forwarding to the next proposer', () => {
 });
 
 describe('gossip', () => {
+  test('a gossiped transaction that another block invalidated does not keep an idle node waiting', async () => {
+    const chain = standardConsortium();
+    const [from, to] = [new Node(chain), new Node(chain)];
+    for (const node of [from, to]) node.relay.start();
+    from.relay.submit(report(chain));
+    to.relay.receive(from.gossiped[0]!);
+    chain.must('north-admin-1', 'person.suspend', { person: person('alice').id, reason: null });
+    for (const node of [from, to]) {
+      node.commit(chain, [], near(2, SECOND));
+      await node.pass(4_000);
+      expect(node.mempool.size).toBe(0);
+    }
+  });
+
   test('a batch that reached every member is not relayed, but a resent one is relayed once', async () => {
     const chain = standardConsortium();
     const [from, to] = [new Node(chain), new Node(chain)];
