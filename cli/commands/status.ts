@@ -1,6 +1,6 @@
 import { loadConfig } from '#node/config';
 import { blockingBlock, withLostVotes } from '#node/monitoring/network-advice.ts';
-import { describeRefusal, findProblems, type Problem } from '#node/monitoring/problems.ts';
+import { describeRefusal, findProblems, rulesProblem, type Problem } from '#node/monitoring/problems.ts';
 import { isReady, savingObstacle } from '#node/monitoring/readiness.ts';
 import { describeDuration, describeOffset } from '#node/monitoring/time-text.ts';
 import {
@@ -26,6 +26,12 @@ const SILENCE_TEXTS = {
   'lost-votes': 'not voting after a data loss',
   unresponsive: 'not responding',
 } as const;
+
+const FAILURE_LABELS: Partial<Record<Problem['part'], string>> = {
+  fork: 'ALARM',
+  copies: 'LOST',
+  rules: 'UPDATE',
+};
 
 type Row = [label: string, text: string, style?: TextStyle];
 
@@ -71,13 +77,8 @@ export function rulesRows(status: NodeStatus): Row[] {
   const next =
     rules.next === null ? '' : `; version ${rules.next.version} from height ${rules.next.fromHeight}`;
   const rows: Row[] = [['rules', `version ${rules.inForce}${next}`]];
-  if (rules.inForce > rules.known)
-    rows.push([
-      'UPDATE',
-      `this release supports rules only up to version ${rules.known}, so the node stopped voting. Nothing is lost, and its ` +
-        'records can still be read. Install the newest release and start the node again.',
-      'red',
-    ]);
+  const outdated = rulesProblem(status);
+  if (outdated !== undefined) rows.push(problemRow(outdated));
   const { coming } = rules;
   if (coming === null) return rows;
   const unready = status.validators.filter((validator) => (validator.rules ?? 0) < coming);
@@ -172,8 +173,8 @@ export function describeBackup(backup: NodeStatus['backup']): string {
 export const describeBackupJob = ({ name, atMs }: { name: string; atMs: number | null }): string =>
   `the ${name} job ${atMs === null ? 'has not succeeded yet' : `last succeeded ${describeDuration(Date.now() - atMs)} ago`}`;
 
-export const problemRow = ({ state, text }: Problem): Row =>
-  state === 'failed' ? ['ACTION', text, 'red'] : ['WARNING', text, 'yellow'];
+export const problemRow = ({ part, state, text }: Problem): Row =>
+  state === 'failed' ? [FAILURE_LABELS[part] ?? 'ACTION', text, 'red'] : ['WARNING', text, 'yellow'];
 
 /** A member's row in `phr status`, `phr clock` and `phr recover`. */
 export function memberRow(member: NodeStatus['validators'][number]): Row {
@@ -191,8 +192,6 @@ export function memberRow(member: NodeStatus['validators'][number]): Row {
 }
 
 function statusRows(status: NodeStatus): Row[] {
-  const { fork, copies } = status;
-  const alarm = (label: string, text: string): Row[] => [[label, text, 'red']];
   return [
     ['node', `${status.name} ${status.node.slice(0, 16)}`],
     [
@@ -204,20 +203,15 @@ function statusRows(status: NodeStatus): Row[] {
       describeNetworkCondition(status),
       savingObstacle(status) ? 'red' : CONDITION_STYLES[status.condition],
     ],
-    ...findProblems(status).map(problemRow),
-    ...(fork ? alarm('ALARM', `two certified blocks at height ${fork.height}: agreement is broken`) : []),
+    ...findProblems(status)
+      .filter(({ part }) => part !== 'rules')
+      .map(problemRow),
     ['height', `${status.height} (round ${status.round}, ${status.phase})`],
     ['block', status.hash],
     ['state root', status.stateRoot],
     ['waiting', `${status.mempool} transactions`],
     ['copies', copiesText(status)],
-    ...(copies?.lost
-      ? alarm(
-          'LOST',
-          `${copies.lost} records: every institution was asked and none has them. Restore a backup that has them`,
-        )
-      : []),
-    ...(status.lost ?? []).flatMap((part) => alarm('MISSING', DATA_LOSS_MESSAGES[part])),
+    ...(status.lost ?? []).map((part): Row => ['MISSING', DATA_LOSS_MESSAGES[part], 'red']),
     // A node of an earlier release reports neither its disk nor its backups.
     ...(status.disk ? [['backup', describeBackup(status.backup)] satisfies Row] : []),
     ...(status.backup?.jobs ?? []).map((job): Row => ['', describeBackupJob(job)]),

@@ -16,6 +16,9 @@ import { describePagesFault } from './pages-advice.ts';
 export interface Problem {
   readonly part:
     | 'network'
+    | 'fork'
+    | 'copies'
+    | 'rules'
     | 'line'
     | 'pilot'
     | 'indexing'
@@ -38,7 +41,7 @@ export interface Problem {
 }
 
 export function findProblems(status: NodeStatus): Problem[] {
-  const { condition, disk, bucket } = status;
+  const { condition, disk, bucket, fork, copies } = status;
   const problems: Problem[] = [];
   const add = (part: Problem['part'], isFailure: boolean, text: string): void =>
     void problems.push({ part, state: isFailure ? 'failed' : 'warning', text });
@@ -46,9 +49,22 @@ export function findProblems(status: NodeStatus): Problem[] {
   if (pilot !== undefined) add('pilot', false, pilot);
   const advice = networkAdvice(status);
   if (advice !== undefined) add('network', condition === 'stopped', advice);
+  if (fork)
+    add(
+      'fork',
+      true,
+      `two certified blocks at height ${fork.height}: agreement is broken. Call the other operators at once.`,
+    );
+  if (copies?.lost)
+    add(
+      'copies',
+      true,
+      `${copies.lost} records: every institution was asked and none has them. Restore a backup that has them.`,
+    );
   const line = slowLineWarning(status);
   if (line !== undefined) add('line', false, line);
   for (const find of [
+    rulesProblem,
     indexingProblem,
     clockProblem,
     storageProblem,
@@ -119,6 +135,12 @@ const describeCause = (code: string): string => REFUSAL_TEXTS[code] ?? 'unexpect
 /** A timeout is not worded as a refusal, because either end of the line can cause it. */
 export const describeRefusal = (code: string): string =>
   code === 'timeout' ? 'copies to it time out' : `refuses records (${describeCause(code)})`;
+
+export function rulesProblem({ rules }: NodeStatus): Problem | undefined {
+  if (rules === undefined || rules.inForce <= rules.known) return undefined;
+  const text = `this release supports rules only up to version ${rules.known}, so the node stopped voting. Nothing is lost, and its records can still be read. Install the newest release and start the node again.`;
+  return { part: 'rules', state: 'failed', text };
+}
 
 function indexingProblem({ indexing }: NodeStatus): Problem | undefined {
   if (indexing === undefined) return undefined;
