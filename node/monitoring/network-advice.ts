@@ -72,6 +72,8 @@ function votingAdvice(status: NodeStatus): string | undefined {
   const paused = validators.filter((member) => member.isClockPaused === true && !absent.includes(member));
   const notVoting = namesOf([...new Set([...absent, ...withLostVotes(status), ...paused])]);
   const away = absent.filter(({ hasOtherGenesis }) => !hasOtherGenesis);
+  if (status.height > 0 && reachable === 0 && !validators.some(({ self }) => self))
+    return `This node's institution is not a member after block ${status.height}, and no member answers. If it has left the network, that is expected. If it is joining, check this node's internet line and firewall.`;
   const block = blockingBlock(status);
   if (block !== undefined) return futureBlockAdvice(status, block);
   if (needsRestart(status)) return lostVotesAdvice(status);

@@ -176,3 +176,8 @@ it('indexing gives a warning, and changes neither the condition nor readiness', 
   expect(findProblems(status)).toMatchObject([{ state: 'warning', text: expect.stringContaining('1 of 5') }]);
   expect((await statusHearing([], { indexing })).condition).toBe('stopped');
 });
+
+it('a node whose institution has left is not told that the network will resume', async () => {
+  const status = await northAmong([OURS, OURS, OURS])(5, { self: bytesOf(7), connected: [] });
+  expect(networkAdvice(status)).toMatch(/^This node's institution is not a member/);
+});
