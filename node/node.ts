@@ -34,7 +34,7 @@ import type { RosterPeer } from './network/roster.ts';
 import { VERSION_EXCHANGE_LIMITS, VERSION_EXCHANGE_PROTOCOL } from './network/version-exchange.ts';
 import { networkKeyStatus } from './monitoring/network-key-status.ts';
 import { pendingGrowth } from './monitoring/pilot.ts';
-import { buildNodeStatus } from './monitoring/status.ts';
+import { buildNodeStatus, stillLost } from './monitoring/status.ts';
 
 export type { NodeInit } from './startup/node-context.ts';
 
@@ -103,7 +103,7 @@ class RunningNode implements PhrNode {
   readonly #context: NodeContext;
   readonly #parts: NodeComponents;
   readonly #unlock: () => void;
-  readonly #lost: readonly LostPart[];
+  #lost: readonly LostPart[];
   readonly #consults: ConsultRelay;
   readonly #monitor: HealthMonitor;
   readonly #ledgerScrub: LedgerScrub;
@@ -405,7 +405,7 @@ class RunningNode implements PhrNode {
     const get = (key: Uint8Array): Uint8Array | undefined => application.state.get(key);
     const height = application.height + 1;
     const copies = repair.status && { ...repair.status, attachments: attachments.missing() };
-    return buildNodeStatus({
+    const status = buildNodeStatus({
       name: config.name,
       network: genesis.name,
       devnet: config.devnet,
@@ -443,5 +443,7 @@ class RunningNode implements PhrNode {
       indexing: indexingProgress([recordLog, directoryLists, retention], application.height),
       counting: repair.counting,
     });
+    this.#lost = stillLost(this.#lost, status);
+    return status;
   }
 }

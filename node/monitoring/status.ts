@@ -224,6 +224,10 @@ function conditionOf(
   return recalls || mayBeBehind === true || isLeftBehind(init) ? 'syncing' : 'working';
 }
 
+/** The lost parts to keep watching. Once a working node has a part back, a later lag is not a loss. */
+export const stillLost = (lost: readonly LostPart[], status: NodeStatus): readonly LostPart[] =>
+  status.condition === 'working' ? (status.lost ?? []) : lost;
+
 /** Whether a part that was missing at start-up has been restored. */
 function isBack(part: LostPart, { consensus, copies, hasAccounts }: NodeStatusInit): boolean {
   switch (part) {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { encode } from '#crypto';
 import { networkAdvice } from '#node/monitoring/network-advice.ts';
 import { findProblems } from '#node/monitoring/problems.ts';
-import { buildNodeStatus } from '#node/monitoring/status.ts';
+import { buildNodeStatus, stillLost } from '#node/monitoring/status.ts';
 import { VersionExchange } from '#node/network/version-exchange.ts';
 import { diagnoseRunningNode } from '../../../../cli/commands/doctor/running-node.ts';
 import { describeNetworkCondition, exitCodeForStatus, memberRow } from '../../../../cli/commands/status.ts';
@@ -180,4 +180,15 @@ it('indexing gives a warning, and changes neither the condition nor readiness', 
 it('a node whose institution has left is not told that the network will resume', async () => {
   const status = await northAmong([OURS, OURS, OURS])(5, { self: bytesOf(7), connected: [] });
   expect(networkAdvice(status)).toMatch(/^This node's institution is not a member/);
+});
+
+it('restored records are not reported as missing again when copies run short later', async () => {
+  const [complete, short] = [{ short: 0 }, { short: 3 }];
+  const lostAfter = async (heights: number[], copies: unknown) => {
+    const lost = stillLost(['blocks'], await statusHearing(heights, { lost: ['blocks'], copies }));
+    return (await statusHearing([5, 5, 5], { lost, copies: short })).lost;
+  };
+  expect(await lostAfter([5, 5, 5], short)).toEqual(['blocks']);
+  expect(await lostAfter([5, 31, 31], complete)).toEqual(['blocks']);
+  expect(await lostAfter([5, 5, 5], complete)).toBeUndefined();
 });
