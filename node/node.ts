@@ -253,6 +253,7 @@ class RunningNode implements PhrNode {
     retention.start();
     recordLog.wake();
     directoryLists.wake();
+    this.#parts.recoveryIndexer.wake();
     pendingUploads.start();
     repair.start();
     this.#parts.charts.start();
@@ -298,6 +299,7 @@ class RunningNode implements PhrNode {
     await retention.stop();
     recordLog.stop();
     directoryLists.stop();
+    this.#parts.recoveryIndexer.stop();
     await network.stop();
     proxy.stop();
     await files.disposeAsync();
@@ -344,8 +346,8 @@ class RunningNode implements PhrNode {
 
   #wakeFollowers(): void {
     if (this.#stopped) return;
-    const { repair, directoryLists, recordLog, resharer, retention } = this.#parts;
-    for (const follower of [retention, recordLog, directoryLists, resharer]) follower.wake();
+    const { repair, directoryLists, recordLog, recoveryIndexer, resharer, retention } = this.#parts;
+    for (const follower of [retention, recordLog, directoryLists, recoveryIndexer, resharer]) follower.wake();
     repair.committed();
   }
 

@@ -52,6 +52,8 @@ import { findById, PeerRoster } from '../network/roster.ts';
 import { VersionExchange } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
 import { DirectoryLists } from '../indexes/directory-lists.ts';
+import type { ChainIndexer } from '../indexes/chain-indexer.ts';
+import { createRecoveryIndexer } from '../indexes/recovered-accounts.ts';
 import { RecordLog } from '../indexes/record-log.ts';
 import { DIRECTORY_LIMITS, DIRECTORY_PROTOCOL, DirectoryService } from '../services/directory-service.ts';
 import { BatchLinger } from '../mempool/batch-linger.ts';
@@ -90,6 +92,7 @@ export interface NodeComponents extends SyncComponents {
   readonly recordLog: RecordLog;
   readonly directory: DirectoryService;
   readonly directoryLists: DirectoryLists;
+  readonly recoveryIndexer: ChainIndexer;
   readonly pendingUploads: PendingUploads;
   readonly repair: ReplicaRepair;
   readonly charts: ChartFetcher;
@@ -153,7 +156,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const own = { rules: application.rules.known, release: nodeVersion };
   const peers = () => roster.members();
   const versions = new VersionExchange({ ...context, self: context.keys.id, own, network, peers });
-  const walkers = () => [retention, repair, lists.recordLog, lists.directoryLists];
+  const walkers = () => [retention, repair, lists.recordLog, lists.directoryLists, lists.recoveryIndexer];
   const disk = new DiskSpace(dataDir);
   const later = { driver: () => driver, walkers };
   const snapshotSync = openSync(context, { application, store, network, roster, gate, disk, ...later });
@@ -420,13 +423,17 @@ function headOf(application: LedgerApplication): { height: number; timeMs: numbe
 }
 
 /** Creates the record log and the directory, both derived from committed blocks, and serves the directory protocol. */
-function openIndexes(core: Core): Pick<NodeComponents, 'recordLog' | 'directory' | 'directoryLists'> {
+function openIndexes(
+  core: Core,
+): Pick<NodeComponents, 'recordLog' | 'directory' | 'directoryLists' | 'recoveryIndexer'> {
   const { clock, logger, application, network } = core;
   const decode = application.decodeCommitted;
   const store = withBlockSource(core.store, (at) => application.blockAt(at));
   const height = (): number => application.height;
   const recordLog = new RecordLog({ store, clock, logger, state: () => application.state, height, decode });
   const directoryLists = new DirectoryLists({ store, clock, logger, height, decode });
+  const get = (key: Uint8Array): Uint8Array | undefined => application.state.get(key);
+  const recoveryIndexer = createRecoveryIndexer({ store, clock, logger, height, decode, get });
   const directory = new DirectoryService({
     ...core,
     lists: directoryLists,
@@ -439,7 +446,7 @@ function openIndexes(core: Core): Pick<NodeComponents, 'recordLog' | 'directory'
     (_from, bytes, signal) => directory.answer(bytes, signal),
     DIRECTORY_LIMITS,
   );
-  return { recordLog, directory, directoryLists };
+  return { recordLog, directory, directoryLists, recoveryIndexer };
 }
 
 /** Creates the relay that brings submitted transactions to the proposer. */
