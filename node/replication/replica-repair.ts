@@ -19,7 +19,7 @@ import type { PeerInventory } from './peer-inventory.ts';
 import { InventoryPoller, type InventoryPollerInit } from './inventory-poller.ts';
 import { LocalInventory } from './local-inventory.ts';
 import type { RecordNumbering } from './record-numbering.ts';
-import { SECTION_RECORDS, sectionCount } from './record-bitmap.ts';
+import { maskBefore, SECTION_RECORDS, sectionCount, WORD_RECORDS } from './record-bitmap.ts';
 
 /** A member that has not reported its inventory for this long is replaced as a holder. */
 export const HOLDER_TIMEOUT_MS = 10 * MINUTE_MS;
@@ -85,6 +85,8 @@ export class ReplicaRepair {
   #dueMs = Number.POSITIVE_INFINITY;
   #savedAtMs: number;
   #status: CopyStatus | undefined;
+  /** The number of records when this node first caught up after its start. */
+  #recordsAtStart: number | undefined;
   /** Recent samples of the number of records checked. */
   readonly #progressSamples: { readonly atMs: number; readonly through: number }[] = [];
   #counts: { readonly atMs: number; readonly left: number }[] = [];
@@ -116,6 +118,23 @@ export class ReplicaRepair {
   /** See `LocalInventory.losses`. */
   get losses(): number {
     return this.#own.losses;
+  }
+
+  /**
+   * Whether every record from before this node's start is here, or was reported by a reachable member. Ask it
+   * before deleting what may be a last copy, because `status` also counts copies that are only assumed.
+   */
+  hasKnownHolders(): boolean {
+    const count = this.#recordsAtStart;
+    if (count === undefined) return false;
+    const { held, gone } = this.#own;
+    const members = this.#reachablePeers();
+    for (let from = 0; from < count; from += WORD_RECORDS) {
+      let unheld = maskBefore(count, from) & ~held.word(from) & ~gone.word(from);
+      for (const member of members) unheld &= ~member.holding(from);
+      if (unheld !== 0) return false;
+    }
+    return true;
   }
 
   start(): void {
@@ -244,7 +263,9 @@ export class ReplicaRepair {
     let isBusy = false;
     try {
       const expected = this.#own.through;
+      const hasCaughtUp = isReady();
       isBusy = await this.#checkNewRecords();
+      if (hasCaughtUp && !isBusy) this.#recordsAtStart ??= this.#own.through;
       await Promise.all(this.#reachablePeers().map(async (member) => this.#follow(member, expected)));
       this.#watch.note();
       this.#saveIfDue();

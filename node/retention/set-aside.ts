@@ -52,6 +52,8 @@ interface SetAsideRemoverInit {
   readonly status: () => NodeStatus;
   /** Whether the other members have been asked for the accounts. */
   readonly hasAskedForAccounts: () => boolean;
+  /** See `ReplicaRepair.hasKnownHolders`. */
+  readonly hasKnownHolders: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -86,10 +88,10 @@ export class SetAsideRemover {
   }
 
   async #check(): Promise<void> {
-    const { status, hasAskedForAccounts, logger } = this.#init;
+    const { status, hasAskedForAccounts, hasKnownHolders, logger } = this.#init;
     try {
       this.#completeChecks = hasAskedForAccounts() && isComplete(status()) ? this.#completeChecks + 1 : 0;
-      if (this.#completeChecks < COMPLETE_LOOKS_MIN) return this.start();
+      if (this.#completeChecks < COMPLETE_LOOKS_MIN || !hasKnownHolders()) return this.start();
       for (const path of this.#paths) await this.#remove(path);
     } catch (error) {
       logger.warn({ code: errorCode(error) }, 'retention-waits');

@@ -568,7 +568,8 @@ function openOffloader(
     clock,
     logger,
     requireSpace: (bytes) => disk.require(bytes),
-    isEveryRecordHeld: () => repair.status?.away === 0 && repair.status.lost === 0,
+    isEveryRecordHeld: () =>
+      repair.status?.away === 0 && repair.status.lost === 0 && repair.hasKnownHolders(),
     onInventoryChange: () => repair.recheck(),
   });
 }

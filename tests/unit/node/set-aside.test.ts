@@ -25,7 +25,7 @@ function setAside(folder: string, blocks: readonly string[]): void {
 }
 
 /** Runs ten checks of the remover against this status, and returns the folders that are left. */
-async function leftAfter(dataDir: string, status: Partial<NodeStatus>): Promise<string[]> {
+async function leftAfter(dataDir: string, status: Partial<NodeStatus>, isHeld = true): Promise<string[]> {
   const store = openChain(scratchDirectory(), ['one', 'two']);
   let looks = 0;
   const remover = new SetAsideRemover({
@@ -33,6 +33,7 @@ async function leftAfter(dataDir: string, status: Partial<NodeStatus>): Promise<
     store,
     status: () => ((looks += 1), { condition: 'working', copies: COPIES, ...status }) as NodeStatus,
     hasAskedForAccounts: () => true,
+    hasKnownHolders: () => isHeld,
     clock: { now: Date.now, setTimeout: (run) => clearImmediate.bind(undefined, setImmediate(run)) },
     logger: silentLogger,
   });
@@ -57,6 +58,7 @@ it('deletes the folders that restores and repairs set aside, but only once the n
     { copies: { ...COPIES, attachments: 1 } },
   ];
   for (const status of incomplete) expect(await leftAfter(dataDir, status)).toHaveLength(4);
+  expect(await leftAfter(dataDir, {}, false)).toHaveLength(4);
   expect(await leftAfter(dataDir, {})).toEqual([]);
   expect(filesBelow(dataDir)).toEqual(['lost+found/damaged.sqlite']);
 });

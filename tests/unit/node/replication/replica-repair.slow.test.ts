@@ -159,6 +159,29 @@ describe('record replicas', () => {
     }
   });
 
+  it.each(['offline', 'not counted yet'])('an assumed copy is no known holder: %s', async (cause) => {
+    open(4, 0);
+    const [own, ...others] = world.disks as [Disk, ...Disk[]];
+    own.isFull = true;
+    own.isReady = false;
+    await world.clock.pass(MINUTE_MS);
+    expect(own.repair.hasKnownHolders()).toBe(false);
+    world.write(5);
+    own.isReady = true;
+    const blocks = others.map((disk) => disk.blocks);
+    for (const disk of others) await world.lose(disk);
+    if (cause !== 'offline') for (const disk of others) world.start(disk);
+    await world.clock.pass(cause === 'offline' ? MINUTE_MS : 12_000);
+    expect([status(own)?.short, own.repair.hasKnownHolders()]).toEqual([0, false]);
+    for (const [i, disk] of others.entries()) {
+      await world.lose(disk);
+      disk.blocks = blocks[i]!;
+      world.start(disk);
+    }
+    await world.clock.pass(MINUTE_MS);
+    expect(own.repair.hasKnownHolders()).toBe(true);
+  });
+
   it('erased records are neither reported as missing nor replicated', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);

@@ -50,6 +50,8 @@ export interface Disk {
   rows: Map<string, Uint8Array>;
   repair: ReplicaRepair;
   isUp: boolean;
+  /** Whether the node has caught up with the ledger. */
+  isReady: boolean;
   /** Whether the node claims to hold everything, and fails every proof. */
   lies: boolean;
   /** Whether the node refuses copies. */
@@ -83,6 +85,7 @@ export class ReplicationFixture {
         blocks: new Map(),
         rows: new Map(),
         isUp: true,
+        isReady: true,
         lies: false,
         isFull: false,
         isOld: false,
@@ -195,7 +198,7 @@ export class ReplicationFixture {
       rows: { get: (_room, key) => own.rows.get(toHex(key)), write, writeSoon: write },
       clock: this.clock,
       logger,
-      isReady: () => true,
+      isReady: () => own.isReady,
       has: async (cid) => own.blocks.has(cid.toString()),
       read: async (cid) => own.blocks.get(cid.toString()),
       blocksOf: async (header) => {
