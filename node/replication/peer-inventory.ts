@@ -121,6 +121,11 @@ export class PeerInventory {
     return this.claims(number) && !this.isDoubted && !this.#refuted.has(number);
   }
 
+  /** The records that the member has checked and does not claim, in the word that starts at `from`. */
+  lacking(from: number): number {
+    return ~this.#held.word(from) & maskBefore(this.#through, from);
+  }
+
   /** Like `holds`, for the 32-record word that starts at `from`. */
   holding(from: number): number {
     if (this.#isDoubted) return 0;

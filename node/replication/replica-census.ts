@@ -35,6 +35,8 @@ export interface ReplicaCensusInit {
   readonly self: Uint8Array;
   readonly own: Pick<LocalInventory, 'held' | 'gone'>;
   readonly others: readonly PeerInventory[];
+  /** The reachable members that accept copies. */
+  readonly accepting: readonly PeerInventory[];
   readonly isInReach: (member: PeerInventory) => boolean;
   readonly copies: number;
   readonly awayMs: number;
@@ -64,7 +66,7 @@ export class ReplicaCensus {
    * word-aligned.
    */
   count(first: number, to: number): void {
-    const { own, others, copies, nowMs, awayMs } = this.#init;
+    const { own, others, accepting, copies, nowMs, awayMs } = this.#init;
     // `moreThan[i]` has a bit for each record in the word that has more than i copies.
     const moreThan = new Int32Array(copies);
     for (let from = first; from < to; from += WORD_RECORDS) {
@@ -76,8 +78,12 @@ export class ReplicaCensus {
       if (short === 0) continue;
       this.#underReplicated += countOf(short);
       this.#find(from, short & ~held);
+      // Records that nobody can take would fill the queue in every round.
+      let wanted = 0;
+      for (const member of accepting) wanted |= short & held & member.lacking(from);
+      if (wanted === 0) continue;
       for (let i = 0; i < WORD_RECORDS && this.work.length < WORK_MAX; i += 1) {
-        if ((((short & held) >>> i) & 1) === 0) continue;
+        if (((wanted >>> i) & 1) === 0) continue;
         this.#consider(from + i, moreThan.filter((word) => ((word >>> i) & 1) === 0).length);
       }
     }

@@ -309,6 +309,11 @@ export class ReplicaRepair {
     return this.#watch.all().filter(({ id }) => connected.has(toHex(id)));
   }
 
+  #acceptingPeers(): PeerInventory[] {
+    const nowMs = this.#init.clock.now();
+    return this.#reachablePeers().filter((one) => !one.isDoubted && one.unwillingUntilMs <= nowMs);
+  }
+
   async #follow(member: PeerInventory, expected: number): Promise<void> {
     try {
       await this.#watch.follow(member, expected, this.#requestSignal());
@@ -324,6 +329,7 @@ export class ReplicaRepair {
       self,
       own: this.#own,
       others: this.#watch.all(),
+      accepting: this.#acceptingPeers(),
       isInReach: (member) => near.has(member),
       copies: replicaCount(members().length),
       awayMs: HOLDER_TIMEOUT_MS,
@@ -357,9 +363,7 @@ export class ReplicaRepair {
   async #copy(work: ReplicaCensus['work']): Promise<boolean> {
     const { numbering, bodyBytesOf, clock, logger } = this.#init;
     if (work.length === 0) return false;
-    const accepting = this.#reachablePeers().filter(
-      (one) => !one.isDoubted && one.unwillingUntilMs <= clock.now(),
-    );
+    const accepting = this.#acceptingPeers();
     const jobs = await planRepairJobs(work, accepting, (number) => numbering.record(number), bodyBytesOf);
     const budget = new BandwidthLimiter(this.#init.clock);
     let records = 0;

@@ -48,6 +48,7 @@ test('counting replicas with word-sized bit operations gives the same result as 
         self,
         own,
         others,
+        accepting: near,
         isInReach,
         copies,
         awayMs: AWAY_MS,
@@ -69,7 +70,10 @@ test('counting replicas with word-sized bit operations gives the same result as 
       ).length;
       expect(census.result).toEqual({ short: short.length, lost, away: unheld.length - lost });
       const mine = short.filter(
-        (number) => held[number] && Math.floor(number / 64) % (1 + holders(number)) === 0,
+        (number) =>
+          held[number] &&
+          near.some((one) => number < one.through && !one.claims(number)) &&
+          Math.floor(number / 64) % (1 + holders(number)) === 0,
       );
       expect(census.work).toEqual(mine.map((number) => ({ number, lacks: lacksOf(number) })));
     }),
@@ -81,11 +85,13 @@ test('examines only as many individual records as it queues for repair, even if 
   const own = { held: new RecordBitmap(), gone: new RecordBitmap() };
   for (let i = 0; i < 16; i += 1) own.held.replace(i, new Uint8Array(SECTION_RECORDS / 8).fill(0xff));
   const member = new PeerInventory(Uint8Array.of(1), 0);
+  member.take({ through: 16 * SECTION_RECORDS, marks: new Uint8Array() }, 0, NOW_MS);
   const asked = vi.spyOn(member, 'holds');
   const census = new ReplicaCensus({
     self,
     own,
     others: [member],
+    accepting: [member],
     isInReach: () => true,
     copies: 2,
     awayMs: AWAY_MS,
@@ -95,6 +101,20 @@ test('examines only as many individual records as it queues for repair, even if 
   expect(census.result).toEqual({ short: 16 * SECTION_RECORDS, lost: 0, away: 0 });
   expect(asked).toHaveBeenCalledTimes(census.work.length);
   expect(census.work).toHaveLength(1024);
+});
+
+test('records that no member can take do not hold up the repair of later ones', () => {
+  const own = { held: setOf(Array<boolean>(5_000).fill(true)), gone: new RecordBitmap() };
+  const member = new PeerInventory(Uint8Array.of(1), NOW_MS);
+  member.recordHeld(
+    Array.from({ length: 5_000 }, (_, i) => i < 4_999),
+    0,
+    NOW_MS,
+  );
+  const members = { others: [member], accepting: [member], isInReach: () => true };
+  const census = new ReplicaCensus({ self, own, ...members, copies: 3, awayMs: AWAY_MS, nowMs: NOW_MS });
+  census.count(0, 5_000);
+  expect(census.work.at(-1)).toEqual({ number: 4_999, lacks: 2 });
 });
 
 test('rehashes an inventory section only when it has changed', () => {
