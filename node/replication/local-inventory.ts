@@ -115,6 +115,7 @@ export class LocalInventory {
     while (this.#through < numbering.count) {
       if (isOver()) return true;
       await this.look(this.#through);
+      if (this.gone.has(this.#through)) this.#gone += 1;
       this.#through += 1;
     }
     for (let again = this.#recheck; again.from < again.to; again = this.#recheck) {
@@ -154,7 +155,7 @@ export class LocalInventory {
   }
 
   erased(number: number): void {
-    if (!this.gone.has(number)) this.#gone += 1;
+    if (number < this.#through && !this.gone.has(number)) this.#gone += 1;
     this.gone.set(number, true);
     this.held.set(number, false);
   }

@@ -203,7 +203,11 @@ export class ReplicaRepair {
   /** Updates the inventory after a record was erased, or replaced by its device. */
   released(id: Uint8Array): void {
     const number = this.#init.numbering.numberOf(id);
-    if (number !== undefined && number < this.#own.through) this.#own.erased(number);
+    // The record at `through` may be in the middle of its first check.
+    if (number === undefined || number > this.#own.through) return;
+    this.#own.erased(number);
+    // Retention finishes its current deletion after `stop` has saved the inventory.
+    if (this.#stopping.signal.aborted) this.#own.keep(true);
   }
 
   /**

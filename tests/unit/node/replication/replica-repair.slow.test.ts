@@ -182,6 +182,28 @@ describe('record replicas', () => {
     expect(own.repair.hasKnownHolders()).toBe(true);
   });
 
+  it.each(['stop', 'first check'])(
+    'an erasure that overlaps the %s is not reported as a loss',
+    async (moment) => {
+      open(1, 1);
+      const [disk] = world.disks as [Disk];
+      const erase = (): boolean => {
+        world.records[0]!.isErased = true;
+        disk.blocks = new Map();
+        disk.repair.released(world.records[0]!.id);
+        return false;
+      };
+      disk.blocks.clear();
+      if (moment === 'first check') disk.blocks.has = erase;
+      await world.clock.pass(MINUTE_MS);
+      await world.stop(disk);
+      if (moment === 'stop') erase();
+      world.start(disk);
+      await world.clock.pass(MINUTE_MS);
+      expect(status(disk)).toMatchObject({ records: 0, short: 0, lost: 0 });
+    },
+  );
+
   it('erased records are neither reported as missing nor replicated', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
