@@ -1,5 +1,5 @@
 import { toHex, type CID } from '#crypto';
-import type { Clock } from '../runtime/clock.ts';
+import { monotonicTime, type Clock } from '../runtime/clock.ts';
 import { placement } from '#storage';
 import type { UnderReplicatedRecord } from './replica-census.ts';
 import type { PeerInventory } from './peer-inventory.ts';
@@ -69,11 +69,14 @@ export class BandwidthLimiter {
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#fromMs = clock.now();
+    this.#fromMs = monotonicTime(clock);
   }
 
   spend(bytes: number): number {
     this.spent += bytes;
-    return Math.max(0, (this.spent * 1000) / REPAIR_BYTES_PER_SECOND - (this.#clock.now() - this.#fromMs));
+    return Math.max(
+      0,
+      (this.spent * 1000) / REPAIR_BYTES_PER_SECOND - (monotonicTime(this.#clock) - this.#fromMs),
+    );
   }
 }

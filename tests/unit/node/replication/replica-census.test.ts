@@ -3,6 +3,7 @@ import { sha256 } from '#crypto';
 import { ReplicaCensus } from '../../../../node/replication/replica-census.ts';
 import { PeerInventory } from '../../../../node/replication/peer-inventory.ts';
 import { RecordBitmap, SECTION_RECORDS } from '../../../../node/replication/record-bitmap.ts';
+import { BandwidthLimiter } from '../../../../node/replication/repair-jobs.ts';
 import { fc } from '../../../seeded.ts';
 
 const RECORDS = 100;
@@ -115,6 +116,13 @@ test('records that no member can take do not hold up the repair of later ones', 
   const census = new ReplicaCensus({ self, own, ...members, copies: 3, awayMs: AWAY_MS, nowMs: NOW_MS });
   census.count(0, 5_000);
   expect(census.work.at(-1)).toEqual({ number: 4_999, lacks: 2 });
+});
+
+test('setting the clock back does not pause the copying', () => {
+  const clock = { now: () => NOW_MS, monotonicMs: () => 0, setTimeout: () => () => undefined };
+  const limiter = new BandwidthLimiter(clock);
+  clock.now = () => 0;
+  expect(limiter.spend(0)).toBe(0);
 });
 
 test('rehashes an inventory section only when it has changed', () => {
