@@ -38,7 +38,7 @@ const ROUND_RECORDS = 256;
 const PATIENTS_MAX = 10_000;
 
 /** Transactions after which another institution may be caring for the patient. */
-const CARE_CHANGE = /^(?:assignment\.|care\.open|cover\.|guardianship\.|person\.receive)/;
+const CARE_CHANGE = /^(?:assignment\.|care\.(?:open|extend)|cover\.|guardianship\.|person\.receive)/;
 const changesCare = (kind: TransactionKind): boolean => CARE_CHANGE.test(kind);
 
 interface WantedRecord {

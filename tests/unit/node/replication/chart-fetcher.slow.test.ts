@@ -68,6 +68,26 @@ it('fetches many records in two requests, and keeps nothing of one that is erase
   expect(await fetchChart(20, true)).toEqual({ blocks: 38, hasFirst: true, warnings: 0, requests: [20, 20] });
 });
 
+it.each(['care.open', 'care.extend'])('looks for older records after %s', async (kind) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const get = vi.fn<ChartFetcherInit['get']>();
+  const init = {
+    clock: systemClock,
+    get,
+    isReady: () => true,
+    losses: () => 0,
+    absent: () => ({ ids: [], next: 0 }),
+  };
+  const fetcher = new ChartFetcher(init as unknown as ChartFetcherInit);
+  const events = [{ kind, patient: new Uint8Array(32), persons: [] }];
+  fetcher.committed({ block: { header: { height: 1 }, transactions: [] }, events } as never);
+  fetcher.start();
+  await vi.advanceTimersByTimeAsync(1_000);
+  await fetcher.stop();
+  expect(get).toHaveBeenCalled();
+});
+
 it('goes through the absent records again after a loss, but not as time passes', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
