@@ -88,8 +88,8 @@ export interface ResharerInit {
   genesis: Genesis;
   /** The newest committed block. */
   head(): { state: LedgerState; height: number; timeMs: number };
-  /** The time of the committed block at `height`. */
-  timeAt(height: number): number;
+  /** The time of the committed block at `height`; undefined if this node does not have it yet. */
+  timeAt(height: number): number | undefined;
   fetchBlock(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
   /** Stores the boxes here and at f+1 nodes. */
   spread(boxes: readonly Box[], signal: AbortSignal, onProgress?: (bytes: number) => void): Promise<void>;
@@ -175,7 +175,7 @@ export class Resharer {
   #isMoving({ fromHeight, members }: Epoch): boolean {
     if (!this.#isScanned()) return true;
     const { head, timeAt } = this.#init;
-    if (head().timeMs > timeAt(fromHeight) + RESHARE_TIMEOUT_MS) return false;
+    if (head().timeMs > (timeAt(fromHeight) ?? Infinity) + RESHARE_TIMEOUT_MS) return false;
     return [...this.#due.values()].some((id) => {
       const held = readHeld(this.#get, id);
       return held !== undefined && holdersAmong(this.#get, held, members) >= held.threshold;

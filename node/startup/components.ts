@@ -398,7 +398,7 @@ function openResharer(core: Core, replication: Replication, relay: TransactionRe
     head: () => ({ ...headOf(application), state: application.state }),
     timeAt: (height) => {
       const known = application.blockAt(height);
-      return known === undefined ? 0 : decodeBlock(known.block).header.time;
+      return known && decodeBlock(known.block).header.time;
     },
     fetchBlock: (cid, signal) => network.blocks.get(cid, { signal }),
     spread: async (boxes, signal, onProgress) => {

@@ -54,6 +54,13 @@ describe('a member’s removal waits for its shares to be re-shared', () => {
     expect(readSchedule(scene.world.chain.get).last.members).toHaveLength(4);
   });
 
+  test('a node that lacks the first block of the epoch does not report that it has finished', async () => {
+    const scene = await grown();
+    scene.hasFirstBlock = false;
+    await scene.turn('fifth');
+    expect(readReshared(scene.world.chain.get, 1)).toHaveLength(0);
+  });
+
   test('invalid shares delay a removal for at most a week', async () => {
     const scene = await grown();
     // Delete the share boxes, so that no holder can open its share.

@@ -33,6 +33,8 @@ export class ResharingFixture {
   readonly world: ProxyFixture;
   /** The ledger's result for every transaction that a node sent. */
   readonly answers: string[] = [];
+  /** Whether the nodes have the first block of the newest epoch. */
+  hasFirstBlock = true;
   readonly #resharers = new Map<string, Resharer>();
   #changedAtMs = 0;
 
@@ -107,7 +109,7 @@ export class ResharingFixture {
         chainId: chain.chainId,
         genesis: chain.genesis,
         head: () => ({ state: chain.state, height: chain.height, timeMs: chain.timeMs }),
-        timeAt: () => this.#changedAtMs,
+        timeAt: () => (this.hasFirstBlock ? this.#changedAtMs : undefined),
         fetchBlock: async (cid) => this.block(cid),
         spread: async (boxes) => {
           for (const { cid, bytes } of boxes) blocks.set(cid.toString(), bytes);
