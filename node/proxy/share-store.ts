@@ -26,6 +26,12 @@ import { ProxyRefusal } from './proxy-refusal.ts';
 /** Maximum grants and deposits with opened shares in memory. The sealed boxes stay in the block store. */
 const OPEN_MAX = 1024;
 
+/** Callers get copies, because `forget` may wipe a part while a request is using it. */
+const copyOf = ({ shares, lock }: HeldPart): HeldPart => ({
+  shares: shares.map((share) => Uint8Array.from(share)),
+  lock: Uint8Array.from(lock),
+});
+
 export interface ShareStoreInit {
   backend: Backend;
   keys: NodeKeys;
@@ -65,7 +71,7 @@ export class ShareStore {
   async partOf(held: Held, signal: AbortSignal): Promise<HeldPart> {
     const key = toHex(held.id);
     const known = this.#open.get(key);
-    if (known?.since === held.sharesHeight) return known.part;
+    if (known?.since === held.sharesHeight) return copyOf(known.part);
     // Shares from before a re-sharing are useless, so wipe them.
     this.forget(key);
     const part = await (held.dealers.length === 0 ? this.#issued(held, signal) : this.#dealt(held, signal));
@@ -74,7 +80,7 @@ export class ShareStore {
       if (!oldest.done) this.forget(oldest.value);
     }
     this.#open.set(key, { since: held.sharesHeight, part });
-    return part;
+    return copyOf(part);
   }
 
   /** Wipes the opened shares of a grant or deposit (hex id) from memory. */

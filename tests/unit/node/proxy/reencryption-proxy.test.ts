@@ -110,6 +110,19 @@ describe('a proxy’s authorization checks', () => {
     expect(await world.ask('north', access)).toBe('grant-revoked');
   });
 
+  test('refuses with the reason if the shares are wiped during the conversion', async () => {
+    const world = await ProxyFixture.create();
+    const proxy = world.proxy('north');
+    const request = ReencryptionProxy.request(world.access(['vital']));
+    world.onFetch = () => {
+      if (world.fetched.length !== 2) return;
+      world.chain.must('maria', 'grant.revoke', { grant: world.grantId });
+      proxy.revoked(world.grantId);
+    };
+    const reply = await proxy.answer(request, new AbortController().signal);
+    expect(decodeProxyReply(reply)).toEqual({ refused: 'grant-revoked' });
+  });
+
   test('refuses a delegate of a removed institution, starting at that institution’s last block', async () => {
     const world = await ProxyFixture.create();
     const end = world.chain.exchange('fifth', 'east');
