@@ -122,14 +122,15 @@ export class ReencryptionProxy {
   }
 
   #record(asked: ProxyRequest, { code }: ProxyRefusal): void {
-    const about =
-      asked.kind === 'release' ? this.#releases.concerned(asked.request) : this.#concerned(asked.id);
+    const about = this.#concerned(asked);
     this.#refusals.record({ access: asked.id, code, about }, this.#init.clock.now());
   }
 
-  #concerned(accessId: Uint8Array): RecordedRefusal['about'] {
+  #concerned(asked: ProxyRequest): RecordedRefusal['about'] {
+    if (asked.kind === 'release') return this.#releases.concerned(asked.request);
+    if (asked.kind === 'unlock') return this.#unlocker.concerned(asked.id);
     const { state } = this.#init.head();
-    const access = readAccess((key) => state.get(key), accessId);
+    const access = readAccess((key) => state.get(key), asked.id);
     return access === undefined
       ? null
       : { grant: access.grant, patient: access.patient, delegate: access.delegate };

@@ -19,7 +19,7 @@ export interface RecordedRefusal {
   /** Id of the access request, the emergency, or the person whose account is being recovered. */
   readonly access: Uint8Array;
   readonly code: ProxyRefusalCode;
-  /** Null if the request is not on the ledger. For a release, `grant` is the deposit's id. */
+  /** Null if the request is not on the ledger. For a release, `grant` is the deposit's id; for a key request, its own. */
   readonly about: {
     readonly grant: Uint8Array;
     readonly patient: Uint8Array;

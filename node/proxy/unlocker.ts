@@ -20,6 +20,7 @@ import {
 import { waitForFreshView, type CommittedView } from './ledger-freshness.ts';
 import { NetworkKeyShares, type NetworkKeySharesInit } from './network-key-shares.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
+import type { RecordedRefusal } from './refusal-log.ts';
 
 /** Timeout for fetching a box, so that an unavailable one does not hold up the other items. */
 const BOX_TIMEOUT_MS = 3_000;
@@ -63,6 +64,15 @@ export class Unlocker {
     const answer = { ...answerUnlock(backend, context, own.index, own.share), innerKeys };
     const sender = { id: keys.id, secretKey: keys.validator.secretKey };
     return concatBytes(keys.id, sealUnlockAnswer(backend, context, answer, sender, requester.keys.seal));
+  }
+
+  /** The people that a refusal concerns; null if the request is unknown or names several patients. */
+  concerned(id: Uint8Array): RecordedRefusal['about'] {
+    const request = readKeyRequest(readsOf(this.#init.head().state), id);
+    const patient = request?.items[0]?.patient;
+    if (request === undefined || patient === undefined) return null;
+    const isOnePatient = request.items.every((item) => equalBytes(item.patient, patient));
+    return isOnePatient ? { grant: id, patient, delegate: request.requester } : null;
   }
 
   #authorize(id: Uint8Array) {

@@ -25,7 +25,7 @@ import {
 import { Connection } from '../../../client/sdk/network/connection.ts';
 import { unlock } from '../../../client/sdk/keys/threshold/unlock.ts';
 import { ReencryptionProxy, type ReencryptionProxyInit } from '../../../node/proxy/reencryption-proxy.ts';
-import { Unlocker } from '../../../node/proxy/unlocker.ts';
+import { encodeUnlockQuery, Unlocker } from '../../../node/proxy/unlocker.ts';
 import { collectKeyAnswers } from '../../../node/services/conversion-collector.ts';
 import { backend, id32 } from '../ledger/consortium.ts';
 import { failureCode, registerAndApprove } from './support/clinic.ts';
@@ -257,6 +257,11 @@ describe('a node that is asked to unlock', () => {
       return new Uint8Array();
     };
     await expect(ask({ fetchBlock })).rejects.toThrow('not-unlockable');
+    const proxy = new ReencryptionProxy(nodeOf(network, {}));
+    await proxy.answer(encodeUnlockQuery(request), signal);
+    expect(proxy.refusals({ id: request.items[0]!.patient, role: 'patient' })).toMatchObject([
+      { code: 'not-unlockable', about: { delegate: request.requester } },
+    ]);
   });
 
   test('collects three answers although one holder is down, one is a block behind and a box never arrives', async () => {
