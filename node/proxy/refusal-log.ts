@@ -11,7 +11,7 @@ import {
   toHex,
   utf8,
 } from '#crypto';
-import type { LedgerStore, PrivateRow } from '#storage';
+import { StorageError, type LedgerStore, type PrivateRow } from '#storage';
 import { PROXY_REFUSAL_CODES, type ProxyRefusalCode } from './proxy-refusal.ts';
 
 /** A conversion or release that this node refused, with the reason. It contains only pseudonyms. */
@@ -108,13 +108,17 @@ export class RefusalLog {
     );
   }
 
-  /** Writes the pending changes. */
+  /** Writes the pending changes. If the disk refuses them, they wait for the next write. */
   flush(): void {
     this.#cancel?.();
     this.#cancel = undefined;
     if (this.#unwritten.size === 0) return;
-    this.#store?.update(ROW_NAMESPACE, this.#unwritten.values());
-    this.#unwritten.clear();
+    try {
+      this.#store?.update(ROW_NAMESPACE, this.#unwritten.values());
+      this.#unwritten.clear();
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+    }
   }
 
   /** Writes the pending changes and stops using the store. */

@@ -66,7 +66,12 @@ export class AttachmentFetcher {
   }
 
   #schedule(delayMs: number): void {
-    this.#task.schedule(delayMs, () => this.#work());
+    this.#task.schedule(delayMs, () =>
+      this.#work().catch((error: unknown) => {
+        this.#init.logger.warn({ code: errorCode(error) }, 'copies-wait');
+        this.#schedule(RETRY_MS_MAX);
+      }),
+    );
   }
 
   async #work(): Promise<void> {

@@ -1,9 +1,14 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { sha256, toHex, uint64 } from '#crypto';
 import { ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
-import { RefusalLog, REFUSALS_MAX, REFUSALS_UNKNOWN_MAX } from '../../../../node/proxy/refusal-log.ts';
+import {
+  RefusalLog,
+  REFUSALS_MAX,
+  REFUSALS_UNKNOWN_MAX,
+  type RefusalStore,
+} from '../../../../node/proxy/refusal-log.ts';
 import { person } from '../../ledger/consortium.ts';
-import { openLedgerStore } from '#storage';
+import { openLedgerStore, StorageError } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 
@@ -62,6 +67,17 @@ describe("a proxy's refusal log", () => {
     expect(mine).toHaveLength(REFUSALS_MAX);
     expect(toHex(mine[0]!.access)).toBe(toHex(id(3)));
     expect(log.readBy({ id: id(9), role: 'auditor' })).toHaveLength(REFUSALS_MAX + REFUSALS_UNKNOWN_MAX);
+  });
+
+  test('keeps its entries after a failed write, and writes them with the next', () => {
+    const update = vi.fn<RefusalStore['update']>().mockImplementationOnce(() => {
+      throw new StorageError('write-failed');
+    });
+    const log = new RefusalLog({ store: { list: () => [], update } });
+    log.record({ access: new Uint8Array(32), code: 'access-unknown', about: null }, 0);
+    log.flush();
+    log.close();
+    expect(update).toHaveBeenCalledTimes(2);
   });
 
   test('survives a restart with the same bounds, and batches its writes', () => {

@@ -1,4 +1,4 @@
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { linkOf, sha256, uint32, utf8, type CID } from '#crypto';
 import { Scrub } from '../../../../node/replication/scrub.ts';
 import { AttachmentFetcher } from '../../../../node/replication/attachment-fetcher.ts';
@@ -119,4 +119,18 @@ it('finds a damaged record, which is then restored from the other members', asyn
   closing.push(() => scrub.stop());
   await world.clock.pass(2 * MINUTE_MS);
   expect(world.fewestCopies()).toBe(world.copies);
+});
+
+it('attachments are fetched again after a failed write or read of their rows', async () => {
+  const clock = new TestClock();
+  const range = vi
+    .fn<LedgerStore['range']>(() => [])
+    .mockImplementationOnce(() => {
+      throw new Error('disk');
+    });
+  const fetcher = new AttachmentFetcher({ store: { range }, clock, logger } as never);
+  fetcher.start();
+  await clock.pass(60_000);
+  await fetcher.stop();
+  expect(range).toHaveBeenCalledTimes(2);
 });
