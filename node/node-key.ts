@@ -8,7 +8,6 @@ import {
   readFileSync,
   unlinkSync,
   writeFileSync,
-  writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
@@ -101,8 +100,12 @@ export function createNodeKeyFile(file: string, key: NodeKey): void {
   try {
     // The umask may have removed the owner's bits; it cannot have added any for others.
     chmodSync(file, 0o600);
-    writeSync(descriptor, `${text}\n`);
+    writeFileSync(descriptor, `${text}\n`);
     fsyncSync(descriptor);
+  } catch (cause) {
+    // A partial file would block the next attempt.
+    unlinkSync(file);
+    throw new NodeKeyError('key-unwritable', file, { cause });
   } finally {
     closeSync(descriptor);
   }

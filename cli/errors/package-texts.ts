@@ -48,7 +48,10 @@ export const CLI_ERROR_TEXTS: Readonly<
     'A key already exists, and keys are never overwritten.',
     'Use it, or choose another directory.',
   ],
-  'key-unwritable': ['The key file cannot be written.', 'Check the directory and its permissions.'],
+  'key-unwritable': [
+    'The key file cannot be written.',
+    'Check the directory, its permissions and the free space.',
+  ],
   'key-unreadable': ['The node key cannot be read.', 'Check the path and its permissions.'],
   'key-malformed': [
     'The node key file is damaged.',

@@ -1,4 +1,4 @@
-import {
+import fs, {
   copyFileSync,
   existsSync,
   mkdtempSync,
@@ -7,9 +7,10 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { consumeUnusedKeyMarker, createNodeKeyFile } from '../../../node/node-key.ts';
 
 const root = new Uint8Array(32).fill(1);
@@ -44,4 +45,18 @@ it('a key counts as used if it was restored without its marker, or the marker is
   expect(consumeUnusedKeyMarker(restored, root)).toBe(false);
   writeFileSync(`${file}.unused`, '');
   expect(consumeUnusedKeyMarker(file, root)).toBe(false);
+});
+
+it('a key can be created after a failed write', () => {
+  const sync = vi.spyOn(fs, 'fsyncSync').mockImplementationOnce(() => {
+    throw new Error('ENOSPC');
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    sync.mockRestore();
+    syncBuiltinESMExports();
+  });
+  const create = () => createNodeKeyFile(`${file}.next`, { root, devnet: false });
+  expect(create).toThrow('key-unwritable');
+  expect(create).not.toThrow();
 });
