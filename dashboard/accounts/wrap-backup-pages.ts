@@ -33,6 +33,8 @@ const ON_PAGE = 'lookup >= ? AND lookup < ?';
 const ADDRESS_ON_PAGE = 'person >= ? AND person < ?';
 /** Maximum encryption overhead of a page. */
 const SEALING_BYTES = 1024;
+/** Prefix of the rows in `meta` that note changes made before `settle`, so that a restart keeps them. */
+const EARLY = 'early/';
 
 /**
  * Presents the wraps and e-mail addresses as pages, which other institutions store encrypted. Without this
@@ -44,11 +46,8 @@ export class WrapBackupPages implements PeerBackupSource {
   readonly #now: () => number;
   /** The revision query is prepared once, because it runs for every page in turn. */
   readonly #revision: StatementSync;
-  /**
-   * Pages that changed before this node learned which copies the other members hold. Undefined once `settle`
-   * has run.
-   */
-  #early: Set<number> | undefined = new Set();
+  /** Whether this node has learned which copies the other members hold. */
+  #isSettled = false;
   #onChange: () => void = () => undefined;
 
   constructor(database: DatabaseSync, select: VerifiedSelect, now: () => number) {
@@ -68,8 +67,8 @@ export class WrapBackupPages implements PeerBackupSource {
    */
   changed(lookup: Uint8Array): void {
     const page = lookup[0] ?? 0;
-    if (this.#early === undefined) this.#raise(page);
-    else this.#early.add(page);
+    if (this.#isSettled) this.#raise(page);
+    else this.#noteEarly(`page/${page}`);
     this.#onChange();
   }
 
@@ -154,8 +153,7 @@ export class WrapBackupPages implements PeerBackupSource {
    * in the meantime.
    */
   settle(): void {
-    const early = this.#early ?? [];
-    this.#early = undefined;
+    this.#isSettled = true;
     this.#database
       .prepare('UPDATE mail SET changed = ? WHERE changed = ?')
       .run(this.#now(), UNVERIFIED_ADDRESS);
@@ -165,10 +163,19 @@ export class WrapBackupPages implements PeerBackupSource {
     const unkept = known
       .map((row) => Number.parseInt(String(row['page']), 16))
       .filter((page) => this.revisionOf(page) === 0);
-    const unsent = Array.from({ length: 256 }, (_, page) => page).filter((page) =>
-      this.#hasUnsentAddress(page),
+    const unsent = Array.from({ length: 256 }, (_, page) => page).filter(
+      (page) => this.#hasEarly(`page/${page}`) || this.#hasUnsentAddress(page),
     );
-    for (const page of new Set([...early, ...unkept, ...unsent])) this.#raise(page);
+    for (const page of new Set([...unkept, ...unsent])) this.#raise(page);
+    this.#database.prepare('DELETE FROM meta WHERE name GLOB ?').run(`${EARLY}*`);
+  }
+
+  #noteEarly(change: string): void {
+    this.#database.prepare("INSERT OR IGNORE INTO meta VALUES (?, x'01')").run(EARLY + change);
+  }
+
+  #hasEarly(change: string): boolean {
+    return this.#database.prepare('SELECT 1 FROM meta WHERE name = ?').get(EARLY + change) !== undefined;
   }
 
   /** Preserves the counts of pending notifications, which are not in the backup page. */

@@ -232,6 +232,25 @@ it('changes made before the other members have answered are merged with the back
   await world.close();
 });
 
+it('changes made while cut off are backed up even if the node restarts before the line is back', async () => {
+  const world = new Houses();
+  const [old, fresh] = [wrapOf('old'), wrapOf('fresh')];
+  fresh.lookup[0] = old.lookup[0]!;
+  world.wraps.put(maria, old, world.clock.now());
+  await world.clock.pass(5 * SECOND_MS);
+  for (const house of world.houses) house.isUp = false;
+  await world.restart(false);
+  world.wraps.put(maria, fresh, world.clock.now());
+  world.wraps.remove(maria, old.lookup);
+  for (const isLost of [false, true]) {
+    await world.restart(isLost);
+    for (const house of world.houses) house.isUp = true;
+    await world.clock.pass(5 * SECOND_MS);
+    expect(labels(world.wraps)).toEqual(['box fresh']);
+  }
+  await world.close();
+});
+
 it('other institutions can read neither the lookup key nor the box, and cannot forge a backup page', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
