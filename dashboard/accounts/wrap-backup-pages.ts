@@ -8,6 +8,7 @@ import {
   expectList,
   expectMap,
   expectText,
+  sha256,
   toHex,
 } from '#crypto';
 import { HARDENED_WRAPS_MAX } from '#node/api';
@@ -70,6 +71,11 @@ export class WrapBackupPages implements PeerBackupSource {
     if (this.#isSettled) this.#raise(page);
     else this.#noteEarly(`page/${page}`);
     this.#onChange();
+  }
+
+  /** Prevents `merge` from bringing back a wrap. Call this in the transaction that removes it. */
+  removed(box: Uint8Array, createdAtMs: number): void {
+    if (!this.#isSettled) this.#noteEarly(removalOf(box, createdAtMs));
   }
 
   /**
@@ -136,6 +142,7 @@ export class WrapBackupPages implements PeerBackupSource {
       const insert = database.prepare('INSERT OR IGNORE INTO wraps VALUES (?, ?, ?, ?, ?, ?)');
       const open = database.prepare('INSERT OR IGNORE INTO doors VALUES (?, ?, ?)');
       for (const { lookup, person, kind, box, label, created, doors } of rows) {
+        if (this.#hasEarly(removalOf(box, created))) continue;
         const isTaken = Number(insert.run(lookup, person, kind, box, label, created).changes) === 0;
         if (!isTaken) for (const hardened of doors) open.run(hardened.lookup, lookup, hardened.box);
       }
@@ -209,6 +216,10 @@ function boundsOf(page: number): [Uint8Array, Uint8Array] {
   const end = page === 255 ? new Uint8Array(33).fill(255) : Uint8Array.of(page + 1);
   return [Uint8Array.of(page), end];
 }
+
+/** Names a removed wrap without its id, against which a passphrase could be guessed. */
+const removalOf = (box: Uint8Array, createdAtMs: number): string =>
+  `removed/${toHex(sha256(box))}/${createdAtMs}`;
 
 const isAddress = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && 'topics' in value;

@@ -181,10 +181,15 @@ export class WrapStore {
   /** Removes a wrap if it belongs to this person. @returns whether one was removed */
   remove(person: Uint8Array, lookup: Uint8Array): boolean {
     const isGone = inTransaction(this.#database, () => {
-      const gone = this.#database.prepare('DELETE FROM wraps WHERE lookup = ? AND person = ?');
-      const isHers = Number(gone.run(lookup, person).changes) > 0;
-      if (isHers) this.#putHardenedWraps(lookup, []);
-      return isHers;
+      const gone = this.#get(
+        'DELETE FROM wraps WHERE lookup = ? AND person = ? RETURNING box, created',
+        lookup,
+        person,
+      );
+      if (gone === undefined) return false;
+      this.pages.removed(blob(gone['box']), Number(gone['created']));
+      this.#putHardenedWraps(lookup, []);
+      return true;
     });
     // A removed box left in the log could still be opened by guessing its passphrase.
     if (isGone) truncateLog(this.#database);

@@ -251,6 +251,27 @@ it('changes made while cut off are backed up even if the node restarts before th
   await world.close();
 });
 
+it('a credential that is removed while a repaired node is cut off stays removed', async () => {
+  const world = new Houses();
+  const [stolen, damaged] = [wrapOf('stolen'), wrapOf('damaged')];
+  damaged.lookup[0] = stolen.lookup[0]!;
+  for (const wrap of [stolen, damaged]) world.wraps.put(maria, wrap, world.clock.now());
+  await world.clock.pass(5 * SECOND_MS);
+  for (const house of world.houses) house.isUp = false;
+  await world.restart(false, () => {
+    flipBytesIn(dataLayout(world.dataDir).accounts, damaged.box);
+    repairAccounts(world.dataDir, new DamageLog(world.dataDir), 0);
+  });
+  expect(world.wraps.remove(maria, stolen.lookup)).toBe(true);
+  for (const isLost of [false, true]) {
+    await world.restart(isLost);
+    for (const house of world.houses) house.isUp = true;
+    await world.clock.pass(5 * SECOND_MS);
+    expect(labels(world.wraps)).toEqual(['box damaged']);
+  }
+  await world.close();
+});
+
 it('other institutions can read neither the lookup key nor the box, and cannot forge a backup page', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
