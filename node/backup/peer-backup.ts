@@ -21,7 +21,7 @@ const ROW_NAMESPACE = 'kept-for';
 const KEY_NAMESPACE = 'kept-for-key';
 const CONTEXT = utf8('safekeeping');
 const ROUND_MS = 60_000;
-/** Debounce delay. Changes tend to come in bursts, for example when a passphrase is replaced. */
+/** Delay after a change. Changes tend to come in bursts, for example when a passphrase is replaced. */
 const SETTLE_MS = 1_000;
 
 export interface PeerBackupInit {
@@ -53,6 +53,8 @@ export class PeerBackup {
   #source: PeerBackupSource | undefined;
   #isSettled = false;
   #hasRestored = false;
+  /** Whether the source has changed since the last round began. */
+  #hasChanged = false;
 
   constructor(init: PeerBackupInit) {
     this.#init = init;
@@ -74,7 +76,7 @@ export class PeerBackup {
   keep(source: PeerBackupSource): { changed(): void; end(): void } {
     this.#source = source;
     this.#after(0);
-    return { changed: () => this.#after(SETTLE_MS), end: () => void (this.#source = undefined) };
+    return { changed: () => this.#changed(), end: () => void (this.#source = undefined) };
   }
 
   /** Call this when a member connects. Users may be waiting for accounts that the member has backed up. */
@@ -123,19 +125,25 @@ export class PeerBackup {
     rows.write([...pages.map((key) => [ROW_NAMESPACE, key, null] as const), [KEY_NAMESPACE, node, changes]]);
   }
 
+  #changed(): void {
+    if (!this.#hasChanged) this.#after(SETTLE_MS);
+    this.#hasChanged = true;
+  }
+
   #after(ms: number): void {
     this.#task.schedule(ms, () => this.#work());
   }
 
   async #work(): Promise<void> {
     const { connected, othersNeeded } = this.#init;
+    this.#hasChanged = false;
     const asked = await Promise.all(connected().map(async (node) => this.#compare(node)));
     if (this.#task.isStopped) return;
     if (!this.#isSettled && asked.filter(Boolean).length >= othersNeeded()) {
       this.#isSettled = true;
       this.#source?.settle();
       this.#after(0);
-    } else this.#after(this.#isSettled ? ROUND_MS : SETTLE_MS);
+    } else this.#after(this.#isSettled && !this.#hasChanged ? ROUND_MS : SETTLE_MS);
   }
 
   /**

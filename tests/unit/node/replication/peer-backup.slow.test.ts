@@ -272,6 +272,19 @@ it('a credential that is removed while a repaired node is cut off stays removed'
   await world.close();
 });
 
+it('a steady stream of changes does not postpone the backup', async () => {
+  const world = new Houses();
+  await world.clock.pass(5 * SECOND_MS);
+  for (let i = 0; i < 6; i += 1) {
+    world.wraps.put(maria, wrapOf(String(i)), world.clock.now());
+    await world.clock.pass(SECOND_MS / 2);
+  }
+  await world.restart(true);
+  await world.clock.pass(5 * SECOND_MS);
+  expect(labels(world.wraps)).toHaveLength(6);
+  await world.close();
+});
+
 it('other institutions can read neither the lookup key nor the box, and cannot forge a backup page', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
