@@ -208,7 +208,14 @@ export class PackOffloader {
       blockstore,
     } = this.#init;
     if (bucket === undefined) return [];
-    if (bucket.recall) return packs.filter(({ name }) => blockstore.packState(name).hasRemoteCopy);
+    if (bucket.recall) {
+      // A recalled pack that the bucket refuses to delete stays dirty, and must not hold up the others.
+      const { clean = [], dirty = [] } = Object.groupBy(
+        packs.filter(({ name }) => blockstore.packState(name).hasRemoteCopy),
+        ({ name }) => (blockstore.packState(name).isDirty ? 'dirty' : 'clean'),
+      );
+      return [...clean, ...dirty];
+    }
     let newerBytes = 0;
     return packs
       .toReversed()

@@ -98,6 +98,16 @@ function moving(newBucket: NewBucket): void {
     expect([await s3.keys(), await recalling.readable()]).toEqual([[], 9]);
   });
 
+  test('recalls every pack from a bucket that refuses deletion', async () => {
+    const s3 = await newBucket();
+    const before = await offloadedNode(s3);
+    await before.store.close();
+    s3.link.fault = ({ method }) => (method === 'DELETE' ? s3Error(403, 'AccessDenied') : undefined);
+    const node = await openNode({ ...s3.settings, recall: true }, before);
+    for (let i = 0; i < 3; i += 1) expect(await node.round()).toMatchObject({ error: 'DeleteRefused' });
+    expect(BLOCKS.filter(({ bytes }) => holdsBytes(node.dataDir, bytes))).toHaveLength(9);
+  });
+
   test('reads 2,000 neighbouring blocks with a few requests', async () => {
     const s3 = await newBucket();
     const node = await openNode(s3.settings, { packBytesMax: 2_076_000 });
