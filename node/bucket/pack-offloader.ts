@@ -236,6 +236,8 @@ export class PackOffloader {
     const stepMs = VERIFY_CYCLE_MS / names.length;
     const backlogMs = stepMs * Math.min(names.length, PACKS_PER_ROUND_MAX);
     const nowMs = clock.now();
+    // A time in the future was noted while the clock was wrong.
+    if (this.#notes.verified.atMs > nowMs) this.#save({ verified: { ...this.#notes.verified, atMs: nowMs } });
     while (nowMs - this.#notes.verified.atMs >= stepMs) {
       const last = this.#notes.verified;
       const name = names.find((one) => one > last.name) ?? names[0] ?? '';
@@ -282,7 +284,8 @@ export class PackOffloader {
   }
 
   #firstSeenTimes(names: readonly string[], kind: 'missing' | 'orphans'): Record<string, number> {
-    return Object.fromEntries(names.map((name) => [name, this.#notes[kind][name] ?? this.#init.clock.now()]));
+    const nowMs = this.#init.clock.now();
+    return Object.fromEntries(names.map((name) => [name, Math.min(this.#notes[kind][name] ?? nowMs, nowMs)]));
   }
 
   #save(change: Partial<Notes>): void {

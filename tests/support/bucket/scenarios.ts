@@ -248,6 +248,19 @@ function losses(newBucket: NewBucket): void {
     expect([await node.readable(), await node.check()]).toEqual([8, 'ok']);
   });
 
+  test('verifies packs and deletes orphans after the clock was a year ahead', async () => {
+    const s3 = await newBucket();
+    const node = await offloadedNode(s3);
+    const path = `/${(await s3.keys())[0]}`;
+    const pack = await s3.send('GET', path);
+    await s3.send('PUT', path.replace('0000000001-', '0000000099-'), pack);
+    expect(await node.round(365 * 24)).toMatchObject({ orphans: 1 });
+    await node.round(-365 * 24);
+    await s3.send('PUT', path, pack.fill(0, 500, 510));
+    expect(await node.round(31 * 24)).toMatchObject({ orphans: 0 });
+    expect(node.onInventoryChange).toHaveBeenCalledOnce();
+  });
+
   test('a repair records bucket damage for the next start, but a read-only check does not', async () => {
     const s3 = await newBucket();
     const { dataDir, bucket, store } = await offloadedNode(s3);
