@@ -113,7 +113,7 @@ export class PackOffloader {
     } catch (cause) {
       note(cause);
     }
-    error ??= Object.keys(this.#notes.missing).length > 0 ? 'NoSuchKey' : this.#readError;
+    error ??= bucket && Object.keys(this.#notes.missing).length > 0 ? 'NoSuchKey' : this.#readError;
     this.#readError = undefined;
     if (error !== undefined && !this.#task.isStopped) logger.warn({ code: error }, 'bucket-failed');
     this.#publish(error);

@@ -261,6 +261,17 @@ function losses(newBucket: NewBucket): void {
     expect(node.onInventoryChange).toHaveBeenCalledOnce();
   });
 
+  test('does not keep retrying the missing packs of an abandoned bucket', async () => {
+    const s3 = await newBucket();
+    const before = await offloadedNode(s3);
+    await s3.send('DELETE', `/${(await s3.keys())[0]}`);
+    const retryMs = await before.offloader.runRound();
+    await before.store.close();
+    await forgetBucket(before.dataDir);
+    const node = await openNode(undefined, before);
+    expect(await node.offloader.runRound()).toBeGreaterThan(retryMs);
+  });
+
   test('a repair records bucket damage for the next start, but a read-only check does not', async () => {
     const s3 = await newBucket();
     const { dataDir, bucket, store } = await offloadedNode(s3);
