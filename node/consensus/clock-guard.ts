@@ -86,6 +86,7 @@ export class ClockGuard {
     this.#checkedMs = monotonicMs;
     if (this.#jump !== undefined) {
       if (Math.abs(byMs) <= this.#toleranceMs) this.#resume('returned');
+      else if (this.#jump.byMs < 0 && byMs > 0) this.#pause({ atMs: nowMs - byMs, byMs });
     } else if (!this.#isTrusted) this.#baseMs += byMs;
     else if (Math.abs(byMs) <= CLOCK_JUMP_MS_MAX) this.#baseMs += Math.max(-driftMs, Math.min(driftMs, byMs));
     else this.#pause({ atMs: nowMs - byMs, byMs });

@@ -214,6 +214,18 @@ describe('clocks that jump', () => {
     await expectRecovery(cluster);
   });
 
+  test('a restart does not end the pause of a clock that jumped back and then ahead', async () => {
+    const cluster = await settled(45);
+    for (const offsetMs of [-HOUR_MS, YEAR_MS]) {
+      set(cluster, THREE, offsetMs);
+      await cluster.run(2_000);
+    }
+    for (const index of THREE) cluster.kill(index);
+    for (const index of THREE) await cluster.start(index);
+    await cluster.run(2_000);
+    expect(paused(cluster)).toEqual(THREE);
+  });
+
   test('blocks resume when operators confirm a real clock jump, and the other nodes follow', async () => {
     const cluster = await settled(46);
     set(cluster, ALL, HOUR_MS);
