@@ -100,7 +100,9 @@ function findMisspelledName(variable: string, settings: readonly ConfigSetting[]
   const isInSection = settings.some(
     ({ name }) => name.includes('.') && variable.startsWith(`${PREFIX}${name.split('.')[0]?.toUpperCase()}_`),
   );
-  return nearest && (isInSection || nearest.letters <= TYPO_LETTERS_MAX) ? nearest.variable : undefined;
+  // Short names need a closer match: HOME is only two letters from NAME.
+  const lettersMax = Math.min(TYPO_LETTERS_MAX, (variable.length - PREFIX.length) / 3);
+  return nearest && (isInSection || nearest.letters <= lettersMax) ? nearest.variable : undefined;
 }
 
 /** The Levenshtein distance. */

@@ -244,6 +244,11 @@ describe('the environment', () => {
     expect(() => loadConfig(file)).toThrow(issue);
   });
 
+  it.each(['PHR_HOME', 'PHR_NODE', 'PHR_USERS'])('ignores the unrelated variable %s', (name) => {
+    vi.stubEnv(name, 'x');
+    expect(loadConfig(fileOf(JSON.stringify(sound))).name).toBe('north');
+  });
+
   it('accepts the container file’s variables, which expose the API to a proxy and enable the health check', () => {
     const text = readFileSync(new URL('../../../scripts/package/Containerfile', import.meta.url), 'utf8');
     const set = [...(/^ENV (.*)$/m.exec(text)?.[1] ?? '').matchAll(/(\w+)=(\S+)/g)];
