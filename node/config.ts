@@ -102,7 +102,7 @@ const monitorSchema = z.strictObject({
 const mailSchema = z.strictObject({
   host: z
     .string()
-    .regex(/^[A-Za-z0-9]([A-Za-z0-9.:-]{0,251}[A-Za-z0-9])?$/, 'expected a host name or an IP address')
+    .regex(/^(::)?[A-Za-z0-9]([A-Za-z0-9.:-]{0,251}[A-Za-z0-9])?$/, 'expected a host name or an IP address')
     .describe('SMTP server; without it, the node sends no mail'),
   port: port.default(587).describe('Port of the mail server'),
   security: z

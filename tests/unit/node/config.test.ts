@@ -51,6 +51,12 @@ describe('config', () => {
     expect([config, config.api, config.limits, config.listen].every(Object.isFrozen)).toBe(true);
   });
 
+  it('accepts a mail server on the IPv6 loopback', () => {
+    expect(
+      issuesOf({ ...sound, mail: { host: '::1', security: 'none', from: 'phr@north.example' } }),
+    ).toEqual([]);
+  });
+
   it('refuses unknown keys at every depth, and names them', () => {
     expect(issuesOf({ ...sound, dataDirectory: 'x' }).join()).toMatch(/dataDirectory/);
     expect(issuesOf({ ...sound, api: { port: 7401, hots: '::1' } }).join()).toMatch(/api.*hots/);
