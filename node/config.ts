@@ -60,7 +60,7 @@ const apiSchema = z.strictObject({
     .string()
     .max(256)
     .refine((text) => /^https:\/\/[^/]+$/.test(text) && URL.parse(text)?.origin === text, {
-      message: 'expected https://host, without a slash at the end',
+      message: 'expected https://host in lower case, without :443, a path or a slash at the end',
     })
     .optional()
     .describe('Public `https://host` of the pages, served by a proxy or by `api.tls`'),

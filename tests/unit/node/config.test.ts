@@ -68,6 +68,11 @@ describe('config', () => {
     ['a name that is not a DNS label', { ...sound, name: 'North Clinic' }, /DNS label/],
     ['no listen address', { ...sound, listen: [] }, /listen/],
     ['an address that is not a multiaddr', { ...sound, listen: ['10.0.0.1:7400'] }, /listen\.0/],
+    [
+      'an origin with port 443',
+      { ...sound, api: { port: 7401, publicOrigin: 'https://a.example:443' } },
+      /:443/,
+    ],
     ['a port beyond 65535', { ...sound, api: { port: 65_536 } }, /api\.port/],
     [
       'an open API without a proxy in front',
