@@ -2,19 +2,13 @@ import { linkSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { ChainFile, findChainFile } from './chain-file.ts';
-import { asDatabaseDamage, DamageError } from '../damage.ts';
+import { DamageError } from '../damage.ts';
 import { syncDirectoryNow } from '../files/durable-file.ts';
+import { replayIntactRows, tryScan } from './intact-rows.ts';
 import { DATABASE_FILE, migrate, PAGE_BYTES } from './ledger-schema.ts';
-import {
-  CHECKED_TABLES,
-  isRowIntact,
-  verifyRow,
-  withChecksum,
-  type CheckedTable,
-  type Row,
-} from '../sqlite/row-checksum.ts';
+import { CHECKED_TABLES, isRowIntact, verifyRow, withChecksum } from '../sqlite/row-checksum.ts';
 import { removeCopy } from './row-copy.ts';
-import { decodeRows, type PrivateRow } from './row-log.ts';
+import type { PrivateRow } from './row-log.ts';
 
 /**
  * The last damaged database is set aside until the node has fully recovered, since it may hold rows that the
@@ -91,22 +85,6 @@ export function copyLocalRows(
   fresh.exec('UPDATE row_counts SET private = (SELECT count(*) FROM private)');
 }
 
-/** Replays the intact writes to the given namespaces, oldest first. */
-export function replayIntactRows(
-  old: DatabaseSync,
-  keep: readonly string[],
-  write: (row: PrivateRow) => void,
-): void {
-  tryScan(old, 'private', (row) => {
-    if (keep.includes(String(row['room'])) && isRowIntact('private', row))
-      write([row['room'], row['key'], row['value']] as PrivateRow);
-  });
-  tryScan(old, 'recent', (entry) => {
-    if (!isRowIntact('recent', entry)) return;
-    for (const row of decodeRows(entry['rows'] as Uint8Array)) if (keep.includes(row[0])) write(row);
-  });
-}
-
 /** Returns the height of the chain. */
 function copyChain(
   directory: string,
@@ -160,17 +138,5 @@ function indexChainFile(path: string, fresh: DatabaseSync, onProgress?: Progress
     return last;
   } finally {
     file.close();
-  }
-}
-
-/** Visits the rows of a table in order, and returns false if damage ended the scan. */
-export function tryScan(database: DatabaseSync, table: CheckedTable, visit: (row: Row) => unknown): boolean {
-  try {
-    const columns = CHECKED_TABLES[table].columns.join(', ');
-    for (const row of database.prepare(`SELECT ${columns}, checksum FROM ${table}`).iterate()) visit(row);
-    return true;
-  } catch (error) {
-    if (asDatabaseDamage(error, '') instanceof DamageError) return false;
-    throw error;
   }
 }

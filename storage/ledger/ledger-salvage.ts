@@ -4,15 +4,9 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { readLedgerHead } from './backup.ts';
 import { ChainFile, findChainFile, sizeOf, type ChainEntry } from './chain-file.ts';
-import { asDatabaseDamage, DamageError } from '../damage.ts';
 import { syncDirectoryNow } from '../files/durable-file.ts';
-import {
-  copyLocalRows,
-  createEmptyDatabase,
-  replayIntactRows,
-  tryScan,
-  type RebuildOptions,
-} from './ledger-rebuild.ts';
+import { replayIntactRows, tryGet, tryScan } from './intact-rows.ts';
+import { copyLocalRows, createEmptyDatabase, type RebuildOptions } from './ledger-rebuild.ts';
 import { DATABASE_FILE } from './ledger-schema.ts';
 import type { StoredBlock } from './ledger-store.ts';
 import { PrivateRows } from './private-rows.ts';
@@ -144,13 +138,4 @@ function entryInTables(old: DatabaseSync, height: number): ChainEntry | undefine
 function intactRow(old: DatabaseSync, table: CheckedTable, height: number): Row | undefined {
   const row = tryGet(old, `SELECT * FROM ${table} WHERE height = ?`, height);
   return row && isRowIntact(table, row) ? row : undefined;
-}
-
-function tryGet(old: DatabaseSync, sql: string, ...values: number[]): Row | undefined {
-  try {
-    return old.prepare(sql).get(...values);
-  } catch (error) {
-    if (asDatabaseDamage(error, '') instanceof DamageError) return undefined;
-    throw error;
-  }
 }

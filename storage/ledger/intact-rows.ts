@@ -1,0 +1,91 @@
+/** Reads a damaged ledger database. A malformed page ends a scan, but a lookup can reach the rows beyond it. */
+import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
+import { asDatabaseDamage, DamageError } from '../damage.ts';
+import { CHECKED_TABLES, isRowIntact, type CheckedTable, type Row } from '../sqlite/row-checksum.ts';
+import { afterPrefix } from './private-rows.ts';
+import { decodeRows, type PrivateRow } from './row-log.ts';
+
+const FORWARDS = 'WHERE room = ? AND key >= ? ORDER BY key';
+const BACKWARDS = 'WHERE room = ? AND key >= ? AND key < ? ORDER BY key DESC';
+
+type Visit = (row: Row) => unknown;
+
+/** Replays the intact writes to the given namespaces, oldest first. A write may be repeated. */
+export function replayIntactRows(
+  old: DatabaseSync,
+  keep: readonly string[],
+  write: (row: PrivateRow) => void,
+): void {
+  const visit: Visit = (row) => {
+    if (keep.includes(String(row['room'])) && isRowIntact('private', row))
+      write([row['room'], row['key'], row['value']] as PrivateRow);
+  };
+  if (!tryScan(old, 'private', visit)) for (const namespace of keep) scanAroundDamage(old, namespace, visit);
+  for (const entry of intactLogEntries(old))
+    for (const row of decodeRows(entry)) if (keep.includes(row[0])) write(row);
+}
+
+/** After each failure, seeks ahead in growing steps, and then reads back to the damaged page. */
+function scanAroundDamage(old: DatabaseSync, namespace: string, visit: Visit): void {
+  let from: Uint8Array | undefined = Uint8Array.of(0);
+  let previous: Uint8Array = new Uint8Array(0);
+  while (from !== undefined) {
+    let last: Uint8Array = from;
+    const advance: Visit = (row) => {
+      const key = row['key'] as Uint8Array;
+      if (isRowIntact('private', row) && Buffer.compare(key, last) > 0) last = key;
+      visit(row);
+    };
+    tryScan(old, 'private', visit, BACKWARDS, namespace, previous, from);
+    if (tryScan(old, 'private', advance, FORWARDS, namespace, from)) return;
+    previous = last;
+    from = afterPrefix(last);
+  }
+  tryScan(old, 'private', visit, 'WHERE room = ? ORDER BY key DESC', namespace);
+}
+
+/** The entries of the row log, oldest first. Their numbers are consecutive. */
+function intactLogEntries(old: DatabaseSync): Uint8Array[] {
+  const entries = new Map<number, Uint8Array>();
+  let [first, last] = [Infinity, 0];
+  const visit: Visit = (row) => {
+    if (!isRowIntact('recent', row)) return;
+    const number = Number(row['number']);
+    entries.set(number, row['rows'] as Uint8Array);
+    [first, last] = [Math.min(first, number), Math.max(last, number)];
+  };
+  if (!tryScan(old, 'recent', visit)) {
+    tryScan(old, 'recent', visit, 'ORDER BY number DESC');
+    for (let number = first; number < last; number += 1)
+      if (!entries.has(number)) tryScan(old, 'recent', visit, 'WHERE number = ?', number);
+  }
+  return [...entries].toSorted(([a], [b]) => a - b).map(([, rows]) => rows);
+}
+
+/** Visits the rows of a table in order, and returns false if damage ended the scan. */
+export function tryScan(
+  database: DatabaseSync,
+  table: CheckedTable,
+  visit: Visit,
+  clause = '',
+  ...values: SQLInputValue[]
+): boolean {
+  try {
+    const columns = CHECKED_TABLES[table].columns.join(', ');
+    const select = database.prepare(`SELECT ${columns}, checksum FROM ${table} ${clause}`);
+    for (const row of select.iterate(...values)) visit(row);
+    return true;
+  } catch (error) {
+    if (asDatabaseDamage(error, '') instanceof DamageError) return false;
+    throw error;
+  }
+}
+
+export function tryGet(old: DatabaseSync, sql: string, ...values: number[]): Row | undefined {
+  try {
+    return old.prepare(sql).get(...values);
+  } catch (error) {
+    if (asDatabaseDamage(error, '') instanceof DamageError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,41 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { sha256, uint32, utf8 } from '#crypto';
+import { DATABASE_FILE, openLedgerReader, openLedgerStore, rebuildLedgerDatabase } from '#storage';
+import { PAGE_BYTES } from '../../../storage/ledger/ledger-schema.ts';
+import { scratchDirectory } from './scratch-directory.ts';
+
+const OPTIONS = { keep: ['notes', 'refusals'], rowsAt: () => [] };
+const ROWS = 60;
+/** The first bytes of leaf pages (https://www.sqlite.org/fileformat.html#b_tree_pages). */
+const LEAVES = new Set([10, 13]);
+
+it.each([
+  ['table', 'index'],
+  ['table', 'notes'],
+  ['log', 'notes'],
+])('malformed pages of the %s among the %s cost only their own rows', (place, damaged) => {
+  const directory = scratchDirectory();
+  const store = openLedgerStore(directory);
+  for (const namespace of ['index', ...OPTIONS.keep])
+    for (let i = 0; i < ROWS; i += 1)
+      store.put(namespace, sha256(uint32(i)).subarray(0, 4), utf8(`<${namespace}>`.padEnd(120)));
+  if (place === 'table') while (!store.scrub());
+  store.close();
+  const file = join(directory, DATABASE_FILE);
+  const bytes = readFileSync(file);
+  const leaves = Array.from({ length: bytes.length / PAGE_BYTES }, (_, i) =>
+    bytes.subarray(i * PAGE_BYTES, (i + 1) * PAGE_BYTES),
+  ).filter((page) => LEAVES.has(page[0]!) && page.includes(`<${damaged}>`));
+  let lost = 0;
+  for (const page of [leaves[2]!, leaves[6]!]) {
+    if (damaged === 'notes') lost += page.readUInt16BE(3);
+    page.fill(0);
+  }
+  writeFileSync(file, bytes);
+  rebuildLedgerDatabase(directory, OPTIONS);
+  using ledger = openLedgerReader(directory);
+  const counts = OPTIONS.keep.map((namespace) => ledger.range(namespace, new Uint8Array(0), -1).length);
+  expect(counts).toEqual([ROWS - lost, ROWS]);
+});
