@@ -52,7 +52,10 @@ export function* salvageLedger(from: string, to: string, options: SalvageOptions
     if (height > base && entry.changes.length > 0) changes.run(...withChecksum(height, entry.changes));
     yield (reached = height);
   }
-  if (reached < base) return 0;
+  if (reached < base) {
+    fresh.exec('ROLLBACK; BEGIN');
+    reached = 0;
+  }
   copyLocalRows(old, fresh, options.keep, options.rowsAt(reached));
   fresh.exec('COMMIT');
   syncDirectoryNow(to);

@@ -63,10 +63,10 @@ async function shortenChain(dataDir: string, work: ProgressContext): Promise<voi
   const { ledger } = dataLayout(dataDir);
   const shortened = join(dataDir, 'ledger-copy');
   rmSync(shortened, { recursive: true, force: true });
-  const height = await copyIntactChain(ledger, shortened, work);
+  await copyIntactChain(ledger, shortened, work);
   setAside(dataDir, ledger, 'ledger-damaged');
-  if (height > 0) renameSync(shortened, ledger);
-  else rmSync(shortened, { recursive: true });
+  // Even a ledger without blocks has the local rows, of which no other member has a copy.
+  renameSync(shortened, ledger);
   syncDirectoryNow(dataDir);
 }
 

@@ -9,7 +9,7 @@ import { isBlockConsistent } from './chain.ts';
 
 /**
  * Writes the intact part of a ledger, up to `heightMax`, to the new directory `to`. The node rebuilds the indexes when it
- * starts. Returns the height of the new ledger, which is 0 if nothing could be used.
+ * starts. Returns the height of the new ledger, which is 0 if no block could be used.
  */
 export async function copyIntactChain(
   from: string,

@@ -5,6 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { linkOf, sha256, toHex, uint32 } from '#crypto';
 import { findChainFile, openBlockstore, openLedgerStore, type Damage } from '#storage';
 import { findDamage, repairBlocks } from '../../../cli/commands/check/damage.ts';
+import { repairNode } from '../../../cli/commands/check/repair.ts';
 import { DirectoryLists } from '../../../node/indexes/directory-lists.ts';
 import { StateStore } from '../../../node/ledger/state-store.ts';
 import { DamageLog } from '../../../node/monitoring/damage-log.ts';
@@ -193,4 +194,20 @@ it('stops restarting when the damage keeps coming back', () => {
     return log.isRestartUseful;
   });
   expect(restarts.filter(Boolean)).toHaveLength(8);
+});
+
+/** Repairs a node, and returns the height of its ledger, which must still have every note. */
+async function repairedHeight(dataDir: string): Promise<number> {
+  await repairNode(dataDir, { bucket: undefined, forgetsBucket: false }, {});
+  expect(await findDamage(dataDir, {})).toEqual([]);
+  const { store, application } = new TestChain(join(dataDir, 'ledger'));
+  const [notes, { height }] = [hexRows(store.list('advice-boxes')), application];
+  store.close();
+  expect(notes).toEqual(expected.notes);
+  return height;
+}
+
+it('a repair keeps the notes when no block can be used', async () => {
+  const name = relative(original, findChainFile(join(original, 'ledger'))!);
+  for (const spoil of [flip(40, 0), rmSync]) expect(await repairedHeight(damagedCopy(name, spoil))).toBe(0);
 });
