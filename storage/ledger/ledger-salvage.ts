@@ -31,7 +31,7 @@ export function* salvageLedger(from: string, to: string, options: SalvageOptions
   const chain = chainFile && resources.adopt(new ChainFile(chainFile, 'r'), (it) => it.close());
   const fresh = resources.use(createEmptyDatabase(join(to, DATABASE_FILE)));
   fresh.exec('BEGIN');
-  const base = copyBaseState(old, fresh);
+  const { base, lostBase } = copyBaseState(old, fresh);
   const changesEnd = endOfIntactChanges(old);
   const [blocks, changes] = [
     fresh.prepare('INSERT INTO blocks VALUES (?, ?, ?, ?)'),
@@ -48,6 +48,8 @@ export function* salvageLedger(from: string, to: string, options: SalvageOptions
       if (height < base) continue;
       break;
     }
+    // The blocks that a snapshot skipped are stored without their changes.
+    if (!filed && height <= lostBase && entry.changes.length === 0) break;
     blocks.run(...withChecksum(height, entry.block, entry.certificate));
     if (height > base && entry.changes.length > 0) changes.run(...withChecksum(height, entry.changes));
     yield (reached = height);
@@ -93,28 +95,32 @@ export function findLastBlock(directory: string): StoredBlock | 'none' | 'unknow
   }
 }
 
-/** Returns the height of the state from which the chain's changes start; see `StateRows.baseHeight`. */
-function copyBaseState(old: DatabaseSync, fresh: DatabaseSync): number {
+/**
+ * Copies the state from which the chain's changes start; see `StateRows.baseHeight`. Returns its height as
+ * `base`, or as `lostBase` if it is damaged.
+ */
+function copyBaseState(old: DatabaseSync, fresh: DatabaseSync): { base: number; lostBase: number } {
   const insert = fresh.prepare('INSERT OR REPLACE INTO state VALUES (?, ?, ?)');
   let rows = 0;
   const isIntact = tryScan(old, 'state', (row) => {
     insert.run(...Object.values(verifyRow(old, 'state', row)));
     rows += 1;
   });
-  const base = isIntact && rows > 0 ? tryGet(old, BASE_HEIGHT)?.['height'] : undefined;
-  if (typeof base === 'number') {
+  if (isIntact && rows === 0) return { base: 0, lostBase: 0 };
+  const stored = tryGet(old, 'SELECT * FROM base');
+  const row = stored && isRowIntact('base', stored) ? stored : tryGet(old, HEIGHT_BEFORE_CHANGES);
+  const base = Number(row?.['height'] ?? 0);
+  if (isIntact && base > 0) {
     fresh.prepare('INSERT INTO base VALUES (?, ?)').run(...withChecksum(base));
-    return base;
+    return { base, lostBase: 0 };
   }
-  // Try without the base state, since the changes of the first blocks may all be present. The caller verifies
-  // the state root.
+  // Try without the base state, since the changes of the first blocks may all be present.
   fresh.exec('DELETE FROM state');
-  return 0;
+  return { base: 0, lostBase: isIntact ? Infinity : base };
 }
 
-const BASE_HEIGHT = `SELECT coalesce(
-  (SELECT height FROM base), (SELECT min(height) - 1 FROM changes), (SELECT max(height) FROM blocks)
-) AS height`;
+const HEIGHT_BEFORE_CHANGES =
+  'SELECT coalesce((SELECT min(height) - 1 FROM changes), (SELECT max(height) FROM blocks)) AS height';
 
 /**
  * The last height whose changes can be trusted. A block that changed nothing has no row, so the heights after

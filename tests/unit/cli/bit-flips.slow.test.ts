@@ -211,3 +211,23 @@ it('a repair keeps the notes when no block can be used', async () => {
   const name = relative(original, findChainFile(join(original, 'ledger'))!);
   for (const spoil of [flip(40, 0), rmSync]) expect(await repairedHeight(damagedCopy(name, spoil))).toBe(0);
 });
+
+it.each([
+  ["UPDATE state SET value = x'00'", 0],
+  [`UPDATE blocks SET block = x'00' WHERE height = ${HEIGHT}`, 0],
+  ['UPDATE base SET height = 64', HEIGHT],
+])('a repair leaves a ledger that starts, after a snapshot and %s', async (sql, wanted) => {
+  const dataDir = scratchDirectory();
+  const source = new TestChain(join(original, 'ledger'));
+  const store = openLedgerStore(join(dataDir, 'ledger'));
+  const blocks = Array.from({ length: HEIGHT }, (_, i) => ({
+    height: i + 1,
+    ...source.store.blockAt(i + 1)!,
+  }));
+  store.stagedSnapshot.replace(new Uint8Array(0), undefined, source.application.state.entries());
+  store.installSnapshot(blocks.at(-1)!, blocks, []);
+  store.update('advice-boxes', source.store.list('advice-boxes'));
+  for (const one of [store, source.store]) one.close();
+  execute(sql)(join(dataDir, DATABASE));
+  expect(await repairedHeight(dataDir)).toBe(wanted);
+});
