@@ -315,7 +315,8 @@ export class StatePages {
     buffer.writeUint32BE(crc32(page, mark >>> 0), 4);
     buffer.set(page, FRAME_BYTES);
     try {
-      writeSync(this.#file, buffer, 0, size, first * SLOT_BYTES);
+      // A disk that fills up during a write reports no error.
+      if (writeSync(this.#file, buffer, 0, size, first * SLOT_BYTES) < size) throw new Error('short write');
     } catch (cause) {
       throw new StorageError('write-failed', { cause });
     }

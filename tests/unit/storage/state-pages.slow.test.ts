@@ -1,6 +1,7 @@
-import { statSync } from 'node:fs';
+import fs, { statSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { openLedgerStore } from '#storage';
 import { openStatePages, PAGES_FILE } from '../../../storage/ledger/state-pages.ts';
 import { fc } from '../../seeded.ts';
@@ -67,4 +68,19 @@ it('reuses bundled pages without overwriting a saved one, across crashes', () =>
     expect(statSync(join(directory, PAGES_FILE)).size / 4096).toBeLessThan(3 * 600 + 30);
   });
   fc.assert(property, { numRuns: 4 });
+});
+
+function injectFault(spy: { mockRestore(): void }): void {
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+}
+
+it('refuses a page of which a full disk took only a part', () => {
+  const pages = openStatePages(scratchDirectory());
+  injectFault(vi.spyOn(fs, 'writeSync').mockReturnValueOnce(4096));
+  expect(() => pages.add(new Uint8Array(6000), 1)).toThrow('the write to the disk failed');
+  pages.close();
 });
