@@ -224,6 +224,8 @@ export class StatePages {
       OWN_MARK,
     );
     this.#unsaved.push({ ...save, obsolete });
+    // The old list is obsolete even if this save fails, so the next save must not free it again.
+    this.#head = { ...this.#head, free };
     return { turn: turn + 1, height: save.height, free, slots: this.#slots, name: save.name };
   }
 

@@ -84,3 +84,23 @@ it('refuses a page of which a full disk took only a part', () => {
   expect(() => pages.add(new Uint8Array(6000), 1)).toThrow('the write to the disk failed');
   pages.close();
 });
+
+it('frees no page twice after a failed save', () => {
+  const pages = openStatePages(scratchDirectory());
+  const save = (): void => pages.saveNow({ height: 1, name: NOTHING, obsolete: [] });
+  save();
+  injectFault(
+    vi.spyOn(fs, 'fdatasyncSync').mockImplementationOnce(() => {
+      throw new Error('ENOSPC');
+    }),
+  );
+  expect(save).toThrow('ENOSPC');
+  save();
+  save();
+  const numbers = [1, 2, 3].map((i) => pages.add(pageOf(i), i));
+  save();
+  numbers.push(...[4, 5, 6].map((i) => pages.add(pageOf(i), i)));
+  save();
+  for (const [i, number] of numbers.entries()) expect(pages.read(number, i + 1)).toEqual(pageOf(i + 1));
+  pages.close();
+});
