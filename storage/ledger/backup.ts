@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import { importChainFile } from './chain.ts';
+import { asDatabaseDamage } from '../damage.ts';
 import { isUnreadable } from '../files/file-errors.ts';
 import type { StoredBlock } from './ledger-store.ts';
 import { openReadOnly } from '../sqlite/read-only-database.ts';
@@ -63,7 +64,7 @@ export async function copyLedger(
     }
   } catch (cause) {
     signal?.throwIfAborted();
-    throw new StorageError('write-failed', { cause });
+    throw new StorageError('write-failed', { cause: asDatabaseDamage(cause, from) });
   }
 }
 

@@ -21,7 +21,6 @@ import { expiredConsultRows } from '#node/services/consult-store.ts';
 import { readBackfillProgress } from '#node/sync/backfill.ts';
 import {
   copyDatabase,
-  copyLedger,
   DamageError,
   DATABASE_FILE,
   lockDirectory,
@@ -42,7 +41,7 @@ import { UsageError } from '../../command.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';
 import { ledgerSteps, runSteps } from '../check/damage.ts';
 import { changedHistoryRows, changedLocalRows, rowsOf, type RowSource } from './changed-rows.ts';
-import { damagedSourceError } from './create.ts';
+import { copyNodeLedger, damagedSourceError } from './create.ts';
 import { areIndexesDue, fingerprintPacks, writeHints } from './hints.ts';
 import { advancePages, discardDamagedPages } from './pages.ts';
 import {
@@ -368,7 +367,7 @@ async function replaceLedger(
 ): Promise<void> {
   const staged = `${to}.part`;
   rmSync(staged, { recursive: true, force: true });
-  await copyLedger(join(from, DATABASE_FILE), join(staged, DATABASE_FILE), {
+  await copyNodeLedger(join(from, DATABASE_FILE), join(staged, DATABASE_FILE), {
     signal: work.signal,
     onHeight: (height, last) => work.show?.(() => `ledger: block ${height} of ${last}`),
   });

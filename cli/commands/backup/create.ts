@@ -8,6 +8,7 @@ import {
   copyDatabase,
   copyLedger,
   countBlocks,
+  damageBehind,
   deleteBlocks,
   hashFile,
   isCopyComplete,
@@ -60,6 +61,18 @@ export const damagedSourceError = ({ part, place }: Damage): Error =>
     `the copy of the node's ${part === 'accounts' ? 'accounts' : 'ledger'} is damaged (${place}). Stop the node, run "phr check --repair" and start it again`,
   );
 
+/** Like `copyLedger`, but after damage it advises a repair, and deletes the copy so that no run resumes it. */
+export const copyNodeLedger: typeof copyLedger = async (from, to, options) => {
+  try {
+    await copyLedger(from, to, options);
+  } catch (error) {
+    const damage = damageBehind(error);
+    if (damage === undefined) throw error;
+    rmSync(dirname(to), { recursive: true });
+    throw damagedSourceError(damage);
+  }
+};
+
 /** The directory in which a backup is built until it is complete. */
 export const partialBackupPath = (directory: string): string => `${directory}.part`;
 
@@ -104,7 +117,7 @@ export async function createBackup(
   const ledger = join(part, BACKUP_DATABASES.ledger);
   const createdAtMs = snapshotTime(part, layout.ledger, init.nowMs);
   const { signal, show } = work;
-  await copyLedger(join(layout.ledger, 'ledger.sqlite'), ledger, {
+  await copyNodeLedger(join(layout.ledger, 'ledger.sqlite'), ledger, {
     signal,
     stepBytes: init.stepBytes,
     onRows: ({ bytes, total }) => show?.(() => formatProgressLine(bytes, total, 'rows of the ledger')),

@@ -1,6 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -10,6 +19,7 @@ import { createNativeBackend } from '#crypto/native';
 import { StateStore } from '../../../node/ledger/state-store.ts';
 import {
   copyLedger,
+  findChainFile,
   hashFile,
   lockDirectory,
   openBlockstore,
@@ -296,4 +306,15 @@ it('a copy of a ledger that is being written is consistent, and indexes all its 
   expect(new Set(Array.from(copy.list('links'), ([, value]) => toHex(value)))).toEqual(new Set(['00000000']));
   for (let at = 1; at <= last; at += 1) expect(copy.findTransaction(sha256(uint32(at)))?.height).toBe(at);
   copy.close();
+});
+
+it.each(['chain', 'database'])('a backup of a damaged %s advises a repair', async (part) => {
+  const { ledger, config } = agedNode();
+  const file = part === 'chain' ? findChainFile(ledger)! : join(ledger, 'ledger.sqlite');
+  writeFileSync(file, readFileSync(file).fill(0, 2048, 3072));
+  const backup = join(scratchDirectory(), 'backup');
+  expect(await phr(['backup', 'create', '--config', config, '--backup', backup])).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('phr check --repair'),
+  });
 });
