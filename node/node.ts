@@ -155,7 +155,7 @@ class RunningNode implements PhrNode {
       request: (node, protocol, bytes, options) => parts.network.request(node, protocol, bytes, options),
       onArrival: (reader) => this.#events.emit({ kind: 'advice', reader }),
     });
-    parts.application.onCommit(({ events }) => this.#consults.committed(events));
+    parts.application.onCommit(({ events, block }) => this.#consults.committed(events, block.header.time));
     this.services = createNodeServices({
       ...parts,
       consults: this.#consults,

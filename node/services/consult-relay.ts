@@ -103,11 +103,12 @@ export class ConsultRelay {
 
   /**
    * Sweeps hourly and after an erasure. The first block after a start also sweeps, in case a crash
-   * interrupted one.
+   * interrupted one. A note expires only by both the block's time and this node's clock, since either may be wrong.
    */
-  committed(events: readonly Pick<LedgerEvent, 'kind'>[]): void {
-    const nowMs = this.#init.clock.now();
-    if (nowMs - this.#sweptAtMs < SWEEP_MS && !events.some(({ kind }) => kind === 'person.erase')) return;
+  committed(events: readonly Pick<LedgerEvent, 'kind'>[], blockTimeMs: number): void {
+    const nowMs = Math.min(this.#init.clock.now(), blockTimeMs);
+    const isRecent = Math.abs(nowMs - this.#sweptAtMs) < SWEEP_MS;
+    if (isRecent && !events.some(({ kind }) => kind === 'person.erase')) return;
     this.#sweptAtMs = nowMs;
     this.#store.sweep(this.#init.get, nowMs);
   }

@@ -204,10 +204,21 @@ describe('notes under a grant', () => {
     );
   });
 
+  it('notes survive a clock that is years ahead of the blocks', async () => {
+    const { network } = clinic;
+    const id = await share(alice, bob);
+    await bob.advice.send({ grant: id, text: 'Keep this.' });
+    const { timeMs } = network;
+    network.timeMs += 2 * CONSULT_RETENTION_MS;
+    posts[0]!.committed([], timeMs);
+    network.timeMs = timeMs;
+    expect(await textsOf(alice, id)).toEqual(['Keep this.']);
+  });
+
   it('notes are deleted a year after their grant ends, and are scrubbed from the disks when the patient is erased', async () => {
     const { network } = clinic;
     const sweep = (kind: 'person.erase' | 'record.anchor'): void => {
-      for (const post of posts) post.committed([{ kind }]);
+      for (const post of posts) post.committed([{ kind }], network.timeMs);
     };
     network.timeMs += 2 * DAY_MS;
     expect(await failureCode(bob.advice.send({ grant, text: 'Late.' }))).toBe('forbidden');
