@@ -123,7 +123,9 @@ export class SetAsideRemover {
   }
 }
 
-function isComplete({ condition, joining, lost, copies }: NodeStatus): boolean {
+function isComplete({ condition, joining, indexing, lost, copies }: NodeStatus): boolean {
+  // Missing attachments are counted only as far as retention has read the chain.
+  if (indexing !== undefined) return false;
   const hasEverything = copies !== undefined && copies.short + (copies.attachments ?? 0) === 0;
   return condition === 'working' && joining === undefined && lost === undefined && hasEverything;
 }

@@ -54,6 +54,7 @@ it('deletes the folders that restores and repairs set aside, but only once the n
   const incomplete: Partial<NodeStatus>[] = [
     { condition: 'syncing' },
     { lost: ['accounts'] },
+    { indexing: { done: 1, all: 1_000 } },
     { copies: { ...COPIES, short: 1, lost: 1 } },
     { copies: { ...COPIES, attachments: 1 } },
   ];
