@@ -15,8 +15,9 @@ export class HourlyRateLimit {
   take(name: string, count: number): boolean {
     const nowMs = this.#clock.now();
     const known = this.#hours.get(name);
+    // A window that began in the future, before the clock was set back, ends too.
     const hour =
-      known !== undefined && nowMs - known.sinceMs < HOUR_MS ? known : { sinceMs: nowMs, count: 0 };
+      known !== undefined && Math.abs(nowMs - known.sinceMs) < HOUR_MS ? known : { sinceMs: nowMs, count: 0 };
     if (hour.count + count > this.#countMax) return false;
     hour.count += count;
     this.#hours.set(name, hour);
