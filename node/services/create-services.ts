@@ -363,9 +363,12 @@ async function submit(
   options: WaitOptions,
 ): Promise<{ hash: Uint8Array; height: number }> {
   const { hash, transaction: sent } = decoded(init, transaction);
-  // A committed transaction has used its nonce, so look it up only if the nonce is spent.
-  const isSpent = sent.nonce < readNonce(readsOf(init.application.state), sent.sender);
-  const committed = isSpent ? init.store.findTransaction(hash) : undefined;
+  const findCommitted = () => {
+    // A committed transaction has used its nonce, so look it up only if the nonce is spent.
+    const isSpent = sent.nonce < readNonce(readsOf(init.application.state), sent.sender);
+    return isSpent ? init.store.findTransaction(hash) : undefined;
+  };
+  const committed = findCommitted();
   if (committed !== undefined) return { hash, height: committed.height };
   // Reject an access report immediately if too few members are voting. The chart does not open until this
   // call returns, and the client can queue the report instead.
@@ -373,7 +376,12 @@ async function submit(
   if (isFutileReport || !init.quorumInReach())
     throw new ServiceError('no-quorum', { transaction: toHex(hash) });
   const attachments = attachmentsOf(sent);
-  if (attachments.length > 0) await replicateAttachments(init, attachments, options);
+  if (attachments.length > 0) {
+    await replicateAttachments(init, attachments, options);
+    // An earlier attempt may have been committed meanwhile.
+    const earlier = findCommitted();
+    if (earlier !== undefined) return { hash, height: earlier.height };
+  }
   // Start watching before submitting, or a quick commit could be missed.
   const { settlement, giveUp } = init.application.mempool.watch(hash, options.signal);
   const admission = init.relay.submit(transaction);
