@@ -29,7 +29,7 @@ export interface TlsCertificate {
   readonly cert: string;
   readonly key: string;
   readonly expiresAtMs: number;
-  /** Whether the certificate's names match this host. Trust and expiry are not checked. */
+  /** Whether the certificate's names match a URL's host. Trust and expiry are not checked. */
   covers(host: string): boolean;
 }
 
@@ -72,7 +72,10 @@ export function readCertificate(files: CertificateFiles): TlsCertificate {
     cert,
     key,
     expiresAtMs: Date.parse(first.validTo),
-    covers: (host) => (isIP(host) === 0 ? first.checkHost(host) : first.checkIP(host)) !== undefined,
+    covers: (host) => {
+      const address = host.replace(/^\[(.*)\]$/, '$1');
+      return (isIP(address) === 0 ? first.checkHost(host) : first.checkIP(address)) !== undefined;
+    },
   };
 }
 
