@@ -1,4 +1,4 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate, type X509CheckOptions } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { CodedError, DAY_MS, decodeTextFileLeniently } from '#base';
@@ -30,7 +30,7 @@ export interface TlsCertificate {
   readonly key: string;
   readonly expiresAtMs: number;
   /** Whether the certificate's names match a URL's host. Trust and expiry are not checked. */
-  covers(host: string): boolean;
+  covers(host: string, options?: X509CheckOptions): boolean;
 }
 
 /**
@@ -72,9 +72,9 @@ export function readCertificate(files: CertificateFiles): TlsCertificate {
     cert,
     key,
     expiresAtMs: Date.parse(first.validTo),
-    covers: (host) => {
+    covers: (host, options) => {
       const address = host.replace(/^\[(.*)\]$/, '$1');
-      return (isIP(address) === 0 ? first.checkHost(host) : first.checkIP(address)) !== undefined;
+      return (isIP(address) === 0 ? first.checkHost(host, options) : first.checkIP(address)) !== undefined;
     },
   };
 }

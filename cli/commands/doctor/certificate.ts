@@ -34,9 +34,13 @@ export function diagnoseCertificate({ api }: Config): Diagnostic[] {
   const host = new URL(api.publicOrigin ?? '').hostname;
   try {
     const { expiresAtMs, covers } = readCertificate(api.tls);
-    if (!covers(host))
+    // Browsers ignore the common name.
+    if (!covers(host, { subject: 'never' }))
       return [
-        failed(`does not cover the name ${host}`, 'Get a certificate for the host name in api.publicOrigin.'),
+        failed(
+          `does not cover the name ${host}`,
+          'Get a certificate with the host in api.publicOrigin as a subject alternative name.',
+        ),
       ];
     const { isGood, text, mend } = describeCertificateExpiry(expiresAtMs);
     return [isGood ? okDiagnostic('tls', `certificate for ${host}, ${text}`) : failed(text, mend)];
