@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate, type X509CheckOptions } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
+import { createSecureContext } from 'node:tls';
 import { CodedError, DAY_MS, decodeTextFileLeniently } from '#base';
 
 export const CERTIFICATE_ERROR_CODES = [
@@ -66,6 +67,8 @@ export function certificateValidity(expiresAtMs: number, nowMs: number): Certifi
 export function readCertificate(files: CertificateFiles): TlsCertificate {
   const [cert, key] = [textOf(files.certificate), textOf(files.key)];
   const first = parsed(files.certificate, () => new X509Certificate(cert));
+  // Unlike `X509Certificate`, this reads the rest of the chain too.
+  parsed(files.certificate, () => createSecureContext({ cert }));
   const secret = parsed(files.key, () => createPrivateKey(key));
   if (!first.checkPrivateKey(secret)) throw new CertificateError('certificate-key-differs', files.key);
   return {
