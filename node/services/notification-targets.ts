@@ -225,8 +225,10 @@ function targetsForTransaction(
     case 'person.erase':
       return { kind: 'gone', people: [body.patient, ...readEndedWith(get, hash).patients] };
     case 'person.refuse':
-    case 'person.receive':
       return { kind: 'gone', people: [body.person] };
+    case 'person.receive':
+      // A restored node reads this block again, after the patient may have given it her address.
+      return isHere(person(body.person)?.home) ? undefined : { kind: 'gone', people: [body.person] };
     default:
       return undefined;
   }

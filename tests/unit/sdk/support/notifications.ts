@@ -18,12 +18,14 @@ export async function mailsOf(network: FakeNetwork, act: () => Promise<unknown>)
         notificationTargets(block, { nodeId: network.nodes[node]!.id, get, decode: decodeTransaction }),
       );
   const targets = network.nodes.map((_, node) => at(node));
+  const toAt = (node: number, { keys }: { keys: { id: Uint8Array } }) =>
+    targets[node]!.filter(({ people }) => people.some((id) => equalBytes(id, keys.id))).map(
+      ({ kind }) => kind,
+    );
   return {
     /** The kinds of mail that a client's owner gets. */
-    to: ({ keys }: { keys: { id: Uint8Array } }) =>
-      targets[0]!
-        .filter(({ people }) => people.some((id) => equalBytes(id, keys.id)))
-        .map(({ kind }) => kind),
+    to: (client: { keys: { id: Uint8Array } }) => toAt(0, client),
+    toAt,
     /** The nodes whose administrators get an email. */
     offices: targets.flatMap((found, node) => (found.some(({ isForOffice }) => isForOffice) ? node : [])),
   };
