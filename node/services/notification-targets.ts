@@ -59,15 +59,18 @@ export function notificationTargets(block: Uint8Array, init: NotificationTargets
   const notifications = decoded.flatMap(({ transaction, hash }) => {
     const { sender } = transaction;
     const subject = alertAbout(transaction, init.get);
-    const found: NotificationTarget | undefined = subject
-      ? { kind: 'alert', people: circle.objectors(subject) }
-      : (targetsForCare(transaction, hash, circle) ?? targetsForTransaction(transaction, hash, circle));
-    if (found === undefined) return [];
-    const others = new Map(found.people.map((id) => [toHex(id), id]));
-    // People are not notified of their own actions.
-    if (found.kind !== 'gone') others.delete(toHex(sender));
-    const people = [...others.values()];
-    return people.length > 0 || found.isForOffice === true ? [{ ...found, people }] : [];
+    const targets: (NotificationTarget | undefined)[] = [
+      subject && { kind: 'alert', people: circle.objectors(subject) },
+      targetsForCare(transaction, hash, circle) ?? targetsForTransaction(transaction, hash, circle),
+    ];
+    return targets.flatMap((found) => {
+      if (found === undefined) return [];
+      const others = new Map(found.people.map((id) => [toHex(id), id]));
+      // People are not notified of their own actions.
+      if (found.kind !== 'gone') others.delete(toHex(sender));
+      const people = [...others.values()];
+      return people.length > 0 || found.isForOffice === true ? [{ ...found, people }] : [];
+    });
   });
   return [...urgent, ...notifications];
 }
@@ -205,10 +208,12 @@ function targetsForTransaction(
     case 'assignment.create':
       return { kind: 'request', people: withGuardians(body.patient) };
     case 'assignment.request':
+    case 'guardianship.create':
       return { kind: 'request', people: [], isForOffice: isHere(person(body.patient)?.home) };
     case 'membership.update':
       return { kind: isHere(body.institution) ? 'alert' : 'request', people: [], isForOffice: true };
     case 'person.register':
+    case 'person.move':
       return { kind: 'request', people: [], isForOffice: isHere(body.home) };
     case 'record.anchor': {
       // A wearable writes all day, so its records cause no notification.

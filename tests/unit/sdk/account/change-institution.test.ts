@@ -8,6 +8,7 @@ import { toHex } from '#crypto';
 import { runMoveList, runMoveReceive, runMoveRequest } from '../../../../cli/commands/move.ts';
 import { failureCode } from '../support/clinic.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
+import { mailsOf } from '../support/notifications.ts';
 
 const PIA: Identity = { familyName: 'Sørensen', givenNames: 'Pia', birthDate: '1961-03-09' };
 const backend = await createNativeBackend();
@@ -47,7 +48,8 @@ describe('a patient who moves', () => {
   test('the new institution checks her profile before accepting her, and can look her up afterwards', async () => {
     const [, east, south] = administrators as [PhrClient, PhrClient, PhrClient];
     const profile = { ...emptyProfile, family: 'Sørensen', given: 'Pia', birthDate: '1961-03-09' };
-    await pia.people.move({ home: network.nodes[2]!.id, profile });
+    const asked = await mailsOf(network, () => pia.people.move({ home: network.nodes[2]!.id, profile }));
+    expect.soft(asked.offices).toEqual([2]);
     const [move] = await south.people.moving(network.nodes[2]!.id);
     expect(await south.profiles.of(move!.patient)).toEqual(profile);
     expect(await east.profiles.of(move!.patient)).toBeUndefined();
@@ -56,7 +58,8 @@ describe('a patient who moves', () => {
     expect(matches).toEqual([]);
     expect(await failureCode(south.people.receive(pia.keys.id, { identifiers }))).toBe('window-open');
     network.timeMs += MOVE_WINDOW_MS;
-    await south.people.receive(pia.keys.id, { identifiers });
+    const moved = await mailsOf(network, () => south.people.receive(pia.keys.id, { identifiers }));
+    expect([moved.to(pia), moved.toAt(2, pia)]).toEqual([['gone'], []]);
     expect((await pia.people.myself())?.home).toEqual(network.nodes[2]!.id);
     expect(await south.people.moving(network.nodes[2]!.id)).toEqual([]);
     // If she registers again elsewhere, the duplicate is found at her new home institution.
