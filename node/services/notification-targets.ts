@@ -218,8 +218,10 @@ function targetsForTransaction(
     case 'record.anchor': {
       // A wearable writes all day, so its records cause no notification.
       if (person(sender)?.role === 'device') return undefined;
-      const isByPatient = equalBytes(sender, body.patient);
-      return { kind: 'news', people: isByPatient ? doctors(body.patient) : withGuardians(body.patient) };
+      const { patient } = body;
+      if (equalBytes(sender, patient)) return { kind: 'news', people: doctors(patient) };
+      const isByGuardian = person(sender)?.role === 'patient';
+      return { kind: 'news', people: [...withGuardians(patient), ...(isByGuardian ? doctors(patient) : [])] };
     }
     case 'device.enrol-for':
       return { kind: 'news', people: [...withGuardians(body.patient), ...standIns(body.patient)] };

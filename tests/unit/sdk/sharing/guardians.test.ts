@@ -10,6 +10,7 @@ import {
   wearableReadings,
   type Clinic,
 } from '../support/clinic.ts';
+import { mailsOf } from '../support/notifications.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -49,7 +50,10 @@ describe('covering doctors and guardians', () => {
     const patient = maria.keys.id;
     const gwen = await registerAndApprove(network, 'gwen', 'patient', 1);
     const guardian = gwen.keys.id;
-    await administrators[0]!.guardians.propose({ patient, guardian, untilMs: network.timeMs + 90 * DAY_MS });
+    const proposed = await mailsOf(network, () =>
+      administrators[0]!.guardians.propose({ patient, guardian, untilMs: network.timeMs + 90 * DAY_MS }),
+    );
+    expect.soft([proposed.to(maria), proposed.offices]).toEqual([['alert'], [0]]);
     expect(await failureCode(administrators[0]!.guardians.confirm(patient, guardian))).toBe(
       'already-decided-by-sender',
     );
@@ -66,6 +70,10 @@ describe('covering doctors and guardians', () => {
       expiresAtMs: network.timeMs + DAY_MS,
       purpose: 'TREAT',
     });
+    const written = await mailsOf(network, () =>
+      gwen.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 22)) }),
+    );
+    expect([alice, maria, gwen].map(written.to)).toEqual([['news'], ['news'], []]);
     await gwen.guardians.end(patient, guardian);
     expect(await maria.guardians.of(patient)).toMatchObject([{ guardian, status: 'ended' }]);
     expect(await failureCode(gwen.care.startGeneration(patient))).toBe('not-permitted');
