@@ -11,11 +11,14 @@ import { Pack } from './pack.ts';
 
 /** Yields the intact sections that have no tombstone, regardless of the index, and reports damage. */
 export async function* readLiveSections(store: PackStore, pack: Pack): AsyncGenerator<Section[]> {
-  const durableBytes = await store.exclusive((set) => set.packs.get(pack.id)?.bytes ?? 0);
+  const knownBytes = await store.exclusive((set) =>
+    set.isUnindexed(pack) ? undefined : (set.packs.get(pack.id)?.bytes ?? 0),
+  );
   const { dead, isDamaged } = await pack.tombstones();
   if (isDamaged) store.report(pack.tombstoneFile, 'an entry');
   const data = await pack.read();
   if (data === undefined) return await store.forget(pack);
+  const durableBytes = knownBytes ?? data.length;
   // In read mode, continue to the end of the file, where the writer may have moved older blocks.
   const readable = store.options.mode === 'read' ? data : data.subarray(0, durableBytes);
   const gaps: Range[] = [];
@@ -37,7 +40,7 @@ export async function* readLiveSections(store: PackStore, pack: Pack): AsyncGene
 export async function* verifyPack(store: PackStore, pack: Pack): AsyncGenerator<Section[]> {
   for await (const batch of readLiveSections(store, pack)) {
     await store.exclusive(async (set) => {
-      if (!set.packs.has(pack.id)) return;
+      if (!set.packs.has(pack.id) || set.isUnindexed(pack)) return;
       const { unindexed } = await compareWithIndex(set, pack, batch);
       // A crash can leave two copies of a block, and only a writer can add a tombstone for one of them.
       if (unindexed.some(({ key }) => store.options.mode !== 'read' || !set.locate(key)))
@@ -51,12 +54,14 @@ export async function* verifyPack(store: PackStore, pack: Pack): AsyncGenerator<
 export async function compactPack(store: PackStore, pack: Pack, signal?: AbortSignal): Promise<void> {
   const isIndexed = await store.exclusive((set) => {
     if (set.active?.id === pack.id) set.active = undefined;
-    return set.packs.get(pack.id)?.bytes !== 0 || !pack.hasRemoteCopy();
+    return !set.isUnindexed(pack);
   });
   if (!isIndexed) return;
   for await (const batch of readLiveSections(store, pack)) {
     signal?.throwIfAborted();
     await store.exclusive(async (set) => {
+      if (set.isUnindexed(pack))
+        throw new Error(`the index was rebuilt while ${pack.name} was being compacted`);
       const { indexed, unindexed } = await compareWithIndex(set, pack, batch);
       if (unindexed.length > 0) throw new IndexDamage('a block is missing');
       await set.append(indexed.map((block) => ({ block, replaces: set.locate(block.key) })));

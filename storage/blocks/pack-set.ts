@@ -167,6 +167,11 @@ export class PackSet {
     this.#advance(pack, pack.bytes);
   }
 
+  /** Whether the pack is remote, and has not been read since the index was rebuilt. */
+  isUnindexed(pack: Pack): boolean {
+    return this.packs.get(pack.id)?.bytes === 0 && pack.hasRemoteCopy();
+  }
+
   locate(key: string): Copy | undefined {
     const location = this.index.get(key);
     const pack = location && this.packs.get(location.pack);

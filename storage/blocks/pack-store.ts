@@ -261,8 +261,8 @@ export class PackStore {
   }
 }
 
-const unindexedPacks = ({ packs }: PackSet): Pack[] =>
-  [...packs.values()].filter((pack) => pack.bytes === 0 && pack.hasRemoteCopy());
+const unindexedPacks = (set: PackSet): Pack[] =>
+  [...set.packs.values()].filter((pack) => set.isUnindexed(pack));
 
 async function appendNew(set: PackSet, writes: readonly Write[]): Promise<void> {
   const added = new Map<string, { block: PackBlock; replaces: Copy | undefined }>();

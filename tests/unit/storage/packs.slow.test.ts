@@ -10,6 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { equalBytes } from '#crypto';
 import { countBlocks, openBlockstore, openJournal, PACK_INDEX_FILE } from '#storage';
@@ -271,6 +272,58 @@ describe('compaction', () => {
       expect(await missingFrom(blockstore, 12)).toEqual([3]);
     },
   );
+});
+
+describe('a remote pack that an index rebuild has not reached', () => {
+  /** Moves blocks 0 to 4 to a bucket in memory. */
+  async function offloaded() {
+    const directory = await filled();
+    const objects = new Map<string, Uint8Array>();
+    const remote: BlockstoreOptions['remote'] = {
+      write: (key, bytes) => Promise.resolve(void objects.set(key, bytes)),
+      read: (key, range) =>
+        Promise.resolve(objects.get(key)?.subarray(range?.offset, range && range.offset + range.length)),
+      remove: (key) => Promise.resolve(void objects.delete(key)),
+    };
+    await using store = await open(directory, { remote });
+    const { name } = store.packs()[0]!;
+    await store.offload(name);
+    return { directory, remote, name, objects };
+  }
+
+  it('is not deleted by a compaction that began before the rebuild', async () => {
+    const { directory, remote, name } = await offloaded();
+    {
+      using database = new DatabaseSync(join(directory, PACK_INDEX_FILE));
+      database
+        .prepare("UPDATE blocks SET location = x'00' WHERE digest = ?")
+        .run(blockOf(11).cid.multihash.digest);
+    }
+    // A write keeps the store busy, so that the compaction and the damaged lookup queue up in this order.
+    const busy = Promise.withResolvers<void>();
+    await using store = await open(directory, { remote, disk: steppedDisk(() => busy.promise) });
+    const tasks = [store.putBatch([blockOf(12)]), store.recall(name)];
+    await setImmediate();
+    const settled = Promise.allSettled([...tasks, store.has(blockOf(11).cid)]);
+    busy.resolve();
+    await settled;
+    await store.compact();
+    expect(await missingFrom(store, 13)).toEqual([]);
+  });
+
+  it.each([
+    ['the index', (directory: string) => rmSync(join(directory, PACK_INDEX_FILE))],
+    ['one of its rows', (directory: string) => loseRow(directory, 0)],
+  ])('is hashed by a verification after the loss of %s', async (_, harm) => {
+    const { directory, remote, name, objects } = await offloaded();
+    harm(directory);
+    objects.get(name)!.fill(0, 1100, 1108);
+    await using store = await open(directory, { remote });
+    expect((await Array.fromAsync(store.scanPack(name))).flat()).toHaveLength(4);
+    expect(store.packState(name).isDirty).toBe(true);
+    await store.compact();
+    expect([await missingFrom(store, 12), objects.size]).toEqual([[4], 0]);
+  });
 });
 
 describe('phr check --repair', () => {
