@@ -7,6 +7,7 @@ import { openReadOnly, type ReadOptions } from './sqlite/read-only-database.ts';
 import type { Row } from './sqlite/row-checksum.ts';
 import { StorageError } from './storage-error.ts';
 import {
+  columnsOf,
   createRowVerifier,
   hasChecksums,
   maintainChecksums,
@@ -110,9 +111,22 @@ export function* verifyAccountsFile(file: string, options: ReadOptions = {}): Ge
     requireKnownVersion(database);
     if (options.isAtRest && database.prepare('PRAGMA integrity_check(1)').get()?.['integrity_check'] !== 'ok')
       throw new RowDamage('database structure');
+    verifyColumns(database);
     if (hasChecksums(database)) yield* verifyChecksums(database);
   } catch (error) {
     throw asAccountsDamage(error, file);
+  }
+}
+
+/** Finds a damaged column name, which no checksum covers while its table is empty. */
+function verifyColumns(database: DatabaseSync): void {
+  using model = new DatabaseSync(':memory:');
+  model.exec(SCHEMA);
+  for (const table of tablesOf(database)) {
+    const found = columnsOf(database, table);
+    // A table of an earlier release may lack the last columns.
+    const expected = columnsOf(model, table).slice(0, found.length);
+    if (expected.some((name) => !found.includes(name))) throw new RowDamage(`table ${table}, a column name`);
   }
 }
 
@@ -135,7 +149,7 @@ export function salvageAccounts(from: string, to: string): number {
   for (const table of tablesOf(fresh).filter((name) => name !== 'pages')) {
     // A malformed page ends a scan, so scan in both directions to reach the rows beyond it.
     for (const order of ['ASC', 'DESC']) {
-      for (const row of usableRows(from, table, order)) {
+      for (const row of usableRows(from, table, columnsOf(fresh, table), order)) {
         const columns = Object.keys(row);
         const insert = `INSERT OR IGNORE INTO ${table} (${columns.join()}) VALUES (${columns.map(() => '?').join()})`;
         try {
@@ -159,12 +173,16 @@ export function salvageAccounts(from: string, to: string): number {
   return Number(fresh.prepare('SELECT count(*) AS wraps FROM wraps').get()?.['wraps']);
 }
 
-function* usableRows(file: string, table: string, order: string): Generator<Row> {
+function* usableRows(file: string, table: string, columns: readonly string[], order: string): Generator<Row> {
   try {
     using database = openReadOnly(file, { isAtRest: true });
     const verify = hasChecksums(database) ? createRowVerifier(database) : undefined;
     const select = database.prepare(`SELECT * FROM ${table} ORDER BY 1 ${order}`);
-    for (const row of select.iterate()) {
+    for (const stored of select.iterate()) {
+      // Name the values by their position, because the file's column names may be damaged.
+      const row = Object.fromEntries(
+        Object.entries(stored).map(([name, value], i) => [columns[i] ?? name, value] as const),
+      );
       const isIntact = verify?.(table, row);
       // Keep damaged mail rows: dropping them would stop urgent email, and the address is in an authenticated
       // box anyway.

@@ -30,8 +30,7 @@ export function maintainChecksums(database: DatabaseSync): void {
   // Without this, the row that REPLACE removes fires no trigger.
   database.exec('PRAGMA recursive_triggers = ON');
   const tables = tablesOf(database).map((table) => {
-    const columns = database.prepare('SELECT name FROM pragma_table_info(?)').all(table);
-    const names = columns.map(({ name }) => String(name));
+    const names = columnsOf(database, table);
     const digest = (row: string): string =>
       `row_digest('${labelOf(table, names)}', ${names.map((name) => `${row}."${name}"`).join(', ')})`;
     return { table, digest };
@@ -82,6 +81,12 @@ export const tablesOf = (database: DatabaseSync): string[] =>
   database
     .prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND name != ?")
     .all(TABLE)
+    .map(({ name }) => String(name));
+
+export const columnsOf = (database: DatabaseSync, table: string): string[] =>
+  database
+    .prepare('SELECT name FROM pragma_table_info(?)')
+    .all(table)
     .map(({ name }) => String(name));
 
 const labelOf = (table: string, columns: readonly string[]): string => `${table}(${columns.join()})`;

@@ -79,6 +79,9 @@ it.each([
   ['a changed address', () => flipBytesIn(file, utf8('bob@example.org'))],
   ['a changed count of urgent mails', () => execute('UPDATE mail SET urgent = 0')],
   ['a changed decoy key', () => flipBytesIn(file, id('decoy'))],
+  ['a changed column name of the addresses', () => execute('ALTER TABLE mail RENAME told TO tole')],
+  ['a changed column name of the wraps', () => execute('ALTER TABLE wraps RENAME box TO boy')],
+  ['a changed column name of an empty table', () => execute('ALTER TABLE alert_mails RENAME sent TO send')],
   ['a changed column name', () => execute('ALTER TABLE doors RENAME box TO boy')],
 ])('detects %s in the accounts, keeps the other rows and requests every backup page again', (_, spoil) => {
   spoil();
