@@ -176,7 +176,7 @@ export function salvageAccounts(from: string, to: string): number {
 function* usableRows(file: string, table: string, columns: readonly string[], order: string): Generator<Row> {
   try {
     using database = openReadOnly(file, { isAtRest: true });
-    const verify = hasChecksums(database) ? createRowVerifier(database) : undefined;
+    const verify = hasChecksums(database) ? createSalvageVerifier(database, file) : undefined;
     const select = database.prepare(`SELECT * FROM ${table} ORDER BY 1 ${order}`);
     for (const stored of select.iterate()) {
       // Name the values by their position, because the file's column names may be damaged.
@@ -192,6 +192,20 @@ function* usableRows(file: string, table: string, columns: readonly string[], or
   } catch (error) {
     if (!(asAccountsDamage(error, file) instanceof DamageError)) throw error;
   }
+}
+
+/** Treats a row whose checksum is unreadable as damaged, so that the scan continues with the other rows. */
+function createSalvageVerifier(database: DatabaseSync, file: string): (table: string, row: Row) => boolean {
+  let verify: ReturnType<typeof createRowVerifier> | undefined;
+  return (table, row) => {
+    try {
+      verify ??= createRowVerifier(database);
+      return verify(table, row);
+    } catch (error) {
+      if (asAccountsDamage(error, file) instanceof DamageError) return false;
+      throw error;
+    }
+  };
 }
 
 function requireKnownVersion(database: DatabaseSync): number {

@@ -94,6 +94,19 @@ it.each([
   store.close();
 });
 
+it('keeps addresses and open alerts if a page of the checksums is malformed', () => {
+  const select = (sql: string): number => {
+    using database = new DatabaseSync(file);
+    return Number(database.prepare(`SELECT (${sql}) AS value`).get()?.['value']);
+  };
+  execute("INSERT INTO alert_patients VALUES (x'01')");
+  const page = select("SELECT rootpage FROM sqlite_schema WHERE name = 'checksums'");
+  writeFileSync(file, readFileSync(file).fill(0, (page - 1) * 4096, page * 4096));
+  repair();
+  verify();
+  expect(['mail', 'alert_patients'].map((table) => select(`SELECT count(*) FROM ${table}`))).toEqual([1, 1]);
+});
+
 it('replaces accounts that SQLite cannot read', () => {
   writeFileSync(file, readFileSync(file).fill(0xa5, 0, 4096));
   repair();
