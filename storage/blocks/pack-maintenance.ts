@@ -81,7 +81,8 @@ export async function compactPack(store: PackStore, pack: Pack, signal?: AbortSi
 export async function linkPacks(store: PackStore, from: string, signal?: AbortSignal): Promise<void> {
   for (const source of Pack.list(from)) {
     signal?.throwIfAborted();
-    if (source.dirtySinceMs() !== undefined) continue;
+    // A link shares the file's permissions, and a pack must be writable to be synced.
+    if (source.dirtySinceMs() !== undefined || source.isWriteProtected()) continue;
     const pack = new Pack(store.directory, source.name, store.options);
     if (
       !(await link(source.file, pack.file).then(

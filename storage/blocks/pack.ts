@@ -121,6 +121,11 @@ export class Pack {
     return stats?.size === this.bytes && stats.nlink <= 1;
   }
 
+  isWriteProtected(): boolean {
+    const stats = fs.statSync(this.file, { throwIfNoEntry: false });
+    return stats !== undefined && (stats.mode & 0o200) === 0;
+  }
+
   /** The time of the pack's first tombstone, if it has any. */
   dirtySinceMs(): number | undefined {
     const stats = fs.statSync(this.tombstoneFile, { throwIfNoEntry: false });

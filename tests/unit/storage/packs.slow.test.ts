@@ -1,5 +1,6 @@
 import {
   appendFileSync,
+  chmodSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -346,6 +347,15 @@ describe('phr check --repair', () => {
     expect(onDisk(directory)).toEqual(seeds(12).toSpliced(3, 1));
     expect(await missingFrom(blockstore, 12)).toEqual([3]);
   });
+});
+
+it('shares no write-protected pack of an earlier backup, since it could not be synced', async () => {
+  const directory = await filled();
+  chmodSync(packFiles(directory)[0]!, 0o400);
+  await using earlier = await open(directory, { mode: 'read' });
+  await using store = await open(scratchDirectory(), { mode: 'archive' });
+  await store.sharePacks(earlier);
+  expect(await missingFrom(store, 12)).toEqual(seeds(5));
 });
 
 describe('damaged files', () => {
