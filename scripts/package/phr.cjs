@@ -30,16 +30,16 @@ if (isWide && /^(?:--help|-h|help)$/.test(process.argv.slice(2).join(' '))) {
     process.stderr.write(runtime.problem + ' Update Node.\n');
     process.exit(1);
   }
+  // A supervisor signals only this process, so forward its signals. Ctrl-C reaches both processes from the
+  // terminal, and a second SIGINT would kill the child, so SIGINT is forwarded as SIGTERM. On Windows, any
+  // signal would kill the child at once.
+  ['SIGINT', 'SIGTERM', 'SIGHUP'].forEach(function (signal) {
+    process.on(signal, function () {
+      if (process.platform !== 'win32') child.kill(signal === 'SIGINT' ? 'SIGTERM' : signal);
+    });
+  });
   var child = require('child_process').spawn(node, [main].concat(process.argv.slice(2)), {
     stdio: 'inherit',
-  });
-  // A supervisor signals only this process, so forward its signals. Ctrl-C reaches both processes from the
-  // terminal. On Windows, any signal would kill the child at once.
-  process.on('SIGINT', function () {});
-  ['SIGTERM', 'SIGHUP'].forEach(function (signal) {
-    process.on(signal, function () {
-      if (process.platform !== 'win32') child.kill(signal);
-    });
   });
   child.on('error', function () {
     process.stderr.write(runtime.cannotStart + '\n');

@@ -26,6 +26,8 @@ const SUPPORTED = [
   { node: '26.0.0', sqlite: '3.100.0' },
 ];
 
+const bundled = `node-${process.platform}-${process.arch}/bin`.replace('darwin-arm64', 'bin-darwin-arm64');
+
 let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'phr-runtime-'));
@@ -52,8 +54,6 @@ describe.each([
   ['an npm script', ['-r', './scripts/runtime.cjs', 'scripts/package/main.js']],
   ['the installed phr', ['scripts/package/phr.cjs']],
 ])('%s', (_, args) => {
-  const bundled = `node-${process.platform}-${process.arch}/bin`.replace('darwin-arm64', 'bin-darwin-arm64');
-
   it.each(SUPPORTED)('stays on Node $node with SQLite $sqlite', (versions) => {
     expect(runAs(versions, args)).toMatchObject({ status: 0, stdout: versions.node });
   });
@@ -75,6 +75,16 @@ describe.each([
       expect(runAs(versions, args)).toMatchObject({ status: 0, stdout: process.versions.node });
     },
   );
+});
+
+it('stops the program on the bundled Node if only the installed phr receives SIGINT', () => {
+  mkdirSync(join(folder, 'node_modules', bundled), { recursive: true });
+  symlinkSync(process.execPath, join(folder, 'node_modules', bundled, 'node'));
+  const program = `process.on('SIGTERM', () => process.exit(0));
+    setTimeout(() => process.exit(9), 20_000);
+    process.kill(process.ppid, 'SIGINT');`;
+  writeFileSync(join(folder, 'scripts/package/main.js'), program);
+  expect(runAs({ node: '20.20.2' }, ['scripts/package/phr.cjs']).status).toBe(0);
 });
 
 it('refuses an unsafe SQLite when the program is started without a launcher', () => {
