@@ -252,7 +252,7 @@ export class SseHub {
     const text = statusText(status);
     const nowMs = this.#clock.now();
     this.#updateQuietStreams(essenceOf(status), text, nowMs);
-    if (text === this.#lastStatus && nowMs - this.#lastStatusAtMs < SSE_HEARTBEAT_MS) return '';
+    if (text === this.#lastStatus && Math.abs(nowMs - this.#lastStatusAtMs) < SSE_HEARTBEAT_MS) return '';
     [this.#lastStatus, this.#lastStatusAtMs] = [text, nowMs];
     return frame('status', text);
   }

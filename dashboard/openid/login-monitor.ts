@@ -1,7 +1,7 @@
 import { MINUTE_MS } from '#base';
 import type { NodeStatus } from '#node/api';
 import type { OpenIdError, ProviderSession, RelyingParty } from '#node/api/openid.ts';
-import type { Clock, Logger } from '#node/services';
+import { monotonicTime, type Clock, type Logger } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
 import type { Sessions } from '../security/sessions.ts';
 import type { LoginStore, LoginTimes } from './login-store.ts';
@@ -34,6 +34,7 @@ interface Login extends LoginTimes {
   check?: Check<Verdict>;
   /** Why the latest check failed. */
   failure?: OpenIdError | undefined;
+  /** In monotonic time, like `askedAtMs`, so that setting the clock back does not suspend the checks. */
   confirmedAtMs?: number;
   /** When this login last had its turn. A throttled check does not count. */
   askedAtMs?: number;
@@ -78,7 +79,9 @@ export class LoginMonitor {
     const fault =
       health.fault ?? (open.every(({ failure }) => failure) ? open[0]?.failure?.reason : undefined);
     const late = open.filter(
-      (login) => clock.now() - (login.confirmedAtMs ?? login.signedInAtMs) > UNCHECKED_MS,
+      ({ confirmedAtMs, signedInAtMs }) =>
+        (confirmedAtMs === undefined ? clock.now() - signedInAtMs : monotonicTime(clock) - confirmedAtMs) >
+        UNCHECKED_MS,
     );
     return { ...(fault !== undefined && { fault }), unchecked: late.length };
   }
@@ -102,8 +105,10 @@ export class LoginMonitor {
 
   signedIn(id: string, session: ProviderSession): void {
     this.#init.health.accepted();
-    const refusedAtMs = this.#logins.get(id)?.refusedAtMs ?? 0;
-    const login = { signedInAtMs: this.#init.clock.now(), refusedAtMs, session };
+    const signedInAtMs = this.#init.clock.now();
+    // A refusal precedes this sign-in, even if the clock has been set back since.
+    const refusedAtMs = Math.min(this.#logins.get(id)?.refusedAtMs ?? 0, signedInAtMs - 1);
+    const login = { signedInAtMs, refusedAtMs, session };
     this.#logins.set(id, login);
     this.#write((store) => store.put(id, login, session));
   }
@@ -137,9 +142,9 @@ export class LoginMonitor {
     // Only a login's first refusal counts, so that one odd token cannot keep up an outage that others disprove.
     if (failure?.isClientRefused && !login.failure?.isClientRefused) health.refused(failure);
     login.failure = failure;
-    if (!failure?.isThrottled) login.askedAtMs = clock.now();
+    if (!failure?.isThrottled) login.askedAtMs = monotonicTime(clock);
     if (failure === undefined) {
-      login.confirmedAtMs = clock.now();
+      login.confirmedAtMs = monotonicTime(clock);
       health.accepted();
     } else if (failure.code === 'refused') {
       login.refusedAtMs = Math.max(clock.now(), login.signedInAtMs);
@@ -162,26 +167,32 @@ export class LoginMonitor {
       this.#logins.delete(id);
       this.#write((store) => store.remove(id));
     }
-    const checksMax = clock.now() < this.#throttle.untilMs ? this.#throttle.checksMax : Infinity;
+    const checksMax = monotonicTime(clock) < this.#throttle.untilMs ? this.#throttle.checksMax : Infinity;
     const sweep = { answered: 0, isThrottled: false };
     await this.#checkAll(this.#due(active, ANSWER_REUSE_MS, checksMax), Infinity, sweep);
     const idle = [...this.#logins.keys()].filter((id) => !active.has(id));
     const idleMax = Math.max(checksMax - sweep.answered, Math.ceil(checksMax / 10));
-    await this.#checkAll(this.#due(idle, IDLE_RECHECK_MS, idleMax), clock.now() + IDLE_SWEEP_MS_MAX, sweep);
+    await this.#checkAll(
+      this.#due(idle, IDLE_RECHECK_MS, idleMax),
+      monotonicTime(clock) + IDLE_SWEEP_MS_MAX,
+      sweep,
+    );
     if (sweep.isThrottled && sweep.answered > 0 && checksMax === Infinity)
       this.#throttle = {
         checksMax: Math.ceil(sweep.answered * THROTTLED_SHARE),
-        untilMs: clock.now() + THROTTLED_MS,
+        untilMs: monotonicTime(clock) + THROTTLED_MS,
       };
   }
 
   /** The logins that have waited longest for a check, so that each gets its turn when sweeps are cut short. */
   #due(ids: Iterable<string>, intervalMs: number, countMax: number): IterableIterator<string> {
-    const beforeMs = this.#init.clock.now() - intervalMs;
+    const beforeMs = monotonicTime(this.#init.clock) - intervalMs;
     return [...ids]
       .flatMap((id) => {
         const login = this.#logins.get(id);
-        return login === undefined || isRefused(login) ? [] : { id, atMs: login.askedAtMs ?? 0 };
+        return login === undefined || isRefused(login)
+          ? []
+          : { id, atMs: login.askedAtMs ?? Number.MIN_SAFE_INTEGER };
       })
       .filter(({ atMs }) => atMs <= beforeMs)
       .toSorted((a, b) => a.atMs - b.atMs)
@@ -194,7 +205,7 @@ export class LoginMonitor {
     // Each worker ends at its own first 429, so that a limit on a single user does not end the sweep.
     const work = async (): Promise<void> => {
       for (const id of queue) {
-        if (this.#init.clock.now() >= untilMs) return;
+        if (monotonicTime(this.#init.clock) >= untilMs) return;
         await this.check(id);
         if (this.#logins.get(id)?.failure?.isThrottled) return void (sweep.isThrottled = true);
         sweep.answered += 1;

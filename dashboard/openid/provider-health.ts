@@ -4,7 +4,7 @@
  */
 import { MINUTE_MS } from '#base';
 import type { OpenIdError, RelyingParty } from '#node/api/openid.ts';
-import type { Clock, Logger } from '#node/services';
+import { monotonicTime, type Clock, type Logger } from '#node/services';
 import { ANSWER_REUSE_MS, failureOf, reuseCheck, type Check } from './shared-check.ts';
 
 /** The interval between tests of the client's credentials while no user's token proves them. */
@@ -47,7 +47,7 @@ export class ProviderHealth {
 
   /** Notes that the provider has issued a token. */
   accepted(): void {
-    this.#acceptedAtMs = this.#init.clock.now();
+    this.#acceptedAtMs = monotonicTime(this.#init.clock);
     this.#refusal = this.#probeFailure = undefined;
     this.#logChange();
   }
@@ -61,7 +61,7 @@ export class ProviderHealth {
   async refresh(): Promise<void> {
     if (!(await this.isReachable())) return;
     if (this.fault !== undefined) await this.probeClient();
-    else if (this.#init.clock.now() - this.#acceptedAtMs >= CLIENT_PROBE_MS)
+    else if (monotonicTime(this.#init.clock) - this.#acceptedAtMs >= CLIENT_PROBE_MS)
       await this.probeClient(CLIENT_PROBE_MS);
   }
 

@@ -1,5 +1,5 @@
 import { OpenIdError } from '#node/api/openid.ts';
-import type { Clock } from '#node/services';
+import { monotonicTime, type Clock } from '#node/services';
 
 /** How long a response from the provider is cached, so that the requests of one sign-in share it. */
 export const ANSWER_REUSE_MS = 5_000;
@@ -16,8 +16,11 @@ export function reuseCheck<T>(
   reuseMs: number,
   ask: () => Promise<T>,
 ): Check<T> {
-  if (last !== undefined && clock.now() - last.atMs < reuseMs) return last;
-  const check: Check<T> = { atMs: Infinity, answer: ask().finally(() => (check.atMs = clock.now())) };
+  if (last !== undefined && monotonicTime(clock) - last.atMs < reuseMs) return last;
+  const check: Check<T> = {
+    atMs: Infinity,
+    answer: ask().finally(() => (check.atMs = monotonicTime(clock))),
+  };
   return check;
 }
 

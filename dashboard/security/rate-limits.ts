@@ -88,7 +88,7 @@ export class RateLimiter {
 
   /** Scans the table at most once a second, regardless of traffic. */
   #sweep(nowMs: number): void {
-    if (nowMs - this.#sweptAtMs < 1000) return;
+    if (Math.abs(nowMs - this.#sweptAtMs) < 1000) return;
     this.#sweptAtMs = nowMs;
     for (const [key, bucket] of this.#buckets) {
       this.#refill(bucket, nowMs);

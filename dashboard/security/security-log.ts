@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { MINUTE_MS } from '#base';
-import type { Clock, Logger } from '#node/services';
+import { monotonicTime, type Clock, type Logger } from '#node/services';
 
 /** Maximum lines per event per minute. Further ones are counted and reported with the next line. */
 export const LINES_PER_MINUTE_MAX = 120;
@@ -83,7 +83,7 @@ export class SecurityLog {
 
   /** The number of lines suppressed since the last one; undefined if this one is suppressed too. */
   #admit(name: SecurityEventName): number | undefined {
-    const nowMs = this.#clock.now();
+    const nowMs = monotonicTime(this.#clock);
     const known = this.#minutes.get(name);
     const isOver = known === undefined || nowMs - known.sinceMs >= MINUTE_MS;
     const minute = isOver ? { sinceMs: nowMs, lines: 0, leftOut: known?.leftOut ?? 0 } : known;

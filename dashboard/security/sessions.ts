@@ -1,7 +1,7 @@
 import { BoundedSet, HOUR_MS, MINUTE_MS } from '#base';
 import { fromBase64Url, sha256, toBase64Url, toHex, type Backend } from '#crypto';
 import { SESSION_COOKIE, type SessionInfo } from '#node/api';
-import type { Clock } from '#node/services';
+import { monotonicTime, type Clock } from '#node/services';
 import type { UserAgentSummary } from '../accounts/user-agent.ts';
 import { WrappingKey } from './wrapping-key.ts';
 
@@ -30,6 +30,8 @@ interface Session {
   binding: string;
   openedAtMs: number;
   usedAtMs: number;
+  /** The same two moments in monotonic time, so that setting the clock back prolongs no session. */
+  monotonic: { openedAtMs: number; usedAtMs: number };
   /** Opened by an account that is not approved yet. These sessions are evicted first. */
   tentative: boolean;
   /** Opened outside a browser. */
@@ -99,6 +101,7 @@ export class Sessions {
       binding: toHex(binding),
       openedAtMs: nowMs,
       usedAtMs: nowMs,
+      monotonic: { openedAtMs: monotonicTime(this.#clock), usedAtMs: monotonicTime(this.#clock) },
       tentative,
       isProgram,
       admission,
@@ -122,6 +125,7 @@ export class Sessions {
       return undefined;
     }
     session.usedAtMs = this.#clock.now();
+    session.monotonic.usedAtMs = monotonicTime(this.#clock);
     this.#byHash.delete(hash);
     this.#byHash.set(hash, session);
     return session;
@@ -227,8 +231,8 @@ export class Sessions {
   }
 
   #hasEnded(session: Session): boolean {
-    const nowMs = this.#clock.now();
-    return nowMs - session.usedAtMs >= SESSION_IDLE_MS || nowMs - session.openedAtMs >= SESSION_ABSOLUTE_MS;
+    // Monotonic time alone would miss the time that the machine was asleep.
+    return isExpired(session, this.#clock.now()) || isExpired(session.monotonic, monotonicTime(this.#clock));
   }
 
   #remove(hash: string, session: Session, isClosed = false): void {
@@ -323,6 +327,9 @@ export const SIGN_OUT_HEADERS: Readonly<Record<string, string>> = {
   'Set-Cookie': sessionCookie(undefined),
   'Clear-Site-Data': '"cache"',
 };
+
+const isExpired = ({ openedAtMs, usedAtMs }: Session['monotonic'], nowMs: number): boolean =>
+  nowMs - usedAtMs >= SESSION_IDLE_MS || nowMs - openedAtMs >= SESSION_ABSOLUTE_MS;
 
 function hashOf(token: string): string | undefined {
   if (!/^[A-Za-z0-9_-]{43}$/.test(token)) return undefined;

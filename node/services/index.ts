@@ -64,6 +64,6 @@ export {
 } from '../api/error-texts.ts';
 export { findProblems } from '../monitoring/problems.ts';
 export { isReady } from '../monitoring/readiness.ts';
-export type { Clock } from '../runtime/clock.ts';
+export { monotonicTime, type Clock } from '../runtime/clock.ts';
 export type { Logger } from '../runtime/logger.ts';
 export { throttle } from '../runtime/throttle.ts';

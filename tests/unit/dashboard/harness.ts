@@ -47,6 +47,12 @@ export class ManualClock implements Clock {
   }
 }
 
+/** Sets a clock's date back, without affecting its timers or its monotonic time. */
+export function setBack(clock: ManualClock, ms: number): void {
+  const monotonicMs = clock.now.bind(clock);
+  Object.assign(clock, { monotonicMs, now: () => monotonicMs() - ms });
+}
+
 export interface LogLine {
   level: string;
   facts: Record<string, unknown>;

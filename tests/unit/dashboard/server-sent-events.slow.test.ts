@@ -9,7 +9,7 @@ import {
 } from '../../../dashboard/server-sent-events.ts';
 import { UNWATCHED_MS } from '../../../dashboard/security/wrapping-key.ts';
 import { idOf, personOf } from './fake-services.ts';
-import { eventually, startTestDashboard, type TestDashboard } from './harness.ts';
+import { eventually, setBack, startTestDashboard, type TestDashboard } from './harness.ts';
 
 const running: TestDashboard[] = [];
 
@@ -72,6 +72,15 @@ function view(served: TestDashboard, headers: Record<string, string> = {}, query
 
 const heightsOf = (viewer: Viewer): number[] =>
   viewer.events.filter(({ event }) => event === 'block').map(({ id }) => Number(id));
+
+/** Stops the server, and returns every status that the viewer got. */
+async function statusesOf(served: TestDashboard, viewer: Viewer) {
+  await served.dashboard.stop();
+  await eventually(viewer.hasEnded).toBe(true);
+  return viewer.events.flatMap(({ event, data }) =>
+    event === 'status' ? statusSchema.parse(JSON.parse(data)) : [],
+  );
+}
 
 async function signedIn(served: TestDashboard, name: string, state: 'active' | 'pending' = 'active') {
   served.services.addAccount(personOf(name), state);
@@ -207,6 +216,15 @@ describe('an event stream', () => {
     await eventually(() => viewer.events.map(({ event }) => event)).toEqual(['status', 'beat', 'status']);
     expect(viewer.events.at(-1)?.data).toContain('"stopped"');
     viewer.leave();
+  });
+
+  it('gets heartbeats after the clock is set back', async () => {
+    const served = await serve();
+    const viewer = await view(served);
+    served.clock.advance(1_000);
+    setBack(served.clock, 60_000);
+    served.clock.advance(SSE_HEARTBEAT_MS);
+    expect(await statusesOf(served, viewer)).toHaveLength(3);
   });
 
   it('the server runs no timers when no stream is open', async () => {
