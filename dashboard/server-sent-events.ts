@@ -281,10 +281,20 @@ export class SseHub {
 const statusText = (status: NodeStatus): string => JSON.stringify(statusSchema.parse(status));
 
 /** The part of the status that every page shows. The newest block's time matters only while the node is behind. */
-const essenceOf = ({ name, condition, timeMs, restart, fork, validators }: NodeStatus): string =>
+const essenceOf = ({
+  name,
+  condition,
+  timeMs,
+  indexing,
+  joining,
+  restart,
+  fork,
+  validators,
+}: NodeStatus): string =>
   JSON.stringify([
     name,
     condition === 'working' || [condition, timeMs],
+    [indexing, joining].map((part) => part && Math.floor((100 * part.done) / Math.max(1, part.all))),
     restart?.term,
     fork?.height,
     validators.map((one) => one.name),

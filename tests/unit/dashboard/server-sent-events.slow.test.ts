@@ -227,6 +227,17 @@ describe('an event stream', () => {
     expect(await statusesOf(served, viewer)).toHaveLength(3);
   });
 
+  it('sends each percent of indexing, and its end, to a quiet stream', async () => {
+    const served = await serve();
+    const viewer = await view(served, {}, '?quiet');
+    for (const done of [1, 2, 500, undefined]) {
+      served.services.current = served.services.statusWith(4, done ? { indexing: { done, all: 1000 } } : {});
+      served.clock.advance(1_000);
+    }
+    const statuses = await statusesOf(served, viewer);
+    expect(statuses.map(({ indexing }) => indexing?.done)).toEqual([undefined, 1, 500, undefined]);
+  });
+
   it('the server runs no timers when no stream is open', async () => {
     const served = await serve();
     const idle = served.clock.timers;
