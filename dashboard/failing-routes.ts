@@ -1,5 +1,6 @@
 /** Tracks the API routes that repeatedly fail with an unexpected error, whatever its cause. */
-import type { Clock } from '#node/services';
+import type { NodeStatus } from '#node/api';
+import { isReady, type Clock } from '#node/services';
 import type { ResponseMetric } from './options.ts';
 
 const FAILURES_IN_A_ROW = 3;
@@ -30,8 +31,13 @@ export class FailingRoutes {
     this.#failures.set(route, { count: (before?.count ?? 0) + 1, cancel });
   }
 
-  list(): string[] {
-    return [...this.#failures].flatMap(([route, { count }]) => (count >= FAILURES_IN_A_ROW ? [route] : []));
+  /** Adds the failing routes to a status, and their effect on its readiness. */
+  addTo(status: NodeStatus): NodeStatus {
+    const failingRoutes = [...this.#failures].flatMap(([route, { count }]) =>
+      count >= FAILURES_IN_A_ROW ? [route] : [],
+    );
+    if (failingRoutes.length === 0) return status;
+    return { ...status, failingRoutes, isReady: isReady({ ...status, failingRoutes }) };
   }
 
   stop(): void {

@@ -9,6 +9,7 @@ import {
 } from '#node/api';
 import type { NodeServices, ServiceEvent, Clock, Logger } from '#node/services';
 import { describeFailure, HttpError } from './api/errors.ts';
+import type { FailingRoutes } from './failing-routes.ts';
 import { StreamQuota, type StreamLimits, type StreamOwner } from './security/stream-quota.ts';
 
 /** A viewer may report a lost connection after two of these intervals without an event. */
@@ -53,6 +54,7 @@ interface Viewer {
  */
 export class SseHub {
   readonly #services: NodeServices;
+  readonly #failing: FailingRoutes;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #quota: StreamQuota;
@@ -76,8 +78,15 @@ export class SseHub {
    */
   onWatch: (session: string, isWatched: boolean) => void = () => undefined;
 
-  constructor(init: { services: NodeServices; clock: Clock; logger: Logger; limits: StreamLimits }) {
+  constructor(init: {
+    services: NodeServices;
+    failing: FailingRoutes;
+    clock: Clock;
+    logger: Logger;
+    limits: StreamLimits;
+  }) {
     this.#services = init.services;
+    this.#failing = init.failing;
     this.#clock = init.clock;
     this.#logger = init.logger;
     this.#quota = new StreamQuota(init.limits);
@@ -103,7 +112,7 @@ export class SseHub {
    */
   attach(response: ServerResponse, subscriber: Subscriber): void {
     // Get the status before sending anything, so that a failure can still be returned as an error.
-    const [status, { isQuiet }] = [this.#services.status(), subscriber];
+    const [status, { isQuiet }] = [this.#failing.addTo(this.#services.status()), subscriber];
     const first = [`retry: 2000\n\n`, frame('status', statusText(status))];
     const release = this.#quota.take(subscriber);
     if (release === undefined) throw new HttpError('streams-full', {}, { 'Retry-After': '10' });
@@ -131,7 +140,10 @@ export class SseHub {
 
   /** The events that a stream would have delivered, for a polling client. */
   latest({ afterHeight, session, approvedAccount }: Subscriber): LatestEvents {
-    const news = { status: this.#services.status(), blocks: this.#blocksAfter(afterHeight) };
+    const news = {
+      status: this.#failing.addTo(this.#services.status()),
+      blocks: this.#blocksAfter(afterHeight),
+    };
     if (typeof session !== 'object') return { ...news, session: session ?? 'none', hasAdvice: false };
     const hasAdvice = this.#pollers.get(session.id)?.hasAdvice ?? false;
     this.#pollers.set(session.id, { account: approvedAccount, hasAdvice: false });
@@ -178,7 +190,7 @@ export class SseHub {
         this.#unsent.blocks.push(event.block);
         break;
       case 'status':
-        this.#unsent.status = () => event.status;
+        this.#unsent.status = () => this.#failing.addTo(event.status);
         break;
       case 'peer':
         this.#unsent.peers += frame('peer', JSON.stringify({ node: toHex(event.node), state: event.state }));
@@ -200,7 +212,7 @@ export class SseHub {
       return;
     }
     this.#cancelPoll = this.#clock.setTimeout(() => this.#pollStatus(), STATUS_POLL_MS);
-    this.#unsent.status ??= () => this.#services.status();
+    this.#unsent.status ??= () => this.#failing.addTo(this.#services.status());
     this.#flush();
   }
 

@@ -4,14 +4,7 @@ import Koa from 'koa';
 import type { Context, Middleware, Next } from 'koa';
 import { fromHex } from '#crypto';
 import { API_PREFIX, ROUTES, type NodeStatus } from '#node/api';
-import {
-  GatewayRelay,
-  isReady,
-  ServiceError,
-  throttle,
-  type NodeServices,
-  type Logger,
-} from '#node/services';
+import { GatewayRelay, ServiceError, throttle, type NodeServices, type Logger } from '#node/services';
 import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';
 import { WrapStore } from './accounts/wrap-store.ts';
@@ -180,7 +173,7 @@ class RequestRouter {
     this.#limits = limits;
     this.#dataHeaders = new Map(Object.entries(this.headersOf('data')));
     this.#sessions = new Sessions(backend, clock, limits);
-    this.#hub = new SseHub({ services, clock, logger, limits });
+    this.#hub = new SseHub({ services, failing: this.#failing, clock, logger, limits });
     this.#log = new SecurityLog(logger, clock, backend.random(32));
     this.#sessions.onEnd = (id, isClosed) => this.#hub.sessionEnded(id, isClosed);
     this.#hub.onWatch = (id, isWatched) => this.#sessions.watch(id, isWatched);
@@ -237,18 +230,17 @@ class RequestRouter {
   }
 
   status(): NodeStatus {
-    const [certificateExpiresAtMs, failingRoutes] = [this.certificateExpiresAtMs(), this.#failing.list()];
+    const certificateExpiresAtMs = this.certificateExpiresAtMs();
     const own = this.#options.services.status();
     const status = {
       // The certificate that the node has seen at its public address takes precedence.
       ...(certificateExpiresAtMs && { certificateExpiresAtMs }),
       ...own,
       ...(own.pilot && { pilot: { ...own.pilot, passphrases: this.#wraps.countHardenedByAtMost(1) } }),
-      ...(failingRoutes.length > 0 && { failingRoutes }),
       ...(this.notifier && { urgentMail: this.notifier.urgentMail, mailServer: this.notifier.mailServer }),
       ...(this.#provider && { staffSignIn: this.#provider.monitor.status }),
     };
-    return failingRoutes.length > 0 ? { ...status, isReady: isReady(status) } : status;
+    return this.#failing.addTo(status);
   }
 
   listener(): RequestListener {

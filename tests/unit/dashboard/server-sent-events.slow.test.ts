@@ -9,7 +9,7 @@ import {
 } from '../../../dashboard/server-sent-events.ts';
 import { UNWATCHED_MS } from '../../../dashboard/security/wrapping-key.ts';
 import { idOf, personOf } from './fake-services.ts';
-import { eventually, setBack, startTestDashboard, type TestDashboard } from './harness.ts';
+import { eventually, setBack, startTestDashboard, transactionOf, type TestDashboard } from './harness.ts';
 
 const running: TestDashboard[] = [];
 
@@ -236,6 +236,18 @@ describe('an event stream', () => {
     }
     const statuses = await statusesOf(served, viewer);
     expect(statuses.map(({ indexing }) => indexing?.done)).toEqual([undefined, 1, 500, undefined]);
+  });
+
+  it('says that the node is not ready while saves keep failing', async () => {
+    const served = await serve();
+    served.services.submit = () => Promise.reject(new Error('broken'));
+    const json = transactionOf('person.register', 'pia');
+    for (let i = 0; i < 3; i++) await served.ask({ method: 'POST', path: '/api/v1/transactions', json });
+    const { status } = latestEventsSchema.parse((await served.ask({ path: '/api/v1/events/latest' })).json());
+    const viewer = await view(served);
+    served.services.emit({ kind: 'status', status: served.services.current });
+    const statuses = [status, ...(await statusesOf(served, viewer))];
+    expect(statuses.map(({ isReady }) => isReady)).toEqual([false, false, false]);
   });
 
   it('the server runs no timers when no stream is open', async () => {
