@@ -28,6 +28,8 @@ const BATCH_PAUSE_MS_MAX = 1_000;
 
 /** A client that requests events. */
 export interface Subscriber extends StreamOwner {
+  /** The session's account, which may be approved only after the stream has opened. */
+  readonly account: string | undefined;
   /** The newest block that the client has seen (`Last-Event-ID`). */
   readonly afterHeight: number;
   /** Asks for a stream without blocks and peers, whose status is sent only when `essenceOf` it changes. */
@@ -41,7 +43,7 @@ interface Viewer {
   readonly isQuiet: boolean;
   /** The essence of the last status that a quiet stream got. */
   essence: string;
-  owner: StreamOwner;
+  owner: StreamOwner & Pick<Subscriber, 'account'>;
   session: string | undefined;
   release: () => void;
 }
@@ -161,7 +163,7 @@ export class SseHub {
       if (viewer.session !== id) continue;
       viewer.session = undefined;
       viewer.release();
-      viewer.owner = { ...viewer.owner, approvedAccount: undefined };
+      viewer.owner = { ...viewer.owner, account: undefined, approvedAccount: undefined };
       const release = this.#quota.take(viewer.owner);
       viewer.release = release ?? (() => undefined);
       this.#send(viewer, sessionFrame(isClosed ? 'closed' : 'ended'));
@@ -201,7 +203,7 @@ export class SseHub {
 
   #announceAdvice(reader: string): void {
     for (const viewer of this.#viewers)
-      if (viewer.owner.approvedAccount === reader) this.#send(viewer, frame('advice', '{}'));
+      if (viewer.owner.account === reader) this.#send(viewer, frame('advice', '{}'));
     for (const poller of this.#pollers.values()) if (poller.account === reader) poller.hasAdvice = true;
   }
 

@@ -222,6 +222,7 @@ function send(ctx: Context, route: ApiRoute, answer: HandlerResponse, caller: Ca
 function subscriberOf(ctx: Context, { actor, address, isTrusted, session }: Caller): Subscriber {
   const isApproved = actor.kind === 'account' && actor.account.state !== 'pending';
   return {
+    account: accountKey(actor),
     approvedAccount: isApproved ? accountKey(actor) : undefined,
     address,
     isTrusted,

@@ -250,6 +250,18 @@ describe('an event stream', () => {
     expect(statuses.map(({ isReady }) => isReady)).toEqual([false, false, false]);
   });
 
+  it('announces advice to a stream that was opened before the approval, until the sign-out', async () => {
+    const served = await serve();
+    const headers = await signedIn(served, 'pia', 'pending');
+    const viewer = await view(served, headers);
+    served.services.addAccount(personOf('pia'), 'active');
+    served.services.emit({ kind: 'advice', reader: personOf('pia').id });
+    await served.ask({ method: 'DELETE', path: '/api/v1/session', headers });
+    served.services.emit({ kind: 'advice', reader: personOf('pia').id });
+    await statusesOf(served, viewer);
+    expect(viewer.events.map(({ event }) => event)).toEqual(['status', 'advice', 'session']);
+  });
+
   it('the server runs no timers when no stream is open', async () => {
     const served = await serve();
     const idle = served.clock.timers;
