@@ -12,7 +12,7 @@ import { DEFAULT_LIMITS, type Dashboard, type ResponseMetric } from './options.t
  */
 const LATENCIES = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 const SERVED_MAX = 16;
-const LONG_POLLS: ReadonlySet<string> = new Set(['POST /watch', 'GET /watched']);
+const LONG_POLLS: ReadonlySet<string> = new Set(['POST /watch', 'GET /watched', 'POST /gateway/answers']);
 
 export interface MetricsServerOptions {
   readonly services: Pick<NodeServices, 'status'>;

@@ -151,6 +151,12 @@ describe('metrics', () => {
     );
   });
 
+  it('does not time long polls', async () => {
+    for (const route of ['POST /watch', 'GET /watched', 'POST /gateway/answers'])
+      monitor.answered({ route, durationMs: 20_000 });
+    expect((await linesAt('/metrics')).filter((line) => line.includes('seconds_count{route='))).toEqual([]);
+  });
+
   it('includes every metric that the alerts and charts use', async () => {
     monitor.answered({ route: 'GET /head', code: 'no-quorum', durationMs: 7 });
     const told = new Set((await linesAt('/metrics')).map((line) => /^\w+/.exec(line)?.[0]));
