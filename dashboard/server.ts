@@ -62,6 +62,8 @@ const READ_ON_MS = 10_000;
  * may be dozens of blocks a second. Ordinary requests always check their own session.
  */
 const END_PAUSE_MS = 250;
+/** A client that leaves within this time has cancelled its request. A later one may have given up on the node. */
+const CANCELLED_WITHIN_MS = 5_000;
 
 interface NodeDashboard extends Dashboard {
   /** The node's status, including the HTTP server's own fields. */
@@ -354,8 +356,10 @@ class RequestRouter {
       if (answer.status === 500)
         this.#options.logger.error({ request, ...describeFailure(error) }, 'request-failed');
       const { route, caller } = this.#stateOf(ctx.req);
-      const { code } = answer.body.error;
-      refusal = { code, isFailure: answer.status >= 500 && code !== 'quota-reached' };
+      const { code, facts } = answer.body.error;
+      const isCancelled =
+        facts?.['why'] === 'client-gone' && this.#options.clock.now() - startedAtMs < CANCELLED_WITHIN_MS;
+      refusal = { code, isFailure: answer.status >= 500 && code !== 'quota-reached' && !isCancelled };
       this.#log.refused({ route, status: answer.status, code }, logSubject(caller));
       ctx.set(this.headersOf('data'));
       ctx.set(answer.headers);
