@@ -472,7 +472,8 @@ class RequestRouter {
   #addressOf(request: IncomingMessage): string | undefined {
     if (this.#options.behindProxy !== true) return request.socket.remoteAddress;
     const forwarded = request.headersDistinct['x-forwarded-for']?.at(-1)?.split(',').at(-1)?.trim();
-    return forwarded ?? request.socket.remoteAddress;
+    // Some proxies append the client's port.
+    return forwarded?.replace(/^(?:([\d.]+)|\[(.+)\])(?::\d+)?$/, '$1$2') ?? request.socket.remoteAddress;
   }
 
   #endSessions(): void {

@@ -131,6 +131,8 @@ describe('a dashboard under load', () => {
         await ask('2.2.2.2, 9.9.9.9'),
         await ask('3.3.3.3, 9.9.9.9'),
       ]).toEqual([200, 200, 429]);
+      for (const address of ['9.9.9.9:50123', '[::ffff:9.9.9.9]:50123', '[::ffff:9.9.9.9]'])
+        expect(await ask(address)).toBe(429);
       expect(await ask('9.9.9.9, 8.8.8.8')).toBe(200);
     } finally {
       await served.dashboard.stop();
