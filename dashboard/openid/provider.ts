@@ -49,10 +49,11 @@ export class OpenIdProvider {
   /** @param host one of this node's allowed host names */
   async begin(host: string): Promise<{ url: string; cookie: string }> {
     if (!(await this.health.isReachable())) throw new HttpError('provider-unavailable');
-    const scheme = this.#node.publicOrigin === `https://${host}` ? 'https' : 'http';
+    const secure = new URL(`https://${host}`).origin;
+    const origin = secure === this.#node.publicOrigin ? secure : `http://${host}`;
     // Force a new login, because on a shared computer the provider's own session may be the previous user's.
     const { url, pending } = await this.#party
-      .begin(`${scheme}://${host}${PAGES_CALLBACK_PATH}`, { prompts: ['login'] })
+      .begin(`${origin}${PAGES_CALLBACK_PATH}`, { prompts: ['login'] })
       .catch((error: unknown) => this.#fail(error));
     return { url, cookie: this.#cookies.issue({ kind: 'pending', pending }) };
   }

@@ -27,7 +27,10 @@ export class AllowedHosts {
       if (init.port === 80) this.#origins.set(host, `http://${host}`);
     }
     if (init.publicOrigin !== undefined) {
-      this.#origins.set(new URL(init.publicOrigin).host, init.publicOrigin);
+      const { host, port } = new URL(init.publicOrigin);
+      this.#origins.set(host, init.publicOrigin);
+      // Some proxies and programs spell the default port out.
+      if (port === '') this.#origins.set(`${host}:443`, init.publicOrigin);
     }
   }
 

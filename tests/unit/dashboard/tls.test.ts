@@ -62,6 +62,7 @@ function lastDayAt(port: number): Promise<string> {
 it('serves the public name over TLS, and leaves the other listeners unchanged', async () => {
   const node = await serve('sound');
   expect(await statusAt(portOf(node), NAME)).toBe(200);
+  expect(await statusAt(portOf(node), `${NAME}:443`)).toBe(200);
   expect(await statusAt(portOf(node), 'phr.evil.example')).toBe(421);
   expect((await node.ask({ path: '/api/v1/status' })).status).toBe(200);
   const details = await node.ask({ path: '/api/v1/status/details' });
