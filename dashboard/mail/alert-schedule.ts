@@ -45,6 +45,11 @@ export class AlertSchedule {
     this.#database.prepare('INSERT OR IGNORE INTO alert_patients VALUES (?)').run(patient);
   }
 
+  /** Forgets the e-mails about blocks that a restart of the network may have given up. */
+  forgetAbove(height: number): void {
+    this.#database.prepare('DELETE FROM alert_mails WHERE height > ?').run(height);
+  }
+
   due(nowMs: number, subscribers: Pick<SubscriberStore, 'office' | 'hasChosen'>): AlertMail[] {
     const office = subscribers.office();
     const all = this.#patients().flatMap((patient): Due[] => {

@@ -12,6 +12,13 @@ import {
 import { describeFailure } from '../api/errors.ts';
 import { AddressVerification } from './address-verification.ts';
 import { AlertSchedule, type AlertMail } from './alert-schedule.ts';
+import {
+  beforeNewBlock,
+  readBatch,
+  resumeHeight,
+  startPosition,
+  type ChainPosition,
+} from './chain-position.ts';
 import { MailRelay } from './mail-relay.ts';
 import { RetrySchedule, type MailSlot } from './retry-schedule.ts';
 import { renderMail, type MailContent } from './templates.ts';
@@ -30,7 +37,6 @@ import { MailError, type MailOptions } from './smtp-client.ts';
  */
 export const MAIL_DIGEST_DELAY_MS = 3 * HOUR_MS;
 const POLL_INTERVAL_MS = 60_000;
-const BLOCKS_AT_ONCE = 20;
 /** When blocks affect no subscriber, the position is saved only once every this many blocks. */
 const NOTED_EACH = 1_000;
 /** The queue is read again after this many mails, because a reminder or a retry may have become due. */
@@ -83,7 +89,9 @@ export class MailNotifier {
   readonly #unsubscribe: () => void;
   readonly #relay: MailRelay;
   readonly #retries: RetrySchedule;
-  #height: number;
+  #position: ChainPosition;
+  /** The height that the network went back to, until the later alert mails have been forgotten. */
+  #undoneAbove: number | undefined;
   #newest: number;
   #noted: number;
   #cancelReading: (() => void) | undefined;
@@ -136,17 +144,22 @@ export class MailNotifier {
       this.#sendAfter(failure === undefined || failure instanceof MailError ? 0 : POLL_INTERVAL_MS);
     });
     this.#newest = services.status().height;
-    this.#height = this.#book.height ?? this.#newest;
-    this.#noted = this.#height;
+    this.#position = startPosition(this.#book.height, this.#newest);
+    this.#noted = this.#position.height;
+    const [startHeight, startedAtMs] = [this.#newest, clock.now()];
     // A restored backup may include people who have since left.
     for (const person of this.#book.people()) this.#accountOf(person);
     this.#unsubscribe = services.onEvent((event) => {
       if (event.kind === 'advice') this.#takeAdvice(event.reader);
       if (event.kind !== 'block') return;
       this.#newest = event.block.height;
-      this.#cancelReading ??= clock.setTimeout(() => this.#read(), 0);
+      if (event.block.timeMs >= startedAtMs) {
+        if (this.#newest <= this.#position.height) this.#undoneAbove = startHeight;
+        this.#position = beforeNewBlock(this.#position, this.#newest);
+      }
+      this.#readAfter(0);
     });
-    this.#cancelReading = clock.setTimeout(() => this.#read(), 0);
+    this.#readAfter(0);
     this.#sendAfter(0);
   }
 
@@ -213,34 +226,53 @@ export class MailNotifier {
   }
 
   #keep(account: LedgerAccount, wish: Subscriber): void {
-    // Skip the blocks from before the first subscriber.
-    if (this.#book.isEmpty) this.#height = this.#newest;
+    this.#skipIfUnused();
     this.#book.put(account.id, wish, account.role === 'administrator');
     this.#retries.forget(account.id);
     this.#bouncedAtMs.delete(toHex(account.id));
     this.#note([]);
   }
 
-  /** Processes the new blocks in batches. */
-  #read(): void {
-    this.#cancelReading = undefined;
-    // Skip blocks that were already processed, which a node receives again after losing its ledger.
-    if (this.#newest <= this.#height) return;
-    if (this.#book.isEmpty) this.#height = this.#newest;
-    const from = this.#height + 1;
-    this.#height = Math.min(this.#newest, this.#height + BLOCKS_AT_ONCE);
-    try {
-      this.#take(from);
-    } catch (error) {
-      this.#init.logger.error(describeFailure(error), 'mailing-failed');
-    }
-    if (this.#height < this.#newest) this.#cancelReading = this.#init.clock.setTimeout(() => this.#read(), 0);
+  /** Skips the blocks from before the first subscriber. */
+  #skipIfUnused(): void {
+    if (!this.#book.isEmpty) return;
+    this.#position = { ...this.#position, height: Math.max(this.#position.height, this.#newest), gaps: [] };
   }
 
-  #take(from: number): void {
-    const found: NotificationTarget[] = [];
-    for (let height = from; height <= this.#height; height++)
-      found.push(...this.#init.services.notificationTargets(height));
+  #readAfter(ms: number): void {
+    this.#cancelReading?.();
+    this.#cancelReading = this.#init.clock.setTimeout(() => this.#read(), ms);
+  }
+
+  /** Processes unread blocks in batches. The position advances only once their notifications are saved. */
+  #read(): void {
+    try {
+      if (this.#undoneAbove !== undefined) this.#alerts.forgetAbove(this.#undoneAbove);
+      this.#undoneAbove = undefined;
+      this.#skipIfUnused();
+      const { position, found, hasMore } = readBatch(this.#position, this.#newest, (at) =>
+        this.#targetsAt(at),
+      );
+      this.#take(found, position);
+      this.#position = position;
+      if (hasMore || position.gaps.length > 0) this.#readAfter(hasMore ? 0 : POLL_INTERVAL_MS);
+    } catch (error) {
+      this.#init.logger.error(describeFailure(error), 'mailing-failed');
+      this.#readAfter(POLL_INTERVAL_MS);
+    }
+  }
+
+  /** An unreadable block counts as missing, so that it does not hold up newer ones. */
+  #targetsAt(height: number): NotificationTarget[] | undefined {
+    try {
+      return this.#init.services.notificationTargets(height);
+    } catch (error) {
+      this.#init.logger.error(describeFailure(error), 'mailing-failed');
+      return undefined;
+    }
+  }
+
+  #take(found: readonly NotificationTarget[], position: ChainPosition): void {
     const peopleOf = (wanted: NotificationTarget['kind']): Uint8Array[] =>
       found.flatMap(({ kind, people }) => (kind === wanted ? people : []));
     for (const person of peopleOf('gone')) this.forget(person);
@@ -250,7 +282,10 @@ export class MailNotifier {
     const told = found.flatMap(({ kind, people, isForOffice = false }) =>
       kind === 'gone' || kind === 'urgent-value' ? [] : [{ topic: kind, people, isForOffice }],
     );
-    if (told.length > 0 || this.#height - this.#noted >= NOTED_EACH) this.#note(told);
+    const advance = resumeHeight(position) - this.#noted;
+    const isGapClosed = position.gaps.length < this.#position.gaps.length;
+    const hasMoved = isGapClosed || advance < 0 || advance >= NOTED_EACH;
+    if (told.length > 0 || urgent.length > 0 || hasMoved) this.#note(told, position);
     const isUrgent = urgent.length > 0 || told.some(({ topic }) => isUrgentTopic(topic));
     if (isUrgent || (told.length > 0 && !this.#isPaused)) this.#sendAfter(0);
   }
@@ -266,9 +301,10 @@ export class MailNotifier {
     }
   }
 
-  #note(told: Parameters<SubscriberStore['count']>[1]): void {
-    this.#book.count(this.#height, told);
-    this.#noted = this.#height;
+  #note(told: Parameters<SubscriberStore['count']>[1], position = this.#position): void {
+    const height = resumeHeight(position);
+    this.#book.count(height, told);
+    this.#noted = height;
   }
 
   #sendAfter(ms: number): void {

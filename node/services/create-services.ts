@@ -155,7 +155,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     ledgerBlock: (height) => store.blockAt(height),
     notificationTargets: (height) => {
       const found = store.blockAt(height);
-      if (found === undefined) return [];
+      if (found === undefined) return undefined;
       return notificationTargets(found.block, { nodeId: init.nodeId, get, decode: application.decode });
     },
     openAlert: (patient) =>

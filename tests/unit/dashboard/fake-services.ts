@@ -252,8 +252,10 @@ export class FakeServices implements NodeServices {
   /** Notification targets by block height; set by tests. */
   readonly news = new Map<number, NotificationTarget[]>();
 
-  notificationTargets(height: number): NotificationTarget[] {
-    return this.news.get(height) ?? [];
+  readonly missingBlocks = new Set<number>();
+
+  notificationTargets(height: number): NotificationTarget[] | undefined {
+    return this.missingBlocks.has(height) ? undefined : (this.news.get(height) ?? []);
   }
 
   /** Open alerts by patient id (hex); set by tests. */

@@ -9,6 +9,7 @@ import { diagnoseMail } from '../../../cli/commands/doctor/mail.ts';
 import { CODE_LIFETIME_MS, CODES_PER_HOUR } from '../../../dashboard/mail/address-verification.ts';
 import { ALERT_MAIL_GAP_MS, ESCALATE_AFTER_MS } from '../../../dashboard/mail/alert-schedule.ts';
 import { MAIL_DIGEST_DELAY_MS } from '../../../dashboard/mail/mail-notifier.ts';
+import { SubscriberStore } from '../../../dashboard/mail/subscriber-store.ts';
 import { createSelfSealer } from '../../../node/backup/self-sealed-box.ts';
 import { backend, FakeServices, idOf, personOf, type Person } from './fake-services.ts';
 import { eventually, startTestDashboard, type TestDashboard, type TestResponse } from './harness.ts';
@@ -61,6 +62,7 @@ beforeEach(async () => {
   smtp.mood = 'takes';
   smtp.refusals.clear();
   smtp.delays.clear();
+  services.missingBlocks.clear();
   await start();
 });
 afterEach(async () => {
@@ -238,6 +240,16 @@ describe('email notifications', () => {
       expect(JSON.stringify(served.logger.lines)).not.toMatch(/keller|mail\.example/);
     },
   );
+
+  it('reads a block again if its notifications could not be saved', async () => {
+    await subscribe(maria, ADDRESS);
+    const count = vi.spyOn(SubscriberStore.prototype, 'count').mockImplementationOnce(() => {
+      throw new Error('disk full');
+    });
+    onTestFinished(() => count.mockRestore());
+    commit(emergency);
+    await later(recipients).toEqual([`<${ADDRESS}>`]);
+  });
 
   it('sends an alert immediately, whatever topics the person chose', async () => {
     await subscribe(maria, ADDRESS, { topics: [] });
@@ -520,6 +532,51 @@ describe('an urgent value', () => {
     expect(recipients()).not.toContain(OFFICE);
     raise();
     await soon(() => toDoctor() === 3).toBe(true);
+  });
+
+  async function restartAt(restored: number): Promise<void> {
+    await served.dashboard.stop();
+    height = restored;
+    services.current = services.statusWith(4, { height });
+    await start();
+  }
+
+  it('is emailed after the network has gone back to an earlier block', async () => {
+    raise();
+    const restored = height;
+    await soon(() => services.mailReports.length).toBe(1);
+    height += 50;
+    served.clock.advance(ALERT_MAIL_GAP_MS);
+    raise();
+    commit(news);
+    await soon(() => services.mailReports.length).toBe(2);
+    await restartAt(restored);
+    raise();
+    await soon(() => services.mailReports.length).toBe(3);
+  });
+
+  it('is found in a block that the node receives again, whose notices are not repeated', async () => {
+    await subscribe(maria, ADDRESS);
+    await settle();
+    await soon(() => served.dashboard.mailFigures()?.waiting).toBe(0);
+    await restartAt(height - 1);
+    const old = services.blockEvent(height + 1, { timeMs: 0 });
+    vi.spyOn(services, 'blockEvent').mockReturnValueOnce(old);
+    raise();
+    services.news.get(height)!.push(emergency);
+    commit();
+    expect(served.dashboard.mailFigures()?.waiting).toBe(0);
+    await soon(recipients).toContain(DOCTOR);
+  });
+
+  it.each([false, true])('is emailed once its block is backfilled (restart: %s)', async (restarts) => {
+    await subscribe(maria, ADDRESS);
+    services.missingBlocks.add(height + 1);
+    raise();
+    await settle();
+    if (restarts) await restartAt(height);
+    services.missingBlocks.clear();
+    await later(recipients).toContain(DOCTOR);
   });
 
   it('delays no mail while the ledger does not take its report', async () => {
