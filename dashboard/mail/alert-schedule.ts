@@ -139,7 +139,9 @@ export class AlertSchedule {
       .get(patient, person);
     // Everything that the last e-mail covered has been acknowledged.
     if (last === undefined || Number(last['height']) < alert.firstHeight) return true;
-    if (isOverdue && last['overdue'] === 0) return true;
+    // An earlier reminder was about an older value, which has since been acknowledged.
+    const isReminded = last['overdue'] === 1 && Number(last['sent']) >= alert.sinceMs + ESCALATE_AFTER_MS;
+    if (isOverdue && !isReminded) return true;
     return alert.lastHeight > Number(last['height']) && nowMs - Number(last['sent']) >= ALERT_MAIL_GAP_MS;
   }
 

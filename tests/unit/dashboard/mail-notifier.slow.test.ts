@@ -579,6 +579,17 @@ describe('an urgent value', () => {
     await later(recipients).toContain(DOCTOR);
   });
 
+  it('is escalated in its own time when only an older value has been acknowledged', async () => {
+    raise();
+    raise();
+    await later(recipients).toContain(OFFICE);
+    await soon(() => served.dashboard.mailFigures()?.sent).toBe(smtp.inbox.length + 2);
+    smtp.inbox.length = 0;
+    const newer = { firstHeight: height, sinceMs: served.clock.now() - MINUTE_MS };
+    services.alerts.set(toHex(maria.id), { ...services.openAlert(maria.id)!, ...newer });
+    await later(recipients).toEqual([DOCTOR, OFFICE]);
+  });
+
   it('delays no mail while the ledger does not take its report', async () => {
     await subscribe(maria, ADDRESS);
     const block = Promise.withResolvers<void>();
