@@ -3,6 +3,7 @@
  */
 import { equalBytes, type Backend, type NodeKeys } from '#crypto';
 import {
+  MAILED_DOCTORS_MAX,
   peopleWith,
   readGuardians,
   readNonce,
@@ -67,8 +68,10 @@ export function readOpenAlert(
 export function signMailReport(
   { backend, keys, chainId }: { backend: Backend; keys: NodeKeys; chainId: Uint8Array },
   { get, height }: { get: Get; height: number },
-  body: { patient: Uint8Array; doctors: Uint8Array[] },
+  { patient, doctors }: { patient: Uint8Array; doctors: Uint8Array[] },
 ): Uint8Array {
+  // A team may have more doctors than the ledger lists.
+  const body = { patient, doctors: doctors.slice(0, MAILED_DOCTORS_MAX) };
   const [nonce, expiresAtHeight] = [readNonce(get, keys.id), height + EXPIRY_HEIGHTS];
   const envelope = { version: 1, chainId, sender: keys.id, nonce, expiresAtHeight } as const;
   return signTransaction(backend, { ...envelope, kind: 'alert.mailed', body }, keys.validator.secretKey);
