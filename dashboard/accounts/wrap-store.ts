@@ -56,8 +56,8 @@ export class WrapStore {
   readonly #database: DatabaseSync;
   readonly #select: VerifiedSelect;
   readonly #decoyKey: Uint8Array;
-  /** Caches whether any legacy wrap still needs hardening. Reset after each change. */
-  #hasLegacy: boolean | undefined;
+  /** Caches whether any legacy wrap still needs hardening, until the database changes. */
+  #legacy: { readonly changes: number; readonly exists: boolean } | undefined;
   /** Caches the number of passphrases by their number of hardened wraps, until the database changes. */
   #census: { readonly changes: number; readonly rows: Record<string, SQLOutputValue>[] } | undefined;
 
@@ -123,8 +123,12 @@ export class WrapStore {
    * passphrase.
    */
   hasLegacy(): boolean {
-    this.#hasLegacy ??= this.#get(`SELECT 1 FROM wraps WHERE ${IS_UNHARDENED} LIMIT 1`) !== undefined;
-    return this.#hasLegacy;
+    const changes = this.#changes();
+    if (this.#legacy?.changes !== changes) {
+      const exists = this.#get(`SELECT 1 FROM wraps WHERE ${IS_UNHARDENED} LIMIT 1`) !== undefined;
+      this.#legacy = { changes, exists };
+    }
+    return this.#legacy.exists;
   }
 
   /** Up to `limit` legacy wraps that have not been hardened yet, except those whose backup page is full. */
@@ -153,7 +157,6 @@ export class WrapStore {
   }
 
   #putHardenedWraps(wrap: Uint8Array, hardened: readonly StoredHardenedWrap[]): void {
-    this.#hasLegacy = undefined;
     this.pages.changed(wrap);
     this.#database.prepare('DELETE FROM doors WHERE wrap = ?').run(wrap);
     const insert = this.#database.prepare('INSERT OR REPLACE INTO doors VALUES (?, ?, ?)');
@@ -229,7 +232,7 @@ export class WrapStore {
 
   /** The number of hardened passphrases that an outage of this many institutions could lock out. */
   countHardenedByAtMost(institutions: number): number {
-    const changes = Number(this.#get('SELECT total_changes() AS n')?.['n']);
+    const changes = this.#changes();
     if (this.#census?.changes !== changes) {
       const sql =
         'SELECT size, COUNT(*) AS n FROM (SELECT COUNT(*) AS size FROM doors GROUP BY wrap) GROUP BY size';
@@ -247,6 +250,10 @@ export class WrapStore {
 
   close(): void {
     this.#database.close();
+  }
+
+  #changes(): number {
+    return Number(this.#get('SELECT total_changes() AS n')?.['n']);
   }
 
   #isFull(person: Uint8Array): boolean {

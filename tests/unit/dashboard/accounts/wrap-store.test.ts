@@ -128,6 +128,14 @@ it('restores a backup page with the maximum number of hardened wraps per request
   expect(restored.find(hardened.at(-1).lookup)).toEqual({ box, isKnown: true });
 });
 
+it('notices an unhardened passphrase in a restored page', () => {
+  const [store, restored, page] = [open(), open(), idOf('legacy')[0]!];
+  store.put(idOf('maria'), wrapOf('legacy'), 1);
+  expect(restored.hasLegacy()).toBe(false);
+  restored.pages.merge(page, 2, store.pages.read(page));
+  expect(restored.hasLegacy()).toBe(true);
+});
+
 describe('the limits of the store', () => {
   const onPage = (page: number, name: string) => Uint8Array.of(page, ...idOf(name).subarray(1));
   const largestBox = new Uint8Array(ACCOUNT_BOX_BYTES_MAX);
