@@ -59,7 +59,7 @@ function bounded<S extends Server>(
     .map(([name, value]) => `${name}: ${value}\r\n`)
     .join('');
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
-    if (socket.writable) socket.end(`HTTP/1.1 ${statusFor(error)}\r\n${lines}\r\n`);
+    if (socket.writable) socket.end(`HTTP/1.1 ${statusFor(error)}\r\n${lines}\r\n`, () => socket.destroy());
     else socket.destroy();
   });
   // During shutdown, close a keep-alive connection as soon as its response ends, or it would delay the stop.

@@ -1,5 +1,6 @@
+import { once } from 'node:events';
 import { connect } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { needsLinux } from '../../linux-only.ts';
 import { createDashboard, DashboardError, type DashboardOptions } from '#dashboard';
 import { PROGRESS_MEDIA_TYPE } from '#node/api';
@@ -210,6 +211,17 @@ describe('slow and broken clients', () => {
     const answer = await raw(port, text.replace('PORT', String(port)), { isOpenEnded: true });
     expect(answer).toMatch(/^HTTP\/1\.1 408 /);
     expectBareRefusal(answer);
+  });
+
+  it('frees the connection of a slow client that never closes its side', async () => {
+    const limits = { headersTimeoutMs: 150, requestTimeoutMs: 300, connectionsMax: 1 };
+    const { port, host } = await serve({ limits });
+    const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true }).resume();
+    onTestFinished(() => void socket.destroy());
+    socket.write('GET / HTTP/1.1\r\n');
+    await once(socket, 'end');
+    const request = `GET /api/v1/status HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`;
+    await eventually(() => raw(port, request, { isOpenEnded: true })).toMatch(/^HTTP\/1\.1 200 /);
   });
 
   it('rejects a request with an Expect header, and includes the usual security headers', async () => {
