@@ -28,6 +28,7 @@ const TRANSFER_PATHS: ReadonlySet<string> = new Set([
   '/store/:cid',
   '/store/read',
   '/receipts',
+  '/backups/blocks',
 ]);
 const IN_PROGRESS = {
   description: `Only if Accept lists ${PROGRESS_MEDIA_TYPE}: a transfer between members is slow, but advances. Repeat the request at once.`,
@@ -98,7 +99,7 @@ function operation(route: ApiRoute): object {
       ? { requestBody: { required: true, content: requestContent(route.request) } }
       : {}),
     responses: {
-      [route.response === 'none' ? '204' : '200']: response(route.response),
+      [route.response === 'none' ? '204' : '200']: response(route),
       ...(TRANSFER_PATHS.has(route.path) && { [IN_PROGRESS_STATUS]: IN_PROGRESS }),
       default: { $ref: '#/components/responses/error' },
     },
@@ -124,7 +125,7 @@ function requestContent(name: Extract<ApiRoute, { request: string }>['request'])
   };
 }
 
-function response(name: ApiRoute['response']): object {
+function response({ path, response: name }: ApiRoute): object {
   switch (name) {
     case 'none':
       return { description: 'Done; no content.' };
@@ -136,7 +137,10 @@ function response(name: ApiRoute['response']): object {
       };
     case 'octet-stream':
       return {
-        description: 'The bytes of the block; the client checks them against the identifier.',
+        description:
+          path === '/store/:cid'
+            ? 'The bytes of the block; the client checks them against the identifier.'
+            : 'The results, encoded as DAG-CBOR.',
         content: { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } },
       };
     case 'openapi':

@@ -73,6 +73,12 @@ describe('the OpenAPI document', () => {
     }
   });
 
+  it('describes the answers of routes that return several blocks', () => {
+    const { responses } = document.paths['/backups/blocks']!['post']!;
+    expect(responses).toHaveProperty('202');
+    expect(JSON.stringify(responses['200'])).toContain('DAG-CBOR');
+  });
+
   it('matches the document that a node serves', async () => {
     const served = await startTestDashboard();
     try {
