@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { SerialQueue } from '#base';
 import { replaceFile, syncDirectoryNow } from '../files/durable-file.ts';
+import { isUnreadable } from '../files/file-errors.ts';
 import { encodeGroup, scanJournal, type JournalScan } from './journal-format.ts';
 import { InlineSyncBudget, withPreallocation } from '../files/inline-sync.ts';
 import { StorageError } from '../storage-error.ts';
@@ -215,7 +216,11 @@ export function openJournal(directory: string, options: JournalOptions = {}): Jo
 /** Reads a journal without changing it. @throws StorageError `journal-corrupt` */
 export function readJournal(directory: string): JournalScan {
   const path = join(directory, JOURNAL_FILE);
-  return scanJournal(existsSync(path) ? readFileSync(path) : Buffer.alloc(0));
+  try {
+    return scanJournal(existsSync(path) ? readFileSync(path) : Buffer.alloc(0));
+  } catch (cause) {
+    throw isUnreadable(cause) ? new StorageError('journal-corrupt', { cause }) : cause;
+  }
 }
 
 function nodeDisk(wait: InlineSyncBudget): JournalDisk {

@@ -11,6 +11,8 @@ import {
   writeSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
+import { DamageError } from '../damage.ts';
+import { isUnreadable } from '../files/file-errors.ts';
 import { InlineSyncBudget, withPreallocation } from '../files/inline-sync.ts';
 import { GroupSync } from '../files/group-sync.ts';
 
@@ -106,7 +108,10 @@ export class ChainFile {
     return at;
   }
 
-  /** Reads the entry of this height at this position; undefined if it is missing or damaged. */
+  /**
+   * Reads the entry of this height at this position; undefined if it is missing or damaged.
+   * @throws DamageError for a bad sector, which must not pass for the end of the chain
+   */
   read(at: number, height: number): ChainEntry | undefined {
     const header = Buffer.alloc(HEADER_BYTES);
     if (!this.#fill(header, at) || header.readUInt32BE(0) !== height) return undefined;
@@ -185,12 +190,17 @@ export class ChainFile {
   }
 
   #fill(bytes: Uint8Array, at: number): boolean {
-    for (let done = 0; done < bytes.length;) {
-      const read = readSync(this.#fd, bytes, done, bytes.length - done, at + done);
-      if (read === 0) return false;
-      done += read;
+    try {
+      for (let done = 0; done < bytes.length;) {
+        const read = readSync(this.#fd, bytes, done, bytes.length - done, at + done);
+        if (read === 0) return false;
+        done += read;
+      }
+      return true;
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+      throw new DamageError({ part: 'chain', file: this.path, place: `unreadable after byte ${at}` }, error);
     }
-    return true;
   }
 
   /**

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { readLedgerHead } from './backup.ts';
 import { ChainFile, findChainFile, sizeOf, type ChainEntry } from './chain-file.ts';
+import { DamageError } from '../damage.ts';
 import { syncDirectoryNow } from '../files/durable-file.ts';
 import { replayIntactRows, tryGet, tryScan } from './intact-rows.ts';
 import { copyLocalRows, createEmptyDatabase, type RebuildOptions } from './ledger-rebuild.ts';
@@ -40,7 +41,7 @@ export function* salvageLedger(from: string, to: string, options: SalvageOptions
   let [reached, position] = [0, 0];
   for (let height = 1; ; height += 1) {
     const at = Number(intactRow(old, 'positions', height)?.['position'] ?? position);
-    const filed = chain ? chain.read(at, height) : undefined;
+    const filed = chain ? entryInFile(chain, at, height) : undefined;
     if (filed) position = at + sizeOf(filed);
     const entry = filed ?? (height <= Math.max(base, changesEnd) ? entryInTables(old, height) : undefined);
     if (entry === undefined || !options.accepts(entry)) {
@@ -134,6 +135,15 @@ function endOfIntactChanges(old: DatabaseSync): number {
     (row) => (last = Number(verifyRow(old, 'changes', row)['height'])),
   );
   return isIntact ? Infinity : last;
+}
+
+function entryInFile(chain: ChainFile, at: number, height: number): ChainEntry | undefined {
+  try {
+    return chain.read(at, height);
+  } catch (error) {
+    if (error instanceof DamageError) return undefined;
+    throw error;
+  }
 }
 
 function entryInTables(old: DatabaseSync, height: number): ChainEntry | undefined {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
 import { DamageError, type DamageListener } from '../damage.ts';
+import { isUnreadable } from '../files/file-errors.ts';
 import { StorageError } from '../storage-error.ts';
 
 export const PAGES_FILE = 'state.pages';
@@ -299,7 +300,12 @@ export class StatePages {
     const size = slots * SLOT_BYTES;
     if (this.#scratch.length < size) this.#scratch = Buffer.allocUnsafeSlow(Math.max(SCRATCH_BYTES, size));
     const buffer = this.#scratch;
-    const read = readSync(this.#file, buffer, 0, size, first * SLOT_BYTES);
+    let read: number;
+    try {
+      read = readSync(this.#file, buffer, 0, size, first * SLOT_BYTES);
+    } catch (error) {
+      throw isUnreadable(error) ? this.#damaged(first) : error;
+    }
     const end = FRAME_BYTES + buffer.readUInt32BE(0);
     if (end === FRAME_BYTES || end > read) return undefined;
     // Not a Buffer, because a Buffer's `slice` does not copy.

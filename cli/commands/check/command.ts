@@ -291,7 +291,9 @@ function checkJournal(directory: string): CheckFinding {
     return { part: 'journal', state: 'ok', text };
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    const text = `${join(directory, 'journal.log')} is damaged (entry at byte ${error.facts['offset']}). Run "phr check --repair" and start the node, which does not vote until the network has moved past its earlier votes.`;
+    const { offset } = error.facts;
+    const place = offset === undefined ? 'unreadable' : `entry at byte ${offset}`;
+    const text = `${join(directory, 'journal.log')} is damaged (${place}). Run "phr check --repair" and start the node, which does not vote until the network has moved past its earlier votes.`;
     return { part: 'journal', state: 'failed', text: `${error.code}: ${text}` };
   }
 }

@@ -1,9 +1,10 @@
-import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import fs, { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { basename, join, relative } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { linkOf, sha256, toHex, uint32 } from '#crypto';
-import { findChainFile, openBlockstore, openLedgerStore, type Damage } from '#storage';
+import { findChainFile, openBlockstore, openJournal, openLedgerStore, type Damage } from '#storage';
 import { findDamage, repairBlocks } from '../../../cli/commands/check/damage.ts';
 import { repairNode } from '../../../cli/commands/check/repair.ts';
 import { DirectoryLists } from '../../../node/indexes/directory-lists.ts';
@@ -230,4 +231,48 @@ it.each([
   for (const one of [store, source.store]) one.close();
   execute(sql)(join(dataDir, DATABASE));
   expect(await repairedHeight(dataDir)).toBe(wanted);
+});
+
+function injectFault(spy: { mockRestore(): void }): void {
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+}
+
+const IO_ERROR = Object.assign(new Error('bad sector'), { code: 'EIO' });
+
+it.each([
+  ['chain', -1, HEIGHT - 1],
+  ['state', -4096, HEIGHT],
+  ['state', 0, HEIGHT],
+])('reports and repairs a bad sector of the %s at byte %i', async (part, offset, wanted) => {
+  const file = part === 'chain' ? findChainFile(join(original, 'ledger'))! : join(original, PAGES);
+  fs.utimesSync(file, 1, 1);
+  const { ino, size, mtimeMs } = fs.statSync(file);
+  const [bad, { readSync }] = [(size + offset) % size, fs];
+  const read = (fd: number, bytes: Uint8Array, from: number, length: number, at: number): number => {
+    const stats = fs.fstatSync(fd);
+    // A disk replaces a bad sector when it is written.
+    if (stats.ino === ino && stats.mtimeMs === mtimeMs && at <= bad && bad < at + length) throw IO_ERROR;
+    return readSync(fd, bytes, from, length, at);
+  };
+  injectFault(vi.spyOn(fs, 'readSync').mockImplementation(read as typeof readSync));
+  expect(await findDamage(original, {})).toMatchObject([{ part, file }]);
+  expect(await repairedHeight(original)).toBe(wanted);
+});
+
+it('a repair sets aside a journal with a bad sector', async () => {
+  const journal = join(original, 'journal');
+  await openJournal(journal).close();
+  const read = fs.readFileSync;
+  injectFault(
+    vi.spyOn(fs, 'readFileSync').mockImplementation((path, options) => {
+      if (path === join(journal, 'journal.log')) throw IO_ERROR;
+      return read(path, options);
+    }),
+  );
+  expect(await repairedHeight(original)).toBe(HEIGHT);
+  expect(fs.existsSync(journal)).toBe(false);
 });
