@@ -1,5 +1,5 @@
 /** Reads a damaged ledger database. A malformed page ends a scan, but a lookup can reach the rows beyond it. */
-import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
+import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
 import { asDatabaseDamage, DamageError } from '../damage.ts';
 import { CHECKED_TABLES, isRowIntact, type CheckedTable, type Row } from '../sqlite/row-checksum.ts';
 import { afterPrefix } from './private-rows.ts';
@@ -9,6 +9,13 @@ const FORWARDS = 'WHERE room = ? AND key >= ? ORDER BY key';
 const BACKWARDS = 'WHERE room = ? AND key >= ? AND key < ? ORDER BY key DESC';
 
 type Visit = (row: Row) => unknown;
+
+/** Without `writable_schema`, SQLite reads nothing from a file that was cut short or has a malformed schema. */
+export function openDamagedDatabase(file: string): DatabaseSync {
+  const database = new DatabaseSync(file, { defensive: false });
+  database.exec('PRAGMA writable_schema = ON');
+  return database;
+}
 
 /** Replays the intact writes to the given namespaces, oldest first. A write may be repeated. */
 export function replayIntactRows(

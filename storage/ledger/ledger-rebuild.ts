@@ -4,7 +4,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { ChainFile, findChainFile } from './chain-file.ts';
 import { DamageError } from '../damage.ts';
 import { syncDirectoryNow } from '../files/durable-file.ts';
-import { replayIntactRows, tryScan } from './intact-rows.ts';
+import { openDamagedDatabase, replayIntactRows, tryScan } from './intact-rows.ts';
 import { DATABASE_FILE, migrate, PAGE_BYTES } from './ledger-schema.ts';
 import { CHECKED_TABLES, isRowIntact, verifyRow, withChecksum } from '../sqlite/row-checksum.ts';
 import { removeCopy } from './row-copy.ts';
@@ -55,7 +55,7 @@ export function rebuildLedgerDatabase(directory: string, options: RebuildOptions
 }
 
 function writeRebuilt(directory: string, { keep, rowsAt, onProgress }: RebuildOptions): void {
-  using old = new DatabaseSync(join(directory, DATABASE_FILE));
+  using old = openDamagedDatabase(join(directory, DATABASE_FILE));
   using fresh = createEmptyDatabase(join(directory, REBUILT_FILE));
   fresh.exec('BEGIN');
   copyLocalRows(old, fresh, keep, rowsAt(copyChain(directory, old, fresh, onProgress)));

@@ -6,7 +6,7 @@ import { readLedgerHead } from './backup.ts';
 import { ChainFile, findChainFile, sizeOf, type ChainEntry } from './chain-file.ts';
 import { DamageError } from '../damage.ts';
 import { syncDirectoryNow } from '../files/durable-file.ts';
-import { replayIntactRows, tryGet, tryScan } from './intact-rows.ts';
+import { openDamagedDatabase, replayIntactRows, tryGet, tryScan } from './intact-rows.ts';
 import { copyLocalRows, createEmptyDatabase, type RebuildOptions } from './ledger-rebuild.ts';
 import { DATABASE_FILE } from './ledger-schema.ts';
 import type { StoredBlock } from './ledger-store.ts';
@@ -28,7 +28,7 @@ export function* salvageLedger(from: string, to: string, options: SalvageOptions
   mkdirSync(to, { recursive: true, mode: 0o700 });
   const [file, chainFile] = [join(from, DATABASE_FILE), findChainFile(from)];
   using resources = new DisposableStack();
-  const old = resources.use(new DatabaseSync(existsSync(file) ? file : ':memory:'));
+  const old = resources.use(openDamagedDatabase(existsSync(file) ? file : ':memory:'));
   const chain = chainFile && resources.adopt(new ChainFile(chainFile, 'r'), (it) => it.close());
   const fresh = resources.use(createEmptyDatabase(join(to, DATABASE_FILE)));
   fresh.exec('BEGIN');
@@ -67,7 +67,7 @@ export function* salvageLedger(from: string, to: string, options: SalvageOptions
 
 /** Writes the intact private rows of some namespaces over those of another ledger. Both ledgers must be closed. */
 export function salvageRows(from: string, to: string, keep: readonly string[]): void {
-  using old = new DatabaseSync(join(from, DATABASE_FILE));
+  using old = openDamagedDatabase(join(from, DATABASE_FILE));
   using target = new DatabaseSync(join(to, DATABASE_FILE));
   target.exec('PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; PRAGMA secure_delete = ON; BEGIN');
   const rows = new PrivateRows(target);

@@ -1,8 +1,15 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { sha256, uint32, utf8 } from '#crypto';
-import { DATABASE_FILE, openLedgerReader, openLedgerStore, rebuildLedgerDatabase } from '#storage';
+import {
+  DATABASE_FILE,
+  openLedgerReader,
+  openLedgerStore,
+  rebuildLedgerDatabase,
+  salvageLedger,
+  salvageRows,
+} from '#storage';
 import { PAGE_BYTES } from '../../../storage/ledger/ledger-schema.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 
@@ -38,4 +45,24 @@ it.each([
   using ledger = openLedgerReader(directory);
   const counts = OPTIONS.keep.map((namespace) => ledger.range(namespace, new Uint8Array(0), -1).length);
   expect(counts).toEqual([ROWS - lost, ROWS]);
+});
+
+it('a database that was cut short keeps the rows before the cut', () => {
+  const [directory, salvaged, merged] = [scratchDirectory(), scratchDirectory(), scratchDirectory()];
+  const store = openLedgerStore(directory);
+  store.commit({ height: 1, block: uint32(1), certificate: uint32(1), changes: [] });
+  store.put('notes', uint32(1), uint32(1));
+  while (!store.scrub());
+  for (let i = 0; i < 20; i += 1) store.put('index', uint32(i), new Uint8Array(600));
+  store.close();
+  const file = join(directory, DATABASE_FILE);
+  truncateSync(file, statSync(file).size - 4 * PAGE_BYTES);
+  Array.from(salvageLedger(directory, salvaged, { ...OPTIONS, accepts: () => true }));
+  openLedgerStore(merged).close();
+  salvageRows(directory, merged, OPTIONS.keep);
+  rebuildLedgerDatabase(directory, OPTIONS);
+  for (const repaired of [directory, salvaged, merged]) {
+    using ledger = openLedgerReader(repaired);
+    expect(ledger.get('notes', uint32(1))).toEqual(uint32(1));
+  }
 });
