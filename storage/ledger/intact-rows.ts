@@ -7,6 +7,8 @@ import { decodeRows, type PrivateRow } from './row-log.ts';
 
 const FORWARDS = 'WHERE room = ? AND key >= ? ORDER BY key';
 const BACKWARDS = 'WHERE room = ? AND key >= ? AND key < ? ORDER BY key DESC';
+/** Bounds the search for log entries, because their stored count has no checksum. */
+const LOG_ENTRIES_MAX = 2 ** 19;
 
 type Visit = (row: Row) => unknown;
 
@@ -63,7 +65,13 @@ function intactLogEntries(old: DatabaseSync): Uint8Array[] {
   };
   if (!tryScan(old, 'recent', visit)) {
     tryScan(old, 'recent', visit, 'ORDER BY number DESC');
-    for (let number = first; number < last; number += 1)
+    // Either end may be damaged too, so look as far as the log can reach from the entries that were found.
+    const count = Math.min(
+      Number(tryGet(old, 'SELECT recent FROM row_counts')?.['recent']) || 0,
+      LOG_ENTRIES_MAX,
+    );
+    const from = Math.max(1, Math.min(first, last - count));
+    for (let number = from; number <= Math.max(last, (entries.size > 0 ? first : 0) + count); number += 1)
       if (!entries.has(number)) tryScan(old, 'recent', visit, 'WHERE number = ?', number);
   }
   return [...entries].toSorted(([a], [b]) => a - b).map(([, rows]) => rows);

@@ -19,13 +19,14 @@ const ROWS = 60;
 const LEAVES = new Set([10, 13]);
 
 it.each([
-  ['table', 'index'],
-  ['table', 'notes'],
-  ['log', 'notes'],
-])('malformed pages of the %s among the %s cost only their own rows', (place, damaged) => {
+  ['table', 'index', 2],
+  ['table', 'notes', 2],
+  ['log', 'notes', 2],
+  ['log', 'notes', -1],
+])('malformed pages of the %s among the %s cost only their own rows (%i)', (place, damaged, leaf) => {
   const directory = scratchDirectory();
   const store = openLedgerStore(directory);
-  for (const namespace of ['index', ...OPTIONS.keep])
+  for (const namespace of ['index', 'refusals', 'notes'])
     for (let i = 0; i < ROWS; i += 1)
       store.put(namespace, sha256(uint32(i)).subarray(0, 4), utf8(`<${namespace}>`.padEnd(120)));
   if (place === 'table') while (!store.scrub());
@@ -36,7 +37,7 @@ it.each([
     bytes.subarray(i * PAGE_BYTES, (i + 1) * PAGE_BYTES),
   ).filter((page) => LEAVES.has(page[0]!) && page.includes(`<${damaged}>`));
   let lost = 0;
-  for (const page of [leaves[2]!, leaves[6]!]) {
+  for (const page of [leaves.at(leaf)!, leaves[5]!]) {
     if (damaged === 'notes') lost += page.readUInt16BE(3);
     page.fill(0);
   }
