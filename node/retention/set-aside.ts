@@ -17,7 +17,7 @@ import { errorCode, type Logger } from '../runtime/logger.ts';
 /** Matches set-aside folders, including `ledger-damaged`, which earlier manuals told operators to create. */
 const FOLDERS = /^(?:before-restore|(?:ledger|journal|accounts)-damaged)(?:-\d+)?$/;
 /** Matches the unfinished copies of interrupted commands. */
-const LEFTOVERS = /^(?:restore-[0-9a-f]{16}|ledger-copy)$/;
+const LEFTOVERS = /^(?:restore-[0-9a-f]{16}|ledger-copy|ledger-repaired)$/;
 const CHECK_PAGES = /^check-\d+\.pages$/;
 const INTERVAL_MS = 2_000;
 /**

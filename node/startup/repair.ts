@@ -1,4 +1,4 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   damageBehind,
@@ -9,6 +9,7 @@ import {
   PAGES_BYTES_MIN,
   PAGES_FILE,
   rebuildLedgerDatabase,
+  syncDirectoryNow,
   type Damage,
   type PrivateRow,
 } from '#storage';
@@ -17,6 +18,19 @@ import { LOCAL_NAMESPACES } from '../ledger/local-rows.ts';
 import type { DamageLog } from '../monitoring/damage-log.ts';
 import { backfillStartRow } from '../sync/backfill.ts';
 import type { RebuildProgress } from './rebuild.ts';
+
+export const REPAIRED_LEDGER_DIRECTORY = 'ledger-repaired';
+
+/**
+ * Moves a repaired ledger into place once the damaged one is set aside, also after a crash in between. Even a
+ * ledger without blocks has the local rows, of which no other member has a copy.
+ */
+export function installRepairedLedger(dataDir: string): void {
+  const [{ ledger }, repaired] = [dataLayout(dataDir), join(dataDir, REPAIRED_LEDGER_DIRECTORY)];
+  if (existsSync(ledger) || !existsSync(repaired)) return;
+  renameSync(repaired, ledger);
+  syncDirectoryNow(dataDir);
+}
 
 /** Finds damage that opening the stores would repair silently. */
 export function findDamagedFiles(dataDir: string): Damage[] {
@@ -45,6 +59,7 @@ export function repairDerivedData(
   report?: (progress: RebuildProgress) => void,
 ): void {
   const { ledger } = dataLayout(dataDir);
+  installRepairedLedger(dataDir);
   findDamagedFiles(dataDir).forEach(log.report);
   if (existsSync(ledger)) {
     try {

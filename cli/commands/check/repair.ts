@@ -5,7 +5,7 @@ import { dataLayout } from '#node/config';
 import { DamageLog } from '#node/monitoring/damage-log.ts';
 import { createSetAsideFolder } from '#node/retention/set-aside.ts';
 import { repairAccounts } from '#node/startup/repair-accounts.ts';
-import { repairDerivedData } from '#node/startup/repair.ts';
+import { installRepairedLedger, repairDerivedData, REPAIRED_LEDGER_DIRECTORY } from '#node/startup/repair.ts';
 import {
   damageBehind,
   lockDirectory,
@@ -29,6 +29,7 @@ export async function repairNode(
   requireOwner(dataDir);
   using lock = new DisposableStack();
   lock.defer(lockDirectory(dataDir));
+  installRepairedLedger(dataDir);
   const log = new DamageLog(dataDir);
   const found = await findDamage(dataDir, work);
   for (const damage of found) if (damage.part !== 'records') log.report(damage);
@@ -61,13 +62,11 @@ function tryRebuildIndexes(dataDir: string, log: DamageLog): boolean {
  */
 async function shortenChain(dataDir: string, work: ProgressContext): Promise<void> {
   const { ledger } = dataLayout(dataDir);
-  const shortened = join(dataDir, 'ledger-copy');
+  const shortened = join(dataDir, REPAIRED_LEDGER_DIRECTORY);
   rmSync(shortened, { recursive: true, force: true });
   await copyIntactChain(ledger, shortened, work);
   setAside(dataDir, ledger, 'ledger-damaged');
-  // Even a ledger without blocks has the local rows, of which no other member has a copy.
-  renameSync(shortened, ledger);
-  syncDirectoryNow(dataDir);
+  installRepairedLedger(dataDir);
 }
 
 function isJournalDamaged(directory: string): boolean {

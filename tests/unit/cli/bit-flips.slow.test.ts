@@ -276,3 +276,19 @@ it('a repair sets aside a journal with a bad sector', async () => {
   expect(await repairedHeight(original)).toBe(HEIGHT);
   expect(fs.existsSync(journal)).toBe(false);
 });
+
+it('a node keeps its notes after a repair was interrupted between its renames', async () => {
+  const ledger = join(original, 'ledger');
+  flip(40, 0)(findChainFile(ledger)!);
+  const { renameSync } = fs;
+  let renames = 0;
+  injectFault(
+    vi.spyOn(fs, 'renameSync').mockImplementation((from, to) => {
+      if (to === ledger && (renames += 1) === 1) throw new Error('power cut');
+      renameSync(from, to);
+    }),
+  );
+  await expect(repairedHeight(original)).rejects.toThrow('power cut');
+  repairDerivedData(original, new DamageLog(original));
+  expect(await repairedHeight(original)).toBe(0);
+});
