@@ -148,7 +148,7 @@ class SqliteLedgerStore implements LedgerStore {
     this.#rows = new PrivateRows(database, init.rowLogBytesMax);
     // Deferred rows are written once for all callers that share a sync. After `close`, none are left.
     this.#log = new GroupSync(`${file}-wal`, () => {
-      if (this.#open) this.#unsynced(() => this.#rows.write([]));
+      if (this.#open) this.#unsynced();
     });
     this.#checkpoints = new Checkpoints(database, file, init.logBytesMax);
     this.#hasFirstPlaces = database.prepare('SELECT 1 FROM transactions LIMIT 1').get() !== undefined;
@@ -169,8 +169,7 @@ class SqliteLedgerStore implements LedgerStore {
     // Flush before appending, because rows must not reach the disk ahead of an unsynced block. A new ledger
     // flushes with every block, because its rows are needed to detect data loss.
     const isDue = expected <= BLOCKS_PER_WRITE || isMaintenanceHeight(expected);
-    if (isDue || this.#chain.unwritten + 1 >= BLOCKS_PER_WRITE || this.#rows.isMoving)
-      this.#unsynced(() => this.#rows.write([]));
+    if (isDue || this.#chain.unwritten + 1 >= BLOCKS_PER_WRITE || this.#rows.isMoving) this.#unsynced();
     const places = placesOf(commit.height, commit.transactions ?? []);
     try {
       this.#chain.append(this.#entryOf(commit, places));
@@ -247,7 +246,7 @@ class SqliteLedgerStore implements LedgerStore {
   writeSoon(rows: Iterable<PrivateRow>): void {
     this.#assertOpen();
     const isFlushDue = this.#rows.writeSoon([...rows]);
-    if (isFlushDue) this.#unsynced(() => this.#rows.write([]));
+    if (isFlushDue) this.#unsynced();
   }
 
   get timesWritten(): number {
@@ -351,12 +350,18 @@ class SqliteLedgerStore implements LedgerStore {
     this.#checkpoints.look();
   }
 
-  /** Commits without a sync. The write-ahead log is written in order, so a crash loses only its end. */
-  #unsynced(change: () => void): void {
+  /**
+   * Commits without a sync. The write-ahead log is written in order, so a crash loses only its end. The deferred
+   * rows are included, because a backup expects the rows of every block that has a position.
+   */
+  #unsynced(change?: () => void): void {
     this.#assertOpen();
     this.#database.exec('PRAGMA synchronous = NORMAL');
     try {
-      this.#write(change);
+      this.#write(() => {
+        this.#rows.write([]);
+        change?.();
+      });
     } finally {
       this.#database.exec('PRAGMA synchronous = FULL');
     }

@@ -318,3 +318,22 @@ it.each(['chain', 'database'])('a backup of a damaged %s advises a repair', asyn
     err: expect.stringContaining('phr check --repair'),
   });
 });
+
+it('a copy that is made during a backfill indexes all its transactions', async () => {
+  const [running, directory] = [scratchDirectory(), scratchDirectory()];
+  const store = openLedgerStore(running);
+  const commitUpTo = (last: number): void => {
+    for (let height = (store.head()?.height ?? 0) + 1; height <= last; height += 1) {
+      const block = uint32(height);
+      store.commit({ height, block, certificate: block, changes: [], transactions: [sha256(block)] });
+    }
+  };
+  commitUpTo(40);
+  store.putBlocks([]);
+  const onRows = (): void => commitUpTo(60);
+  await copyLedger(join(running, 'ledger.sqlite'), join(directory, 'ledger.sqlite'), { onRows });
+  store.close();
+  const copy = openLedgerStore(directory);
+  for (let at = 1; at <= 40; at += 1) expect(copy.findTransaction(sha256(uint32(at)))?.height).toBe(at);
+  copy.close();
+});
