@@ -1,6 +1,7 @@
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { asDatabaseDamage, DamageError } from '../damage.ts';
 import { syncDirectoryNow } from '../files/durable-file.ts';
 import { COMPACTED_FILE, DATABASE_FILE } from './ledger-schema.ts';
 import { copyRows, removeCopy, type CopyStep } from './row-copy.ts';
@@ -13,7 +14,7 @@ const [SQLITE_BUSY, SQLITE_FULL] = [5, 13];
  * Compacts a closed ledger's database by copying it and replacing the original. SQLite reuses free pages but
  * never returns them, and leaves pages half empty after deletions (https://www.sqlite.org/lang_vacuum.html).
  * The ledger is intact at every moment, and an interrupted run resumes unless the ledger was opened since.
- * @throws StorageError `directory-locked` while a backup reads it; `disk-full`, `write-failed`
+ * @throws StorageError `directory-locked` while a backup reads it; `disk-full`, `write-failed`; DamageError
  */
 export function* compactDatabase(directory: string, stepBytes?: number): Generator<CopyStep> {
   const [file, copy] = [join(directory, DATABASE_FILE), join(directory, COMPACTED_FILE)];
@@ -27,6 +28,8 @@ export function* compactDatabase(directory: string, stepBytes?: number): Generat
     if (code === SQLITE_BUSY) throw new StorageError('directory-locked', { cause });
     // Delete the partial copy, because the node needs the disk space.
     removeCopy(copy);
+    const error = asDatabaseDamage(cause, file);
+    if (error instanceof DamageError) throw error;
     throw new StorageError(code === SQLITE_FULL ? 'disk-full' : 'write-failed', { cause });
   }
 }

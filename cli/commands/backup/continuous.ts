@@ -20,7 +20,6 @@ import { errorCode } from '#node/runtime/logger.ts';
 import { expiredConsultRows } from '#node/services/consult-store.ts';
 import { readBackfillProgress } from '#node/sync/backfill.ts';
 import {
-  copyDatabase,
   DamageError,
   DATABASE_FILE,
   lockDirectory,
@@ -41,7 +40,7 @@ import { UsageError } from '../../command.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';
 import { ledgerSteps, runSteps } from '../check/damage.ts';
 import { changedHistoryRows, changedLocalRows, rowsOf, type RowSource } from './changed-rows.ts';
-import { copyNodeLedger, damagedSourceError } from './create.ts';
+import { copyNodeAccounts, copyNodeLedger, damagedSourceError } from './create.ts';
 import { areIndexesDue, fingerprintPacks, writeHints } from './hints.ts';
 import { advancePages, discardDamagedPages } from './pages.ts';
 import {
@@ -432,7 +431,7 @@ async function copyAccounts(
   if (stamp === lastStamp && existsSync(to)) return stamp;
   const staged = `${to}.part`;
   for (const file of [staged, `${staged}-journal`]) rmSync(file, { force: true });
-  await copyDatabase(from, staged);
+  await copyNodeAccounts(from, staged);
   const damage = await findAccountsDamage(staged, { signal });
   if (damage) throw damagedSourceError(damage);
   renameSync(staged, to);

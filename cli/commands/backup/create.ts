@@ -4,6 +4,7 @@ import * as z from 'zod/mini';
 import { DAY_MS } from '#base';
 import type { Genesis } from '#consensus/ledger';
 import {
+  asAccountsDamage,
   copyBlocks,
   copyDatabase,
   copyLedger,
@@ -73,6 +74,16 @@ export const copyNodeLedger: typeof copyLedger = async (from, to, options) => {
   }
 };
 
+/** Like `copyDatabase`, but after damage it advises a repair. */
+export async function copyNodeAccounts(from: string, to: string): Promise<void> {
+  try {
+    await copyDatabase(from, to);
+  } catch (error) {
+    const damage = error instanceof Error && damageBehind(asAccountsDamage(error.cause, from));
+    throw damage ? damagedSourceError(damage) : error;
+  }
+}
+
 /** The directory in which a backup is built until it is complete. */
 export const partialBackupPath = (directory: string): string => `${directory}.part`;
 
@@ -130,7 +141,7 @@ export async function createBackup(
   const manifest = manifestHead(init, head);
   rmSync(dirname(join(part, BACKUP_DATABASES.accounts)), { recursive: true, force: true });
   const hasAccounts = existsSync(layout.accounts);
-  if (hasAccounts) await copyDatabase(layout.accounts, join(part, BACKUP_DATABASES.accounts));
+  if (hasAccounts) await copyNodeAccounts(layout.accounts, join(part, BACKUP_DATABASES.accounts));
   const damage =
     (await runSteps(ledgerSteps(dirname(ledger)), work)) ??
     (hasAccounts ? await findAccountsDamage(join(part, BACKUP_DATABASES.accounts), work) : undefined);

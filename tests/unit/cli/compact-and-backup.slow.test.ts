@@ -337,3 +337,27 @@ it('a copy that is made during a backfill indexes all its transactions', async (
   for (let at = 1; at <= 40; at += 1) expect(copy.findTransaction(sha256(uint32(at)))?.height).toBe(at);
   copy.close();
 });
+
+it('a backup of malformed accounts advises a repair', async () => {
+  const { ledger, config } = agedNode();
+  mkdirSync(join(ledger, '../accounts'), { recursive: true });
+  writeFileSync(join(ledger, '../accounts/accounts.sqlite'), new Uint8Array(4096).fill(1));
+  const { err } = await phr([
+    'backup',
+    'create',
+    '--config',
+    config,
+    '--backup',
+    join(scratchDirectory(), 'b'),
+  ]);
+  expect(err).toMatch(/accounts is damaged.*phr check --repair/);
+});
+
+it('a compaction of a malformed database advises a repair', async () => {
+  const { ledger, config } = agedNode();
+  const file = join(ledger, 'ledger.sqlite');
+  const bytes = readFileSync(file);
+  const at = bytes.indexOf(Buffer.concat([Buffer.from('links'), sha256(uint32(7))]));
+  writeFileSync(file, bytes.with(at - (at % 1024), 0));
+  expect((await phr(['compact', '--config', config])).err).toContain('phr check --repair');
+});
