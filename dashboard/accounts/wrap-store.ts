@@ -104,10 +104,7 @@ export class WrapStore {
       );
       if (replaced.length === 0 && this.#isFull(person)) return 'full';
       if (!this.pages.hasRoomFor(wrap.lookup)) return 'full';
-      for (const id of replaced) {
-        this.#database.prepare('DELETE FROM wraps WHERE lookup = ?').run(id);
-        this.#putHardenedWraps(id, []);
-      }
+      for (const id of replaced) this.#delete(person, id);
       this.#database
         .prepare('INSERT OR REPLACE INTO wraps VALUES (?, ?, ?, ?, ?, ?)')
         .run(wrap.lookup, person, wrap.kind, wrap.box, wrap.label, nowMs);
@@ -183,20 +180,19 @@ export class WrapStore {
 
   /** Removes a wrap if it belongs to this person. @returns whether one was removed */
   remove(person: Uint8Array, lookup: Uint8Array): boolean {
-    const isGone = inTransaction(this.#database, () => {
-      const gone = this.#get(
-        'DELETE FROM wraps WHERE lookup = ? AND person = ? RETURNING box, created',
-        lookup,
-        person,
-      );
-      if (gone === undefined) return false;
-      this.pages.removed(blob(gone['box']), Number(gone['created']));
-      this.#putHardenedWraps(lookup, []);
-      return true;
-    });
+    const isGone = inTransaction(this.#database, () => this.#delete(person, lookup));
     // A removed box left in the log could still be opened by guessing its passphrase.
     if (isGone) truncateLog(this.#database);
     return isGone;
+  }
+
+  #delete(person: Uint8Array, lookup: Uint8Array): boolean {
+    const sql = 'DELETE FROM wraps WHERE lookup = ? AND person = ? RETURNING box, created';
+    const gone = this.#get(sql, lookup, person);
+    if (gone === undefined) return false;
+    this.pages.removed(blob(gone['box']), Number(gone['created']));
+    this.#putHardenedWraps(lookup, []);
+    return true;
   }
 
   /**

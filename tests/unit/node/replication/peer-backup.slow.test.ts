@@ -251,7 +251,7 @@ it('changes made while cut off are backed up even if the node restarts before th
   await world.close();
 });
 
-it('a credential that is removed while a repaired node is cut off stays removed', async () => {
+it.each(['removed', 'renewed and removed'])('a credential %s at a cut-off node stays gone', async (how) => {
   const world = new Houses();
   const [stolen, damaged] = [wrapOf('stolen'), wrapOf('damaged')];
   damaged.lookup[0] = stolen.lookup[0]!;
@@ -262,6 +262,7 @@ it('a credential that is removed while a repaired node is cut off stays removed'
     flipBytesIn(dataLayout(world.dataDir).accounts, damaged.box);
     repairAccounts(world.dataDir, new DamageLog(world.dataDir), 0);
   });
+  if (how !== 'removed') world.wraps.put(maria, { ...stolen, box: utf8('renewed') }, world.clock.now());
   expect(world.wraps.remove(maria, stolen.lookup)).toBe(true);
   for (const isLost of [false, true]) {
     await world.restart(isLost);
