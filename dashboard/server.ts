@@ -203,7 +203,7 @@ class RequestRouter {
     this.#legacyWraps.start();
     this.#provider?.monitor.start();
     const url = publicOrigin ?? `http://${name}.localhost:${port}`;
-    const onAddressChange = (person: Uint8Array): void => this.#wraps.pages.changed(person);
+    const onAddressChange = (person: Uint8Array): void => this.#wraps.pages.addressChanged(person);
     this.notifier = MailNotifier.open({
       ...this.#options,
       options: mail,

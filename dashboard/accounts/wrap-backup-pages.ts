@@ -10,6 +10,7 @@ import {
   expectText,
   sha256,
   toHex,
+  uint64,
 } from '#crypto';
 import { HARDENED_WRAPS_MAX } from '#node/api';
 import { UNVERIFIED_ADDRESS, type PeerBackupSource } from '#node/services';
@@ -71,6 +72,12 @@ export class WrapBackupPages implements PeerBackupSource {
     if (this.#isSettled) this.#raise(page);
     else this.#noteEarly(`page/${page}`);
     this.#onChange();
+  }
+
+  /** Marks the page of an e-mail address as changed, and prevents `merge` from undoing the change. */
+  addressChanged(person: Uint8Array): void {
+    if (!this.#isSettled) this.#noteEarly(`address/${toHex(person)}`);
+    this.changed(person);
   }
 
   /** Prevents `merge` from bringing back a wrap. Call this in the transaction that removes it. */
@@ -178,11 +185,14 @@ export class WrapBackupPages implements PeerBackupSource {
   }
 
   #noteEarly(change: string): void {
-    this.#database.prepare("INSERT OR IGNORE INTO meta VALUES (?, x'01')").run(EARLY + change);
+    this.#database
+      .prepare('INSERT OR REPLACE INTO meta VALUES (?, ?)')
+      .run(EARLY + change, uint64(this.#now()));
   }
 
-  #hasEarly(change: string): boolean {
-    return this.#database.prepare('SELECT 1 FROM meta WHERE name = ?').get(EARLY + change) !== undefined;
+  #hasEarly(change: string, sinceMs = 0): boolean {
+    const noted = this.#database.prepare('SELECT 1 FROM meta WHERE name = ? AND value >= ?');
+    return noted.get(EARLY + change, uint64(sinceMs)) !== undefined;
   }
 
   /** Preserves the counts of pending notifications, which are not in the backup page. */
@@ -198,7 +208,8 @@ export class WrapBackupPages implements PeerBackupSource {
       `INSERT INTO mail (person, box, office, topics, changed) VALUES (:person, :box, :office, :topics, :changed)
        ON CONFLICT (person) DO UPDATE SET box = :box, topics = :topics, changed = :changed WHERE changed <= :changed`,
     );
-    for (const address of addresses) put.run(address);
+    for (const address of addresses)
+      if (!this.#hasEarly(`address/${toHex(address.person)}`, address.changed)) put.run(address);
   }
 
   #hasUnsentAddress(page: number): boolean {

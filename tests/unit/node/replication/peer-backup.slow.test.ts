@@ -70,7 +70,7 @@ class Houses {
       file: dataLayout(this.dataDir).accounts,
       services: { selfSealer, reportDamage: () => undefined },
       clock: this.clock,
-      onAddressChange: (person) => this.wraps.pages.changed(person),
+      onAddressChange: (person) => this.wraps.pages.addressChanged(person),
     });
     try {
       return use(book);
@@ -269,6 +269,26 @@ it.each(['removed', 'renewed and removed'])('a credential %s at a cut-off node s
     for (const house of world.houses) house.isUp = true;
     await world.clock.pass(5 * SECOND_MS);
     expect(labels(world.wraps)).toEqual(['box damaged']);
+  }
+  await world.close();
+});
+
+it('an e-mail address that is removed before the members have answered stays removed', async () => {
+  const world = new Houses();
+  const wish = { address: 'ward@example.org', language: 'en', topics: [] } as const;
+  const bob = maria.with(1, 0);
+  world.wraps.put(maria, wrapOf('damaged'), world.clock.now());
+  world.withAddresses((book) => [maria, bob].forEach((person) => book.put(person, wish, false)));
+  await world.clock.pass(5 * SECOND_MS);
+  await world.restart(false, () => {
+    flipBytesIn(dataLayout(world.dataDir).accounts, wrapOf('damaged').box);
+    repairAccounts(world.dataDir, new DamageLog(world.dataDir), 0);
+  });
+  world.withAddresses((book) => book.forget(bob));
+  for (const isLost of [false, true]) {
+    await world.restart(isLost);
+    await world.clock.pass(5 * SECOND_MS);
+    expect(world.withAddresses((book) => [book.find(maria), book.find(bob)])).toEqual([wish, undefined]);
   }
   await world.close();
 });
