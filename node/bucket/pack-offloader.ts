@@ -61,6 +61,8 @@ export class PackOffloader {
   #status: Pick<NodeStatus, 'bucket' | 'isErasureLate'> = {};
   /** The error code of a block read that failed since the last round, if any. */
   #readError: string | undefined;
+  /** Packs whose verification failed. They are retried, so that the alarm lasts as long as its cause. */
+  readonly #unverified = new Set<string>();
   #wasIndexing: boolean;
 
   constructor(init: PackOffloaderInit) {
@@ -229,7 +231,7 @@ export class PackOffloader {
    * request per block.
    */
   async #verify(): Promise<void> {
-    const { blockstore, clock, isSettled, onInventoryChange } = this.#init;
+    const { clock } = this.#init;
     const names = this.#remotePacks()
       .map(({ name }) => name)
       .toSorted();
@@ -243,15 +245,26 @@ export class PackOffloader {
       const name = names.find((one) => one > last.name) ?? names[0] ?? '';
       // Save the position first, so that an unreadable pack does not block the others.
       this.#save({ verified: { name, atMs: Math.max(last.atMs, nowMs - backlogMs) + stepMs } });
-      const damaged = blockstore.quarantined;
-      for await (const blocks of blockstore.scanPack(name)) {
-        const erased = blocks.map(({ cid }) => cid).filter((cid) => blockstore.isErased(cid));
-        if (erased.length > 0 && isSettled()) await blockstore.deleteBatch(erased);
-      }
-      if (blockstore.quarantined === damaged) continue;
-      await blockstore.recall(name);
-      onInventoryChange();
+      this.#unverified.add(name);
+      await this.#verifyPack(name);
+      this.#unverified.delete(name);
     }
+    for (const name of this.#unverified) {
+      if (names.includes(name)) await this.#verifyPack(name);
+      this.#unverified.delete(name);
+    }
+  }
+
+  async #verifyPack(name: string): Promise<void> {
+    const { blockstore, isSettled, onInventoryChange } = this.#init;
+    const damaged = blockstore.quarantined;
+    for await (const blocks of blockstore.scanPack(name)) {
+      const erased = blocks.map(({ cid }) => cid).filter((cid) => blockstore.isErased(cid));
+      if (erased.length > 0 && isSettled()) await blockstore.deleteBatch(erased);
+    }
+    if (blockstore.quarantined === damaged) return;
+    await blockstore.recall(name);
+    onInventoryChange();
   }
 
   #publish(error: string | undefined): void {

@@ -248,6 +248,17 @@ function losses(newBucket: NewBucket): void {
     expect([await node.readable(), await node.check()]).toEqual([8, 'ok']);
   });
 
+  test('reports an archived pack until it can be verified', async () => {
+    const s3 = await newBucket();
+    const node = await offloadedNode(s3);
+    s3.link.fault = ({ url }) =>
+      url?.includes('/0000000001-') ? s3Error(403, 'InvalidObjectState') : undefined;
+    for (const hours of [11 * 24, 1, 10 * 24])
+      expect(await node.round(hours)).toMatchObject({ error: 'InvalidObjectState' });
+    s3.link.fault = undefined;
+    expect(await node.round()).not.toHaveProperty('error');
+  });
+
   test('verifies packs and deletes orphans after the clock was a year ahead', async () => {
     const s3 = await newBucket();
     const node = await offloadedNode(s3);
