@@ -263,8 +263,7 @@ export class PackOffloader {
       if (erased.length > 0 && isSettled()) await blockstore.deleteBatch(erased);
     }
     if (blockstore.quarantined === damaged) return;
-    await blockstore.recall(name);
-    onInventoryChange();
+    await blockstore.recall(name).finally(onInventoryChange);
   }
 
   #publish(error: string | undefined): void {

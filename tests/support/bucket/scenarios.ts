@@ -259,6 +259,16 @@ function losses(newBucket: NewBucket): void {
     expect(await node.round()).not.toHaveProperty('error');
   });
 
+  test('has a damaged pack repaired even if the bucket refuses to delete it', async () => {
+    const s3 = await newBucket();
+    const node = await offloadedNode(s3);
+    const path = `/${(await s3.keys())[0]}`;
+    await s3.send('PUT', path, (await s3.send('GET', path)).fill(0, 500, 510));
+    s3.link.fault = ({ method }) => (method === 'DELETE' ? s3Error(403, 'AccessDenied') : undefined);
+    await node.round(11 * 24);
+    expect(node.onInventoryChange).toHaveBeenCalledOnce();
+  });
+
   test('verifies packs and deletes orphans after the clock was a year ahead', async () => {
     const s3 = await newBucket();
     const node = await offloadedNode(s3);
