@@ -1,4 +1,4 @@
-const ADVICE = new Map([
+const ADVICE = new Map<string, string>([
   ['NotConfigured', 'Some packs are in a bucket, but none is configured. Restore the bucket settings.'],
   [
     'LocationChanged',
@@ -20,7 +20,8 @@ const ADVICE = new Map([
   ['PermanentRedirect', "Use the endpoint of the bucket's region in bucket.url."],
   ['RequestTimeTooSkewed', 'Check the clocks of this machine and of the storage server.'],
   ['InvalidObjectState', 'Restore the archived packs, and remove the lifecycle rule that archives them.'],
-  ['disk-full', 'Free some space on the local disk.'],
+  ...['disk-full', 'ENOSPC', 'EDQUOT'].map((code) => [code, 'Free some space on the local disk.'] as const),
+  ...['read-failed', 'write-failed', 'EIO', 'EROFS'].map((code) => [code, 'Check the local disk.'] as const),
 ]);
 
 /** Returns advice for the operator on a bucket error code. */

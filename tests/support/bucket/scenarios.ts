@@ -7,6 +7,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { linkOf } from '#crypto';
 import { openBlockstore } from '#storage';
 import { checkBucket, forgetBucket } from '../../../cli/commands/check/bucket.ts';
+import { bucketAdvice } from '../../../node/bucket/bucket-advice.ts';
 import { openBucket } from '../../../node/bucket/open-bucket.ts';
 import { PackOffloader } from '../../../node/bucket/pack-offloader.ts';
 import { DamageLog } from '../../../node/monitoring/damage-log.ts';
@@ -187,6 +188,10 @@ function outages(newBucket: NewBucket): void {
     expect(hang.mock.calls.length).toBeLessThanOrEqual(4);
     await node.offloader.stop();
     expect(await uploading).toMatchObject({ packs: 3 });
+  });
+
+  test.each(['ENOSPC', 'EROFS', 'write-failed'])('blames the local disk for %s', (code) => {
+    expect(bucketAdvice(code)).toContain('local disk');
   });
 
   test('brief throttling fails one read, but not the next', async () => {
