@@ -10,6 +10,8 @@ export interface ConfigSetting {
 }
 
 const PREFIX = 'PHR_';
+/** A `NAME=value` that Kubernetes sets for each service, which may be called phr-api or phr-monitor. */
+const SERVICE_LINK = /^\w+_(SERVICE_(HOST|PORT)|PORT_\d+_(TCP|UDP)|PORT=(tcp|udp):)/;
 /** Maximum edit distance at which an unknown name counts as a misspelt setting. */
 const TYPO_LETTERS_MAX = 2;
 const Field = z.object({
@@ -46,7 +48,9 @@ export function withEnvironment(
   environment: Readonly<Record<string, string | undefined>>,
 ): { value: unknown; variables: ReadonlyMap<string, string>; issues: string[] } {
   const variables = new Map<string, string>();
-  const given = Object.entries(environment).filter(([name]) => name.startsWith(PREFIX));
+  const given = Object.entries(environment).filter(
+    ([name, text = '']) => name.startsWith(PREFIX) && !SERVICE_LINK.test(`${name}=${text}`),
+  );
   if (given.length === 0 || !isSection(fromFile)) return { value: fromFile, variables, issues: [] };
   const settings = listSettings(schema);
   const value = structuredClone(fromFile);

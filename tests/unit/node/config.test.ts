@@ -269,6 +269,15 @@ describe('the environment', () => {
     expect(text).toContain(`http://${monitor?.host}:${monitor?.port}/healthz`);
   });
 
+  it('ignores the variables of a Kubernetes service named phr-api', () => {
+    const file = fileOf(JSON.stringify(sound));
+    const before = loadConfig(file);
+    vi.stubEnv('PHR_API_PORT', 'tcp://192.0.2.1:80');
+    for (const name of ['SERVICE_HOST', 'SERVICE_PORT_HTTP', 'PORT_80_TCP', 'PORT_80_TCP_ADDR'])
+      vi.stubEnv(`PHR_API_${name}`, 'x');
+    expect(loadConfig(file)).toEqual(before);
+  });
+
   it('ignores similarly named variables of other programs', () => {
     const file = fileOf(JSON.stringify(sound));
     const before = loadConfig(file);
