@@ -77,7 +77,10 @@ const pauseSchema = z.object({ fromMs: z.int(), untilMs: z.int() });
 
 /** Excuses the continuous backup from its updates until the result is disposed of. */
 export function announceBackupPause(dataDir: string): Disposable {
-  const fromMs = Date.now();
+  const [last, nowMs] = [tryReadJson(join(dataDir, PAUSE_FILE), pauseSchema), Date.now()];
+  // Pauses with no update between them count as one.
+  const isContinued = last && last.fromMs >= (readContinuousBackup(dataDir)?.atMs ?? Infinity);
+  const fromMs = isContinued ? Math.min(last.fromMs, nowMs) : nowMs;
   const record = (untilMs: number): void => {
     try {
       writeJson(join(dataDir, PAUSE_FILE), { fromMs, untilMs });
@@ -86,7 +89,7 @@ export function announceBackupPause(dataDir: string): Disposable {
     }
   };
   record(fromMs + PAUSE_MS_MAX);
-  return { [Symbol.dispose]: () => record(Date.now()) };
+  return { [Symbol.dispose]: () => record(Math.min(Date.now(), fromMs + PAUSE_MS_MAX)) };
 }
 
 /** A pause excuses only a backup that was on time when it began. */

@@ -25,6 +25,7 @@ import { restoreBackup, verifyBackup } from '../../../cli/commands/backup/verify
 import type { ProgressContext } from '../../../cli/terminal/progress.ts';
 import {
   announceBackupPause,
+  recordContinuousBackup,
   readBackupStatus,
   readContinuousBackup,
 } from '../../../node/backup/backup-log.ts';
@@ -798,6 +799,19 @@ describe('a daily copy of the continuous backup', () => {
     pause[Symbol.dispose]();
     expect(isLate(30)).toBe(true);
   });
+});
+
+it('consecutive pauses share one hour without an alarm', () => {
+  const [{ dataDir }, atMs] = [files, Date.now()];
+  using now = vi.spyOn(Date, 'now').mockReturnValue(atMs);
+  recordContinuousBackup(dataDir, { directory, intervalMs: MINUTE_MS, atMs, missing: 0, error: null });
+  const alarms = [30, 60, 90].map((minutes) => {
+    const pause = announceBackupPause(dataDir);
+    now.mockReturnValue(atMs + minutes * MINUTE_MS);
+    pause[Symbol.dispose]();
+    return readBackupStatus(dataDir, Date.now())?.isLate;
+  });
+  expect(alarms).toEqual([false, false, true]);
 });
 
 it('a daily copy holds the records that the node has moved to a bucket', async () => {
