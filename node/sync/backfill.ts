@@ -152,7 +152,6 @@ export class Backfill {
     while (!this.#stopping.signal.aborted && this.progress !== undefined) {
       const near = peers();
       const peer = near[this.#turn % near.length];
-      if (peer === undefined || failures >= near.length) return this.#schedule(RETRY_MS);
       try {
         await this.#next(peer, history);
         failures = 0;
@@ -160,20 +159,24 @@ export class Backfill {
         if (this.#stopping.signal.aborted) return;
         failures += 1;
         this.#turn += 1;
-        logger.debug({ peer: toHex(peer), code: errorCode(error) }, 'past-not-taken');
+        logger.debug({ ...(peer && { peer: toHex(peer) }), code: errorCode(error) }, 'past-not-taken');
+        if (failures >= near.length) return this.#schedule(RETRY_MS);
       }
     }
   }
 
-  async #next(peer: Uint8Array, history: ValidatorHistory): Promise<void> {
+  /** Stored blocks need no peer, so a node that is cut off can finish rebuilding its indexes. */
+  async #next(peer: Uint8Array | undefined, history: ValidatorHistory): Promise<void> {
     const { store, clock, logger, onBlocks } = this.#init;
     const { done, all } = this.progress ?? { done: 0, all: 0 };
     const step = createTimeSlicer(clock);
     const blocks: (StoredBlock & { transactions: Uint8Array[] })[] = [];
-    const here = this.#storedBlocks(done + 1, all);
-    for (const block of here.length > 0
-      ? here
-      : await this.blocksFrom(peer, done + 1, this.#stopping.signal)) {
+    let found = this.#storedBlocks(done + 1, all);
+    if (found.length === 0) {
+      if (peer === undefined) throw new Error('no member is reachable');
+      found = await this.blocksFrom(peer, done + 1, this.#stopping.signal);
+    }
+    for (const block of found) {
       if (block.height > all) break;
       await step();
       const { transactions } = verifyBackfilledBlocks(block, history, blocks.at(-1) ?? this.#at(done));

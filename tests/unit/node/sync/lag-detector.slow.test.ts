@@ -5,6 +5,7 @@ import { encode, utf8 } from '#crypto';
 import { decodeCertificate, encodeCertificate } from '#consensus';
 import { hashTransaction } from '#consensus/ledger';
 import { readBackfillProgress, serveBackfill } from '../../../../node/sync/backfill.ts';
+import { backfillRowsAt } from '../../../../node/startup/repair.ts';
 import { StateStore } from '../../../../node/ledger/state-store.ts';
 import { createNodeServices } from '#node/services';
 import { copyLedger } from '#storage';
@@ -77,6 +78,16 @@ async function expectUntouched(chain: TestChain): Promise<void> {
   await follow(chain);
   await expectWhole(chain);
 }
+
+test('a node with rebuilt indexes backfills its own blocks while no member is reachable', async () => {
+  const chain = await absent();
+  chain.store.write(backfillRowsAt(LEFT_AT));
+  const { backfill } = syncInto(chain, { peers: [] });
+  backfill.start();
+  await untilTrue(() => backfill.isWhole).finally(() => backfill.stop());
+  expect(backfill.progress).toBeUndefined();
+  chain.store.close();
+});
 
 describe('a member after a long outage', () => {
   test('installs a snapshot, continues from it, and keeps its own data', async () => {
