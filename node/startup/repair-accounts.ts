@@ -24,6 +24,8 @@ const SQLITE_SUFFIXES = ['-wal', '-shm', '-journal', ''];
 export function repairAccounts(dataDir: string, log: DamageLog, nowMs: number): void {
   const { accounts } = dataLayout(dataDir);
   const isSuspect = log.isPending('accounts');
+  // The damaged file is set aside only after its replacement is complete.
+  if (!existsSync(accounts) && existsSync(rebuiltFile(accounts))) installRebuilt(accounts);
   for (const file of accountsFolderFiles(accounts)) {
     const damage = findDamage(file, isSuspect || statSync(file).size <= VERIFIED_AT_START_BYTES_MAX);
     if (damage === undefined) continue;
@@ -52,12 +54,18 @@ function findDamage(file: string, isThorough: boolean): Damage | undefined {
  */
 function rebuild(dataDir: string, nowMs: number): void {
   const { accounts } = dataLayout(dataDir);
-  const rebuilt = `${accounts}.part`;
+  const rebuilt = rebuiltFile(accounts);
   for (const suffix of SQLITE_SUFFIXES) rmSync(rebuilt + suffix, { force: true });
   salvageAccounts(accounts, rebuilt);
   const aside = createSetAsideFolder(dataDir, 'accounts-damaged', nowMs);
   for (const file of SQLITE_SUFFIXES.map((suffix) => accounts + suffix))
     if (existsSync(file)) renameSync(file, join(aside, basename(file)));
-  renameSync(rebuilt, accounts);
+  installRebuilt(accounts);
+}
+
+const rebuiltFile = (accounts: string): string => `${accounts}.part`;
+
+function installRebuilt(accounts: string): void {
+  renameSync(rebuiltFile(accounts), accounts);
   syncDirectoryNow(dirname(accounts));
 }

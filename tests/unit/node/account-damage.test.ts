@@ -1,4 +1,5 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import fs, { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { beforeEach, expect, it, vi } from 'vitest';
@@ -105,6 +106,26 @@ it('keeps addresses and open alerts if a page of the checksums is malformed', ()
   repair();
   verify();
   expect(['mail', 'alert_patients'].map((table) => select(`SELECT count(*) FROM ${table}`))).toEqual([1, 1]);
+});
+
+it('keeps the intact accounts when their repair is interrupted', () => {
+  flipBytesIn(file, id('box one'));
+  const { renameSync } = fs;
+  const rename = vi.spyOn(fs, 'renameSync').mockImplementation((from, to) => {
+    if (to === file) throw new Error('killed');
+    renameSync(from, to);
+  });
+  syncBuiltinESMExports();
+  try {
+    expect(repair).toThrow('killed');
+  } finally {
+    rename.mockRestore();
+    syncBuiltinESMExports();
+  }
+  repair();
+  const store = new WrapStore(file, id('decoy'));
+  expect([store.find(id('two')).isKnown, existsSync(`${file}.part`)]).toEqual([true, false]);
+  store.close();
 });
 
 it('replaces accounts that SQLite cannot read', () => {
