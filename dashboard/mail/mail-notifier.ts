@@ -275,7 +275,8 @@ export class MailNotifier {
   #take(found: readonly NotificationTarget[], position: ChainPosition): void {
     const peopleOf = (wanted: NotificationTarget['kind']): Uint8Array[] =>
       found.flatMap(({ kind, people }) => (kind === wanted ? people : []));
-    for (const person of peopleOf('gone')) this.forget(person);
+    // The account decides, because this may be an old block in which the person moved here.
+    for (const person of peopleOf('gone')) this.#accountOf(person);
     // Do this before saving the height, so that these blocks are reread after a crash.
     const urgent = peopleOf('urgent-value');
     for (const patient of urgent) this.#alerts.watch(patient);

@@ -411,6 +411,10 @@ describe('deleting email addresses', () => {
 
   it('deletes an address as soon as its account is closed', async () => {
     await subscribe(maria, ADDRESS);
+    // The block in which she moved here may be read late.
+    commit({ kind: 'gone', people: [maria.id] });
+    expect(isKept()).toBe(true);
+    services.addAccount(maria, 'revoked', { home: services.nodeId });
     commit({ kind: 'gone', people: [maria.id] });
     expect(isKept()).toBe(false);
   });
