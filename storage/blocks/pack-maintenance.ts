@@ -7,7 +7,7 @@ import { inBatches, scanPack, type Range, type Section } from './pack-format.ts'
 import { IndexDamage } from './pack-index.ts';
 import { isAt, type PackSet } from './pack-set.ts';
 import type { PackStore } from './pack-store.ts';
-import { Pack } from './pack.ts';
+import { hasTombstone, Pack } from './pack.ts';
 
 /** Yields the intact sections that have no tombstone, regardless of the index, and reports damage. */
 export async function* readLiveSections(store: PackStore, pack: Pack): AsyncGenerator<Section[]> {
@@ -23,7 +23,7 @@ export async function* readLiveSections(store: PackStore, pack: Pack): AsyncGene
   const readable = store.options.mode === 'read' ? data : data.subarray(0, durableBytes);
   const gaps: Range[] = [];
   for (const batch of inBatches(scanPack(readable, 0, (gap) => gaps.push(gap)))) {
-    yield batch.filter(({ offset }) => !dead.has(offset));
+    yield batch.filter((section) => !hasTombstone(dead, section));
     await setImmediate();
   }
   if (data.length < durableBytes) gaps.push({ offset: data.length, length: durableBytes - data.length });
@@ -115,5 +115,5 @@ async function compareWithIndex(
   );
   if (others.length === 0) return { indexed, unindexed: [] };
   const { dead, isDamaged } = await pack.tombstones();
-  return { indexed, unindexed: isDamaged ? [] : others.filter(({ offset }) => !dead.has(offset)) };
+  return { indexed, unindexed: isDamaged ? [] : others.filter((one) => !hasTombstone(dead, one)) };
 }

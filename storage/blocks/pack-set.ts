@@ -13,7 +13,7 @@ import {
   type Section,
 } from './pack-format.ts';
 import { isIndexDamage, type Location, type PackIndex } from './pack-index.ts';
-import { Pack, PACKS_DIRECTORY, type PackOptions, type Tombstones } from './pack.ts';
+import { hasTombstone, Pack, PACKS_DIRECTORY, type PackOptions, type Tombstones } from './pack.ts';
 
 const PACK_BYTES_MAX = 32 * 1024 * 1024;
 const SMALL_PACK_BYTES_MAX = 1024 * 1024;
@@ -123,7 +123,7 @@ export class PackSet {
     } else if (size > pack.bytes) {
       if (this.#isWriter) await pack.settle(size);
       const tail = await pack.read({ offset: pack.bytes, length: size - pack.bytes });
-      if (tail) await this.replay(pack, tail, ({ offset }) => tombstones?.dead.has(offset) === true, isLast);
+      if (tail) await this.replay(pack, tail, (section) => hasTombstone(tombstones?.dead, section), isLast);
     }
   }
 

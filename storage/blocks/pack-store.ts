@@ -6,7 +6,7 @@ import { KeyedQueue } from '#base';
 import { decodeSection, type PackBlock } from './pack-format.ts';
 import { IndexDamage, isIndexDamage, needsWriteAccess, PACK_INDEX_FILE, PackIndex } from './pack-index.ts';
 import { isAt, PackSet, RecoveryNeeded, type Copy, type PackSetOptions } from './pack-set.ts';
-import { Pack } from './pack.ts';
+import { hasTombstone, Pack } from './pack.ts';
 import { StorageError } from '../storage-error.ts';
 
 interface Write {
@@ -253,9 +253,10 @@ export class PackStore {
     if (pack?.bytes !== 0) return;
     const { dead } = await pack.tombstones();
     const erased: string[] = [];
-    await set.replay(pack, data, ({ key, offset }) => {
+    await set.replay(pack, data, (section) => {
+      const { key } = section;
       if (this.options.isErased?.(Buffer.from(key, 'hex')) === true) erased.push(key);
-      return dead.has(offset);
+      return hasTombstone(dead, section);
     });
     await set.delete(erased.flatMap((key) => set.locate(key) ?? []));
   }

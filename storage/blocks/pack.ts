@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib';
 import { syncDirectory } from '../files/durable-file.ts';
 import { isMissing, isUnreadable } from '../files/file-errors.ts';
 import type { JournalDisk } from '../journal/journal.ts';
-import type { Range } from './pack-format.ts';
+import type { Range, Section } from './pack-format.ts';
 import type { RemotePacks } from './remote-packs.ts';
 import { StorageError } from '../storage-error.ts';
 
@@ -55,6 +55,10 @@ export interface Tombstones {
   readonly dead: ReadonlyMap<number, string>;
   readonly isDamaged: boolean;
 }
+
+/** A tombstone without the section's key only notes a bad read, so it does not apply if the section is intact. */
+export const hasTombstone = (dead: Tombstones['dead'] | undefined, { offset, key }: Section): boolean =>
+  dead?.get(offset) === key;
 
 /**
  * The files of one pack:

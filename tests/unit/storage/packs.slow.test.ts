@@ -359,6 +359,21 @@ it('shares no write-protected pack of an earlier backup, since it could not be s
 });
 
 describe('damaged files', () => {
+  it.each([false, true])('keeps a block that was misread only once (index lost: %s)', async (isLost) => {
+    const directory = await filled();
+    {
+      await using store = await open(directory);
+      flipBit(packFiles(directory)[0]!, 400);
+      expect((await countBlocks(store)).count).toBe(11);
+      flipBit(packFiles(directory)[0]!, 400);
+      await store.putBatch(blocksOf(12));
+    }
+    if (isLost) rmSync(join(directory, PACK_INDEX_FILE));
+    await using store = await open(directory);
+    await store.compact();
+    expect(await missingFrom(store, 12)).toEqual([]);
+  });
+
   it('flipping any bit of the index neither loses a block nor brings a deleted block back', async () => {
     const original = await filled(40, [3]);
     const bytes = readFileSync(join(original, PACK_INDEX_FILE));
