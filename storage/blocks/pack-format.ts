@@ -88,7 +88,8 @@ export function decodeSection(data: Buffer): Section | undefined {
 
 const isIntact = ({ key, bytes }: Section): boolean => sha256Hex(bytes) === key;
 
-function parseSection(data: Buffer, at: number, base: number): Section | undefined {
+/** The well-formed section at `at`, whose hash is not checked. */
+export function parseSection(data: Buffer, at: number, base: number): Section | undefined {
   let [start, size] = [at, 0];
   for (let byte = 0x80; byte >= 0x80; start += 1) {
     byte = data[start] ?? 0;

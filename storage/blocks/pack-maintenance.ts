@@ -3,11 +3,11 @@
  */
 import { link } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
-import { inBatches, scanPack, type Range, type Section } from './pack-format.ts';
+import { inBatches, parseSection, scanPack, type Range, type Section } from './pack-format.ts';
 import { IndexDamage } from './pack-index.ts';
 import { isAt, type PackSet } from './pack-set.ts';
 import type { PackStore } from './pack-store.ts';
-import { hasTombstone, Pack } from './pack.ts';
+import { hasTombstone, Pack, type Tombstones } from './pack.ts';
 
 /** Yields the intact sections that have no tombstone, regardless of the index, and reports damage. */
 export async function* readLiveSections(store: PackStore, pack: Pack): AsyncGenerator<Section[]> {
@@ -27,10 +27,23 @@ export async function* readLiveSections(store: PackStore, pack: Pack): AsyncGene
     await setImmediate();
   }
   if (data.length < durableBytes) gaps.push({ offset: data.length, length: durableBytes - data.length });
-  const damaged = gaps.filter(({ offset }) => offset < durableBytes);
+  const damaged = gaps
+    .flatMap((gap) => skipDeleted(data, gap, dead))
+    .filter(({ offset }) => offset < durableBytes);
   await store.exclusive(async (set) => {
     if (set.packs.has(pack.id)) await set.markDamaged(pack, damaged);
   });
+}
+
+/** The rest of a damaged range after its leading deleted sections, whose tombstones would make it look known. */
+function skipDeleted(data: Buffer, gap: Range, dead: Tombstones['dead']): Range[] {
+  const end = gap.offset + gap.length;
+  for (let offset = gap.offset; offset < end;) {
+    const section = parseSection(data, offset, 0);
+    if (!section || !hasTombstone(dead, section)) return [{ offset, length: end - offset }];
+    offset += section.length;
+  }
+  return [];
 }
 
 /**

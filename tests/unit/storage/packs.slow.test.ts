@@ -396,6 +396,11 @@ describe('damaged files', () => {
   it.each([
     ['a row that vanished', (directory: string) => loseRow(directory, 2), [3]],
     ['a tombstone', (directory: string) => flipBit(`${packFiles(directory)[0]}.deleted`, 35), [3]],
+    [
+      'a range that begins in a deleted block',
+      (directory: string) => [950, 1050].forEach((at) => flipBit(packFiles(directory)[0]!, at)),
+      [3, 4],
+    ],
     ['a header', (directory: string) => flipBit(packFiles(directory)[0]!, 0), [3]],
     ['a length prefix', (directory: string) => damageBlock(directory, blockOf(1).cid, 1), [1, 3]],
     [
