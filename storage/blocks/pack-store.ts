@@ -25,6 +25,8 @@ export class PackStore {
   readonly #queue = new KeyedQueue();
   /** Ids of packs that a reader has failed to find. */
   readonly #missing = new Set<number>();
+  /** Failed downloads of unindexed packs, by id. */
+  readonly #failures = new Map<number, number>();
   #set: PackSet | undefined;
   #group: { readonly writes: Write[]; readonly done: Promise<void> } | undefined;
   #isStale = false;
@@ -156,8 +158,14 @@ export class PackStore {
 
   /** Indexes the remote packs that a rebuild could not reach. @throws StorageError `read-failed` */
   async indexRemotePacks(): Promise<void> {
-    for (const pack of await this.exclusive(unindexedPacks)) {
-      const data = await pack.read();
+    const failures = ({ id }: Pack): number => this.#failures.get(id) ?? 0;
+    const packs = await this.exclusive(unindexedPacks);
+    // A failure ends the attempt, since the whole bucket may be down. The next attempt tries other packs first.
+    for (const pack of packs.toSorted((a, b) => failures(a) - failures(b))) {
+      const data = await pack.read().catch((error: unknown) => {
+        this.#failures.set(pack.id, failures(pack) + 1);
+        throw error;
+      });
       if (data === undefined) await this.forget(pack);
       else await this.exclusive((set) => this.#indexRemotePack(set, pack.id, data));
     }

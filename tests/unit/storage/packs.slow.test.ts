@@ -292,6 +292,20 @@ describe('a remote pack that an index rebuild has not reached', () => {
     return { directory, remote, name, objects };
   }
 
+  it('does not hold up the others if it is unreadable', async () => {
+    const { directory, remote, name } = await offloaded();
+    {
+      await using store = await open(directory, { remote });
+      await store.offload(store.packs()[1]!.name);
+    }
+    rmSync(join(directory, PACK_INDEX_FILE));
+    const read: typeof remote.read = (key, range) =>
+      key === name ? Promise.reject(failure('AccessDenied')) : remote.read(key, range);
+    await using store = await open(directory, { remote: { ...remote, read } });
+    for (const _ of seeds(2)) await expect(store.compact()).rejects.toMatchObject({ code: 'read-failed' });
+    expect(await missingFrom(store, 12)).toEqual(seeds(5));
+  });
+
   it('is not deleted by a compaction that began before the rebuild', async () => {
     const { directory, remote, name } = await offloaded();
     {
