@@ -122,8 +122,11 @@ export class PackSet {
       this.#advance(pack, size);
     } else if (size > pack.bytes) {
       if (this.#isWriter) await pack.settle(size);
+      // Truncating a hard-linked pack would change other backups too.
+      const mayBeTorn = isLast && !(this.#isWriter && pack.isShared());
       const tail = await pack.read({ offset: pack.bytes, length: size - pack.bytes });
-      if (tail) await this.replay(pack, tail, (section) => hasTombstone(tombstones?.dead, section), isLast);
+      if (tail)
+        await this.replay(pack, tail, (section) => hasTombstone(tombstones?.dead, section), mayBeTorn);
     }
   }
 

@@ -125,6 +125,10 @@ export class Pack {
     return stats?.size === this.bytes && stats.nlink <= 1;
   }
 
+  isShared(): boolean {
+    return (fs.statSync(this.file, { throwIfNoEntry: false })?.nlink ?? 0) > 1;
+  }
+
   isWriteProtected(): boolean {
     const stats = fs.statSync(this.file, { throwIfNoEntry: false });
     return stats !== undefined && (stats.mode & 0o200) === 0;

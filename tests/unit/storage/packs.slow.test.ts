@@ -1,6 +1,7 @@
 import {
   appendFileSync,
   chmodSync,
+  linkSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -373,6 +374,17 @@ it('shares no write-protected pack of an earlier backup, since it could not be s
 });
 
 describe('damaged files', () => {
+  it('does not truncate the damaged end of a pack that another backup shares', async () => {
+    const [directory, shared] = [await filled(2), join(scratchDirectory(), 'shared.car')];
+    linkSync(packFiles(directory)[0]!, shared);
+    damageBlock(directory, blockOf(1).cid);
+    rmSync(join(directory, PACK_INDEX_FILE));
+    const { length } = readFileSync(shared);
+    await using store = await open(directory, { mode: 'archive' });
+    await store.compact();
+    expect([readFileSync(shared).length, await missingFrom(store, 2)]).toEqual([length, [1]]);
+  });
+
   it.each([false, true])('keeps a block that was misread only once (index lost: %s)', async (isLost) => {
     const directory = await filled();
     {
