@@ -108,8 +108,9 @@ export class LegacyBlocks {
     try {
       return existsSync(file) ? scanJournal(readFileSync(file)).records : [];
     } catch (error) {
-      if (!(error instanceof StorageError)) throw error;
-      this.#onDamage({ part: 'records', file, place: `entry at byte ${error.facts['offset']}` });
+      if (!(error instanceof StorageError) && !isUnreadable(error)) throw error;
+      const place = error instanceof StorageError ? `entry at byte ${error.facts['offset']}` : 'unreadable';
+      this.#onDamage({ part: 'records', file, place });
       return [];
     }
   }

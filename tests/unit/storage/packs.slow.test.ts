@@ -1,4 +1,4 @@
-import {
+import fs, {
   appendFileSync,
   chmodSync,
   linkSync,
@@ -10,6 +10,7 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
@@ -470,6 +471,19 @@ describe('the store of an earlier release', () => {
     await using store = await open(directory, { mode: 'read' });
     expect([await missingFrom(store, 8), (await countBlocks(store)).count]).toEqual([[7], 7]);
     expect(readdirSync(directory)).toEqual(['blocks', 'log', 'quarantine']);
+  });
+
+  it('is migrated despite a bad sector in its log', async () => {
+    const directory = await legacyStore();
+    const read = vi.spyOn(fs, 'readFileSync').mockImplementationOnce(() => {
+      throw failure('EIO');
+    });
+    syncBuiltinESMExports();
+    await using store = await open(directory).finally(() => {
+      read.mockRestore();
+      syncBuiltinESMExports();
+    });
+    expect([await missingFrom(store, 8), store.quarantined]).toEqual([[5, 7], 2]);
   });
 
   it('resumes its migration after a crash at any step, and earlier releases can no longer open it', async () => {
