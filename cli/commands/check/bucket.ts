@@ -1,7 +1,15 @@
 import { bucketAdvice } from '#node/bucket/bucket-advice.ts';
 import { dataLayout } from '#node/config';
 import { DamageLog } from '#node/monitoring/damage-log.ts';
-import { BucketError, isAbsence, openBlockstore, type BlockStore, type PackBucket } from '#storage';
+import {
+  BucketError,
+  isAbsence,
+  openBlockstore,
+  PACK_INDEX_FILE,
+  type BlockStore,
+  type DamageListener,
+  type PackBucket,
+} from '#storage';
 import type { ProgressContext } from '../../terminal/progress.ts';
 
 interface BucketFinding {
@@ -25,17 +33,22 @@ export async function checkBucket(
   const finding = (state: BucketFinding['state'], text: string): BucketFinding[] => [
     { part: 'bucket', state, text },
   ];
-  const reporting = mode === 'live' && { onDamage: new DamageLog(dataDir).report };
-  await using store = await openBlockstore(dataLayout(dataDir).blocks, { mode, remote, ...reporting });
+  const log = mode === 'live' ? new DamageLog(dataDir) : undefined;
+  const faults = { index: 0, packs: 0 };
+  const onDamage: DamageListener = (damage) => {
+    faults[damage.file.endsWith(PACK_INDEX_FILE) ? 'index' : 'packs'] += 1;
+    log?.report(damage);
+  };
+  await using store = await openBlockstore(dataLayout(dataDir).blocks, { mode, remote, onDamage });
   const names = offloadedPacks(store);
   if (names.length === 0) return [];
   if (remote === undefined) return finding('skipped', `packs in the bucket were not read (${names.length})`);
   const faulty: string[] = [];
   for (const [i, name] of names.entries()) {
-    const damaged = store.quarantined;
+    const damaged = faults.packs;
     try {
       for await (const _ of store.scanPack(name)) show?.(() => `bucket: pack ${i + 1} of ${names.length}`);
-      if (store.quarantined > damaged) faulty.push(name);
+      if (faults.packs > damaged) faulty.push(name);
     } catch (error) {
       signal?.throwIfAborted();
       const cause = error instanceof Error ? error.cause : undefined;
@@ -46,6 +59,11 @@ export async function checkBucket(
         return finding('skipped', `the bucket is unavailable (${cause.code}). ${bucketAdvice(cause.code)}`);
     }
   }
+  if (faulty.length === 0 && faults.index > 0)
+    return finding(
+      whenFaulty,
+      'the packs in the bucket are intact, but their local index is damaged. Run "phr check --repair".',
+    );
   if (faulty.length === 0)
     return finding('ok', `all packs in the bucket match their checksums (${names.length})`);
   const repair = whenFaulty === 'failed' ? 'run "phr check --repair" and ' : '';

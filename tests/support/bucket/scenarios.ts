@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { basename, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { linkOf } from '#crypto';
 import { openBlockstore } from '#storage';
@@ -296,6 +297,20 @@ function losses(newBucket: NewBucket): void {
     await forgetBucket(before.dataDir);
     const node = await openNode(undefined, before);
     expect(await node.offloader.runRound()).toBeGreaterThan(retryMs);
+  });
+
+  test('a check does not blame the bucket for a damaged local index', async () => {
+    const { dataDir, bucket, store, check } = await offloadedNode(await newBucket());
+    await store.close();
+    {
+      using index = new DatabaseSync(join(dataDir, 'blocks', 'index.sqlite'));
+      index.prepare('DELETE FROM blocks WHERE digest = ?').run(FIRST.cid.multihash.digest);
+    }
+    expect(await checkBucket(dataDir, bucket, {})).toMatchObject([
+      { state: 'failed', text: expect.stringContaining('local index') },
+    ]);
+    await checkBucket(dataDir, bucket, {}, 'live');
+    expect(await check()).toBe('ok');
   });
 
   test('a repair records bucket damage for the next start, but a read-only check does not', async () => {
