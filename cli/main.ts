@@ -146,7 +146,12 @@ function exitIfSqliteIsUnsafe(): void {
 }
 
 const ended = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
+process.once('SIGINT', () => ended.abort());
+process.on('SIGTERM', function stop() {
+  ended.abort();
+  // A signal to the whole group arrives again through the launcher, so only a later one kills the process.
+  setTimeout(() => process.off('SIGTERM', stop), 1000).unref();
+});
 async function main(): Promise<void> {
   exitIfSqliteIsUnsafe();
   if (needsHeapFlags(process.argv.slice(2))) restartWithHeapLimits();

@@ -87,11 +87,17 @@ it('stops the program on the bundled Node if only the installed phr receives SIG
   expect(runAs({ node: '20.20.2' }, ['scripts/package/phr.cjs']).status).toBe(0);
 });
 
+it('runs on the oldest safe SQLite, and survives a SIGTERM that its launcher repeats', () => {
+  const twice = "process.on('exit', () => { process.emit('SIGTERM'); process.kill(process.pid); });";
+  writeFileSync(join(folder, 'twice.cjs'), twice);
+  const args = ['-r', './twice.cjs', join(ROOT, 'cli/main.ts'), '--version'];
+  expect(runAs({ ...process.versions, sqlite: '3.51.3' }, args)).toMatchObject({ status: 0, signal: null });
+});
+
 it('refuses an unsafe SQLite when the program is started without a launcher', () => {
   const run = (sqlite: string) =>
     runAs({ ...process.versions, sqlite }, [join(ROOT, 'cli/main.ts'), '--version']);
   expect(run('3.51.2')).toMatchObject({ status: 1, stderr: expect.stringContaining('needs SQLite 3.51.3') });
-  expect(run('3.51.3').status).toBe(0);
 });
 
 // Node warns that setting V8 flags at run time can crash a process or lose data. This is a test because the
