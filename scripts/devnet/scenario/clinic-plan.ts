@@ -138,7 +138,8 @@ export function planClinic(plan: DevnetPlan, nowMs: number): ClinicPlan {
   // Use only complete days: today would either include future readings or vary with the hour.
   const endMs = Math.floor(nowMs / DAY_MS) * DAY_MS;
   const startMs = endMs - WEARABLE_DAYS * DAY_MS;
-  const months = [...new Set([startMs, endMs - 1].map((ms) => new Date(ms).toISOString().slice(0, 7)))];
+  const days = Array.from({ length: WEARABLE_DAYS }, (_, day) => new Date(startMs + day * DAY_MS));
+  const months = [...new Set(days.map((day) => day.toISOString().slice(0, 7)))];
   return {
     seed: plan.seed,
     startMs,

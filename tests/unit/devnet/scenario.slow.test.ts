@@ -57,6 +57,10 @@ describe('the scenario clinic', () => {
     expect(plan.months).toEqual(['2026-10', '2026-11']);
   });
 
+  it('includes February when the readings span three months', () => {
+    expect(planClinic(devnet(), Date.UTC(2027, 2, 2)).months).toEqual(['2027-01', '2027-02', '2027-03']);
+  });
+
   it('refers only to people in the scenario, and makes nobody their own doctor or delegate', () => {
     const known = new Set([...plan.people, ...plan.administrators].map(({ account }) => account));
     const named = [
