@@ -1,13 +1,11 @@
-import { readFileSync } from 'node:fs';
-import { decodeGenesis } from '#consensus/ledger';
-import { fromHex, toHex } from '#crypto';
+import { deriveNodeKeys, fromHex, nobleBackend, toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { PersonSession, type SessionInit } from '../actor/session.ts';
 import { DevnetError } from '../devnet-error.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { poll } from '../poll.ts';
 import { genesisFile } from '../prepare.ts';
-import { seededPassphrase, seededPersonRoot } from '../seeded-keys.ts';
+import { seededNodeRoot, seededPassphrase, seededPersonRoot } from '../seeded-keys.ts';
 
 /** The timeout is long enough for a node on a busy machine. */
 const CATCH_UP_TIMEOUT_MS = 30_000;
@@ -25,10 +23,9 @@ export class ScenarioCast {
   constructor(dataDir: string, plan: DevnetPlan) {
     this.#dataDir = dataDir;
     this.#plan = plan;
-    const { institutions } = decodeGenesis(new Uint8Array(readFileSync(genesisFile(dataDir))));
-    this.#nodes = plan.nodes.flatMap(({ name, apiUrl }) => {
-      const institution = institutions.find((candidate) => candidate.name === name);
-      return institution === undefined ? [] : [{ name, id: toHex(institution.id), url: apiUrl }];
+    this.#nodes = plan.nodes.map(({ name, apiUrl }) => {
+      const { id } = deriveNodeKeys(nobleBackend, seededNodeRoot(plan.seed, name));
+      return { name, id: toHex(id), url: apiUrl };
     });
   }
 

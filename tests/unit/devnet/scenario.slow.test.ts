@@ -1,7 +1,12 @@
 import { createHash } from 'node:crypto';
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
+import { prepareDevnet, seededInstitution } from '../../../scripts/devnet/prepare.ts';
 import { accountTable, seededAccounts } from '../../../scripts/devnet/scenario/accounts.ts';
+import { ScenarioCast } from '../../../scripts/devnet/scenario/cast.ts';
 import { generateChart } from '../../../scripts/devnet/scenario/clinic-chart.ts';
 import { generateDocuments } from '../../../scripts/devnet/scenario/clinic-documents.ts';
 import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';
@@ -201,5 +206,23 @@ describe('accounts', () => {
     expect(new Set(accounts.map(({ passphrase }) => passphrase)).size).toBe(accounts.length);
     for (const { name, passphrase } of accounts)
       expect(accountTable(accounts)).toMatch(new RegExp(`^${name} .* ${passphrase} +http`, 'm'));
+  });
+});
+
+describe('playing a scenario', () => {
+  const grown = planDevnet({ seed: 'demo', nodes: 2, founders: 1, basePort: 9000 });
+  let dataDir: string;
+  beforeAll(async () => {
+    dataDir = mkdtempSync(join(tmpdir(), 'phr-scenario-'));
+    await prepareDevnet(dataDir, grown);
+  });
+  afterAll(() => rmSync(dataDir, { recursive: true, force: true }));
+
+  it('includes an institution that joined after the genesis', async () => {
+    const cast = new ScenarioCast(dataDir, grown);
+    await cast.begin('east-admin-1', 'east');
+    expect(() => cast.client('east-admin-1')).not.toThrow();
+    for (const node of grown.nodes)
+      expect(cast.nodeId(node.name)).toEqual((await seededInstitution(grown.seed, node)).id);
   });
 });
