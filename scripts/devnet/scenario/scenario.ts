@@ -63,7 +63,7 @@ export async function playScenario(
   } catch (cause) {
     if (io.signal.aborted) {
       io.out(
-        `The set-up did not finish. Start it again with --fresh, as in "${DEVNET_COMMAND} up --scenario ${scenario} --fresh".\n`,
+        `The set-up did not finish. Start it again with --fresh, as in: ${DEVNET_COMMAND} up --scenario ${scenario} --fresh --data "${dataDir}"\n`,
       );
       throw cause;
     }
@@ -76,6 +76,6 @@ export async function playScenario(
   }
   writeDevnetState(dataDir, { ...requireDevnetState(dataDir), scenario });
   io.out(
-    `set up in ${((performance.now() - begun) / 1000).toFixed(0)} s; "${DEVNET_COMMAND} accounts" lists the names and passphrases\n`,
+    `set up in ${((performance.now() - begun) / 1000).toFixed(0)} s; list the names and passphrases with: ${DEVNET_COMMAND} accounts --data "${dataDir}"\n`,
   );
 }

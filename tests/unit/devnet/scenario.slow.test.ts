@@ -12,7 +12,7 @@ import { generateDocuments } from '../../../scripts/devnet/scenario/clinic-docum
 import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';
 import { planClinic, requireClinicHomes, STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
 import { wearableMonth } from '../../../scripts/devnet/scenario/clinic-wearables.ts';
-import { scenarioNamed } from '../../../scripts/devnet/scenario/scenario.ts';
+import { playScenario, scenarioNamed } from '../../../scripts/devnet/scenario/scenario.ts';
 import { isObject, objectsOf, textOf } from '../../../client/clinical/resource.ts';
 import { decodeSamples } from '#client/clinical';
 import type { UploadRecord } from '#client/sdk';
@@ -217,6 +217,15 @@ describe('playing a scenario', () => {
     await prepareDevnet(dataDir, grown);
   });
   afterAll(() => rmSync(dataDir, { recursive: true, force: true }));
+
+  it('names its own folder when it advises --fresh', async () => {
+    const lines: string[] = [];
+    const io = { out: (text: string) => void lines.push(text), signal: AbortSignal.abort() };
+    await expect(playScenario('empty', { dataDir, plan: grown, io, nowMs: NOW_MS })).rejects.toThrow(
+      'aborted',
+    );
+    expect(lines.at(-1)).toContain(`--fresh --data "${dataDir}"`);
+  });
 
   it('includes an institution that joined after the genesis', async () => {
     const cast = new ScenarioCast(dataDir, grown);
