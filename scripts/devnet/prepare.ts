@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { deriveNodeKeys, DOMAIN, hash, nobleBackend, uint64, utf8, type Backend } from '#crypto';
 import {
   decodeGenesis,
@@ -14,11 +14,14 @@ import type { ConfigInput } from '#node/config';
 import { peerIdFromSeed } from '#node/network/peer-key.ts';
 import { DEVNET_NAME_PREFIX } from '#cli';
 import { DevnetError } from './devnet-error.ts';
+import { SERVICE_NAMES } from './hospital/layout.ts';
 import { nodeFiles } from './processes/spawn.ts';
 import type { DevnetPlan, NodePlan } from './plan.ts';
 import { DEVNET_COMMAND } from './entry-points.ts';
 import { seededNodeRoot, seededPersonKeys } from './seeded-keys.ts';
-import { aliveProcesses, readDevnetState, writeDevnetState } from './state-file.ts';
+import { aliveProcesses, readDevnetState, STATE_FILE, writeDevnetState } from './state-file.ts';
+
+export const DATA_DEFAULT = '.devnet';
 
 /** The fixed start time of every devnet, so that the same seed and ports give the same genesis. */
 export const GENESIS_TIME_MS = Date.UTC(2026, 0, 1);
@@ -62,10 +65,12 @@ export async function seededInstitution(seed: string, node: NodePlan): Promise<I
 /**
  * Writes a devnet's genesis, configurations and keys, or checks that existing ones match this plan.
  *
- * @throws DevnetError `already-running` (with pids), or `wrong-plan` if the directory holds another devnet
+ * @throws DevnetError `already-running` (with pids), `wrong-plan` if the directory holds another devnet, or
+ * `data-foreign` if it holds other files under names that the devnet uses
  */
 export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<void> {
   requireNotRunning(dataDir);
+  if (readDevnetState(dataDir) === undefined) requireUnusedNames(dataDir, plan);
   if (existsSync(genesisFile(dataDir))) {
     // A devnet from an earlier release has the rules version of that release.
     const kept = readFileSync(genesisFile(dataDir));
@@ -111,13 +116,37 @@ export function requireNotRunning(dataDir: string): void {
   ]);
 }
 
-/** Removes a devnet's data. @throws DevnetError `data-foreign`: a directory without a devnet is never removed */
+/** The files and folders that a devnet creates in its directory, besides its state file and its services' folders. */
+function ownEntries(plan: DevnetPlan): string[] {
+  return ['genesis.cbor', 'compile-cache', 'traffic', 'people', ...plan.nodes.map(({ name }) => name)];
+}
+
+function requireUnusedNames(dataDir: string, plan: DevnetPlan): void {
+  const taken = [...ownEntries(plan), ...SERVICE_NAMES].filter((name) => existsSync(join(dataDir, name)));
+  if (taken.length === 0) return;
+  throw new DevnetError('data-foreign', [
+    `${dataDir} holds no devnet, and a new one could overwrite ${taken.join(', ')}: use another --data`,
+  ]);
+}
+
+/**
+ * Removes a devnet's data. Other files are kept, except in the default directory, where the guides put files
+ * that are useless without the devnet.
+ *
+ * @throws DevnetError `data-foreign`: a directory without a devnet is never removed
+ */
 export function removeDevnet(dataDir: string): void {
   if (!existsSync(dataDir) || readdirSync(dataDir).length === 0) return;
-  if (readDevnetState(dataDir) === undefined) {
+  const state = readDevnetState(dataDir);
+  if (state === undefined) {
     throw new DevnetError('data-foreign', [`${dataDir} exists but holds no devnet, so it was not changed`]);
   }
-  rmSync(dataDir, { recursive: true, force: true });
+  const services = SERVICE_NAMES.filter((name) => state.processes.has(name));
+  // The state file goes last, so that an interrupted removal can be repeated.
+  for (const name of [...ownEntries(state.plan), ...services, STATE_FILE])
+    rmSync(join(dataDir, name), { recursive: true, force: true });
+  if (basename(dataDir) === DATA_DEFAULT || readdirSync(dataDir).length === 0)
+    rmSync(dataDir, { recursive: true, force: true });
 }
 
 /**

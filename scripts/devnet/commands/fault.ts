@@ -70,14 +70,15 @@ export const downCommand: Command = {
 export const resetCommand: Command = {
   name: 'reset',
   summary: 'stop all nodes and delete their data',
-  description: 'Stops all nodes and deletes the directory, but only if it holds a devnet.',
+  description:
+    'Stops all nodes and deletes their data. Other files are kept, unless the directory is named .devnet.',
   options: DATA_OPTION,
   async run({ options, io }) {
     const dataDir = dataDirOption(options, io);
     io.out(foreignProcessReport(dataDir));
     await stopNodes(dataDir);
     removeDevnet(dataDir);
-    io.out(`removed ${dataDir}\n`);
+    io.out(`removed the devnet in ${dataDir}\n`);
     return EXIT.ok;
   },
 };

@@ -35,14 +35,13 @@ import {
   type Scenario,
 } from '../plan.ts';
 import { requireFreePorts } from '../ports.ts';
-import { genesisFile, prepareDevnet, removeDevnet, requireNotRunning } from '../prepare.ts';
+import { DATA_DEFAULT, genesisFile, prepareDevnet, removeDevnet, requireNotRunning } from '../prepare.ts';
 import { processState } from '../processes/process-table.ts';
 import { waitReady } from '../processes/readiness.ts';
 import { clinicInvitation } from '../scenario/accounts.ts';
 import { playScenario, requireHomes, scenarioNamed } from '../scenario/scenario.ts';
 import { readDevnetState, requireDevnetState } from '../state-file.ts';
 
-export const DATA_DEFAULT = '.devnet';
 export const DATA_OPTION = { '--data <directory>': `the devnet's directory (default: ${DATA_DEFAULT})` };
 export const NETWORK_OPTIONS = {
   '--nodes <n>': `number of institutions, from ${NODES_MIN} to ${NODES_MAX}: north, east, south, west, n5 and so on (default: ${NODES_DEFAULT})`,
@@ -155,7 +154,7 @@ export async function startDevnet(
   // Fails with the reason on a system that cannot run a node.
   await loadNativeBackend();
   await requireFreePorts(plan, hasHospital ? hospitalPorts(plan) : []);
-  if (options.fresh) removeDevnet(dataDir);
+  if (options.fresh && readDevnetState(dataDir) !== undefined) removeDevnet(dataDir);
   if (entry === NODE_ENTRY) await buildPages(io);
   await prepareDevnet(dataDir, plan);
   resetTraffic(dataDir, recordTraffic);

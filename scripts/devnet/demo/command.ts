@@ -1,12 +1,11 @@
-import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { EXIT, type CliIo, type Command, type ExitCode } from '#cli';
 import { CLINIC_COMMAND, DEVNET_COMMAND } from '../entry-points.ts';
 import { stopNodes } from '../processes/lifecycle.ts';
 import { planDevnet, SEED_DEFAULT } from '../plan.ts';
 import { findFreeBasePort } from '../ports.ts';
-import { requireNotRunning } from '../prepare.ts';
-import { DATA_DEFAULT, startDevnet } from '../commands/up.ts';
+import { DATA_DEFAULT, removeDevnet, requireNotRunning } from '../prepare.ts';
+import { startDevnet } from '../commands/up.ts';
 import { DEMO_STEPS, outcomeText, playSteps } from './run.ts';
 import { DemoContext } from './context.ts';
 
@@ -106,7 +105,7 @@ export async function playDemo({ dataDir, io, keep, verbose, port }: DemoInit): 
     await demo.endActors();
     await stopNodes(dataDir);
     if (hasFailed || keep) io.out(`The data, logs and recorded traffic are in ${dataDir}\n`);
-    else rmSync(dataDir, { recursive: true, force: true });
+    else removeDevnet(dataDir);
   }
   if (hasFailed) return EXIT.error;
   io.out(NEXT_STEP);

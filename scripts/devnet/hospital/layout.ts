@@ -16,6 +16,8 @@ export const WARD = {
 export const PROGRAM_ACCOUNT = 'north-fhir';
 /** The account under which the gateway for phone apps runs. */
 export const GATEWAY_ACCOUNT = 'north-gateway';
+/** The process names, which are also the names of their directories. */
+export const SERVICE_NAMES = ['fhir', 'hospital', 'stand-ins', 'apps'] as const;
 export const OPENID_CLIENTS = { pages: 'phr-pages', fhir: 'phr-fhir' } as const;
 
 /** Port offsets within the home node's port range. They follow its peer port and its API port; `npm run dev` uses 7. */

@@ -25,13 +25,13 @@ import {
   OPENID_CLIENTS,
   portOf,
   PROGRAM_ACCOUNT,
+  SERVICE_NAMES,
   urlOf,
   WARD,
 } from './layout.ts';
 import { openWard, registerGateway } from './open-ward.ts';
 
-/** The process names, which are also the names of their directories. */
-const [DOCTOR_SERVER, HOSPITAL_SERVER, STAND_INS, GATEWAY] = ['fhir', 'hospital', 'stand-ins', 'apps'];
+const [DOCTOR_SERVER, HOSPITAL_SERVER, STAND_INS, GATEWAY] = SERVICE_NAMES;
 const DOCTOR = 'alice-berg';
 const REGISTRAR = 'north-admin-1';
 /** The first rules version with care teams. A devnet created by an earlier release started without them. */

@@ -1,5 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -106,6 +115,35 @@ describe('plan and genesis', () => {
     writeFileSync(join(foreign, 'thesis.txt'), 'years of work');
     expect(() => removeDevnet(foreign)).toThrow(/holds no devnet/);
     expect(readFileSync(join(foreign, 'thesis.txt'), 'utf8')).toBe('years of work');
+  });
+
+  it.each([
+    ['project', ['project', 'project/thesis.txt']],
+    ['.devnet', []],
+  ])('deletes other files only from the default folder: %s', async (name, left) => {
+    const parent = scratch();
+    const dataDir = join(parent, name);
+    mkdirSync(dataDir, { recursive: true });
+    writeFileSync(join(dataDir, 'thesis.txt'), 'years of work');
+    await prepareDevnet(dataDir, planDevnet({ seed: 'demo', nodes: 1, basePort: 9000 }));
+    removeDevnet(dataDir);
+    expect(readdirSync(parent, { recursive: true })).toEqual(left);
+  });
+
+  it.each(['north', 'traffic', 'apps'])("does not take over somebody's folder named %s", async (name) => {
+    const dataDir = scratch();
+    mkdirSync(join(dataDir, name), { recursive: true });
+    const plan = planDevnet({ seed: 'demo', nodes: 1, basePort: 9000 });
+    await expect(prepareDevnet(dataDir, plan)).rejects.toMatchObject({ code: 'data-foreign' });
+    expect(readdirSync(dataDir, { recursive: true })).toEqual([name]);
+  });
+
+  it("starts afresh in a folder that holds only the demo's data", async () => {
+    const dataDir = scratch();
+    mkdirSync(join(dataDir, 'demo'), { recursive: true });
+    const plan = planDevnet({ seed: 'demo', nodes: 1, basePort: await findFreeBasePort(1, 22_500) });
+    await startDevnet(dataDir, plan, { fresh: true, io: silent(), entry: ENTRY });
+    expect(readdirSync(dataDir)).toEqual(expect.arrayContaining(['demo', 'north']));
   });
 });
 
