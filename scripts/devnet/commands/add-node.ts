@@ -54,7 +54,7 @@ export async function addNode(
   init: { io: Pick<CliIo, 'out' | 'signal'>; fromHeight?: number | undefined },
 ): Promise<AddedNode> {
   const { io } = init;
-  const { plan, processes } = requireDevnetState(dataDir);
+  const { plan } = requireDevnetState(dataDir);
   const { seed, basePort, founders } = plan;
   const grown = planDevnet({ seed, basePort, founders, nodes: plan.nodes.length + 1 });
   const node = grown.nodes.at(-1);
@@ -83,7 +83,7 @@ export async function addNode(
     addresses: [...addresses],
   }));
   writeNode(dataDir, seed, node, peers);
-  writeDevnetState(dataDir, { plan: grown, processes });
+  writeDevnetState(dataDir, { ...requireDevnetState(dataDir), plan: grown });
   startDevnetNode(dataDir, node.name);
   await waitMember(dataDir, node.name, effective, io.signal);
   return { node, fromHeight: effective };

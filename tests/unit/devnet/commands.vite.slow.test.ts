@@ -1,0 +1,80 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { Command } from '#cli';
+import { addNodeCommand } from '../../../scripts/devnet/commands/add-node.ts';
+import { planDevnet } from '../../../scripts/devnet/plan.ts';
+import { prepareDevnet } from '../../../scripts/devnet/prepare.ts';
+import { startDevnetNode } from '../../../scripts/devnet/processes/lifecycle.ts';
+import type { ProcessId } from '../../../scripts/devnet/processes/process-table.ts';
+import { requireDevnetState, writeDevnetState } from '../../../scripts/devnet/state-file.ts';
+
+/** A pretended network without processes or sockets. */
+const network = vi.hoisted(() => ({
+  running: new Set<string>(),
+  condition: 'working',
+  proposals: 0,
+  passphrases: [] as string[],
+}));
+
+vi.mock('#cli', () => ({
+  EXIT: { ok: 0 },
+  DEVNET_NAME_PREFIX: 'devnet-',
+  loadNativeBackend: async () => (await import('#crypto/native')).createNativeBackend(),
+  fetchNodeStatus: async () => ({
+    ok: true,
+    status: { height: 20, quorum: 2, condition: network.condition, validators: [{ self: true }] },
+  }),
+}));
+vi.mock('#client/sdk', () => ({
+  TRUST_NODE: undefined,
+  emptyVault: () => ({}),
+  createClient: ({ baseUrl }: { baseUrl: string }) => ({
+    chainId: new Uint8Array(32),
+    head: async () => ({ height: 1, time: 0 }),
+    account: {
+      addPassphrase: async ({ name }: { name: string }) => network.passphrases.push(`${name} ${baseUrl}`),
+    },
+    consortium: {
+      view: async () => ({ members: plan.nodes.map(() => ({ id: new Uint8Array(32), addresses: [] })) }),
+      admit: async () => ({ hash: (network.proposals += 1) }),
+      vote: async () => ({ proposal: { effectiveHeight: network.running.size === 3 ? 11 : null } }),
+    },
+  }),
+}));
+vi.mock('../../../scripts/devnet/commands/up.ts', () => ({ DATA_OPTION: {}, dataDirOption: () => dataDir }));
+vi.mock('../../../scripts/devnet/processes/process-table.ts', () => ({
+  processState: ({ owner }: ProcessId) => (network.running.has(owner.name) ? 'running' : 'gone'),
+}));
+vi.mock('../../../scripts/devnet/processes/spawn.ts', async (original) => ({
+  ...(await original<object>()),
+  spawnNode: (_: string, { name }: { name: string }) => ({
+    pid: network.running.add(name).size,
+    startTicks: 0,
+  }),
+}));
+
+const plan = planDevnet({ seed: 'demo', nodes: 3, basePort: 9000 });
+let dataDir: string;
+
+beforeEach(async () => {
+  Object.assign(network, { running: new Set(), condition: 'working', proposals: 0, passphrases: [] });
+  dataDir = mkdtempSync(join(tmpdir(), 'phr-devnet-'));
+  await prepareDevnet(dataDir, plan);
+  for (const { name } of plan.nodes) startDevnetNode(dataDir, name);
+});
+afterEach(() => rmSync(dataDir, { recursive: true }));
+
+async function run(command: Command, positionals: string[] = [], signal = new AbortController().signal) {
+  let text = '';
+  const io = { out: (line: string) => void (text += line), signal };
+  await command.run({ options: { integer: () => undefined }, positionals, io } as never);
+  return text;
+}
+
+it('add-node keeps the scenario', async () => {
+  writeDevnetState(dataDir, { ...requireDevnetState(dataDir), scenario: 'clinic' });
+  await run(addNodeCommand);
+  expect(requireDevnetState(dataDir)).toMatchObject({ scenario: 'clinic', plan: { nodes: { length: 4 } } });
+});
