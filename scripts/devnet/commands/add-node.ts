@@ -10,6 +10,8 @@ import { planDevnet, type DevnetPlan, type NodePlan } from '../plan.ts';
 import { poll } from '../poll.ts';
 import { genesisFile, seededInstitution, writeNode } from '../prepare.ts';
 import { inspectNodes, requireAlive } from '../processes/readiness.ts';
+import { openAccounts } from '../scenario/accounts.ts';
+import { ScenarioCast } from '../scenario/cast.ts';
 import { seededNodeRoot, seededPersonKeys } from '../seeded-keys.ts';
 import { requireDevnetState, writeDevnetState } from '../state-file.ts';
 import { DATA_OPTION, dataDirOption } from './up.ts';
@@ -36,6 +38,11 @@ it, and waits until it takes part in consensus.`,
     const dataDir = dataDirOption(options, io);
     const added = await addNode(dataDir, { io, fromHeight });
     io.out(`${added.node.name} votes from height ${added.fromHeight}: ${added.node.dashboardUrl}\n`);
+    const cast = new ScenarioCast(dataDir, requireDevnetState(dataDir).plan);
+    for (const account of added.node.administrators) {
+      await cast.begin(account, added.node.name);
+      await openAccounts(cast, [{ account }], io.signal);
+    }
     return EXIT.ok;
   },
 };

@@ -78,3 +78,8 @@ it('add-node keeps the scenario', async () => {
   await run(addNodeCommand);
   expect(requireDevnetState(dataDir)).toMatchObject({ scenario: 'clinic', plan: { nodes: { length: 4 } } });
 });
+
+it('add-node gives the new administrators their passphrases, at their own node', async () => {
+  await run(addNodeCommand);
+  expect(network.passphrases).toEqual([1, 2].map((n) => `west-admin-${n} http://127.0.0.1:9031`));
+});
