@@ -6,7 +6,7 @@ import { createClient, isLedgerRefusal, TRUST_NODE, type PhrClient } from '#clie
 import { EXIT, loadNativeBackend, type CliIo, type Command } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
 import { startDevnetNode } from '../processes/lifecycle.ts';
-import { planDevnet, type DevnetPlan, type NodePlan } from '../plan.ts';
+import { ADMINISTRATORS_PER_NODE, planDevnet, type DevnetPlan, type NodePlan } from '../plan.ts';
 import { poll } from '../poll.ts';
 import { genesisFile, seededInstitution, writeNode } from '../prepare.ts';
 import { inspectNodes, requireAlive } from '../processes/readiness.ts';
@@ -78,6 +78,10 @@ export async function addNode(
   const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(grown.seed, node.name));
   const signature = signAdmission(nobleBackend, first.chainId, applicant, keys.validator.secretKey);
   const { members } = await first.consortium.view({ signal: io.signal });
+  // An undecided proposal would block the next attempt until it expires.
+  const needed = membershipMajority(members.length);
+  if (voters.length < needed * ADMINISTRATORS_PER_NODE)
+    throw new DevnetError('not-ready', [`too few nodes are responding; ${needed} institutions must vote`]);
   const { hash } = await first.consortium.admit(
     { ...applicant, signature, fromHeight },
     { signal: io.signal },
@@ -137,9 +141,7 @@ export async function voteUntilDecided(
       if (!isLedgerRefusal(error, 'already-decided-by-sender', 'institution-not-member')) throw error;
     }
   }
-  throw new DevnetError('not-ready', [
-    `too few administrators agree; ${membershipMajority(voters.length / 2)} institutions are needed`,
-  ]);
+  throw new DevnetError('not-ready', ['too few administrators agree']);
 }
 
 async function waitMember(

@@ -83,3 +83,9 @@ it('add-node gives the new administrators their passphrases, at their own node',
   await run(addNodeCommand);
   expect(network.passphrases).toEqual([1, 2].map((n) => `west-admin-${n} http://127.0.0.1:9031`));
 });
+
+it('add-node opens no proposal that the running nodes cannot decide', async () => {
+  network.running.delete('south');
+  await expect(run(addNodeCommand)).rejects.toThrow('3 institutions');
+  expect(network.proposals).toBe(0);
+});
