@@ -1,4 +1,5 @@
 import { EXIT, type Command } from '#cli';
+import { quorum } from '#consensus';
 import {
   foreignProcessReport,
   requireNode,
@@ -7,7 +8,7 @@ import {
   stopNodes,
 } from '../processes/lifecycle.ts';
 import { removeDevnet } from '../prepare.ts';
-import { waitReady } from '../processes/readiness.ts';
+import { inspectNodes, waitReady } from '../processes/readiness.ts';
 import { aliveProcesses, requireDevnetState } from '../state-file.ts';
 import { DATA_OPTION, dataDirOption } from './up.ts';
 
@@ -27,12 +28,12 @@ Windows cannot pause a node.`,
     const dataDir = dataDirOption(options, io);
     const [fault, name] = positionals as [Fault, string];
     requireNode(dataDir, name);
-    io.out(`${name} ${await applyFault(dataDir, fault, name)}\n`);
+    io.out(`${name} ${await applyFault(dataDir, fault, name, io.signal)}\n`);
     return EXIT.ok;
   },
 };
 
-async function applyFault(dataDir: string, fault: Fault, name: string): Promise<string> {
+async function applyFault(dataDir: string, fault: Fault, name: string, signal: AbortSignal): Promise<string> {
   switch (fault) {
     case 'kill':
       return `killed (pid ${(await signalNode(dataDir, name, 'SIGKILL')).pid})`;
@@ -44,7 +45,10 @@ async function applyFault(dataDir: string, fault: Fault, name: string): Promise<
       const running = aliveProcesses(requireDevnetState(dataDir)).map((alive) => alive.name);
       if (running.includes(name)) await signalNode(dataDir, name, 'SIGKILL');
       const id = startDevnetNode(dataDir, name);
-      const [status] = await waitReady(dataDir, [name]);
+      const nodes = await inspectNodes(dataDir);
+      if (nodes.filter(({ process }) => process === 'running').length < quorum(nodes.length))
+        return `is starting as pid ${id.pid}, but too few nodes are running for the network to work`;
+      const [status] = await waitReady(dataDir, [name], { signal });
       return `restarted as pid ${id.pid}, height ${status?.height ?? 'not known'}`;
     }
   }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Command } from '#cli';
 import { addNodeCommand } from '../../../scripts/devnet/commands/add-node.ts';
+import { faultCommand } from '../../../scripts/devnet/commands/fault.ts';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { startDevnetNode } from '../../../scripts/devnet/processes/lifecycle.ts';
@@ -88,4 +89,15 @@ it('add-node opens no proposal that the running nodes cannot decide', async () =
   network.running.delete('south');
   await expect(run(addNodeCommand)).rejects.toThrow('3 institutions');
   expect(network.proposals).toBe(0);
+});
+
+it('fault restart does not wait for a quorum that is not running', async () => {
+  network.running.clear();
+  network.condition = 'stopped';
+  expect(await run(faultCommand, ['restart', 'north'])).toContain('too few nodes');
+});
+
+it('fault restart stops waiting at Ctrl-C', async () => {
+  network.running.delete('north');
+  await expect(run(faultCommand, ['restart', 'north'], AbortSignal.abort())).rejects.toThrow('aborted');
 });
