@@ -127,7 +127,8 @@ export function planFromOptions(options: Options, existing: DevnetPlan | undefin
   if (!/^[a-z0-9][a-z0-9-]{0,63}$/.test(seed))
     throw new UsageError('--seed takes lowercase letters, digits and -');
   const given = options.integer('nodes', { min: NODES_MIN, max: NODES_MAX });
-  const nodes = given ?? existing?.nodes.length ?? NODES_DEFAULT;
+  // Repeating the first command also starts the nodes that have joined since.
+  const nodes = (given === existing?.founders ? undefined : given) ?? existing?.nodes.length ?? NODES_DEFAULT;
   return planDevnet({
     seed,
     nodes,

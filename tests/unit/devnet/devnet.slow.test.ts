@@ -28,7 +28,7 @@ import { inspectNodes } from '../../../scripts/devnet/processes/readiness.ts';
 import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState, requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { envCommand } from '../../../scripts/devnet/commands/inspect.ts';
-import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
+import { planFromOptions, startDevnet } from '../../../scripts/devnet/commands/up.ts';
 
 const ENTRY = join(import.meta.dirname, 'fake-node.ts');
 const directories: string[] = [];
@@ -77,6 +77,11 @@ describe('plan and genesis', () => {
       'west',
     ]);
     expect(genesis.institutions.every(({ administrators }) => administrators.length === 2)).toBe(true);
+  });
+
+  it.each(['4', '5'])('resumes an added node too with --nodes %s', (nodes) => {
+    const grown = planDevnet({ seed: 'demo', nodes: 5, founders: 4, basePort: 9000 });
+    expect(planFromOptions(new Options({ nodes }, '/'), grown)).toEqual(grown);
   });
 
   it('assigns no port twice', () => {
