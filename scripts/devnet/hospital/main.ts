@@ -13,9 +13,10 @@ const { plan } = requireDevnetState(process.argv[2] ?? '');
 const staff = CLINIC_PEOPLE.filter(
   ({ home, role, outcome }) => home === HOME && role !== 'patient' && outcome === 'active',
 );
+const { dashboardUrl, apiUrl } = homeNode(plan);
 const redirects = {
-  [OPENID_CLIENTS.pages]: `${homeNode(plan).dashboardUrl}/sign-in/callback`,
-  [OPENID_CLIENTS.fhir]: `${urlOf(plan, 'hospital-fhir')}/auth/callback`,
+  [OPENID_CLIENTS.pages]: [dashboardUrl, apiUrl].map((url) => `${url}/sign-in/callback`),
+  [OPENID_CLIENTS.fhir]: [`${urlOf(plan, 'hospital-fhir')}/auth/callback`],
 };
 
 await startBulkSource(urlOf(plan, 'bulk-source'));
@@ -27,9 +28,9 @@ await LocalOpenIdProvider.start({
     name: clinicDisplayName(person),
     claims: { groups: person.account === WARD.lead ? [WARD.group] : [] },
   })),
-  clients: Object.entries(redirects).map(([clientId, uri]) => ({
+  clients: Object.entries(redirects).map(([clientId, redirectUris]) => ({
     clientId,
     clientSecret: seededPassphrase(plan.seed, clientId),
-    redirectUris: [uri],
+    redirectUris,
   })),
 });

@@ -19,6 +19,8 @@ import { deriveNodeKeys, nobleBackend, toHex } from '#crypto';
 import { loadConfig } from '#node/config';
 import { readNodeKeyFile } from '../../../node/node-key.ts';
 import { signalNode, startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { startStandIns } from '../../../scripts/devnet/hospital/services.ts';
+import { urlOf } from '../../../scripts/devnet/hospital/layout.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import { planDevnet, plannedPorts } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort, requireFreePorts } from '../../../scripts/devnet/ports.ts';
@@ -29,6 +31,7 @@ import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState, requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { envCommand } from '../../../scripts/devnet/commands/inspect.ts';
 import { planFromOptions, startDevnet } from '../../../scripts/devnet/commands/up.ts';
+import { IS_LONG } from '../../tier.ts';
 
 const ENTRY = join(import.meta.dirname, 'fake-node.ts');
 const directories: string[] = [];
@@ -159,6 +162,26 @@ it('prints shell variables for a folder with an apostrophe', async () => {
   await envCommand.run({ options: new Options({ data }, '/'), io: { ...silent(lines), cwd: '/' } });
   const input = `${lines.join('')}printf %s "$PHR_GENESIS"`;
   expect(execFileSync('sh', { input, encoding: 'utf8' })).toBe(genesisFile(data));
+});
+
+it.runIf(IS_LONG)("lets staff sign in through OpenID at both of the home node's addresses", async () => {
+  const dataDir = scratch();
+  const plan = planDevnet({ seed: 'demo', nodes: 1, basePort: await findFreeBasePort(1, 22_600) });
+  await prepareDevnet(dataDir, plan);
+  await startStandIns({ dataDir, plan, io: silent() });
+  const statusAt = async (origin: string) => {
+    const query = new URLSearchParams({
+      client_id: 'phr-pages',
+      redirect_uri: `${origin}/sign-in/callback`,
+      response_type: 'code',
+      scope: 'openid',
+      code_challenge: 'a'.repeat(43),
+      code_challenge_method: 'S256',
+    });
+    return (await fetch(`${urlOf(plan, 'openid')}/auth?${query.toString()}`, { redirect: 'manual' })).status;
+  };
+  const { dashboardUrl, apiUrl } = plan.nodes[0]!;
+  expect(await Promise.all([dashboardUrl, apiUrl].map(statusAt))).toEqual([303, 303]);
 });
 
 describe('ports', () => {
