@@ -70,7 +70,7 @@ afterEach(() => rmSync(dataDir, { recursive: true }));
 async function run(command: Command, positionals: string[] = [], signal = new AbortController().signal) {
   let text = '';
   const io = { out: (line: string) => void (text += line), signal };
-  await command.run({ options: { integer: () => undefined }, positionals, io } as never);
+  await command.run?.({ options: { integer: () => undefined }, positionals, io } as never);
   return text;
 }
 
