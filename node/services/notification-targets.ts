@@ -213,7 +213,10 @@ function targetsForTransaction(
     case 'membership.update':
       return { kind: isHere(body.institution) ? 'alert' : 'request', people: [], isForOffice: true };
     case 'person.register':
+      return { kind: 'request', people: [], isForOffice: isHere(body.home) };
     case 'person.move':
+      // A move to the present home withdraws the request.
+      if (isHere(person(body.patient)?.home)) return undefined;
       return { kind: 'request', people: [], isForOffice: isHere(body.home) };
     case 'record.anchor': {
       // A wearable writes all day, so its records cause no notification.

@@ -48,6 +48,9 @@ describe('a patient who moves', () => {
   test('the new institution checks her profile before accepting her, and can look her up afterwards', async () => {
     const [, east, south] = administrators as [PhrClient, PhrClient, PhrClient];
     const profile = { ...emptyProfile, family: 'Sørensen', given: 'Pia', birthDate: '1961-03-09' };
+    await pia.people.move({ home: network.nodes[1]!.id });
+    const withdrawn = await mailsOf(network, () => pia.people.move({ home: network.nodes[0]!.id }));
+    expect.soft(withdrawn.offices).toEqual([]);
     const asked = await mailsOf(network, () => pia.people.move({ home: network.nodes[2]!.id, profile }));
     expect.soft(asked.offices).toEqual([2]);
     const [move] = await south.people.moving(network.nodes[2]!.id);
