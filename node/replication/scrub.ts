@@ -2,7 +2,7 @@ import { MINUTE_MS } from '#base';
 import { concatBytes, uint32, utf8, type CID } from '#crypto';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import type { Clock } from '../runtime/clock.ts';
-import type { LedgerStore } from '#storage';
+import { absentIfUnreadable, type LedgerStore } from '#storage';
 import { BackgroundTask } from '../runtime/background-task.ts';
 
 /** Maximum read rate, in bytes a second, low enough not to slow down users' requests. */
@@ -52,11 +52,19 @@ export class Scrub {
   /** A `PART` byte followed by the position within that part; empty at the start of a pass. */
   #position: Uint8Array;
   #notedAtMs = 0;
+  #hasCheckedAttachments = false;
+  /** Whether this pass has skipped an unreadable block. */
+  #hasSkipped = false;
 
   constructor(init: ScrubInit) {
     this.#init = init;
     this.#task = new BackgroundTask(init.clock);
     this.#position = init.rows.get(ROW_NAMESPACE, POSITION) ?? NONE;
+  }
+
+  /** Whether every attachment that was missing at the start has been queued. */
+  get hasCheckedAttachments(): boolean {
+    return this.#hasCheckedAttachments;
   }
 
   start(): void {
@@ -71,7 +79,7 @@ export class Scrub {
     this.#task.schedule(ms, () =>
       step().catch((error: unknown) => {
         this.#init.logger.warn({ code: errorCode(error) }, 'scrub-waits');
-        this.#after(RETRY_MS, () => this.#read());
+        this.#after(RETRY_MS, step);
       }),
     );
   }
@@ -82,6 +90,7 @@ export class Scrub {
     const lost: CID[] = [];
     for (const cid of cids) if (!(await has(cid))) lost.push(cid);
     this.#miss(lost);
+    this.#hasCheckedAttachments = next === undefined;
     this.#after(0, () => (next === undefined ? this.#read() : this.#checkAttachments(next)));
   }
 
@@ -93,6 +102,7 @@ export class Scrub {
       part === PART.attachments ? await this.#readAttachments(from) : await this.#readRecords(from);
     const isEnd = position.length === 0;
     this.#position = position;
+    if (isEnd) this.#hasSkipped = false;
     if (isEnd || clock.now() - this.#notedAtMs >= NOTED_MS) {
       rows.writeSoon([[ROW_NAMESPACE, POSITION, position]]);
       this.#notedAtMs = clock.now();
@@ -105,7 +115,7 @@ export class Scrub {
     const { cids, next } = attachments(from, STEP_BLOCKS);
     const lost: CID[] = [];
     for (const cid of cids)
-      if (!(await isOffloaded?.(cid)) && (await read(cid)) === undefined) lost.push(cid);
+      if (!(await isOffloaded?.(cid)) && (await read(cid).catch(this.#skip)) === undefined) lost.push(cid);
     this.#miss(lost);
     const position =
       next === undefined
@@ -118,12 +128,20 @@ export class Scrub {
     let number = new DataView(from.buffer, from.byteOffset).getUint32(0);
     let cost = 0;
     for (const last = number + STEP_BLOCKS; number < last; number += 1) {
-      const bytes = await this.#init.reread(number);
+      const bytes = await this.#init.reread(number).catch(this.#skip);
       if (bytes === undefined) return { cost, position: NONE };
       if (bytes > 0) cost += Math.max(bytes, 2 * BLOCK_COST_BYTES);
     }
     return { cost, position: concatBytes(Uint8Array.of(PART.records), uint32(number)) };
   }
+
+  /** Leaves an unreadable block for the next pass, so that it cannot hide damage to the rest. Returns its cost. */
+  readonly #skip = (error: unknown): number => {
+    absentIfUnreadable(error);
+    if (!this.#hasSkipped) this.#init.logger.warn({ code: errorCode(error) }, 'scrub-waits');
+    this.#hasSkipped = true;
+    return BLOCK_COST_BYTES;
+  };
 
   #miss(lost: readonly CID[]): void {
     if (lost.length === 0) return;

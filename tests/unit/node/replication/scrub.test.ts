@@ -1,9 +1,9 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { linkOf, sha256, uint32, utf8, type CID } from '#crypto';
-import { Scrub } from '../../../../node/replication/scrub.ts';
+import { Scrub, type ScrubInit } from '../../../../node/replication/scrub.ts';
 import { AttachmentFetcher } from '../../../../node/replication/attachment-fetcher.ts';
 import { BlockReferences } from '../../../../node/retention/block-references.ts';
-import { openLedgerStore, type LedgerStore } from '#storage';
+import { openLedgerStore, StorageError, type LedgerStore } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 import { logger, ReplicationFixture, TestClock } from './replication-fixture.ts';
 
@@ -119,6 +119,47 @@ it('finds a damaged record, which is then restored from the other members', asyn
   closing.push(() => scrub.stop());
   await world.clock.pass(2 * MINUTE_MS);
   expect(world.fewestCopies()).toBe(world.copies);
+});
+
+function startScrub(init: Partial<ScrubInit>) {
+  const [clock, want] = [new TestClock(), vi.fn<ScrubInit['want']>()];
+  const scrub = new Scrub({
+    rows: { get: () => undefined, writeSoon: () => undefined },
+    clock,
+    logger,
+    has: async () => true,
+    read: async () => utf8('sealed'),
+    attachments: () => ({ cids: [linkOf('raw', utf8('sealed'))], next: undefined }),
+    want,
+    reread: async () => undefined,
+    ...init,
+  });
+  scrub.start();
+  closing.push(() => scrub.stop());
+  return { scrub, clock, want };
+}
+
+it('the scrub reports blocks whose pack cannot be opened once, and checks the rest', async () => {
+  const failure = new StorageError('read-failed');
+  const reread = vi.fn<ScrubInit['reread']>(async (number) => {
+    if (number < 2) throw failure;
+    return undefined;
+  });
+  const warn = vi.fn<ScrubInit['logger']['warn']>();
+  const { clock } = startScrub({ read: () => Promise.reject(failure), reread, logger: { ...logger, warn } });
+  await clock.pass(2 * MINUTE_MS);
+  expect(reread.mock.calls.flat()).toEqual([0, 1, 2]);
+  expect(warn.mock.calls).toEqual([[{ code: 'read-failed' }, 'scrub-waits']]);
+});
+
+it('the scrub resumes its search for missing attachments after a failure', async () => {
+  const has = vi.fn<ScrubInit['has']>(async () => false).mockRejectedValueOnce(new Error('disk'));
+  const { scrub, clock, want } = startScrub({ has });
+  await clock.pass(MINUTE_MS / 2);
+  const wasChecked = scrub.hasCheckedAttachments;
+  await clock.pass(MINUTE_MS);
+  expect(want).toHaveBeenCalledOnce();
+  expect([wasChecked, scrub.hasCheckedAttachments]).toEqual([false, true]);
 });
 
 it('attachments are fetched again after a failed write or read of their rows', async () => {
