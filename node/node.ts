@@ -139,7 +139,7 @@ class RunningNode implements PhrNode {
       store: parts.store,
       status: () => this.#status(),
       hasAskedForAccounts: () => parts.peerBackup.isSettled,
-      hasKnownHolders: () => parts.repair.hasKnownHolders(),
+      hasKnownHolders: () => parts.scrub.hasCheckedAttachments && parts.repair.hasKnownHolders(),
     });
     this.#isDiskIncomplete = disk.lost.length + this.#setAside.count > 0 || parts.application.height === 0;
     this.#startedAtMs = context.clock.now();

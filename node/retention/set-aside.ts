@@ -52,7 +52,7 @@ interface SetAsideRemoverInit {
   readonly status: () => NodeStatus;
   /** Whether the other members have been asked for the accounts. */
   readonly hasAskedForAccounts: () => boolean;
-  /** See `ReplicaRepair.hasKnownHolders`. */
+  /** See `ReplicaRepair.hasKnownHolders`. Also false until the missing attachments have been counted. */
   readonly hasKnownHolders: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
