@@ -59,7 +59,9 @@ export class ArrivalRelay {
 
   #current(kind: ArrivalNoteKind): Notes {
     const notes = this.#notes[kind];
-    for (const [name, { expiresMs }] of notes) if (expiresMs <= this.#now()) notes.delete(name);
+    // A note from the future, before the clock was set back, expires too.
+    for (const [name, { expiresMs }] of notes)
+      if (expiresMs <= this.#now() || expiresMs > this.#now() + 2 * LIFETIME_MS[kind]) notes.delete(name);
     return notes;
   }
 }

@@ -63,7 +63,7 @@ export class ViewerPresence {
    */
   async isViewed(patient: Uint8Array, signal: AbortSignal): Promise<boolean> {
     const watched = this.#watchedOf(patient);
-    const isNow = (): boolean => this.#clock.now() - watched.lookedMs < PRESENCE_TTL_MS;
+    const isNow = (): boolean => Math.abs(this.#clock.now() - watched.lookedMs) < PRESENCE_TTL_MS;
     if (isNow() || this.#waiting >= WAITING_MAX) return isNow();
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancel = this.#clock.setTimeout(resolve, WAIT_MS);

@@ -40,6 +40,14 @@ describe('viewer presence', () => {
     expect(await looks.isViewed(MARIA, signal)).toBe(true);
   });
 
+  it('forgets a viewer when the clock is set back', async () => {
+    await looks.isViewed(MARIA, signal);
+    pass(-60 * MINUTE);
+    const answer = looks.isViewed(MARIA, signal);
+    pass(MINUTE);
+    expect(await answer).toBe(false);
+  });
+
   it('answers a waiting poll as soon as somebody views the record, and keeps reporting the viewer for a while', async () => {
     await quiet();
     const answer = looks.isViewed(MARIA, signal);
