@@ -40,7 +40,7 @@ export interface EvidenceRelayInit {
 /**
  * Gossips the misbehaviour that this node detects or receives from peers. Evidence of equivocation and of
  * invalid conversions circulates until a block includes it. Two certificates for one height raise an alarm,
- * which stays until an operator clears it.
+ * which survives restarts.
  */
 export class EvidenceRelay {
   readonly #init: EvidenceRelayInit;
@@ -158,9 +158,13 @@ export class EvidenceRelay {
     if (this.#fork === undefined) return false;
     const { height } = this.#fork;
     this.#init.logger.error({ height }, 'ledger-forked');
-    this.#init.store.put(ROW_NAMESPACE, FORK, file);
-    this.#send('fork', file);
-    for (const listener of this.#onAlarm) listener();
+    try {
+      this.#init.store.put(ROW_NAMESPACE, FORK, file);
+    } finally {
+      // A fork is reported only once, so a full disk must not keep it from the others.
+      this.#send('fork', file);
+      for (const listener of this.#onAlarm) listener();
+    }
     return true;
   }
 

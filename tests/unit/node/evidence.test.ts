@@ -77,8 +77,7 @@ interface Peer {
   work: number;
 }
 
-function peer(directory = scratchDirectory()): Peer {
-  const store = openLedgerStore(directory);
+function peer(directory = scratchDirectory(), store = openLedgerStore(directory)): Peer {
   const log: string[] = [];
   const note = (_: object, event: string): void => void log.push(event);
   const logger = { debug: note, info: note, warn: note, error: note };
@@ -246,6 +245,17 @@ describe('two certificates for one height', () => {
     // The alarm survives a restart.
     expect(peer(directory).relay.fork?.height).toBe(1);
     expect(other.relay.fork).toBeUndefined();
+  });
+
+  test('a node that cannot store the proof still tells the others', () => {
+    const directory = scratchDirectory();
+    const store = openLedgerStore(directory);
+    store.put = () => {
+      throw new Error('disk full');
+    };
+    const full = peer(directory, store);
+    expect(() => full.relay.forked({ height: 1, ...heads() })).toThrow('disk full');
+    expect([full.alarms, full.sent.length]).toEqual([[1], 1]);
   });
 
   test('no alarm is raised if both certificates are for the same block, or if a bit of the proof is flipped', () => {
