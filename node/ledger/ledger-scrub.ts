@@ -43,7 +43,9 @@ export class LedgerScrub {
   async #pass(): Promise<void> {
     const { ledger, accounts } = dataLayout(this.#init.dataDir);
     const beganMs = performance.now();
-    if (await this.#verify(verifyLedgerFiles(ledger))) this.#init.damage.repaired('chain');
+    // Damage that is reported during the pass may be in a block that the pass has already read.
+    const wasDamaged = this.#init.damage.isPending('chain');
+    if ((await this.#verify(verifyLedgerFiles(ledger))) && wasDamaged) this.#init.damage.repaired('chain');
     for (const file of accountsFolderFiles(accounts)) await this.#verify(verifyAccountsFile(file));
     this.start(Math.max(REST_MS_MIN, REST_FACTOR * (performance.now() - beganMs)));
   }
