@@ -58,7 +58,7 @@ interface Entry {
   readonly decoded: DecodedTransaction;
   readonly sender: string;
   readonly home: string;
-  readonly own: boolean;
+  own: boolean;
   /**
    * Whether the transaction can go into the next block; false while an earlier one from its sender is
    * missing.
@@ -117,7 +117,13 @@ export class Mempool {
       return { kind: 'malformed' };
     }
     const key = toHex(decoded.hash);
-    if (this.#entries.has(key)) return { kind: 'known', hash: decoded.hash };
+    const entry = this.#entries.get(key);
+    if (entry !== undefined) {
+      // A client resends here when its own node fails, so this node takes over the forwarding.
+      const isTakenOver = own && !entry.own;
+      entry.own ||= own;
+      return { kind: isTakenOver ? 'new' : 'known', hash: decoded.hash };
+    }
     const verdict = this.#ledger.check(decoded);
     if (!verdict.ok && verdict.code !== 'nonce-ahead') {
       if (own || MALICIOUS.has(verdict.code) || verdict.code === 'nonce-used' || verdict.code === 'expired') {

@@ -211,6 +211,18 @@ describe('forwarding to the next proposer', () => {
 });
 
 describe('gossip', () => {
+  test('a node takes over a forwarded transaction when the client sends it there too', () => {
+    const chain = standardConsortium();
+    const [failed, next] = [new Node(chain), new Node(chain)];
+    const wire = report(chain);
+    failed.open = near(1, SECOND);
+    failed.relay.submit(wire);
+    next.relay.forwarder.receive(failed.handed[0]!.bytes);
+    for (let i = 0; i < 2; i++) next.relay.submit(wire);
+    expect(next.gossiped.map(wiresIn)).toEqual([[wire]]);
+    expect(next.mempool.ownPending()).toEqual([wire]);
+  });
+
   test('a gossiped transaction that another block invalidated does not keep an idle node waiting', async () => {
     const chain = standardConsortium();
     const [from, to] = [new Node(chain), new Node(chain)];
