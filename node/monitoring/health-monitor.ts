@@ -8,7 +8,7 @@ import type { NodeContext } from '../startup/node-context.ts';
 import type { NodeComponents } from '../startup/components.ts';
 import { lastHeightBefore } from './future-block.ts';
 import { PagesProbe } from './pages-probe.ts';
-import { findProblems } from './problems.ts';
+import { findProblems, type Problem } from './problems.ts';
 
 const INTERVAL_MS = 1_000;
 const LOW_SPACE_BYTES = 2e9;
@@ -30,8 +30,8 @@ export class HealthMonitor {
   #health: Pick<NodeStatus, 'disk' | 'backup'> = {};
   #waiting = { height: 0, rounds: 0 };
   #lastGoodHeight: number | undefined;
-  /** The state of each part that has a problem. */
-  #logged = new Map<string, string>();
+  /** The problems of the last round, by part. */
+  #logged = new Map<Problem['part'], Problem[]>();
 
   constructor(context: NodeContext, parts: Parts, status: () => NodeStatus) {
     this.#context = context;
@@ -112,10 +112,11 @@ export class HealthMonitor {
   #logChanges(): void {
     const { logger } = this.#context;
     const problems = findProblems(this.#status());
-    const states = new Map<string, string>(problems.map(({ part, state }) => [part, state]));
+    const byPart = Map.groupBy(problems, ({ part }) => part);
     for (const problem of problems)
-      if (this.#logged.get(problem.part) !== problem.state) logger.warn({ ...problem }, 'problem-found');
-    for (const part of this.#logged.keys()) if (!states.has(part)) logger.info({ part }, 'problem-ended');
-    this.#logged = states;
+      if (!this.#logged.get(problem.part)?.some(({ state }) => state === problem.state))
+        logger.warn({ ...problem }, 'problem-found');
+    for (const part of this.#logged.keys()) if (!byPart.has(part)) logger.info({ part }, 'problem-ended');
+    this.#logged = byPart;
   }
 }
