@@ -100,7 +100,9 @@ export class TagIndex {
     for (const writer of readWriters(get, patient)) {
       const from = through.get(toHex(writer)) ?? 0;
       const length = readNextSequence(get, patient, writer);
-      replaced.set(toHex(writer), readProvisional(get, patient, writer).replaced);
+      // Keep the first count, so that the next query notices a replacement made while this one was queued.
+      if (!replaced.has(toHex(writer)))
+        replaced.set(toHex(writer), readProvisional(get, patient, writer).replaced);
       for (let to = length; to > from;) {
         const anchors = this.#init.recordLog.read(patient, [{ writer, from, to }], BYTES_AT_ONCE);
         if (anchors === undefined || anchors.length === 0) return false;
