@@ -180,7 +180,7 @@ const MEMBER_METRICS: readonly (readonly [name: string, help: string, of: (membe
   [
     'phr_member_voting',
     '0 while this member is unreachable or not voting',
-    (m) => m.connected && m.silence === undefined && !m.isClockPaused,
+    (m) => m.connected && m.silence === undefined && !m.isClockPaused && !m.needsUpdate,
   ],
   ['phr_member_refusing', '1 while this member refuses to store records', (m) => m.refusal !== undefined],
 ];

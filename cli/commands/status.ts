@@ -184,6 +184,7 @@ export function memberRow(member: NodeStatus['validators'][number]): Row {
   const faults = [
     silence && SILENCE_TEXTS[silence],
     isClockPaused && 'not voting after a clock jump',
+    member.needsUpdate && 'not voting until it is updated',
     clockAheadMs && `clock ${describeOffset(clockAheadMs)} this node's`,
     refusal && describeRefusal(refusal),
   ].filter((text) => typeof text === 'string');

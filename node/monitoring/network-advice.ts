@@ -70,7 +70,8 @@ function votingAdvice(status: NodeStatus): string | undefined {
   const { condition, validators, quorum, reachable, voting = reachable, sinceBlockMs = 0, rules } = status;
   const absent = validators.filter(({ connected, silence }) => !connected || silence === 'unresponsive');
   const paused = validators.filter((member) => member.isClockPaused === true && !absent.includes(member));
-  const notVoting = namesOf([...new Set([...absent, ...withLostVotes(status), ...paused])]);
+  const outdated = validators.filter(({ needsUpdate }) => needsUpdate);
+  const notVoting = namesOf([...new Set([...absent, ...withLostVotes(status), ...paused, ...outdated])]);
   const away = absent.filter(({ hasOtherGenesis }) => !hasOtherGenesis);
   if (status.height > 0 && reachable === 0 && !validators.some(({ self }) => self))
     return `This node's institution is not a member after block ${status.height}, and no member answers. If it has left the network, that is expected. If it is joining, check this node's internet line and firewall.`;
@@ -81,6 +82,9 @@ function votingAdvice(status: NodeStatus): string | undefined {
     return [
       `Not voting: ${notVoting}.`,
       ...(away.length > 0 ? [absenceAdvice(status, away)] : []),
+      ...(outdated.length > 0
+        ? [`The operators of ${namesOf(outdated)} must install the newest release.`]
+        : []),
       ...(paused.length > 0
         ? [
             `The clock has jumped at ${namesOf(paused)}. Their operators must correct or confirm it: see "phr clock".`,

@@ -83,7 +83,8 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
   const validators = init.nodes.map((node) => validatorStatus(node, init));
   const reachable = validators.filter(({ connected }) => connected).length;
   const voting = validators.filter(
-    ({ connected, silence, isClockPaused }) => connected && silence === undefined && !isClockPaused,
+    ({ connected, silence, isClockPaused, needsUpdate }) =>
+      connected && silence === undefined && !isClockPaused && !needsUpdate,
   ).length;
   const needed = quorum(init.nodes.length);
   const { inForce, known, next } = init.rules;
@@ -175,11 +176,20 @@ function validatorStatus(
     ...(connected && {
       ...(silence && { silence }),
       ...(isClockPaused && { isClockPaused }),
+      ...(isStuckAtRules(id, heard?.height, init) && { needsUpdate: true }),
       ...(Math.abs(clockAheadMs) > PROPOSAL_AHEAD_MS_MAX && { clockAheadMs }),
       ...(refusal && { refusal }),
     }),
   };
 }
+
+/** A member's report of its release can be half a minute old, so it counts only while that member is behind. */
+const isStuckAtRules = (
+  id: Uint8Array,
+  height: number | undefined,
+  { rules, head }: NodeStatusInit,
+): boolean =>
+  height !== undefined && height < head.height && (rules.heard(id)?.rules ?? rules.inForce) < rules.inForce;
 
 /** A node that is still fetching its ledger does not listen to the members' height reports yet. */
 const listeningSinceMs = ({ head, joining, nowMs, startedAtMs }: NodeStatusInit): number =>

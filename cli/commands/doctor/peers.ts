@@ -67,6 +67,8 @@ export function diagnosePeers(
         );
       if (member?.isClockPaused)
         return failed(`${name} is not voting after a clock jump`, 'Call its operator.');
+      if (member?.needsUpdate)
+        return failed(`${name} is not voting until it is updated`, 'Call its operator.');
       if (member?.refusal !== undefined) {
         const text = `${name} is connected, but ${describeRefusal(member.refusal)}`;
         return { part: 'member', state: 'warning', text };

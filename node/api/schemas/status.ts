@@ -80,6 +80,8 @@ export const statusSchema = z.object({
        * reject unknown `silence` values.
        */
       isClockPaused: z.optional(z.boolean()),
+      /** The member is not voting because its release does not know the ledger rules in force. */
+      needsUpdate: z.optional(z.boolean()),
       /**
        * How far the member's clock is ahead of this node's. Present only if the offset is large enough for
        * proposals to be rejected.

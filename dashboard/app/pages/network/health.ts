@@ -119,8 +119,9 @@ export function isVoting({
   connected,
   silence,
   isClockPaused,
+  needsUpdate,
 }: NodeStatus['validators'][number]): boolean {
-  return (self || connected) && silence === undefined && !isClockPaused;
+  return (self || connected) && silence === undefined && !isClockPaused && !needsUpdate;
 }
 
 /** An institution's status, as this node sees it. */

@@ -192,3 +192,16 @@ it('restored records are not reported as missing again when copies run short lat
   expect(await lostAfter([5, 31, 31], complete)).toEqual(['blocks']);
   expect(await lostAfter([5, 5, 5], complete)).toBeUndefined();
 });
+
+it('a member that is stuck at rules which its release does not know is not counted as voting', async () => {
+  const heard = (id: Uint8Array) => ({ rules: id[0] === 3 ? 5 : 6, release: '1' });
+  const rules = { inForce: 6, known: 6, next: null, heard };
+  const status = await statusHearing([5, 5, 2], { rules });
+  expect(networkAdvice(status)).toBe('One more failure would stop the network. Not voting: west.');
+  expect(memberRow(status.validators[3]!)[1]).toContain('not voting until it is updated');
+  const stopped = await statusHearing([5, 5, 2], { rules, connected: [bytesOf(1), bytesOf(3)] });
+  expect(stopped.condition).toBe('stopped');
+  expect(networkAdvice(stopped)).toContain('The operators of west must install the newest release.');
+  // An updated member can catch up before it is asked for its release again.
+  expect((await statusHearing([5, 5, 5], { rules })).voting).toBe(4);
+});
