@@ -43,6 +43,8 @@ export class LocalInventory {
   #losses = 0;
   /** The range of records to check again. */
   #recheck = { from: 0, to: 0 };
+  /** The end of the next recheck, or 0 if none is due. */
+  #nextRecheckTo = 0;
   /** Hashes of the sections as last saved. */
   #written: Uint8Array[] = [];
 
@@ -65,6 +67,11 @@ export class LocalInventory {
     return this.#losses;
   }
 
+  /** True while `held` may list records that the disk has lost. */
+  get isSuspect(): boolean {
+    return this.#recheck.from < this.#recheck.to || this.#nextRecheckTo > 0;
+  }
+
   /** Saves the changed sections for the next start. */
   keep(isStopping: boolean): void {
     const hashes = Array.from({ length: sectionCount(this.#through) }, (_, i) => this.#hashOf(i));
@@ -74,7 +81,7 @@ export class LocalInventory {
     });
     if (sections.length === 0 && !isStopping) return;
     const counts = concatBytes(uint32(this.#through), uint32(this.#gone));
-    const isSure = isStopping && this.#recheck.from >= this.#recheck.to;
+    const isSure = isStopping && !this.isSuspect;
     this.#init.rows.write([...sections, [STOPPED, NOTED, counts], [STOPPED, KEY, isSure ? counts : null]]);
     this.#written = hashes;
   }
@@ -118,22 +125,30 @@ export class LocalInventory {
       if (this.gone.has(this.#through)) this.#gone += 1;
       this.#through += 1;
     }
-    for (let again = this.#recheck; again.from < again.to; again = this.#recheck) {
+    while (this.isSuspect) {
       if (isOver()) return true;
-      await this.look(again.from);
-      again.from += 1;
+      if (this.#recheck.from >= this.#recheck.to) {
+        this.#recheck = { from: 0, to: this.#nextRecheckTo };
+        this.#nextRecheckTo = 0;
+      }
+      await this.look(this.#recheck.from);
+      this.#recheck.from += 1;
     }
     return false;
   }
 
-  /** Schedules a check of every record, because the disk may have lost several. */
+  /**
+   * Schedules a check of every record, because the disk may have lost several. A running check finishes first,
+   * or repeated calls would keep it from reaching the last records.
+   */
   markSuspect(): void {
-    this.#recheck = { from: 0, to: this.#through };
+    this.#nextRecheckTo = this.#through;
   }
 
   /** Starts again from record 0, because the disk does not match the saved inventory. */
   #forget(): void {
     this.#recheck = { from: 0, to: 0 };
+    this.#nextRecheckTo = 0;
     this.#through = 0;
     this.#gone = 0;
     this.gone.clear();

@@ -251,8 +251,8 @@ export class ReplicaRepair {
         if (isKept && block === undefined && this.#own.held.has(request.record)) {
           this.#init.logger.warn({ record: request.record }, 'own-copy-missing');
           // If one record is missing, others may be too, so check them all again.
-          this.#own.markSuspect();
-          this.wake(0);
+          this.recheck();
+          await this.#own.look(request.record);
         }
         const { self } = this.#init;
         return encodeRepairMessage({

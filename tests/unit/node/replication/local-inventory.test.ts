@@ -75,3 +75,18 @@ test('the saved inventory of an emptied disk is discarded, and an unchanged inve
   disk.lost = new Set(Array(100).keys());
   expect((await disk.start()).through).toBe(0);
 });
+
+test('a recheck reaches the last record although further losses keep being reported', async () => {
+  const disk = diskOf(100);
+  const own = await disk.start();
+  await own.examine(never);
+  disk.lost.add(99);
+  for (let i = 0; i < 10; i += 1) {
+    if (i === 9) disk.lost.add(0);
+    own.markSuspect();
+    disk.looks = 0;
+    await own.examine(() => disk.looks >= 10);
+  }
+  expect(own.held.has(99)).toBe(false);
+  expect([await own.examine(never), own.held.has(0)]).toEqual([false, false]);
+});

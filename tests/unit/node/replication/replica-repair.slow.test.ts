@@ -1,5 +1,6 @@
-import { afterEach, describe, expect, it } from 'vitest';
-import { HOLDER_TIMEOUT_MS } from '../../../../node/replication/replica-repair.ts';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { encodeRepairMessage } from '../../../../node/replication/repair-messages.ts';
+import { HOLDER_TIMEOUT_MS, ReplicaRepair } from '../../../../node/replication/replica-repair.ts';
 import { ReplicationFixture, type Disk } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;
@@ -203,6 +204,16 @@ describe('record replicas', () => {
       expect(status(disk)).toMatchObject({ records: 0, short: 0, lost: 0 });
     },
   );
+
+  it('a node stops claiming a record as soon as it fails to prove it', async () => {
+    open(1, 2);
+    await world.clock.pass(MINUTE_MS);
+    const [{ blocks, repair }] = world.disks as [Disk];
+    const { id, header: cid } = world.records[1]!;
+    blocks.delete(String(cid));
+    await repair.answer(encodeRepairMessage({ kind: 'prove', record: 1, cid, nonce: new Uint8Array(32) }));
+    expect(repair.absent(0, 2).ids).toEqual([id]);
+  });
 
   it('erased records are neither reported as missing nor replicated', async () => {
     open(4);

@@ -190,6 +190,7 @@ export class ReplicationFixture {
         },
         follow: () => undefined,
         record,
+        idOf: (number) => this.records[number]!.id,
         numberOf: (id) => {
           const number = this.records.findIndex((one) => toHex(one.id) === toHex(id));
           return number < 0 ? undefined : number;
