@@ -93,9 +93,18 @@ export class PeerInventory {
 
   /** Records the result of a proof of possession. */
   proved(number: number, isGood: boolean): void {
-    this.#proofs = [...this.#proofs, isGood].slice(-PROOFS_KEPT);
-    this.#isDoubted = this.#proofs.filter((one) => !one).length > FAILED_MAX;
+    this.#keepProofs([...this.#proofs, isGood].slice(-PROOFS_KEPT));
     if (isGood ? this.#refuted.has(number) : this.#refuted.size < REFUTED_MAX) this.#refute(number, !isGood);
+  }
+
+  /** Forgets the oldest proof. A member with an empty disk could otherwise never regain trust, or get copies. */
+  hadNothingToProve(): void {
+    this.#keepProofs(this.#proofs.slice(1));
+  }
+
+  #keepProofs(proofs: boolean[]): void {
+    this.#proofs = proofs;
+    this.#isDoubted = proofs.filter((one) => !one).length > FAILED_MAX;
   }
 
   #refute(number: number, isRefuted: boolean): void {

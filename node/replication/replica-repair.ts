@@ -413,11 +413,12 @@ export class ReplicaRepair {
     const { numbering, blocksOf, read, ask, logger } = this.#init;
     if (!this.#watch.supportsProofs(member)) return;
     const number = this.#pickRecord(member);
-    const record = number === undefined ? undefined : numbering.record(number);
+    if (number === undefined) return member.hadNothingToProve();
+    const record = numbering.record(number);
     const blocks = record && (await blocksOf(record.header));
     const cid = blocks?.[randomInt(blocks.length)];
     const block = cid && (await read(cid).catch(absentIfUnreadable));
-    if (number === undefined || cid === undefined || block === undefined) return;
+    if (cid === undefined || block === undefined) return;
     const nonce = new Uint8Array(randomBytes(32));
     try {
       const answer = await ask(

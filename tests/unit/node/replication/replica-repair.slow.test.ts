@@ -215,6 +215,18 @@ describe('record replicas', () => {
     expect(repair.absent(0, 2).ids).toEqual([id]);
   });
 
+  it('a member that failed its proofs gets copies again once it admits that it has none', async () => {
+    open(2, 5);
+    const [disk] = world.disks as [Disk];
+    disk.lies = true;
+    await world.clock.pass(3 * MINUTE_MS);
+    await world.lose(disk);
+    disk.lies = false;
+    world.start(disk);
+    await world.clock.pass(4 * MINUTE_MS);
+    expect(world.fewestCopies()).toBe(2);
+  });
+
   it('erased records are neither reported as missing nor replicated', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
