@@ -126,7 +126,7 @@ export class ReplicaRepair {
    */
   hasKnownHolders(): boolean {
     const count = this.#recordsAtStart;
-    if (count === undefined) return false;
+    if (count === undefined || this.#own.isSuspect) return false;
     const { held, gone } = this.#own;
     const members = this.#reachablePeers();
     for (let from = 0; from < count; from += WORD_RECORDS) {

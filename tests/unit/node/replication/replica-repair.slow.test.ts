@@ -227,6 +227,16 @@ describe('record replicas', () => {
     expect(world.fewestCopies()).toBe(2);
   });
 
+  it('a node is no known holder while it rechecks its disk', async () => {
+    open(1, 1);
+    await world.clock.pass(MINUTE_MS);
+    const [{ repair }] = world.disks as [Disk];
+    repair.recheck();
+    expect(repair.hasKnownHolders()).toBe(false);
+    await world.clock.pass(0);
+    expect(repair.hasKnownHolders()).toBe(true);
+  });
+
   it('erased records are neither reported as missing nor replicated', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
