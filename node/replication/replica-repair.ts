@@ -84,6 +84,7 @@ export class ReplicaRepair {
   #cancel: (() => void) | undefined;
   #dueMs = Number.POSITIVE_INFINITY;
   #savedAtMs: number;
+  #hasStarted = false;
   #status: CopyStatus | undefined;
   /** The number of records when this node first caught up after its start. */
   #recordsAtStart: number | undefined;
@@ -138,6 +139,7 @@ export class ReplicaRepair {
   }
 
   start(): void {
+    this.#hasStarted = true;
     this.#round = this.#own.recall();
     this.wake(0);
   }
@@ -146,7 +148,8 @@ export class ReplicaRepair {
     this.#stopping.abort();
     this.#cancel?.();
     await this.#round;
-    this.#own.keep(true);
+    // Before `start`, the saved inventory has not been loaded, and would be replaced by an empty one.
+    if (this.#hasStarted) this.#own.keep(true);
   }
 
   /** Numbers the records of new blocks while those are in memory, and schedules a round to check them. */
@@ -207,7 +210,7 @@ export class ReplicaRepair {
     if (number === undefined || number > this.#own.through) return;
     this.#own.erased(number);
     // Retention finishes its current deletion after `stop` has saved the inventory.
-    if (this.#stopping.signal.aborted) this.#own.keep(true);
+    if (this.#hasStarted && this.#stopping.signal.aborted) this.#own.keep(true);
   }
 
   /**

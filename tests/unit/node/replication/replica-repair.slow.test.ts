@@ -237,6 +237,18 @@ describe('record replicas', () => {
     expect(repair.hasKnownHolders()).toBe(true);
   });
 
+  it('a start that fails leaves the saved inventory alone', async () => {
+    open(1, 5);
+    await world.clock.pass(MINUTE_MS);
+    const [disk] = world.disks as [Disk];
+    await world.stop(disk);
+    const saved = new Map(disk.rows);
+    vi.spyOn(ReplicaRepair.prototype, 'start').mockImplementationOnce(() => undefined);
+    world.start(disk);
+    await world.stop(disk);
+    expect(disk.rows).toEqual(saved);
+  });
+
   it('erased records are neither reported as missing nor replicated', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
