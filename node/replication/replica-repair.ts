@@ -140,7 +140,10 @@ export class ReplicaRepair {
 
   start(): void {
     this.#hasStarted = true;
-    this.#round = this.#own.recall();
+    this.#round = this.#own.recall().catch((error: unknown) => {
+      this.#init.logger.warn({ code: errorCode(error) }, 'copies-wait');
+      this.#own.markSuspect();
+    });
     this.wake(0);
   }
 

@@ -249,6 +249,19 @@ describe('record replicas', () => {
     expect(disk.rows).toEqual(saved);
   });
 
+  it('a node counts its copies afresh if loading the saved inventory fails', async () => {
+    open(1, 5);
+    await world.clock.pass(MINUTE_MS);
+    const [disk] = world.disks as [Disk];
+    await world.stop(disk);
+    vi.spyOn(disk.rows, 'delete').mockImplementationOnce(() => {
+      throw new Error('disk full');
+    });
+    world.start(disk);
+    await world.clock.pass(MINUTE_MS);
+    expect(status(disk)).toMatchObject({ records: 5, short: 0 });
+  });
+
   it('erased records are neither reported as missing nor replicated', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
