@@ -47,7 +47,7 @@ import { ShareStore } from './share-store.ts';
 import { Deadline } from '../network/deadline.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 import { errorName } from '../runtime/logger.ts';
-import type { Clock } from '../runtime/clock.ts';
+import { monotonicTime, type Clock } from '../runtime/clock.ts';
 
 /**
  * Maximum grants and deposits that are re-shared concurrently. A block with few deals is quick to validate.
@@ -302,10 +302,10 @@ export class Resharer {
     const known = this.#resharingInProgress(held);
     const dealers = (known?.deals ?? []).flatMap((id) => readDeal(this.#get, id)?.node ?? []);
     if (dealers.some((node) => equalBytes(node, keys.id))) return undefined;
-    if ((this.#later.get(toHex(held.id)) ?? 0) > this.#init.clock.now()) return undefined;
+    if ((this.#later.get(toHex(held.id)) ?? 0) > monotonicTime(this.#init.clock)) return undefined;
     const part = await this.#partOf(held, signal);
     if (part === undefined) {
-      this.#later.set(toHex(held.id), this.#init.clock.now() + LATER_MS);
+      this.#later.set(toHex(held.id), monotonicTime(this.#init.clock) + LATER_MS);
       return undefined;
     }
     const members = membersAt(this.#get, epoch.fromHeight);

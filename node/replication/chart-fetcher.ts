@@ -15,7 +15,7 @@ import {
 } from '#consensus/ledger';
 import type { CommittedBlock } from '../ledger/ledger-application.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
-import { createTimeSlicer, sleep, type Clock } from '../runtime/clock.ts';
+import { createTimeSlicer, monotonicTime, sleep, type Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { bodyBlocks } from './record-dag.ts';
 import { BandwidthLimiter } from './repair-jobs.ts';
@@ -127,7 +127,7 @@ export class ChartFetcher {
   }
 
   #sweepWithin(delayMs: number): void {
-    this.#sweepAtMs = Math.min(this.#sweepAtMs, this.#init.clock.now() + delayMs);
+    this.#sweepAtMs = Math.min(this.#sweepAtMs, monotonicTime(this.#init.clock) + delayMs);
   }
 
   async #round(): Promise<void> {
@@ -176,7 +176,7 @@ export class ChartFetcher {
     if (losses() > this.#losses) this.#sweepWithin(SWEEP_RETRY_MS);
     this.#losses = losses();
     if (this.#sweep === undefined) {
-      if (clock.now() < this.#sweepAtMs) return [];
+      if (monotonicTime(clock) < this.#sweepAtMs) return [];
       this.#sweepAtMs = Number.POSITIVE_INFINITY;
     }
     const { ids, next } = absent(this.#sweep ?? 0, ROUND_RECORDS);
@@ -185,7 +185,7 @@ export class ChartFetcher {
   }
 
   #failedRecords(): Uint8Array[] {
-    const nowMs = this.#init.clock.now();
+    const nowMs = monotonicTime(this.#init.clock);
     if (this.#failed.length === 0 || nowMs < this.#retryAtMs) return [];
     this.#retryAtMs = nowMs + RETRY_MS;
     return this.#failed.splice(0);

@@ -22,7 +22,7 @@ export class PeerInventory {
   /** When the member last reported a complete inventory; initially, when this node began to track it. */
   #confirmedAtMs: number;
   /**
-   * The member is sent no copies before this time, because its disk is full or it refused for another reason.
+   * The member is sent no copies before this monotonic time, because it refused some, as on a full disk.
    */
   unwillingUntilMs = 0;
 

@@ -4,7 +4,7 @@ import { DOMAIN, equalBytes, hash, toHex, type CID } from '#crypto';
 import type { CopyStatus } from '#node/api';
 import { NetworkError } from '../network/network-error.ts';
 import { replicaCount } from './replication.ts';
-import { createTimeSlicer, startTimeSlice, type Clock } from '../runtime/clock.ts';
+import { createTimeSlicer, monotonicTime, startTimeSlice, type Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { absentIfUnreadable, type LedgerStore } from '#storage';
 import { ReplicaCensus } from './replica-census.ts';
@@ -320,7 +320,7 @@ export class ReplicaRepair {
   }
 
   #acceptingPeers(): PeerInventory[] {
-    const nowMs = this.#init.clock.now();
+    const nowMs = monotonicTime(this.#init.clock);
     return this.#reachablePeers().filter((one) => !one.isDoubted && one.unwillingUntilMs <= nowMs);
   }
 
@@ -381,7 +381,7 @@ export class ReplicaRepair {
     const worker = async (): Promise<void> => {
       for (const job of open) {
         if (this.#stopping.signal.aborted) return;
-        if (job.to.unwillingUntilMs > clock.now()) continue;
+        if (job.to.unwillingUntilMs > monotonicTime(clock)) continue;
         const sent = await this.#sendCopies(job);
         if (sent === undefined) continue;
         records += job.records.length;
@@ -406,7 +406,7 @@ export class ReplicaRepair {
       logger.warn({ peer: toHex(to.id), code }, 'copy-waits');
       // If this node turns out to lack a block, the recipient is not at fault.
       if (code === 'block-unavailable') for (const { number } of records) await this.#own.look(number);
-      else to.unwillingUntilMs = clock.now() + (code === 'disk-full' ? FULL_MS : REFUSAL_BACKOFF_MS);
+      else to.unwillingUntilMs = monotonicTime(clock) + (code === 'disk-full' ? FULL_MS : REFUSAL_BACKOFF_MS);
       return undefined;
     }
   }

@@ -262,6 +262,20 @@ describe('record replicas', () => {
     expect(status(disk)).toMatchObject({ records: 5, short: 0 });
   });
 
+  it('setting the clock back does not prolong the pause after a refused copy', async () => {
+    const { clock } = open(2, 0);
+    const [disk] = world.disks as [Disk];
+    const { now } = clock;
+    Object.assign(clock, { monotonicMs: now, now: () => now() + 60 * MINUTE_MS });
+    disk.isFull = true;
+    world.write(5);
+    await clock.pass(MINUTE_MS);
+    clock.now = now;
+    disk.isFull = false;
+    await clock.pass(11 * MINUTE_MS);
+    expect(world.fewestCopies()).toBe(2);
+  });
+
   it('erased records are neither reported as missing nor replicated', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
