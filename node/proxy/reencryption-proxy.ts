@@ -122,7 +122,8 @@ export class ReencryptionProxy {
   }
 
   #record(asked: ProxyRequest, { code }: ProxyRefusal): void {
-    const about = this.#concerned(asked);
+    // The other holders answer a key request that fails for this node's own reasons, so nobody was blocked.
+    const about = asked.kind === 'unlock' && code !== 'not-unlockable' ? null : this.#concerned(asked);
     this.#refusals.record({ access: asked.id, code, about }, this.#init.clock.now());
   }
 

@@ -262,6 +262,9 @@ describe('a node that is asked to unlock', () => {
     expect(proxy.refusals({ id: request.items[0]!.patient, role: 'patient' })).toMatchObject([
       { code: 'not-unlockable', about: { delegate: request.requester } },
     ]);
+    const faulty = new ReencryptionProxy(nodeOf(network, { isForked: () => true }));
+    await faulty.answer(encodeUnlockQuery(request), signal);
+    expect(faulty.refusals({ id: request.items[0]!.patient, role: 'patient' })).toEqual([]);
   });
 
   test('collects three answers although one holder is down, one is a block behind and a box never arrives', async () => {
