@@ -29,7 +29,7 @@ export {
 export { Segmenter } from './upload/segmenter.ts';
 export { streamUploadRecord } from './upload/stream.ts';
 export { simulateSource } from './simulated-source.ts';
-export { runGatewayLoad, type GatewayLoadReport } from './load-generator.ts';
+export { runGatewayLoad } from './load-generator.ts';
 export { SourceEpochs } from './intake/source-epochs.ts';
 export {
   authenticateMqttMessage,
