@@ -55,6 +55,8 @@ export function environmentForDate(
   return {
     ...environment,
     PHR_CLOCK_AHEAD_MS: String(aheadMs),
+    // A devnet's processes do not inherit NODE_OPTIONS.
+    PHR_CLOCK_PRELOAD: preload,
     NODE_OPTIONS: `${environment['NODE_OPTIONS'] ?? ''} ${preload}`.trim(),
   };
 }

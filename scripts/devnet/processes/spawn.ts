@@ -59,11 +59,8 @@ export function spawnPhr(
       {
         detached: true,
         stdio: ['ignore', out, err],
-        env: {
-          ...childEnvironment(dataDir),
-          // Extra options for tests that inspect a node, e.g. `--heapsnapshot-signal=SIGUSR2`.
-          NODE_OPTIONS: process.env['PHR_DEVNET_NODE_OPTIONS'] ?? '',
-        },
+        // Extra options for tests that inspect a node, e.g. `--heapsnapshot-signal=SIGUSR2`.
+        env: childEnvironment(dataDir, process.env['PHR_DEVNET_NODE_OPTIONS']),
       },
     );
     child.unref();
@@ -77,9 +74,12 @@ export function spawnPhr(
 }
 
 /** The environment of a devnet's processes. They share compiled code, which makes later starts faster. */
-export function childEnvironment(dataDir: string): NodeJS.ProcessEnv {
+export function childEnvironment(dataDir: string, nodeOptions = ''): NodeJS.ProcessEnv {
   const { PATH = '', NODE_COMPILE_CACHE = join(dataDir, 'compile-cache') } = process.env;
-  return { PATH, NODE_COMPILE_CACHE };
+  // `npm test -- --date` sets these two. Nodes on the real date would refuse the tests' requests.
+  const { PHR_CLOCK_AHEAD_MS, PHR_CLOCK_PRELOAD = '' } = process.env;
+  const NODE_OPTIONS = `${PHR_CLOCK_PRELOAD} ${nodeOptions}`.trim();
+  return { PATH, NODE_COMPILE_CACHE, PHR_CLOCK_AHEAD_MS, NODE_OPTIONS };
 }
 
 /** The last lines that a node logged, to explain why it exited. */

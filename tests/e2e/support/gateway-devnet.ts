@@ -10,6 +10,7 @@ import { fetchNodeStatus } from '#cli';
 import { openGatewayEnrolment, SourceSecrets } from '#client/gateway';
 import { NODE_ENTRY } from '../../../scripts/devnet/entry-points.ts';
 import { stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { childEnvironment } from '../../../scripts/devnet/processes/spawn.ts';
 import { planDevnet, type DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../../scripts/devnet/prepare.ts';
@@ -188,10 +189,7 @@ export class GatewayDevnet {
   #spawn(words: readonly string[]): ChildProcess {
     return spawn(process.execPath, ['--disable-warning=ExperimentalWarning', NODE_ENTRY, ...words], {
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: {
-        PATH: process.env['PATH'] ?? '',
-        NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
-      },
+      env: childEnvironment(this.dataDir),
     });
   }
 }
