@@ -11,13 +11,14 @@ describe('block exchange', () => {
   const refusedTo = new Set<string>();
   const asked: string[] = [];
   let stuck = false;
+  let refuser: number | undefined;
   beforeAll(async () => {
     mesh = await Mesh.start(4, (index) => ({
       authorizeBlock: async (node: Uint8Array, cid: CID) => {
         asked.push(`${index}:${cid.toString()}`);
         if (index === 3 && stuck) await new Promise<never>(() => undefined);
         if (refusedTo.has('throw')) throw new Error('no idea');
-        return !refusedTo.has(toHex(node));
+        return index !== refuser && !refusedTo.has(toHex(node));
       },
       limits: { blockTimeoutMs: 4_000 },
     }));
@@ -57,6 +58,14 @@ describe('block exchange', () => {
       await mesh.node(0).network.blocks.get(other.cid, { holders: [mesh.node(3).id, mesh.node(1).id] }),
     ).toEqual(other.bytes);
     stuck = false;
+    const refused = randomBlock();
+    for (const index of [1, 2]) await mesh.node(index).network.blocks.put(refused.cid, refused.bytes);
+    refuser = 2;
+    expect(
+      await mesh.node(0).network.blocks.get(refused.cid, { holders: [mesh.node(2).id, mesh.node(1).id] }),
+    ).toEqual(refused.bytes);
+    refuser = undefined;
+    for (const index of [1, 2]) expect(asked).toContain(`${index}:${refused.cid.toString()}`);
   });
 
   it('returns a fetched block without storing it when the disk is full, unless the block was erased', async () => {

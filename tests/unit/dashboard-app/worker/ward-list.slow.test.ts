@@ -92,7 +92,7 @@ it('one refused audit line in a batch does not block the others', async () => {
   );
 });
 
-it('a ward list row shows the most recently taken observations, even if an earlier set was entered later', async () => {
+it('a ward list row shows the most recently taken observations, even if earlier sets were entered later', async () => {
   const [{ patient }] = written;
   const [page, patients] = [onNewDevice(), written.map((one) => toHex(one.patient))];
   expect(Object.values(await getLatestObservations(page, { patients }))).toEqual(patients.map(() => 'none'));
@@ -100,7 +100,7 @@ it('a ward list row shows the most recently taken observations, even if an earli
   vi.setSystemTime(network.timeMs);
   for (const [value, timeMs] of [
     [190, takenMs],
-    [72, takenMs - 3_600_000],
+    ...[1, 3, 2, 5, 4].map((hours) => [70 + hours, takenMs - hours * 3_600_000]),
   ]) {
     const taken = {
       subject: `Patient/${toHex(patient)}`,
