@@ -14,7 +14,7 @@ const NOW = Date.UTC(2026, 2, 13, 19, 57);
 const ID = new Uint8Array(32);
 
 const anything = fc.oneof(
-  fc.jsonValue({ maxDepth: 2 }),
+  fc.jsonValue({ maxDepth: 2, depthSize: 'small' }),
   fc.double(),
   fc.integer({ min: -50, max: 500 }),
   fc.constantFrom('__proto__', 'constructor', 'sgv', 'mbg', 'g', 'kPa', -5e-324, 1e9, NOW / 1000),

@@ -35,15 +35,12 @@ describe("the node's SHA-256 implementation", () => {
   });
 
   it('gives the same tagged hashes as the browser implementation, as used for ids, links and state keys', () => {
-    fc.assert(
-      fc.property(parts, (list) => {
-        useSha256(nodeSha256);
-        const native = hash(DOMAIN.stateKey, ...list);
-        useSha256(nobleSha256);
-        expect(hash(DOMAIN.stateKey, ...list)).toEqual(native);
-      }),
-      { numRuns: 300 },
-    );
+    const lists = fc.sample(parts, 300);
+    const [native, browser] = [nodeSha256, nobleSha256].map((implementation) => {
+      useSha256(implementation);
+      return lists.map((list) => hash(DOMAIN.stateKey, ...list));
+    });
+    expect(native).toEqual(browser);
   });
 
   it('returns a new array each time', () => {

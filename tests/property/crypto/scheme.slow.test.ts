@@ -37,6 +37,7 @@ import {
   watch,
 } from '../../unit/crypto/fixtures.ts';
 import { fc } from '../../seeded.ts';
+import { byTier } from '../../tier.ts';
 
 const laboratory = compartmentOf();
 
@@ -49,7 +50,7 @@ describe('records', () => {
         const header = headerOf(sealed);
         expect(verifyRecordHeader(opens, header, watch.sign.publicKey)).toBe(true);
         const key = { kind: 'owner', compartment: laboratory } as const;
-        expect(await openRecord(opens, { header, fetch: sealed.fetch, key })).toEqual(plaintext);
+        expect(toHex(await openRecord(opens, { header, fetch: sealed.fetch, key }))).toBe(toHex(plaintext));
       }),
       { numRuns: 25 },
     );
@@ -119,7 +120,12 @@ describe('thresholds', () => {
 });
 
 describe('decoders', () => {
-  const anyValue = fc.anything({ withNullPrototype: false, withBigInt: false, maxDepth: 3 });
+  const anyValue = fc.anything({
+    withNullPrototype: false,
+    withBigInt: false,
+    maxDepth: 3,
+    depthSize: 'small',
+  });
 
   it('a decoder throws only CryptoError, and can re-encode every input that it accepts', async () => {
     const header = (await sealFor([laboratory], new Uint8Array(8))).header;
@@ -139,7 +145,7 @@ describe('decoders', () => {
           }
         }
       }),
-      { numRuns: 1000 },
+      { numRuns: byTier(500, 5_000) },
     );
   });
 
@@ -207,13 +213,14 @@ describe('keywords', () => {
   });
 
   it('different keywords or counters never share a tag', () => {
-    const key = (text: string) => `${normaliseKeyword(text)}`;
+    const tag = (text: string, counter: number) => toHex(searchTag(keywordKey(laboratory.ix, text), counter));
     const word = fc.string({ minLength: 1, maxLength: 20 }).filter((text) => text.trim() !== '');
+    const words = fc.uniqueArray(word, { minLength: 2, maxLength: 2, selector: normaliseKeyword });
     fc.assert(
-      fc.property(word, word, fc.nat(), fc.nat(), (a, b, m, n) => {
-        const same = key(a) === key(b) && m === n;
-        const tags = [searchTag(keywordKey(laboratory.ix, a), m), searchTag(keywordKey(laboratory.ix, b), n)];
-        expect(toHex(tags[0]!) === toHex(tags[1]!)).toBe(same);
+      fc.property(words, fc.nat(), fc.nat(30), (both, counter, bit) => {
+        const tags = both.flatMap((text) => [tag(text, counter), tag(text, counter ^ (1 << bit))]);
+        expect(new Set(tags).size).toBe(4);
+        expect(tag(normaliseKeyword(both[0]!), counter)).toBe(tags[0]);
       }),
     );
   });

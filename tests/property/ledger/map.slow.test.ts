@@ -3,6 +3,7 @@ import { toHex } from '#crypto';
 import { LedgerError, LedgerState, restoreState, verifyProof } from '#consensus/ledger';
 import { naiveRoot } from './naive-map.ts';
 import { fc } from '../../seeded.ts';
+import { byTier } from '../../tier.ts';
 
 /** Keys that vary in only a few bits at the start, middle and end, so that many share long prefixes. */
 const key = fc
@@ -57,7 +58,7 @@ describe('the authenticated map', () => {
         expect(entries).toEqual(sorted.map(([k, v]) => [k, toHex(v)]));
         for (const [k] of all.flat()) expect(state.get(k)).toEqual(map.get(toHex(k)));
       }),
-      { numRuns: 300 },
+      { numRuns: byTier(100, 300) },
     );
   });
 
@@ -102,7 +103,7 @@ describe('proofs', () => {
         expect(shown.size).toBe(new Set(asked.map(toHex)).size);
         for (const [hex, v] of shown) expect(v).toEqual(map.get(hex));
       }),
-      { numRuns: 300 },
+      { numRuns: byTier(100, 300) },
     );
   });
 
@@ -130,7 +131,7 @@ describe('proofs', () => {
         }
         expect(() => verifyProof(state.root, new Uint8Array([...proof, 0]), asked)).toThrow(LedgerError);
       }),
-      { numRuns: 12 },
+      { numRuns: byTier(6, 12) },
     );
   });
 

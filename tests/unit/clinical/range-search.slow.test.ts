@@ -19,6 +19,7 @@ import {
   WEIGHT,
 } from '#client/clinical';
 import { fc } from '../../seeded.ts';
+import { byTier } from '../../tier.ts';
 
 const context = { subject: 'Patient/1', effective: '2026-11-22T08:00:00Z' };
 const keywords = (observation: unknown): string[] =>
@@ -241,7 +242,7 @@ describe('sampled data', () => {
         expect(numeric(row).length).toBeLessThanOrEqual(SAMPLE_KEYWORDS_MAX);
         expect(keywords(row).length).toBeLessThanOrEqual(64);
       }),
-      { numRuns: 300 },
+      { numRuns: byTier(150, 300) },
     );
   });
 
