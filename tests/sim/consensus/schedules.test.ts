@@ -3,7 +3,7 @@ import { SIGHTS, type SimSight } from './oracle.ts';
 import { runSchedule } from './schedule.ts';
 import { byTier } from '../../tier.ts';
 
-const SEED = Number(process.env['SIM_SEED'] ?? 20_261_122);
+const SEED = Number(process.env['SIM_SEED'] ?? process.env['PHR_SEED'] ?? 20_261_122);
 const ONLY = process.env['SIM_ONLY'] !== undefined;
 const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(1_000, 2_000));
 
