@@ -8,11 +8,13 @@ import { openLedgerStore, type LedgerStore } from '#storage';
 import { MIGRATIONS } from '../../../storage/ledger/ledger-schema.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { storedStateRows } from './state-rows.ts';
+import { SEED } from '../../seeded.ts';
 import { until } from '../../until.ts';
 
 /** Small enough that rows are moved from the log to their tables all the time. */
 const ROW_LOG_BYTES_MAX = 200_000;
 const ROOMS = ['a', 'b', 'c'];
+const INCOMPRESSIBLE = createHash('shake256', { outputLength: 1_100_000 }).digest();
 
 /** Seeded random numbers. */
 function drawsOf(seed: string): (below: number) => number {
@@ -21,8 +23,8 @@ function drawsOf(seed: string): (below: number) => number {
 }
 
 const keyOf = (number: number): Uint8Array => sha256(uint32(number));
-const open = (directory: string): LedgerStore =>
-  openLedgerStore(directory, { rowLogBytesMax: ROW_LOG_BYTES_MAX });
+const open = (directory: string, rowLogBytesMax = ROW_LOG_BYTES_MAX): LedgerStore =>
+  openLedgerStore(directory, { rowLogBytesMax });
 
 function rowsIn(directory: string, table: string): number {
   const database = new DatabaseSync(join(directory, 'ledger.sqlite'), { readOnly: true });
@@ -54,32 +56,77 @@ function expectRows(
   }
 }
 
-it.each(['one', 'two'])('returns the last written value, wherever it is stored: %s', async (seed) => {
-  const draw = drawsOf(seed);
+/** The last two exceed the limits of one scrub: 1,500 rows, and 2 MiB of the log. */
+const WORKLOADS = [
+  {
+    name: 'a small log',
+    turns: 300,
+    turnsPerScrub: 100,
+    keys: 400,
+    rowsMax: 12,
+    bytesMax: 6_000,
+    rowLogBytesMax: ROW_LOG_BYTES_MAX,
+  },
+  {
+    name: 'many rows',
+    turns: 40,
+    turnsPerScrub: 15,
+    keys: 2_000,
+    rowsMax: 800,
+    bytesMax: 20,
+    rowLogBytesMax: 400_000,
+  },
+  {
+    name: 'large rows',
+    turns: 60,
+    turnsPerScrub: 5,
+    keys: 6,
+    rowsMax: 3,
+    bytesMax: INCOMPRESSIBLE.length,
+    rowLogBytesMax: 8_000_000,
+  },
+];
+
+it.each(WORKLOADS)('returns the last written value, wherever it is stored: $name', async (workload) => {
+  const { turns, turnsPerScrub, keys, rowsMax, bytesMax, rowLogBytesMax } = workload;
+  const draw = drawsOf(String(SEED));
   const directory = scratchDirectory();
-  let store = open(directory);
+  let store = open(directory, rowLogBytesMax);
   const [state, ...rooms] = ['state', ...ROOMS].map(() => new Map<string, Uint8Array>()) as [
     Map<string, Uint8Array>,
     ...Map<string, Uint8Array>[],
   ];
   const check = (): void => expectRows(store, state, rooms);
+  const drawValue = (lengthMax: number): Uint8Array => {
+    const value = new Uint8Array(INCOMPRESSIBLE.subarray(-1 - draw(lengthMax)));
+    return draw(4) === 0 ? value.fill(draw(256)) : value;
+  };
+  /** Simulates a process that ends without closing anything. Until then, memory hides a loss on the disk. */
+  const restartAndCheck = (): void => {
+    store.write([]);
+    store = open(directory, rowLogBytesMax);
+    check();
+  };
   const changed = (map: Map<string, Uint8Array>): [Uint8Array, Uint8Array | null] => {
-    const key = keyOf(draw(400));
-    const value = draw(4) === 0 ? null : new Uint8Array(1 + draw(6_000)).fill(draw(256));
+    const key = keyOf(draw(keys));
+    const value = draw(4) === 0 ? null : drawValue(map === state ? Math.min(bytesMax, 6_000) : bytesMax);
     if (value === null) map.delete(toHex(key));
     else map.set(toHex(key), value);
     return [key, value];
   };
   let height = 0;
-  for (let turn = 0; turn < 300; turn += 1) {
-    if (draw(2) === 0) {
+  for (let turn = 1; turn <= turns; turn += 1) {
+    if (draw(3) === 0) {
       const changes = Array.from({ length: draw(12) }, () => changed(state));
       const block = uint32((height += 1));
       store.commit({ height, block, certificate: block, changes });
     } else {
       const i = draw(3);
       const map = rooms[i] ?? new Map<string, Uint8Array>();
-      const rows = Array.from({ length: 1 + draw(12) }, () => [ROOMS[i] ?? '', ...changed(map)] as const);
+      const rows = Array.from(
+        { length: 1 + draw(rowsMax) },
+        () => [ROOMS[i] ?? '', ...changed(map)] as const,
+      );
       if (draw(2) === 0) store.write(rows);
       else store.writeSoon(rows);
     }
@@ -88,15 +135,22 @@ it.each(['one', 'two'])('returns the last written value, wherever it is stored: 
       const bad = [['a', keyOf(1), utf8('x')] as const, ['a', new Uint8Array(70_000), utf8('x')] as const];
       expect(() => store.write(bad)).toThrow('the disk');
     }
-    // Simulate a process that ends without closing anything.
-    if (draw(60) === 0) {
-      store.write([]);
-      store = open(directory);
+    if (draw(turns / 5) === 0) restartAndCheck();
+    // A single attempt may leave its move unfinished while the writes go on.
+    if (draw(turns / 2) === 0) store.scrub();
+    if (draw(turnsPerScrub) === 0) {
+      await scrub(store);
+      // A second erasure follows, and its mark is the first entry of the emptied log.
+      const key = keyOf(draw(keys));
+      rooms[0]?.set(toHex(key), Uint8Array.of(turn));
+      store.put('a', key, Uint8Array.of(turn));
+      await scrub(store);
+      if (draw(4) > 0) restartAndCheck();
     }
-    if (draw(100) === 0) await scrub(store);
     if (turn % 25 === 0) check();
   }
-  check();
+  await scrub(store);
+  restartAndCheck();
   expect(store.get('a', keyOf(9_999))).toBeUndefined();
   expect(rowsIn(directory, 'private')).toBeGreaterThan(0);
   store.close();
@@ -209,8 +263,7 @@ it.each([1, 2, 3, 4])(
   async (count) => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
-    const incompressible = createHash('shake256', { outputLength: 1_100_000 }).digest();
-    for (let i = 0; i < count; i += 1) store.put('a', keyOf(i), incompressible);
+    for (let i = 0; i < count; i += 1) store.put('a', keyOf(i), INCOMPRESSIBLE);
     await scrub(store);
     store.put('b', keyOf(0), utf8('later'));
     store.delete('a', keyOf(0));
