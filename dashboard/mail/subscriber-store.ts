@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import { concatBytes, decode, encode, expectList, expectText, utf8 } from '#crypto';
 import { MAIL_LANGUAGES, MAIL_TOPICS, type MailLanguage, type MailTopic } from '#node/api';
-import type { Clock, NodeServices } from '#node/services';
+import { UNVERIFIED_ADDRESS, type Clock, type NodeServices } from '#node/services';
 import { createVerifiedSelect, type VerifiedSelect } from '../accounts/verified-select.ts';
 import { blob, inTransaction, openAccounts, truncateLog } from '../sqlite.ts';
 
@@ -78,8 +78,8 @@ export class SubscriberStore {
         topics: MAIL_TOPICS.filter((_, i) => (bits & (1 << i)) !== 0),
       };
     } catch {
-      // The row was encrypted with a key that this node no longer has.
-      this.forget(person);
+      // A damaged row waits for the other members' copy. Any other was encrypted with a key that is lost.
+      if (row['changed'] !== UNVERIFIED_ADDRESS) this.forget(person);
       return undefined;
     }
   }
