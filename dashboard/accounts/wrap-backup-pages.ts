@@ -206,7 +206,8 @@ export class WrapBackupPages implements PeerBackupSource {
       if (!listed.has(toHex(person))) database.prepare('DELETE FROM mail WHERE person = ?').run(person);
     const put = database.prepare(
       `INSERT INTO mail (person, box, office, topics, changed) VALUES (:person, :box, :office, :topics, :changed)
-       ON CONFLICT (person) DO UPDATE SET box = :box, topics = :topics, changed = :changed WHERE changed <= :changed`,
+       ON CONFLICT (person) DO UPDATE SET box = :box, office = :office, topics = :topics, changed = :changed
+       WHERE changed <= :changed`,
     );
     for (const address of addresses)
       if (!this.#hasEarly(`address/${toHex(address.person)}`, address.changed)) put.run(address);

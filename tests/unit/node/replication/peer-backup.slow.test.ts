@@ -210,22 +210,25 @@ it('a damaged e-mail address is restored from the other members, and an address 
   await world.close();
 });
 
-it.each(["box = x'00'"])('an address row damaged to %s is restored, even if read first', async (damage) => {
-  const world = new Houses();
-  const wish = { address: 'ward@example.org', language: 'en', topics: [] } as const;
-  world.withAddresses((book) => book.put(maria, wish, true));
-  await world.clock.pass(5 * SECOND_MS);
-  await world.restart(false, () => {
-    const database = new DatabaseSync(dataLayout(world.dataDir).accounts);
-    database.exec(`UPDATE mail SET ${damage}`);
-    database.close();
-    repairAccounts(world.dataDir, new DamageLog(world.dataDir), 0);
-  });
-  world.withAddresses((book) => book.find(maria));
-  await world.clock.pass(5 * SECOND_MS);
-  expect(world.withAddresses((book) => [book.find(maria), book.office().length])).toEqual([wish, 1]);
-  await world.close();
-});
+it.each(["box = x'00'", 'office = 0'])(
+  'an address row damaged to %s is restored, even if read first',
+  async (damage) => {
+    const world = new Houses();
+    const wish = { address: 'ward@example.org', language: 'en', topics: [] } as const;
+    world.withAddresses((book) => book.put(maria, wish, true));
+    await world.clock.pass(5 * SECOND_MS);
+    await world.restart(false, () => {
+      const database = new DatabaseSync(dataLayout(world.dataDir).accounts);
+      database.exec(`UPDATE mail SET ${damage}`);
+      database.close();
+      repairAccounts(world.dataDir, new DamageLog(world.dataDir), 0);
+    });
+    world.withAddresses((book) => book.find(maria));
+    await world.clock.pass(5 * SECOND_MS);
+    expect(world.withAddresses((book) => [book.find(maria), book.office().length])).toEqual([wish, 1]);
+    await world.close();
+  },
+);
 
 it('changes made before the other members have answered are merged with the backup instead of replacing it', async () => {
   const world = new Houses();
