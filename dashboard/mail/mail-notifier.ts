@@ -111,6 +111,8 @@ export class MailNotifier {
   #longRefused: string[] = [];
   /** When an urgent e-mail last bounced, keyed by the person's hex id. */
   readonly #bouncedAtMs = new Map<string, number>();
+  /** People whose home was elsewhere in a ledger that may have been behind, keyed by hex id. */
+  readonly #maybeMoved = new Map<string, Uint8Array>();
 
   /** Undefined if no mail server is configured, in which case no addresses are stored either. */
   static open(
@@ -255,11 +257,22 @@ export class MailNotifier {
       );
       this.#take(found, position);
       this.#position = position;
+      this.#recheckMoves();
       if (hasMore || position.gaps.length > 0) this.#readAfter(hasMore ? 0 : POLL_INTERVAL_MS);
     } catch (error) {
       this.#init.logger.error(describeFailure(error), 'mailing-failed');
       this.#readAfter(POLL_INTERVAL_MS);
     }
+  }
+
+  #recheckMoves(): void {
+    if (this.#maybeMoved.size === 0 || !this.#isLedgerCurrent()) return;
+    for (const person of this.#maybeMoved.values()) this.#accountOf(person);
+    this.#maybeMoved.clear();
+  }
+
+  #isLedgerCurrent(): boolean {
+    return this.#init.services.status().condition === 'working';
   }
 
   /** An unreadable block counts as missing, so that it does not hold up newer ones. */
@@ -455,7 +468,8 @@ export class MailNotifier {
     if (account === undefined) return undefined;
     const hasLeft = account.state === 'revoked' || account.state === 'refused';
     if (!hasLeft && equalBytes(account.home, services.nodeId)) return account;
-    this.forget(person);
+    if (hasLeft || this.#isLedgerCurrent()) this.forget(person);
+    else this.#maybeMoved.set(toHex(person), person);
     return undefined;
   }
 

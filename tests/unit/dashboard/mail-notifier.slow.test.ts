@@ -427,6 +427,18 @@ describe('deleting email addresses', () => {
     expect(isKept()).toBe(false);
   });
 
+  it.each([true, false])('judges a move only after catching up (moved here: %s)', async (isHere) => {
+    await subscribe(maria, ADDRESS);
+    await served.dashboard.stop();
+    services.addAccount(maria, 'active', { home: idOf('East Clinic') });
+    services.current = { ...services.current, condition: 'syncing' };
+    await start();
+    if (isHere) services.addAccount(maria, 'active', { home: services.nodeId });
+    services.current = { ...services.current, condition: 'working' };
+    commit();
+    expect(isKept()).toBe(isHere);
+  });
+
   it("deletes the addresses when the node's key changes", async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
