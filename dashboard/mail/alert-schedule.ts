@@ -139,10 +139,12 @@ export class AlertSchedule {
       .get(patient, person);
     // Everything that the last e-mail covered has been acknowledged.
     if (last === undefined || Number(last['height']) < alert.firstHeight) return true;
+    // A time in the future means that the clock has been set back, and must not delay anything.
+    const sentMs = Number(last['sent']) > nowMs ? 0 : Number(last['sent']);
     // An earlier reminder was about an older value, which has since been acknowledged.
-    const isReminded = last['overdue'] === 1 && Number(last['sent']) >= alert.sinceMs + ESCALATE_AFTER_MS;
+    const isReminded = last['overdue'] === 1 && sentMs >= alert.sinceMs + ESCALATE_AFTER_MS;
     if (isOverdue && !isReminded) return true;
-    return alert.lastHeight > Number(last['height']) && nowMs - Number(last['sent']) >= ALERT_MAIL_GAP_MS;
+    return alert.lastHeight > Number(last['height']) && nowMs - sentMs >= ALERT_MAIL_GAP_MS;
   }
 
   #patients(): Uint8Array[] {

@@ -373,7 +373,9 @@ export class MailNotifier {
       .filter(({ person }) => this.#accountOf(person)?.state === 'active' && this.#book.find(person));
     return [
       ...alerts.map((alert) => this.#alertMail(alert)),
-      ...this.#book.untold(nowMs - MAIL_DIGEST_DELAY_MS).map((untold) => this.#notificationMail(untold)),
+      ...this.#book
+        .untold(nowMs - MAIL_DIGEST_DELAY_MS, nowMs)
+        .map((untold) => this.#notificationMail(untold)),
     ];
   }
 

@@ -1,6 +1,6 @@
 /** The institution's mail server. It is checked while no mail is due, so that no alert has to discover a fault. */
 import { HOUR_MS, MINUTE_MS } from '#base';
-import type { Clock, Logger } from '#node/services';
+import { monotonicTime, type Clock, type Logger } from '#node/services';
 import {
   MailError,
   readMailPassword,
@@ -82,14 +82,14 @@ export class MailRelay {
     // `connect` reports an unreadable file.
     const password = await readMailPassword(options).catch(() => undefined);
     const last = this.#refusal?.password === password ? this.#refusal : undefined;
-    if (last && clock.now() - last.atMs < PASSWORD_RETRY_MS && (last.hasTriedUrgent || !isUrgent))
+    if (last && monotonicTime(clock) - last.atMs < PASSWORD_RETRY_MS && (last.hasTriedUrgent || !isUrgent))
       throw last.error;
     try {
       await connect();
     } catch (error) {
       const hasTriedUrgent = isUrgent || last?.hasTriedUrgent === true;
       if (error instanceof MailError && error.isPasswordRefused)
-        this.#refusal = { password, error, atMs: clock.now(), hasTriedUrgent };
+        this.#refusal = { password, error, atMs: monotonicTime(clock), hasTriedUrgent };
       throw error;
     }
     this.#refusal = undefined;

@@ -4,7 +4,7 @@
  */
 import { DAY_MS, MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
-import type { Clock } from '#node/services';
+import { monotonicTime, type Clock } from '#node/services';
 import { MailError } from './smtp-client.ts';
 
 /** The first pause; it doubles with each failure. */
@@ -46,16 +46,16 @@ export class RetrySchedule {
   }
 
   isDue(slot: MailSlot): boolean {
-    return (this.#retries.get(slotKey(slot))?.dueMs ?? 0) <= this.#clock.now();
+    return (this.#retries.get(slotKey(slot))?.dueMs ?? 0) <= monotonicTime(this.#clock);
   }
 
   isLongRefused(slot: MailSlot): boolean {
     const sinceMs = this.#retries.get(slotKey(slot))?.refusedSinceMs ?? Infinity;
-    return this.#clock.now() - sinceMs >= LONG_REFUSED_MS;
+    return monotonicTime(this.#clock) - sinceMs >= LONG_REFUSED_MS;
   }
 
   postpone(slot: MailSlot, cause?: unknown): void {
-    const [last, nowMs] = [this.#retries.get(slotKey(slot)), this.#clock.now()];
+    const [last, nowMs] = [this.#retries.get(slotKey(slot)), monotonicTime(this.#clock)];
     const [failures, error] = [last?.failures ?? 0, cause instanceof MailError ? cause : undefined];
     // No check of the server sees a quota or a deferral end, so urgent mail keeps asking.
     const isPassing = error !== undefined && (error.isSenderRefused || (error.isRefusal && error.isDeferred));

@@ -3,7 +3,7 @@
  * background, so that it does not delay other people's alerts.
  */
 import { setTimeout } from 'node:timers/promises';
-import type { Clock } from '#node/services';
+import { monotonicTime, type Clock } from '#node/services';
 import { slotKey, type MailSlot } from './retry-schedule.ts';
 
 const WAIT_MS = 2_000;
@@ -35,7 +35,7 @@ export class SlowDeliveries {
 
   /** The number of people whose urgent mail is overdue. */
   get overdue(): number {
-    const beforeMs = this.#clock.now() - OVERDUE_MS;
+    const beforeMs = monotonicTime(this.#clock) - OVERDUE_MS;
     return [...this.#running.values()].filter(({ isUrgent, sinceMs }) => isUrgent && sinceMs <= beforeMs)
       .length;
   }
@@ -48,7 +48,7 @@ export class SlowDeliveries {
 
   /** Resolves when `deliver` has ended or moved to the background. It rejects only for a failure before that. */
   async run(slot: MailSlot, deliver: () => Promise<void>): Promise<void> {
-    const [sinceMs, work, waiting] = [this.#clock.now(), deliver(), new AbortController()];
+    const [sinceMs, work, waiting] = [monotonicTime(this.#clock), deliver(), new AbortController()];
     const patience = setTimeout(WAIT_MS, 'slow', { signal: waiting.signal }).catch(() => undefined);
     if ((await Promise.race([work, patience]).finally(() => waiting.abort())) !== 'slow') return;
     const end = (failure?: unknown): void => {

@@ -153,17 +153,18 @@ export class SubscriberStore {
   }
 
   /**
-   * The people to notify now: all with urgent items, and those with other news who have had no mail since
-   * `sinceMs`.
+   * The people to notify now: all with urgent items, and those with other news who have had no mail between
+   * `sinceMs` and `nowMs`. A later time comes from a clock that has been set back.
    */
-  untold(sinceMs: number): PendingNotifications[] {
+  untold(sinceMs: number, nowMs: number): PendingNotifications[] {
     const rows = this.#database
-      .prepare('SELECT * FROM mail WHERE urgent > 0 OR (news > 0 AND told <= ?) ORDER BY urgent = 0')
-      .all(sinceMs);
+      .prepare(`SELECT person, urgent, iif(told <= ? OR told > ?, news, 0) AS due FROM mail
+         WHERE urgent > 0 OR due > 0 ORDER BY urgent = 0`)
+      .all(sinceMs, nowMs);
     return rows.map((row) => ({
       person: blob(row['person']),
       urgent: Number(row['urgent']),
-      news: Number(row['told']) <= sinceMs ? Number(row['news']) : 0,
+      news: Number(row['due']),
     }));
   }
 

@@ -12,7 +12,7 @@ import { MAIL_DIGEST_DELAY_MS } from '../../../dashboard/mail/mail-notifier.ts';
 import { SubscriberStore } from '../../../dashboard/mail/subscriber-store.ts';
 import { createSelfSealer } from '../../../node/backup/self-sealed-box.ts';
 import { backend, FakeServices, idOf, personOf, type Person } from './fake-services.ts';
-import { eventually, startTestDashboard, type TestDashboard, type TestResponse } from './harness.ts';
+import { eventually, setBack, startTestDashboard, type TestDashboard, type TestResponse } from './harness.ts';
 import { SmtpServer } from './smtp-server.ts';
 
 const maria = personOf('maria');
@@ -604,6 +604,27 @@ describe('an urgent value', () => {
     const newer = { firstHeight: height, sinceMs: served.clock.now() - MINUTE_MS };
     services.alerts.set(toHex(maria.id), { ...services.openAlert(maria.id)!, ...newer });
     await later(recipients).toEqual([DOCTOR, OFFICE]);
+  });
+
+  it('is retried after the clock is set back', async () => {
+    smtp.refusals.set(DOCTOR.slice(1, -1), '450 4.2.0 try later');
+    raise();
+    await soon(urgentMail).toEqual({ undelivered: 1, bounced: 0 });
+    setBack(served.clock, 10_000 * HOUR_MS);
+    smtp.refusals.clear();
+    await later(recipients).toContain(DOCTOR);
+  });
+
+  it.each([
+    ['further value', () => raise()],
+    ['digest', () => commit({ kind: 'news', people: [alice.id] })],
+  ])('is followed by a %s after the clock is set back', async (_, happen) => {
+    await choose(alice, DOCTOR.slice(1, -1));
+    happen();
+    await soon(() => served.dashboard.mailFigures()?.sent).toBe(3);
+    setBack(served.clock, 10_000 * HOUR_MS);
+    happen();
+    await soon(recipients).toEqual([DOCTOR, DOCTOR]);
   });
 
   it('delays no mail while the ledger does not take its report', async () => {
