@@ -17,16 +17,23 @@ export interface ChainPosition {
   readonly gaps: readonly Gap[];
   /**
    * Notices up to this height were counted before the node started. A gap there is read only for urgent values,
-   * which the ledger keeps from being mailed twice. Infinite on an empty disk, until the first new block.
+   * which the ledger keeps from being mailed twice.
    */
   readonly counted: number;
 }
 
 /** @param saved the last `resumeHeight`, if any */
 export function startPosition(saved: number | undefined, newest: number): ChainPosition {
-  if (saved === undefined) return { height: newest, gaps: [], counted: newest === 0 ? Infinity : newest };
+  if (saved === undefined) return { height: newest, gaps: [], counted: newest };
   return { height: saved, gaps: saved > newest ? [{ from: newest + 1, to: saved }] : [], counted: saved };
 }
+
+/** The position of a node that has read nothing up to `height`. Newer blocks do not wait for those. */
+export const unreadUpTo = (height: number): ChainPosition => ({
+  height,
+  gaps: height > 0 ? [{ from: 1, to: height }] : [],
+  counted: 0,
+});
 
 /** The position once the block at `height` is known to be new, so that nothing from there on was read before. */
 export function beforeNewBlock(position: ChainPosition, height: number): ChainPosition {

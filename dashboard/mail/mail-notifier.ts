@@ -17,6 +17,7 @@ import {
   readBatch,
   resumeHeight,
   startPosition,
+  unreadUpTo,
   type ChainPosition,
 } from './chain-position.ts';
 import { MailRelay } from './mail-relay.ts';
@@ -44,6 +45,8 @@ const BATCH_MAILS_MAX = 10;
 /** The timeout for sending a verification code, because the user is waiting on the page. */
 const CODE_SEND_MS_MAX = 45_000;
 const BOUNCE_REPORTED_MS = DAY_MS;
+/** A node that lost its disk cannot know which notices it has sent, so it sends those of this period. */
+const RESENT_MS = 7 * DAY_MS;
 
 interface MailNotifierInit {
   readonly options: MailOptions;
@@ -92,6 +95,9 @@ export class MailNotifier {
   #position: ChainPosition;
   /** The height that the network went back to, until the later alert mails have been forgotten. */
   #undoneAbove: number | undefined;
+  /** On an empty disk, reading waits for a new block, because the ledger shows its past until then. */
+  #isReplaying: boolean;
+  #noticesSinceMs = 0;
   #newest: number;
   #noted: number;
   #cancelReading: (() => void) | undefined;
@@ -148,6 +154,7 @@ export class MailNotifier {
     this.#newest = services.status().height;
     this.#position = startPosition(this.#book.height, this.#newest);
     this.#noted = this.#position.height;
+    this.#isReplaying = this.#position.height === 0;
     const [startHeight, startedAtMs] = [this.#newest, clock.now()];
     // A restored backup may include people who have since left.
     for (const person of this.#book.people()) this.#accountOf(person);
@@ -155,7 +162,12 @@ export class MailNotifier {
       if (event.kind === 'advice') this.#takeAdvice(event.reader);
       if (event.kind !== 'block') return;
       this.#newest = event.block.height;
-      if (event.block.timeMs >= startedAtMs) {
+      // The clock may have been set back since the start.
+      if (event.block.timeMs >= Math.min(startedAtMs, clock.now() - POLL_INTERVAL_MS) && this.#isReplaying) {
+        this.#isReplaying = false;
+        this.#noticesSinceMs = event.block.timeMs - RESENT_MS;
+        this.#position = unreadUpTo(this.#newest - 1);
+      } else if (event.block.timeMs >= startedAtMs) {
         if (this.#newest <= this.#position.height) this.#undoneAbove = startHeight;
         this.#position = beforeNewBlock(this.#position, this.#newest);
       }
@@ -237,8 +249,9 @@ export class MailNotifier {
 
   /** Skips the blocks from before the first subscriber. */
   #skipIfUnused(): void {
-    if (!this.#book.isEmpty) return;
-    this.#position = { ...this.#position, height: Math.max(this.#position.height, this.#newest), gaps: [] };
+    // A node that still lacks blocks may lack its addresses too.
+    if (!this.#book.isEmpty || this.#isReplaying || this.#position.gaps.length > 0) return;
+    this.#position = { ...this.#position, height: Math.max(this.#position.height, this.#newest) };
   }
 
   #readAfter(ms: number): void {
@@ -249,6 +262,10 @@ export class MailNotifier {
   /** Processes unread blocks in batches. The position advances only once their notifications are saved. */
   #read(): void {
     try {
+      if (this.#isReplaying) {
+        if (this.#book.height === undefined) this.#note([]);
+        return;
+      }
       if (this.#undoneAbove !== undefined) this.#alerts.forgetAbove(this.#undoneAbove);
       this.#undoneAbove = undefined;
       this.#skipIfUnused();
@@ -278,7 +295,7 @@ export class MailNotifier {
   /** An unreadable block counts as missing, so that it does not hold up newer ones. */
   #targetsAt(height: number): NotificationTarget[] | undefined {
     try {
-      return this.#init.services.notificationTargets(height);
+      return this.#init.services.notificationTargets(height, this.#noticesSinceMs);
     } catch (error) {
       this.#init.logger.error(describeFailure(error), 'mailing-failed');
       return undefined;

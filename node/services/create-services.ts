@@ -153,10 +153,14 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     tags: (patient, tags, { signal }) => tagsIn(tagIndex, { patient, tags }, signal),
     directory: (question) => init.directory.read(question),
     ledgerBlock: (height) => store.blockAt(height),
-    notificationTargets: (height) => {
+    notificationTargets: (height, sinceMs) => {
       const found = store.blockAt(height);
       if (found === undefined) return undefined;
-      return notificationTargets(found.block, { nodeId: init.nodeId, get, decode: application.decode });
+      return notificationTargets(
+        found.block,
+        { nodeId: init.nodeId, get, decode: application.decode },
+        sinceMs,
+      );
     },
     openAlert: (patient) =>
       readOpenAlert(

@@ -47,7 +47,11 @@ interface NotificationTargetsInit {
 }
 
 /** The notifications that an encoded block causes. */
-export function notificationTargets(block: Uint8Array, init: NotificationTargetsInit): NotificationTarget[] {
+export function notificationTargets(
+  block: Uint8Array,
+  init: NotificationTargetsInit,
+  sinceMs = 0,
+): NotificationTarget[] {
   const { header, transactions } = decodeBlock(block);
   const decoded = transactions.map((wire) => init.decode(wire));
   const circle = circleOf(init, { timeMs: header.time, height: header.height });
@@ -56,6 +60,7 @@ export function notificationTargets(block: Uint8Array, init: NotificationTargets
       ? [{ kind: 'urgent-value', people: [body.patient] }]
       : [],
   );
+  if (header.time < sinceMs) return urgent;
   const notifications = decoded.flatMap(({ transaction, hash }) => {
     const { sender } = transaction;
     const subject = alertAbout(transaction, init.get);

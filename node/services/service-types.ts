@@ -80,8 +80,11 @@ export interface NodeServices {
    */
   directory(question: DirectoryQuery): Promise<DirectoryResult>;
   ledgerBlock(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
-  /** The notifications that a committed block causes; undefined if this node lacks the block. */
-  notificationTargets(height: number): NotificationTarget[] | undefined;
+  /**
+   * The notifications that a committed block causes; undefined if this node lacks the block. A block from
+   * before `sinceMs` gives only its urgent values.
+   */
+  notificationTargets(height: number, sinceMs?: number): NotificationTarget[] | undefined;
   /** A patient's unacknowledged urgent records, if the patient has agreed to notices about them. */
   openAlert(patient: Uint8Array): OpenAlert | undefined;
   /**

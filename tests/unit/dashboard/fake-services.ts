@@ -254,7 +254,7 @@ export class FakeServices implements NodeServices {
 
   readonly missingBlocks = new Set<number>();
 
-  notificationTargets(height: number): NotificationTarget[] | undefined {
+  notificationTargets(height: number, _sinceMs?: number): NotificationTarget[] | undefined {
     return this.missingBlocks.has(height) ? undefined : (this.news.get(height) ?? []);
   }
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import os, { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { HOUR_MS, MINUTE_MS } from '#base';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { deriveNodeKeys, sha256, toHex, utf8 } from '#crypto';
 import type { NotificationTarget } from '#node/services';
 import { diagnoseMail } from '../../../cli/commands/doctor/mail.ts';
@@ -625,6 +625,40 @@ describe('an urgent value', () => {
     setBack(served.clock, 10_000 * HOUR_MS);
     happen();
     await soon(recipients).toEqual([DOCTOR, DOCTOR]);
+  });
+
+  /** Restarts as after a disk loss, once the other members have returned the addresses. */
+  async function loseDisk(): Promise<void> {
+    await subscribe(maria, ADDRESS);
+    const saved = vi.spyOn(SubscriberStore.prototype, 'height', 'get').mockReturnValue(undefined);
+    await restartAt(0).finally(() => saved.mockRestore());
+  }
+
+  it('is not mailed from the past that an empty disk replays', async () => {
+    await loseDisk();
+    const read = vi.spyOn(services, 'notificationTargets');
+    onTestFinished(() => read.mockRestore());
+    const old = services.blockEvent(1, { timeMs: 0 });
+    vi.spyOn(services, 'blockEvent').mockReturnValueOnce(old);
+    raise();
+    services.alerts.clear();
+    await settle();
+    expect(recipients()).toEqual([`<${ADDRESS}>`]);
+    expect(read).toHaveBeenCalledWith(1, services.blockEvent(2).timeMs - 7 * DAY_MS);
+  });
+
+  it.each([false, true])('is backfilled with notices on an empty disk (restart: %s)', async (restarts) => {
+    await loseDisk();
+    services.missingBlocks.add(1);
+    const old = services.blockEvent(1, { timeMs: 0 });
+    vi.spyOn(services, 'blockEvent').mockReturnValueOnce(old);
+    raise();
+    services.news.get(1)!.push({ kind: 'alert', people: [office.id] });
+    await settle();
+    if (restarts) await restartAt(height);
+    services.missingBlocks.clear();
+    commit();
+    await soon(recipients).toEqual(expect.arrayContaining([DOCTOR, OFFICE]));
   });
 
   it('delays no mail while the ledger does not take its report', async () => {
