@@ -215,6 +215,7 @@ class RequestRouter {
     this.#wraps.pages.onChange(() => this.#kept?.changed());
     const endSessions = throttle(this.#options.clock, END_PAUSE_MS, () => this.#endSessions());
     this.#unsubscribe = services.onEvent((event) => {
+      if (event.kind === 'block') this.#views.expire(event.block.timeMs);
       if (event.kind === 'block' && event.block.transactions > 0) endSessions();
     });
   }

@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
-import { DAY_MS } from '#base';
-import { inTransaction, openDisposable } from '../sqlite.ts';
+import { DAY_MS, HOUR_MS } from '#base';
+import { inTransaction, openDisposable, truncateLog } from '../sqlite.ts';
 
 /** Maximum bytes cached per person; the oldest views are evicted first. */
 const PERSON_BYTES_MAX = 4 * 1024 * 1024;
@@ -28,6 +28,7 @@ const SCHEMA = `
  */
 export class EncryptedViewCache {
   readonly #database: DatabaseSync;
+  #expiredAtMs = 0;
 
   /** @param accountsFile the cache is stored in a separate file beside it, or in memory if there is none */
   constructor(accountsFile: string | undefined) {
@@ -65,6 +66,18 @@ export class EncryptedViewCache {
       while (this.#bytes() > ALL_BYTES_MAX)
         this.#run('DELETE FROM views WHERE rowid IN (SELECT rowid FROM views ORDER BY kept LIMIT 64)');
     });
+  }
+
+  /** Deletes the expired views, at most once an hour. Never throws. */
+  expire(nowMs: number): void {
+    if (Math.abs(nowMs - this.#expiredAtMs) < HOUR_MS) return;
+    this.#expiredAtMs = nowMs;
+    try {
+      this.#run('DELETE FROM views WHERE kept < ?', nowMs - KEPT_MS);
+      truncateLog(this.#database);
+    } catch {
+      // The node reports a full or damaged disk elsewhere, and a later call tries again.
+    }
   }
 
   close(): void {

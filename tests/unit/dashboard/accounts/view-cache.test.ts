@@ -45,6 +45,15 @@ it("evicts a person's own oldest pages when that person exceeds the limit", () =
   expect(store.find(pia, home)).toEqual(utf8('hers'));
 });
 
+it('expires a page although nobody stores another', () => {
+  const store = openedIn(folder());
+  store.keep(maria, home, utf8('said'), 0);
+  store.expire(29 * DAY_MS);
+  expect(store.find(maria, home)).toBeDefined();
+  store.expire(31 * DAY_MS);
+  expect(store.find(maria, home)).toBeUndefined();
+});
+
 it('starts with an empty cache if its file is damaged', () => {
   const directory = folder();
   writeFileSync(
