@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { BlockBroker, BlockRetrievalOptions } from '@helia/interface';
 import { CID } from 'multiformats/cid';
 import { CodedError } from '#base';
@@ -14,6 +15,7 @@ import { errorName } from '../runtime/logger.ts';
 export const BLOCK_PROTOCOL = '/phr/block/1.0.0';
 /** Longest CID accepted in a request, in bytes: version, codec and a SHA-256 multihash need 36. */
 const CID_BYTES_MAX = 64;
+const BUSY_PAUSE_MS = 100;
 
 /** The request is a DAG-CBOR list of links. The answer lists, in the same order, each block or null. */
 export const BLOCK_BATCH_PROTOCOL = '/phr/block-batch/1.0.0';
@@ -73,10 +75,13 @@ export class BlockExchange implements BlockBroker {
     );
   }
 
-  /** @throws NetworkError `block-unavailable` (cause: one error for each holder) | `aborted` | `timeout` */
+  /** @throws NetworkError `block-unavailable` (cause: each holder's last error) | `aborted` | `timeout` */
   async retrieve(cid: CID, options: BlockRetrievalOptions & RetrievalProgress = {}): Promise<Uint8Array> {
-    const errors: unknown[] = [];
-    for (const member of this.#holders(cid, options.providers)) {
+    const errors = new Map<KnownMember, unknown>();
+    const holders = this.#holders(cid, options.providers);
+    const retryUntilMs = performance.now() + this.#init.limits.blockTimeoutMs;
+    for (const member of holders) {
+      if (errors.has(member)) await sleep(BUSY_PAUSE_MS);
       options.signal?.throwIfAborted();
       try {
         const block = await this.#init.requests.request(member.node, BLOCK_PROTOCOL, cid.bytes, {
@@ -93,12 +98,15 @@ export class BlockExchange implements BlockBroker {
           { peer: member.key, cid: cid.toString(), error: errorName(error) },
           'holder-failed',
         );
-        errors.push(error);
+        errors.set(member, error);
+        // A busy member may well have the block, so it is asked again after the others.
+        const isBusy = error instanceof NetworkError && error.code === 'busy';
+        if (isBusy && performance.now() < retryUntilMs) holders.push(member);
       }
     }
     throw new NetworkError('block-unavailable', {
-      cause: new AggregateError(errors),
-      facts: { holdersAsked: errors.length },
+      cause: new AggregateError(errors.values()),
+      facts: { holdersAsked: errors.size },
     });
   }
 

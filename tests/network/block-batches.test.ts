@@ -46,6 +46,25 @@ it('authorizes each block, and gives the same response for a refused block and a
   expect(decode(await ask(encode(cids)), 1024)).toEqual([expect.any(Uint8Array), null, null]);
 });
 
+it('asks a busy holder again for a single block', async () => {
+  const [cid] = await storedAt([1], 1);
+  using request = vi.spyOn(RequestResponse.prototype, 'request');
+  request.mockRejectedValueOnce(new NetworkError('busy')).mockRejectedValueOnce(new NetworkError('busy'));
+  expect(await mesh.node(0).network.blocks.get(cid!)).toHaveLength(100);
+});
+
+it('gives up on holders that stay busy', async () => {
+  let nowMs = performance.now();
+  using _now = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  using _request = vi.spyOn(RequestResponse.prototype, 'request').mockImplementation(() => {
+    nowMs += 1_900;
+    return Promise.reject(new NetworkError('busy'));
+  });
+  await expect(mesh.node(0).network.blocks.get(randomBlock().cid)).rejects.toMatchObject({
+    code: 'block-unavailable',
+  });
+});
+
 it('stops adding blocks to a response after one megabyte', async () => {
   expect(await prefetched(await storedAt([1, 2], 4, 600_000))).toEqual([true, true, false, false]);
 });
