@@ -14,6 +14,8 @@ const TIMEOUT_MS = 3_000;
 const ROW = ['older-clients', utf8(`rules-${RULES_KNOWN}`)] as const;
 const ROW_BYTES_MAX = 256 * 1024;
 const DAYS_KEPT = 30;
+/** Stored counts are limited by number, not by age, so that a clock that runs far ahead deletes none. */
+const COUNTS_KEPT = (DAYS_KEPT + 1) * 2 * RULES_KNOWN;
 /** Daily cap on counted sign-ins, so that a busy program does not cause a write for every sign-in. */
 export const DAILY_SIGN_INS_MAX = 1_000;
 
@@ -49,13 +51,15 @@ export class ClientCensus {
     if (rules >= RULES_KNOWN) return;
     const by: Count['by'] = account.role === 'device' ? 'devices' : 'people';
     const lastDayMs = this.#todayMs();
-    const { sinceMs, clients } = this.#recent();
+    const { sinceMs, clients } = this.#daily;
     const today = clients.find((one) => one.rules === rules && one.by === by && one.lastDayMs === lastDayMs);
     const signIns = (today?.signIns ?? 0) + 1;
     if (signIns > DAILY_SIGN_INS_MAX) return;
     this.#daily = {
       sinceMs,
-      clients: [...clients.filter((one) => one !== today), { rules, by, signIns, lastDayMs }],
+      clients: [...clients.filter((one) => one !== today), { rules, by, signIns, lastDayMs }].slice(
+        -COUNTS_KEPT,
+      ),
     };
     this.#save();
   }

@@ -51,3 +51,14 @@ it('reports a member with a malformed answer as unknown, not as having no older 
   expect((await setUp(none).reports())[1]).toEqual(none);
   expect((await setUp({ ...none, sinceMs: Number.MAX_SAFE_INTEGER }).reports())[1]).toBeNull();
 });
+
+it('keeps its counts and their period when somebody signs in while the clock is far ahead', async () => {
+  const { world, start, reports } = setUp();
+  start().signedIn(signIn('application/json', 'device'));
+  world.nowMs += 365 * DAY_MS;
+  start().signedIn(signIn('application/json', 'doctor'));
+  world.nowMs -= 365 * DAY_MS;
+  const [report] = await reports();
+  expect(report?.sinceMs).toBe(world.nowMs);
+  expect(report?.clients).toContainEqual({ rules: 3, by: 'devices', signIns: 1, lastDayMs: world.nowMs });
+});
