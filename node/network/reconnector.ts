@@ -31,6 +31,8 @@ export interface ReconnectorInit extends NetworkContext {
 export class Reconnector {
   readonly #init: ReconnectorInit;
   readonly #backoff = new Map<string, Backoff>();
+  /** Members by the peer id that they connected with, which may since have left the member list. */
+  readonly #connected = new Map<string, KnownMember>();
   readonly #dialling = new Set<string>();
   readonly #stopping = new AbortController();
   /** For each member, the heartbeats in a row that found it silent. */
@@ -81,8 +83,10 @@ export class Reconnector {
   readonly #onConnect = (event: CustomEvent<PeerId>): void => this.#onPeerConnected(event.detail);
 
   readonly #onDisconnect = (event: CustomEvent<PeerId>): void => {
-    const member = this.#init.membership.ofPeer(event.detail);
-    if (member === undefined) return;
+    const member = this.#connected.get(event.detail.toString());
+    this.#connected.delete(event.detail.toString());
+    // A member that has changed its key may already be connected with the new one.
+    if (member === undefined || [...this.#connected.values()].some(({ key }) => key === member.key)) return;
     this.#init.logger.info({ peer: member.key }, 'peer-down');
     this.#init.onPeer(member.node, 'down');
   };
@@ -161,6 +165,7 @@ export class Reconnector {
       this.#disconnect(peer);
       return;
     }
+    this.#connected.set(peer.toString(), member);
     this.#backoff.delete(member.key);
     this.#misses.delete(member.key);
     this.#init.logger.info({ peer: member.key }, 'peer-up');

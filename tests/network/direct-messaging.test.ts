@@ -148,15 +148,19 @@ describe('direct messages', () => {
 });
 
 describe('transactions forwarded to a proposer', () => {
-  it('does not reach a member whose new key has not connected yet', async () => {
+  it('does not reach a member whose new key has not connected yet, and reports it as down', async () => {
     const mesh = await Mesh.start(2);
     try {
       const [{ network }, { id }] = [mesh.node(0), mesh.node(1)];
       await untilTrue(() => network.forwarding.reaches(id));
       const peerId = await peerIdFromSeed(new Uint8Array(32));
       mesh.members = mesh.members.with(1, { id, peerId, addresses: [] });
+      const events: unknown[] = [];
+      network.onPeer((...event) => void events.push(event));
       network.membersChanged();
       expect([network.connected(), network.forwarding.reaches(id)]).toEqual([[], false]);
+      await untilTrue(() => events.length > 0);
+      expect(events).toEqual([[id, 'down']]);
     } finally {
       await mesh.stop();
     }
