@@ -22,7 +22,7 @@ import {
 } from '#consensus/ledger';
 import type { LedgerStore, StoredBlock } from '#storage';
 import { SnapshotDownload, type OfferedPiece } from './snapshot-download.ts';
-import { sleep, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
+import { monotonicTime, sleep, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { backfillStartRow } from './backfill.ts';
@@ -135,11 +135,11 @@ export class SnapshotSync {
   /** Asks members as they become reachable, until enough have answered. Returns the offers, newest first. */
   async findOffers(): Promise<SnapshotOffer[]> {
     const { clock, needed, peers } = this.#init;
-    const endMs = clock.now() + POLL_INTERVAL_MS;
+    const endMs = monotonicTime(clock) + POLL_INTERVAL_MS;
     const asked = new Set<string>();
     const offers: SnapshotOffer[] = [];
     let answers = 0;
-    while (answers < needed() && clock.now() < endMs && !this.#stopping.signal.aborted) {
+    while (answers < needed() && monotonicTime(clock) < endMs && !this.#stopping.signal.aborted) {
       for (const peer of peers()) {
         if (asked.has(toHex(peer))) continue;
         asked.add(toHex(peer));

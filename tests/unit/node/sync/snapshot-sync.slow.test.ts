@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encode } from '#crypto';
 import { readBackfillProgress, serveBackfill } from '../../../../node/sync/backfill.ts';
+import { SnapshotSync } from '../../../../node/sync/snapshot-sync.ts';
 import { TestChain } from '../test-chain.ts';
 import {
   asOlderRelease,
@@ -174,4 +175,18 @@ describe('a node without a ledger', () => {
       expect(chain.application.blockAt(at)).toEqual(source.application.blockAt(at));
     chain.store.close();
   });
+});
+
+test('waits no longer for offers when the clock is set back', async () => {
+  let elapsedMs = 0;
+  const clock = {
+    now: () => (elapsedMs === 0 ? 60_000 : elapsedMs),
+    monotonicMs: () => elapsedMs,
+    setTimeout: (run: () => void, ms: number) => {
+      elapsedMs += ms;
+      run();
+    },
+  };
+  await new SnapshotSync({ clock, needed: () => 1, peers: () => [] } as never).findOffers();
+  expect(elapsedMs).toBe(5_000);
 });
