@@ -27,7 +27,7 @@ const THROTTLED_MS = 10 * MINUTE_MS;
 /** An open session is reported when the provider has not confirmed its user for this long. */
 const UNCHECKED_MS = 5 * MINUTE_MS;
 
-type Verdict = 'confirmed' | OpenIdError['code'];
+type Verdict = 'confirmed' | 'throttled' | OpenIdError['code'];
 
 interface Login extends LoginTimes {
   session?: ProviderSession;
@@ -155,6 +155,8 @@ export class LoginMonitor {
       logger.warn({ reason: failure.reason }, 'openid-check-failed');
     }
     if (session.refreshToken !== refreshToken) this.#write(() => store.put(id, login, session));
+    // Callers can cause throttling, so it must not admit them as an outage does.
+    if (failure?.reason === 'too_many_requests' && !health.isDown) return 'throttled';
     return failure?.code ?? 'confirmed';
   }
 

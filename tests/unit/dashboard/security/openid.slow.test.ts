@@ -332,6 +332,16 @@ describe('a provider that still serves its discovery document', () => {
     expect(await browser.signIn()).toBe(outcome);
   });
 
+  it.each([
+    json('slow_down', 429),
+    () => Response.json({ error: 'invalid_grant', error_description: 'AADSTS50196: loop' }, { status: 400 }),
+  ])('%#: is still needed by a linked account while it throttles the node', async (answer) => {
+    const browser = await linked();
+    answerTokens(answer);
+    node.clock.advance(ANSWER_REUSE_MS);
+    expect([await new Browser().signIn(), await browser.signIn()]).toEqual(['provider-required', 'ok']);
+  });
+
   it('has no outage because of an error in a callback, or a throttled discovery', async () => {
     await start({ required: true });
     const browser = new Browser();
