@@ -10,7 +10,7 @@ import {
   type Backend,
 } from '#crypto';
 import type { PendingSignIn } from '#node/api/openid.ts';
-import type { Clock } from '#node/services';
+import { monotonicTime, type Clock } from '#node/services';
 import { SESSION_ABSOLUTE_MS } from '../security/sessions.ts';
 
 export const OPENID_COOKIE = '__Host-phr-openid';
@@ -23,6 +23,8 @@ const CONTENT_BYTES_MAX = 2048;
 type Content =
   | { kind: 'pending'; pending: PendingSignIn }
   | { kind: 'signed-in'; login: string; name: string };
+
+type Issued = Content & { atMs: number; monotonicMs: number };
 
 /**
  * Stores a browser's pending or completed provider sign-in in an encrypted cookie. Anybody can start a
@@ -40,18 +42,24 @@ export class OpenIdCookies {
 
   /** Returns a `Set-Cookie` header. */
   issue(content: Content): string {
-    const bytes = utf8(JSON.stringify({ ...content, atMs: this.#clock.now() }));
+    const bytes = utf8(
+      JSON.stringify({ ...content, atMs: this.#clock.now(), monotonicMs: monotonicTime(this.#clock) }),
+    );
     const value = toBase64Url(sealAccountBox(this.#secrets, bytes, CONTENT_BYTES_MAX));
     return `${OPENID_COOKIE}=${value}; ${ATTRIBUTES}`;
   }
 
   /** Undefined for a cookie that is missing, altered or expired. */
-  read(value: string | undefined): (Content & { atMs: number }) | undefined {
+  read(value: string | undefined): Issued | undefined {
     if (value === undefined) return undefined;
     try {
       const bytes = openAccountBox(this.#secrets, fromBase64Url(value), CONTENT_BYTES_MAX);
-      const content = JSON.parse(new TextDecoder().decode(bytes)) as Content & { atMs: number };
-      return this.#clock.now() - content.atMs < LIFETIME_MS[content.kind] ? content : undefined;
+      const content = JSON.parse(new TextDecoder().decode(bytes)) as Issued;
+      const ageMs = Math.max(
+        this.#clock.now() - content.atMs,
+        monotonicTime(this.#clock) - content.monotonicMs,
+      );
+      return ageMs < LIFETIME_MS[content.kind] ? content : undefined;
     } catch (error) {
       if (error instanceof CryptoError) return undefined;
       throw error;

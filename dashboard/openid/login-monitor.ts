@@ -64,6 +64,8 @@ interface LoginMonitorInit {
 export class LoginMonitor {
   readonly #init: LoginMonitorInit;
   readonly #logins: Map<string, Login>;
+  /** The monotonic time of each login's latest refusal in this process. */
+  readonly #lockouts = new Map<string, number>();
   #throttle = { checksMax: Infinity, untilMs: 0 };
   #cancel: (() => void) | undefined;
   #isStopped = false;
@@ -117,6 +119,11 @@ export class LoginMonitor {
     return this.#logins.get(id);
   }
 
+  /** Whether the login is known, and has not been refused since this monotonic time. */
+  isAdmittedSince(id: string, monotonicMs: number): boolean {
+    return this.#logins.has(id) && monotonicMs > (this.#lockouts.get(id) ?? -Infinity);
+  }
+
   refusals(): { login: string; atMs: number }[] {
     return [...this.#logins].flatMap(([login, times]) =>
       isRefused(times) ? { login, atMs: times.refusedAtMs } : [],
@@ -148,6 +155,7 @@ export class LoginMonitor {
       health.accepted();
     } else if (failure.code === 'refused') {
       login.refusedAtMs = Math.max(clock.now(), login.signedInAtMs);
+      this.#lockouts.set(id, monotonicTime(clock));
       session.refreshToken = undefined;
       sessions.endUnless((_account, _binding, admission) => admission.login !== id);
       logger.warn({ reason: failure.reason }, 'openid-login-refused');

@@ -79,7 +79,7 @@ export class OpenIdProvider {
   userOf(cookie: string | undefined): { login: string; name: string } | undefined {
     const user = this.#cookies.read(cookie);
     if (user?.kind !== 'signed-in') return undefined;
-    return user.atMs > (this.monitor.find(user.login)?.refusedAtMs ?? Infinity) ? user : undefined;
+    return this.monitor.isAdmittedSince(user.login, user.monotonicMs) ? user : undefined;
   }
 
   /** Whether the login's latest sign-in is recent enough to count during an outage. */

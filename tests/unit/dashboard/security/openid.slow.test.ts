@@ -13,6 +13,7 @@ import { CookieJar, signInAtProvider, SILENT_EDITS, skipCredentials } from '../.
 import { FakeServices, hexOf, idOf, personOf } from '../fake-services.ts';
 import {
   eventually,
+  setBack,
   startTestDashboard,
   transactionOf,
   trySignIn,
@@ -230,6 +231,21 @@ describe('a disabled user', () => {
     expect(await browser.post('/transactions', transactionOf('access.request', 'alice'))).toBe('forbidden');
     expect(await browser.post('/key-answers', { request: hexOf('request') })).toBe('forbidden');
   });
+});
+
+it('revives no refused cookie, and prolongs none, when the clock is set back', async () => {
+  const refused = await linked();
+  provider.disable('alice');
+  node.clock.advance(ANSWER_REUSE_MS);
+  expect(await refused.signIn()).toBe('provider-refused');
+  provider.enable('alice');
+  node.clock.advance(1);
+  const bob = await admitted('bob');
+  setBack(node.clock, HOUR_MS);
+  expect(await (await admitted()).signIn()).toBe('ok');
+  expect(await refused.signIn()).toBe('provider-required');
+  node.clock.advance(12 * HOUR_MS);
+  expect((await bob.status()).user).toBeUndefined();
 });
 
 describe('a provider outage', () => {
