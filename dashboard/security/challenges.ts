@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { concatBytes, toHex, type Backend } from '#crypto';
-import type { Clock } from '#node/services';
+import { monotonicTime, type Clock } from '#node/services';
 
 export const CHALLENGE_BYTES = 32;
 export const CHALLENGE_LIFETIME_MS = 60_000;
@@ -13,7 +13,7 @@ const MAC_BYTES = CHALLENGE_BYTES - EXPIRY_BYTES - NONCE_BYTES;
 export type Redemption = 'redeemed' | 'invalid' | 'full';
 
 /**
- * Sign-in challenges of 32 bytes: `expiry (6 bytes, Unix ms) | nonce (10) | MAC (16)`. Issuing one is
+ * Sign-in challenges of 32 bytes: `expiry (6 bytes, monotonic ms) | nonce (10) | MAC (16)`. Issuing one is
  * stateless: the MAC, under a per-process key, binds it to the person and the expiry. So strangers cannot
  * fill a table or lock anybody out. Only challenges that were answered with a valid signature are remembered,
  * until they expire, so that each works once.
@@ -35,7 +35,7 @@ export class Challenges {
   issue(person: Uint8Array): { challenge: Uint8Array; expiresAtMs: number } {
     const expiresAtMs = this.#clock.now() + CHALLENGE_LIFETIME_MS;
     const expiry = Buffer.alloc(EXPIRY_BYTES);
-    expiry.writeUIntBE(expiresAtMs, 0, EXPIRY_BYTES);
+    expiry.writeUIntBE(monotonicTime(this.#clock) + CHALLENGE_LIFETIME_MS, 0, EXPIRY_BYTES);
     const head = concatBytes(expiry, this.#backend.random(NONCE_BYTES));
     return { challenge: concatBytes(head, this.#mac(person, head)), expiresAtMs };
   }
@@ -46,7 +46,7 @@ export class Challenges {
     const head = challenge.subarray(0, EXPIRY_BYTES + NONCE_BYTES);
     const mac = challenge.subarray(EXPIRY_BYTES + NONCE_BYTES);
     if (!timingSafeEqual(mac, this.#mac(person, head))) return false;
-    return this.#expiryOf(challenge) > this.#clock.now() && !this.#spent.has(toHex(challenge));
+    return this.#expiryOf(challenge) > monotonicTime(this.#clock) && !this.#spent.has(toHex(challenge));
   }
 
   /**
@@ -55,7 +55,7 @@ export class Challenges {
    */
   redeem(person: Uint8Array, challenge: Uint8Array, isApproved = true): Redemption {
     if (!this.isOpen(person, challenge)) return 'invalid';
-    const nowMs = this.#clock.now();
+    const nowMs = monotonicTime(this.#clock);
     for (const [spent, expiresAtMs] of this.#spent) {
       if (expiresAtMs <= nowMs) this.#spent.delete(spent);
     }

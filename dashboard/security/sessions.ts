@@ -144,7 +144,9 @@ export class Sessions {
   /** Whether a program opened this session within the last minute. */
   isFreshProgram(token: string): boolean {
     const session = this.#byHash.get(hashOf(token) ?? '');
-    return session?.isProgram === true && this.#clock.now() - session.openedAtMs < FRESH_MS;
+    return (
+      session?.isProgram === true && monotonicTime(this.#clock) - session.monotonic.openedAtMs < FRESH_MS
+    );
   }
 
   /** Records that a session's first page was opened, or its last one closed. */

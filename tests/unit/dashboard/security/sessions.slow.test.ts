@@ -11,6 +11,7 @@ import {
 import { backend, FakeServices, idOf, personOf } from '../fake-services.ts';
 import {
   ManualClock,
+  setBack,
   signatureOver,
   startTestDashboard,
   trySignIn,
@@ -88,6 +89,14 @@ describe('the session table', () => {
     ]);
   });
 
+  it('does not make a session fresh again when the clock is set back', () => {
+    const { sessions, clock } = table();
+    const { token } = sessions.open(maria.id, idOf('key'), false, undefined, true)!;
+    clock.advance(60_000);
+    setBack(clock, 60_000);
+    expect(sessions.isFreshProgram(token)).toBe(false);
+  });
+
   it('does not let unapproved accounts fill the table', () => {
     const { sessions, open } = table();
     const approved = open('maria');
@@ -163,6 +172,17 @@ describe('challenges', () => {
     expect(challenges.isOpen(maria.id, challenge.subarray(1))).toBe(false);
     expect(new Challenges(backend, clock).isOpen(maria.id, challenge)).toBe(false);
     expect(challenges.isOpen(maria.id, challenge)).toBe(true);
+  });
+
+  it('stay used when the clock is set back', () => {
+    const clock = new ManualClock();
+    const challenges = new Challenges(backend, clock);
+    const { challenge } = challenges.issue(maria.id);
+    challenges.redeem(maria.id, challenge);
+    clock.advance(CHALLENGE_LIFETIME_MS);
+    challenges.redeem(bob.id, challenges.issue(bob.id).challenge);
+    setBack(clock, CHALLENGE_LIFETIME_MS);
+    expect(challenges.redeem(maria.id, challenge)).toBe('invalid');
   });
 
   it('are stored only after use, in a bounded table whose entries expire', () => {
