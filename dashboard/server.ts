@@ -104,7 +104,9 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
       if (running === undefined) return;
       const { router, stop } = running;
       running = undefined;
-      await Promise.all([router.close(), stop()]);
+      router.endStreams();
+      await stop();
+      await router.close();
       options.logger.info({}, 'dashboard-stopped');
     },
   };
@@ -218,6 +220,10 @@ class RequestRouter {
       if (event.kind === 'block') this.#views.expire(event.block.timeMs);
       if (event.kind === 'block' && event.block.transactions > 0) endSessions();
     });
+  }
+
+  endStreams(): void {
+    this.#hub.stop();
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { needsLinux } from '../../linux-only.ts';
@@ -365,6 +366,17 @@ describe('a slow service', () => {
     const stopped = dashboard.stop();
     resolve();
     expect((await answer).status).toBe(200);
+    await stopped;
+  });
+
+  it('can still read the accounts during a shutdown', async () => {
+    const { dashboard, origin } = await serve();
+    const headers = { 'content-type': 'application/json', expect: '100-continue' };
+    const unlock = httpRequest(`${origin}/api/v1/unlock`, { method: 'POST', headers, agent: false });
+    await once(unlock, 'continue');
+    const stopped = dashboard.stop();
+    const [response] = await once(unlock.end(JSON.stringify({ lookup: hexOf('lookup') })), 'response');
+    expect((response as IncomingMessage).resume().statusCode).toBe(200);
     await stopped;
   });
 
