@@ -234,7 +234,7 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
 
   const answer = async ({ method, url }: IncomingMessage): Promise<readonly [number, string, string]> => {
     if (method !== 'GET' && method !== 'HEAD') return [405, 'text/plain', 'GET only\n'];
-    switch (url) {
+    switch (url?.split('?')[0]) {
       case '/healthz':
         return [200, 'text/plain', 'alive\n'];
       case '/readyz': {

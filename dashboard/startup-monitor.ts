@@ -11,7 +11,8 @@ export function createStartupMonitor({ host, port }: { host: string; port: numbe
   let listening: Promise<number | undefined> | undefined;
   const server = createHttpServer(
     ({ url }, response) => {
-      if (url === '/healthz') response.writeHead(200, { 'Content-Type': 'text/plain' }).end('alive\n');
+      if (url?.split('?')[0] === '/healthz')
+        response.writeHead(200, { 'Content-Type': 'text/plain' }).end('alive\n');
       else
         response
           .writeHead(503, { 'Content-Type': 'application/json' })

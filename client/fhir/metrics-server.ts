@@ -70,7 +70,9 @@ export class MetricsServer extends LocalServer {
   protected async serve({ method, url }: IncomingMessage, response: ServerResponse): Promise<void> {
     const isRead = method === 'GET' || method === 'HEAD';
     const [status, type, body] = isRead
-      ? await this.#answer(url).catch(() => [500, 'text/plain', 'the state could not be read\n'] as const)
+      ? await this.#answer(url?.split('?')[0]).catch(
+          () => [500, 'text/plain', 'the state could not be read\n'] as const,
+        )
       : [405, 'text/plain', 'GET only\n'];
     response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' }).end(body);
   }

@@ -66,7 +66,8 @@ export class HttpIntake extends LocalServer {
       if (!this.#isPublic && !isLocal) throw new GatewayError('forged');
       const toApp = await this.#apps.serve(request, (source) => (address = source));
       if (toApp !== undefined) return answer(response, 200, toApp);
-      if (this.#isPublic && request.url === '/healthz') return answer(response, 200, { status: 'ok' });
+      if (this.#isPublic && request.url?.split('?')[0] === '/healthz')
+        return answer(response, 200, { status: 'ok' });
       if (this.#isPublic) return answer(response, 404, { error: { code: 'not-found' } });
       const entry = router.route(address);
       entry.checkSecret((request.headers.authorization ?? '').replace(/^Bearer +/i, ''));

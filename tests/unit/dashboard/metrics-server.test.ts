@@ -44,6 +44,7 @@ describe('health', () => {
   it('reports the node as alive while it responds, and as ready while the network commits blocks', async () => {
     expect((await fetch(`${base}/healthz`)).status).toBe(200);
     expect((await fetch(`${base}/readyz`)).status).toBe(200);
+    expect((await fetch(`${base}/readyz?t=1`)).status).toBe(200);
     services.current = services.statusWith(2);
     const ready = await fetch(`${base}/readyz`);
     expect([ready.status, await ready.json()]).toEqual([
@@ -173,7 +174,7 @@ describe('metrics', () => {
 it('answers health checks with the progress of a rebuild that delays the start', async () => {
   await using startup = createStartupMonitor({ host: '127.0.0.1', port: 0 }, new ManualClock());
   const base = `http://127.0.0.1:${await startup.report({ done: 1, all: 2 })}`;
-  const [health, ready] = [await fetch(`${base}/healthz`), await fetch(`${base}/readyz`)];
+  const [health, ready] = [await fetch(`${base}/healthz?t=1`), await fetch(`${base}/readyz`)];
   expect([health.status, ready.status, await ready.json()]).toMatchObject([
     200,
     503,
