@@ -25,7 +25,7 @@ export function repairAccounts(dataDir: string, log: DamageLog, nowMs: number): 
   const { accounts } = dataLayout(dataDir);
   const isSuspect = log.isPending('accounts');
   // The damaged file is set aside only after its replacement is complete.
-  if (!existsSync(accounts) && existsSync(rebuiltFile(accounts))) installRebuilt(accounts);
+  if (!existsSync(accounts) && existsSync(rebuiltFile(accounts))) installRebuilt(dataDir, nowMs);
   for (const file of accountsFolderFiles(accounts)) {
     const damage = findDamage(file, isSuspect || statSync(file).size <= VERIFIED_AT_START_BYTES_MAX);
     if (damage === undefined) continue;
@@ -57,15 +57,18 @@ function rebuild(dataDir: string, nowMs: number): void {
   const rebuilt = rebuiltFile(accounts);
   for (const suffix of SQLITE_SUFFIXES) rmSync(rebuilt + suffix, { force: true });
   salvageAccounts(accounts, rebuilt);
-  const aside = createSetAsideFolder(dataDir, 'accounts-damaged', nowMs);
-  for (const file of SQLITE_SUFFIXES.map((suffix) => accounts + suffix))
-    if (existsSync(file)) renameSync(file, join(aside, basename(file)));
-  installRebuilt(accounts);
+  installRebuilt(dataDir, nowMs);
 }
 
 const rebuiltFile = (accounts: string): string => `${accounts}.part`;
 
-function installRebuilt(accounts: string): void {
+/** Sets aside whatever remains of the damaged database, and moves the rebuilt one into its place. */
+function installRebuilt(dataDir: string, nowMs: number): void {
+  const { accounts } = dataLayout(dataDir);
+  const aside = createSetAsideFolder(dataDir, 'accounts-damaged', nowMs);
+  // The database moves first, because without its log it would be salvaged again and lack the newest rows.
+  for (const file of SQLITE_SUFFIXES.toReversed().map((suffix) => accounts + suffix))
+    if (existsSync(file)) renameSync(file, join(aside, basename(file)));
   renameSync(rebuiltFile(accounts), accounts);
   syncDirectoryNow(dirname(accounts));
 }

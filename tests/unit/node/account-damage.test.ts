@@ -108,25 +108,37 @@ it('keeps addresses and open alerts if a page of the checksums is malformed', ()
   expect(['mail', 'alert_patients'].map((table) => select(`SELECT count(*) FROM ${table}`))).toEqual([1, 1]);
 });
 
-it('keeps the intact accounts when their repair is interrupted', () => {
-  flipBytesIn(file, id('box one'));
-  const { renameSync } = fs;
-  const rename = vi.spyOn(fs, 'renameSync').mockImplementation((from, to) => {
-    if (to === file) throw new Error('killed');
-    renameSync(from, to);
-  });
-  syncBuiltinESMExports();
-  try {
-    expect(repair).toThrow('killed');
-  } finally {
-    rename.mockRestore();
+it.each(['', '-wal', '.part'])(
+  'resumes a repair that was killed before it moved accounts.sqlite%s',
+  (suffix) => {
+    // After a crash, the newest position is only in the write-ahead log.
+    const running = openBook();
+    running.count(99, []);
+    const disk = [file, `${file}-wal`].map((path) => [path, readFileSync(path)] as const);
+    running.close();
+    for (const [path, bytes] of disk) writeFileSync(path, bytes);
+    flipBytesIn(file, id('box one'));
+    const { renameSync } = fs;
+    const rename = vi.spyOn(fs, 'renameSync').mockImplementation((from, to) => {
+      if (from === file + suffix) throw new Error('killed');
+      renameSync(from, to);
+    });
     syncBuiltinESMExports();
-  }
-  repair();
-  const store = new WrapStore(file, id('decoy'));
-  expect([store.find(id('two')).isKnown, existsSync(`${file}.part`)]).toEqual([true, false]);
-  store.close();
-});
+    try {
+      expect(repair).toThrow('killed');
+    } finally {
+      rename.mockRestore();
+      syncBuiltinESMExports();
+    }
+    repair();
+    const store = new WrapStore(file, id('decoy'));
+    expect([store.find(id('two')).isKnown, existsSync(`${file}.part`)]).toEqual([true, false]);
+    store.close();
+    const book = openBook();
+    expect(book.height).toBe(99);
+    book.close();
+  },
+);
 
 it('replaces accounts that SQLite cannot read', () => {
   writeFileSync(file, readFileSync(file).fill(0xa5, 0, 4096));
