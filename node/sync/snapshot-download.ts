@@ -2,7 +2,7 @@ import { decode, encode, equalBytes } from '#crypto';
 import { ConsensusError } from '#consensus';
 import { isInPiece, piecesOf, restoreState, type Piece } from '#consensus/ledger';
 import type { LedgerStore, StateRow } from '#storage';
-import { sleep, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
+import { monotonicTime, sleep, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
 import {
   OUTLINE_DEPTH_MAX,
   PIECE_WEIGHT_MAX,
@@ -54,7 +54,7 @@ export class SnapshotDownload {
   constructor(init: SnapshotDownloadInit) {
     this.#init = init;
     this.#signal = AbortSignal.any([this.#failed.signal, init.signal]);
-    this.#beganMs = init.clock.now();
+    this.#beganMs = monotonicTime(init.clock);
     this.#pending = init.pieces.toReversed();
   }
 
@@ -84,7 +84,7 @@ export class SnapshotDownload {
     if (!this.#accept(piece, staged.between(piece.from, piece.to, STAGED_BYTES_MAX) ?? []))
       await this.#fetch(piece);
     // Only verified rows extend the deadline, so a peer gains nothing by sending tiny pieces or outlines.
-    if (clock.now() > this.#beganMs + transferMsMax(this.#weight))
+    if (monotonicTime(clock) > this.#beganMs + transferMsMax(this.#weight))
       throw new DOMException('pieces', 'TimeoutError');
     onProgress(this.#weight);
     await yieldToEventLoop(clock);

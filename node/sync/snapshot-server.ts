@@ -9,7 +9,7 @@ import {
   type SetChange,
 } from '#consensus/ledger';
 import { setChangesField } from '#node/api';
-import type { Clock } from '../runtime/clock.ts';
+import { monotonicTime, type Clock } from '../runtime/clock.ts';
 import {
   FLAT_PIECES_MAX,
   OUTLINE_DEPTH_MAX,
@@ -91,7 +91,7 @@ export class SnapshotServer {
     const [height, piece, from] = asked;
     const offer = asked.length < 2 ? this.#offer() : this.#offers.get(asIndex(height));
     if (offer === undefined) return encode(null);
-    offer.askedAtMs = this.#init.clock.now();
+    offer.askedAtMs = monotonicTime(this.#init.clock);
     if (asked.length === 0) return this.#flatOffer(offer);
     if (asked.length === 1) return encode([...offer.head, offer.whole.weight]);
     if (asked.length === 2) return encode(numberedPiece(offer, asIndex(piece))?.rows().flat() ?? null);
@@ -120,7 +120,7 @@ export class SnapshotServer {
 
   #offer(): ServedSnapshot | undefined {
     const { application, clock } = this.#init;
-    const nowMs = clock.now();
+    const nowMs = monotonicTime(clock);
     const newest = [...this.#offers.values()].at(-1);
     if (newest && (this.#offers.size >= OFFERS_MAX || nowMs < newest.atMs + OFFERED_MS)) return newest;
     const { state, height } = application;
@@ -142,7 +142,7 @@ export class SnapshotServer {
     for (const [height, { whole, atMs, askedAtMs }] of this.#offers) {
       // The deadline stops a member from pinning disk pages for ever with occasional requests.
       const deadlineMs = atMs + OFFERED_MS + transferMsMax(whole.weight);
-      if (clock.now() >= Math.min(askedAtMs + KEPT_MS, deadlineMs)) this.#offers.delete(height);
+      if (monotonicTime(clock) >= Math.min(askedAtMs + KEPT_MS, deadlineMs)) this.#offers.delete(height);
     }
     this.#cancel = this.#offers.size === 0 ? undefined : clock.setTimeout(() => this.#forget(), KEPT_MS);
   }

@@ -16,9 +16,10 @@ const stateOf = (length: number): LedgerState =>
 
 /** Serves a state with one piece per row, so that a small state has as many pieces as a huge one. */
 function serve(state: LedgerState) {
-  const time = { nowMs: 0, timer: (): void => undefined };
+  const time = { nowMs: 0, jumpMs: 0, timer: (): void => undefined };
   const clock = {
-    now: () => time.nowMs,
+    now: () => time.nowMs + time.jumpMs,
+    monotonicMs: () => time.nowMs,
     setTimeout: (run: () => void, ms: number) => {
       if (ms === 0) queueMicrotask(run);
       else time.timer = run;
@@ -66,6 +67,15 @@ test('a peer cannot extend its deadline by sending tiny pieces', async () => {
   const { time, download } = serve(stateOf(1_000));
   await expect(download(() => (time.nowMs += 1_000))).rejects.toMatchObject({ name: 'TimeoutError' });
   expect(time.nowMs).toBeLessThan(70_000);
+});
+
+test('a transfer survives a correction of the clock', async () => {
+  const { time, download } = serve(stateOf(10));
+  const jump = (): void => {
+    time.jumpMs = 3_600_000;
+    time.timer();
+  };
+  expect(await download(jump)).toBe(10);
 });
 
 test('a peer that keeps requesting pieces pins an old state only until its deadline', () => {
