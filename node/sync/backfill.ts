@@ -146,14 +146,15 @@ export class Backfill {
   }
 
   async #run(): Promise<void> {
-    const { backend, genesis, application, peers, logger } = this.#init;
+    const { backend, genesis, application, peers, clock, logger } = this.#init;
     const history = buildValidatorHistory(backend, genesis, application.changes());
+    const step = createTimeSlicer(clock);
     let failures = 0;
     while (!this.#stopping.signal.aborted && this.progress !== undefined) {
       const near = peers();
       const peer = near[this.#turn % near.length];
       try {
-        await this.#next(peer, history);
+        await this.#next(peer, history, step);
         failures = 0;
       } catch (error) {
         if (this.#stopping.signal.aborted) return;
@@ -166,10 +167,13 @@ export class Backfill {
   }
 
   /** Stored blocks need no peer, so a node that is cut off can finish rebuilding its indexes. */
-  async #next(peer: Uint8Array | undefined, history: ValidatorHistory): Promise<void> {
-    const { store, clock, logger, onBlocks } = this.#init;
+  async #next(
+    peer: Uint8Array | undefined,
+    history: ValidatorHistory,
+    step: () => Promise<void>,
+  ): Promise<void> {
+    const { store, logger, onBlocks } = this.#init;
     const { done, all } = this.progress ?? { done: 0, all: 0 };
-    const step = createTimeSlicer(clock);
     const blocks: (StoredBlock & { transactions: Uint8Array[] })[] = [];
     let found = this.#storedBlocks(done + 1, all);
     if (found.length === 0) {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { encode, utf8 } from '#crypto';
 import { decodeCertificate, encodeCertificate } from '#consensus';
 import { hashTransaction } from '#consensus/ledger';
@@ -86,6 +86,22 @@ test('a node with rebuilt indexes backfills its own blocks while no member is re
   backfill.start();
   await untilTrue(() => backfill.isWhole).finally(() => backfill.stop());
   expect(backfill.progress).toBeUndefined();
+  chain.store.close();
+});
+
+test('a backfill yields to other work even if each batch is verified within a time slice', async () => {
+  const chain = await absent();
+  await syncInto(chain).lagDetector.installSnapshot();
+  chain.store.write(backfillRowsAt(chain.application.height));
+  const pausedAt: unknown[] = [];
+  const { backfill, woken } = syncInto(chain, {
+    onPause: (): void => void pausedAt.push(backfill.progress?.done),
+  });
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => woken() * 20);
+  onTestFinished(() => now.mockRestore());
+  backfill.start();
+  await untilTrue(() => backfill.isWhole);
+  expect(pausedAt).toContain(LEFT_AT);
   chain.store.close();
 });
 
