@@ -1,11 +1,13 @@
 import { DAY_MS } from '#base';
 import { concatBytes, decode, encode, equalBytes, uint32 } from '#crypto';
+import type { Block } from '#consensus';
 import {
   epochAt,
   MEMBERS_MIN,
   readIdentifiers,
   readPerson,
   readSchedule,
+  type DecodedTransaction,
   type Get,
   type LedgerState,
   type Transaction,
@@ -79,6 +81,19 @@ export class IdentityLog {
       // An empty list of identifiers also resolves the entry: the administrator has found that the match is a
       // different person with the same name.
       if (rows.get(UNTAGGED, body.person) !== undefined) rows.writeSoon([[UNTAGGED, body.person, null]]);
+    }
+  }
+
+  /**
+   * Notes the identity checks in a block that a snapshot skipped. Emergencies are left out, because a rebuild
+   * backfills blocks that were already counted.
+   */
+  backfilled({ header, transactions }: Block, decodeWire: (wire: Uint8Array) => DecodedTransaction): void {
+    for (const wire of transactions) {
+      // A transaction spells out its kind, so most need no decoding.
+      if (!Buffer.from(wire.buffer, wire.byteOffset, wire.length).includes('person.')) continue;
+      const { transaction } = decodeWire(wire);
+      if ('identifiers' in transaction.body) this.committed(transaction, header.time, header.height);
     }
   }
 

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { decodeRecordHeader, DOMAIN, equalBytes, signTagged, verifyTagged, type CID } from '#crypto';
-import { decodeBlock, quorum } from '#consensus';
+import { decodeBlock, quorum, type Block } from '#consensus';
 import { hashTransaction, storedHashOf } from '#consensus/ledger';
 import { createNetwork } from '../network/create-network.ts';
 import { Replication } from '../replication/replication.ts';
@@ -158,7 +158,8 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const versions = new VersionExchange({ ...context, self: context.keys.id, own, network, peers });
   const walkers = () => [retention, repair, lists.recordLog, lists.directoryLists, lists.recoveryIndexer];
   const disk = new DiskSpace(dataDir);
-  const later = { driver: () => driver, walkers };
+  const onBackfilled = (block: Block): void => oracle.log.backfilled(block, application.decodeCommitted);
+  const later = { driver: () => driver, walkers, onBackfilled };
   const snapshotSync = openSync(context, { application, store, network, roster, gate, disk, ...later });
   const hasSender = (sender: string): boolean => application.mempool.hasSender(sender);
   const linger = new BatchLinger({ clock, hasSender, notifyWork: () => driver.notifyWork() });

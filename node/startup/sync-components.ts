@@ -1,4 +1,4 @@
-import { faultBound } from '#consensus';
+import { faultBound, type Block } from '#consensus';
 import type { Network, ProtocolId } from '../network/network.ts';
 import { Backfill, BACKFILL_PROTOCOL, BACKFILL_REQUEST_BYTES_MAX, serveBackfill } from '../sync/backfill.ts';
 import { LagDetector } from '../sync/lag-detector.ts';
@@ -43,6 +43,7 @@ interface Init {
   readonly driver: () => RestartableDriver;
   /** Components that walk the chain and wait for backfilled blocks. */
   readonly walkers: () => readonly { wake(): void }[];
+  readonly onBackfilled: (block: Block) => void;
 }
 
 export interface SyncComponents {
@@ -70,6 +71,7 @@ export function openSync(context: NodeContext, init: Init): SyncComponents {
   const backfill = new Backfill({
     ...parts,
     ask: createRequester(network, BACKFILL_PROTOCOL, PEER_MESSAGE_BYTES_MAX),
+    onVerified: init.onBackfilled,
     onBlocks,
   });
   // A node does not vote while it waits for these blocks, so they must arrive as fast as a snapshot.

@@ -86,6 +86,8 @@ export interface BackfillInit {
   readonly peers: () => readonly Uint8Array[];
   /** Requests a `serveBackfill` response. Rejects if the peer does not have the blocks. */
   readonly ask: (peer: Uint8Array, request: Uint8Array, signal?: AbortSignal) => Promise<Uint8Array>;
+  /** Called with each block before it is stored, so again after a failure. */
+  readonly onVerified: (block: Block) => void;
   /** Called after blocks were stored. */
   readonly onBlocks: () => void;
 }
@@ -172,7 +174,7 @@ export class Backfill {
     history: ValidatorHistory,
     step: () => Promise<void>,
   ): Promise<void> {
-    const { store, logger, onBlocks } = this.#init;
+    const { store, logger, onVerified, onBlocks } = this.#init;
     const { done, all } = this.progress ?? { done: 0, all: 0 };
     const blocks: (StoredBlock & { transactions: Uint8Array[] })[] = [];
     let found = this.#storedBlocks(done + 1, all);
@@ -183,8 +185,9 @@ export class Backfill {
     for (const block of found) {
       if (block.height > all) break;
       await step();
-      const { transactions } = verifyBackfilledBlocks(block, history, blocks.at(-1) ?? this.#at(done));
-      blocks.push({ ...block, transactions: transactions.map((wire) => hashTransaction(wire)) });
+      const verified = verifyBackfilledBlocks(block, history, blocks.at(-1) ?? this.#at(done));
+      onVerified(verified);
+      blocks.push({ ...block, transactions: verified.transactions.map((wire) => hashTransaction(wire)) });
     }
     if (this.#stopping.signal.aborted) return;
     const through = done + blocks.length;

@@ -3,13 +3,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { encode, utf8 } from '#crypto';
 import { decodeCertificate, encodeCertificate } from '#consensus';
-import { hashTransaction } from '#consensus/ledger';
+import { hashTransaction, type DecodedTransaction } from '#consensus/ledger';
 import { readBackfillProgress, serveBackfill } from '../../../../node/sync/backfill.ts';
 import { backfillRowsAt } from '../../../../node/startup/repair.ts';
 import { StateStore } from '../../../../node/ledger/state-store.ts';
+import { IdentityLog } from '../../../../node/services/identity-log.ts';
 import { createNodeServices } from '#node/services';
 import { copyLedger } from '#storage';
-import { INSTITUTIONS, node } from '../../ledger/consortium.ts';
+import { INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../../../node/consensus/messages.ts';
 import { silentLogger, TestChain } from '../test-chain.ts';
@@ -103,6 +104,33 @@ test('a backfill yields to other work even if each batch is verified within a ti
   await untilTrue(() => backfill.isWhole);
   expect(pausedAt).toContain(LEFT_AT);
   chain.store.close();
+});
+
+test('an unfinished duplicate check in a block that a snapshot skipped is listed after the backfill', async () => {
+  const [others, chain] = [new SourceChain(), new TestChain()];
+  const [patient, sender, home] = [person('erna').id, person('north-admin-1').id, node('north').id];
+  await register(others, 'erna');
+  others.application.mempool.admit(
+    others.signer.sign('north-admin-1', 'person.approve', { person: patient, reason: null }),
+    true,
+  );
+  await others.commit();
+  // This chain's rules have no enrolments, so its transactions stand in for one.
+  const transaction = { kind: 'person.enrol', sender, body: { patient, identifiers: [] } };
+  const log = new IdentityLog({
+    nodeId: home,
+    clock: Date,
+    state: () => chain.application.state,
+    rows: chain.store,
+  });
+  const { snapshotSync, backfill } = others.syncInto(chain, {
+    onVerified: (block) => log.backfilled(block, () => ({ transaction }) as unknown as DecodedTransaction),
+  });
+  await snapshotSync.run();
+  backfill.start();
+  await untilTrue(() => backfill.isWhole);
+  expect(log.untagged({ id: sender, role: 'administrator', home })).toEqual([patient]);
+  for (const { store } of [chain, others]) store.close();
 });
 
 describe('a member after a long outage', () => {

@@ -1,7 +1,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { decode, encode } from '#crypto';
-import { decodeBlock, decodeCertificate } from '#consensus';
+import { decodeBlock, decodeCertificate, type Block } from '#consensus';
 import { Backfill, serveBackfill } from '../../../../node/sync/backfill.ts';
 import { LagDetector } from '../../../../node/sync/lag-detector.ts';
 import { SnapshotServer } from '../../../../node/sync/snapshot-server.ts';
@@ -23,6 +23,7 @@ interface Peers extends Partial<ConstructorParameters<typeof LagDetector>[0]> {
   readonly tellPast?: (peer: Uint8Array, said: Uint8Array) => Uint8Array;
   /** Called whenever the node yields to the event loop. */
   readonly onPause?: () => void;
+  readonly onVerified?: (block: Block) => void;
   readonly aheadMs?: () => number;
 }
 
@@ -70,6 +71,7 @@ export class SourceChain extends TestChain {
       ...own,
       peers: () => peers,
       ask: async (peer, request) => tellPast(peer, serveBackfill(this.application, request)),
+      onVerified: (block) => init.onVerified?.(block),
       onBlocks: () => (blocks += 1),
     });
     const blocksFrom = (peer: Uint8Array, height: number) => backfill.blocksFrom(peer, height);
