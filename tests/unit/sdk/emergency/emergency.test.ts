@@ -53,6 +53,22 @@ describe('emergencies and erasure', () => {
     expect(await maria.emergencies.of(patient)).toEqual([emergency]);
   });
 
+  it('replaces a request that opens nothing because emergency access was set up again', async () => {
+    const { maria, bob } = clinic;
+    const patient = maria.keys.id;
+    const request = { patient, reason: 'ETREAT', text: 'collapsed', lifetimeMs: HOUR_MS } as const;
+    await maria.emergencies.optIn({ patient });
+    const first = await bob.emergencies.request(request);
+    expect(await failureCode(bob.emergencies.request(request))).toBe('emergency-open');
+    await maria.emergencies.unshare(patient);
+    await maria.emergencies.optIn({ patient });
+    const second = await bob.emergencies.request(request);
+    const both = await bob.emergencies.findAll([first.emergency, second.emergency]);
+    expect(both.map(({ phase }) => phase)).toEqual(['lapsed', 'waiting']);
+    expect(await maria.emergencies.reason(second.emergency)).toEqual({ kind: 'text', text: 'collapsed' });
+    await maria.emergencies.unshare(patient);
+  });
+
   it('reports an erased record as not found when it is opened', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
