@@ -64,12 +64,12 @@ export function holdsDeposit(
 }
 
 /**
- * Whether nodes still serve a delegate or an emergency doctor. Staff of a removed institution are refused from the
- * first height without it, even for requests that were committed earlier.
+ * Whether nodes still use their shares for a person. Staff of a removed institution are refused from the first height
+ * without it, even for requests that were committed earlier. Its patients, who may be guardians, keep their access.
  */
 export function isServed(get: Get, person: Uint8Array, height: number): boolean {
   const found = readPerson(get, person);
-  return found !== undefined && isMemberAt(get, height, found.home);
+  return found !== undefined && (found.role === 'patient' || isMemberAt(get, height, found.home));
 }
 
 /**

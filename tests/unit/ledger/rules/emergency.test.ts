@@ -295,6 +295,15 @@ describe('emergencies', () => {
     ]);
   });
 
+  test('nodes still serve a patient whose institution has been removed', () => {
+    const chain = shared();
+    const end = chain.exchange('fifth', 'north');
+    expect(['maria', 'carol'].map((name) => isServed(chain.get, person(name).id, end))).toEqual([
+      true,
+      false,
+    ]);
+  });
+
   test('a transaction with an unknown emergency id is refused', () => {
     const chain = shared();
     const emergency = id32('none');
