@@ -410,20 +410,25 @@ export class ProvenState {
     const values = new Map<string, Uint8Array | undefined>();
     let height = Number.POSITIVE_INFINITY;
     let header: Header | null = null;
-    await mapConcurrently(chunks(unique, STATE_KEYS_MAX), async (part) => {
+    const readPart = async (part: readonly Uint8Array[]): Promise<void> => {
       try {
         const answer = await this.readWithEvidence(part, options);
         for (const [key, value] of answer.values) values.set(key, value);
         height = Math.min(height, answer.header.height);
         if (header === null || answer.header.height > header.height) header = answer.header;
       } catch (error) {
+        if (part.length > 1 && isTooLarge(error)) {
+          for (const half of chunks(part, Math.ceil(part.length / 2))) await readPart(half);
+          return;
+        }
         if (!this.#isBeforeFirstBlock(error)) throw error;
         // Before the first block, the state follows from the genesis alone.
         const state = genesisState(this.#parts.genesis);
         for (const key of part) values.set(toHex(key), state.get(key));
         height = 0;
       }
-    });
+    };
+    await mapConcurrently(chunks(unique, STATE_KEYS_MAX), readPart);
     return { height: Number.isFinite(height) ? height : this.#newestHeight, header, values };
   }
 
@@ -461,4 +466,11 @@ function checkProof(
       ? cause
       : new ClientError('proof-invalid', { what: 'state' }, { cause });
   }
+}
+
+/** Whether the values did not fit into one answer or proof. Grants grow with the number of members. */
+function isTooLarge(error: unknown): boolean {
+  if (!(error instanceof ClientError)) return false;
+  const { cause, facts } = error;
+  return facts['what'] === 'too-large' || (cause instanceof LedgerError && cause.facts['field'] === 'size');
 }
