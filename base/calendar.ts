@@ -20,5 +20,9 @@ export function localDateTime(written: string): string {
   if (day === undefined || zone === undefined || new Date(day).getUTCDate() !== Number(day.slice(8)))
     return written;
   const timeMs = Date.parse(`${day}T${clock}${zone.replace(/(\d\d)(\d\d)/, '$1:$2')}`);
-  return Number.isNaN(timeMs) ? written : new Date(wallClockMs(timeMs)).toISOString().slice(0, 16);
+  if (Number.isNaN(timeMs)) return written;
+  const local = new Date(wallClockMs(timeMs));
+  const year = local.getUTCFullYear();
+  // Sources write the calendar's first or last instant for an open period. No date exists beyond them.
+  return year < 1 || year > 9999 ? `${day}T${clock}` : local.toISOString().slice(0, 16);
 }

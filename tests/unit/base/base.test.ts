@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { BoundedMap, BoundedSet, CodedError, KeyedQueue, SerialQueue, sleep } from '#base';
+import { BoundedMap, BoundedSet, CodedError, KeyedQueue, localDateTime, SerialQueue, sleep } from '#base';
 
 describe('BoundedMap and BoundedSet', () => {
   it('evicts the oldest entry, even if it was read or replaced after insertion', () => {
@@ -68,6 +68,19 @@ describe('sleep', () => {
     await expect(waiting).rejects.toThrow('stopped');
     await expect(sleep(100, controller.signal)).rejects.toThrow('stopped');
     expect(vi.getTimerCount()).toBe(0);
+  });
+});
+
+describe('localDateTime', () => {
+  afterEach(() => void vi.unstubAllEnvs());
+
+  it.each([
+    ['Europe/Berlin', '2026-12-31T23:59:59Z', '2027-01-01T00:59'],
+    ['Europe/Berlin', '9999-12-31T23:59:59Z', '9999-12-31T23:59'],
+    ['America/New_York', '0001-01-01T00:00:00Z', '0001-01-01T00:00'],
+  ])('stays within the years 1 to 9999: %s, %s', (zone, written, local) => {
+    vi.stubEnv('TZ', zone);
+    expect(localDateTime(written)).toBe(local);
   });
 });
 
