@@ -48,8 +48,10 @@ function describeFault(text: string): string {
   const [before, character] = [text.slice(0, good), text.charAt(good)];
   if (before.trimEnd().endsWith(',') && ']},'.includes(character))
     return `remove the comma at ${positionAfter(before.trimEnd().slice(0, -1))}`;
-  if (before.endsWith('\\')) return `double the backslash at ${positionAfter(before.slice(0, -1))}`;
-  if ('/#'.includes(character)) return `remove the comment at ${positionAfter(before)}`;
+  const openEscape = /\\(?:u[\da-f]{0,3})?$/i.exec(before.replaceAll('\\\\', '  '));
+  if (openEscape) return `double the backslash at ${positionAfter(before.slice(0, openEscape.index))}`;
+  if (['//', '/*', '#'].some((mark) => text.startsWith(mark, good)))
+    return `remove the comment at ${positionAfter(before)}`;
   if ("'‘’“”„".includes(character)) return `use straight double quotes at ${positionAfter(before)}`;
   return `unexpected character at ${positionAfter(before)}`;
 }
