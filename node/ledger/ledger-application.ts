@@ -49,6 +49,7 @@ import {
 } from '#consensus/ledger';
 import type { LedgerStore } from '#storage';
 import { EvidencePool } from '../evidence/evidence-pool.ts';
+import { EntrySizeGuard } from './entry-size-guard.ts';
 import { findHeaderError } from './header-validation.ts';
 import type { Logger } from '../runtime/logger.ts';
 import { Mempool } from '../mempool/mempool.ts';
@@ -189,7 +190,8 @@ export class LedgerApplication {
   check(decoded: DecodedTransaction): { ok: true } | Refusal {
     const context = this.#context(this.height + 1);
     const verdict = checkTransaction(this.#init.backend, this.#state, context, decoded);
-    return verdict.ok ? (this.rules.unready(decoded) ?? verdict) : verdict;
+    if (!verdict.ok) return verdict;
+    return this.rules.unready(decoded) ?? this.#sizeGuard().refusalOf(decoded) ?? verdict;
   }
 
   knowsRules(): boolean {
@@ -246,10 +248,11 @@ export class LedgerApplication {
       ...approvals,
       ...this.mempool.candidates(BLOCK_TRANSACTIONS_MAX - approvals.length),
     ]);
+    const guard = this.#sizeGuard();
     const candidates = this.#fitting([...waiting]).filter((candidate) => {
-      const unready = this.rules.unready(candidate);
-      if (unready !== undefined) this.mempool.refuse(candidate.hash, unready);
-      return unready === undefined;
+      const refusal = this.rules.unready(candidate) ?? guard.refusalOf(candidate);
+      if (refusal !== undefined) this.mempool.refuse(candidate.hash, refusal);
+      return refusal === undefined;
     });
     const evidence = this.evidence.take(BLOCK_EVIDENCE_MAX);
     const selected = selectTransactions(
@@ -293,6 +296,8 @@ export class LedgerApplication {
     const code = findHeaderError(block, { ...this.#init, get: this.#get, head: this.head() });
     if (code !== undefined) return { ok: false, code };
     if (!certified && this.rules.isEarly(block.transactions)) return { ok: false, code: 'rules-not-ready' };
+    if (!certified && this.#sizeGuard().refusesAny(block.transactions, this.decode))
+      return { ok: false, code: 'entry-too-large' };
     this.#lastValidated = block;
     if (this.#overlays.has(toHex(hash))) return { ok: true };
     const { backend } = this.#init;
@@ -380,6 +385,10 @@ export class LedgerApplication {
     items: readonly Uint8Array[],
   ): EvidenceOfBlock {
     return { reporter: this.validatorsAt(height)[proposer]?.id ?? new Uint8Array(32), items };
+  }
+
+  #sizeGuard(): EntrySizeGuard {
+    return new EntrySizeGuard(this.#get, this.height + 1);
   }
 
   #context(height: number): BlockContext {

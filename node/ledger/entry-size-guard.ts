@@ -1,0 +1,94 @@
+import { equalBytes, toHex } from '#crypto';
+import {
+  ADMINISTRATORS_MAX,
+  applicantId,
+  epochAt,
+  HEIGHT_MAX,
+  INSTITUTIONS_MAX,
+  LedgerError,
+  readPerson,
+  readProposal,
+  readRulesProposal,
+  SEATS_MAX,
+  STATE,
+  type DecodedTransaction,
+  type Get,
+  type MembershipAdmitBody,
+  type Refusal,
+  type Voice,
+} from '#consensus/ledger';
+
+const VOTES_MAX = INSTITUTIONS_MAX * ADMINISTRATORS_MAX;
+
+/**
+ * Keeps transactions out of a new block if they would store an entry that is too large to decode again. The
+ * frozen rules accept them, so this is a local check, and a certified block is valid either way.
+ *
+ * Use one guard for each block: it counts the votes that it has passed.
+ */
+export class EntrySizeGuard {
+  readonly #get: Get;
+  readonly #height: number;
+  readonly #votes = new Map<string, Voice[]>();
+
+  constructor(get: Get, height: number) {
+    this.#get = get;
+    this.#height = height;
+  }
+
+  refusalOf({ transaction }: DecodedTransaction): Refusal | undefined {
+    if (
+      transaction.kind === 'membership.vote' &&
+      !this.#addVote(transaction.sender, transaction.body.proposal)
+    )
+      return { ok: false, code: 'not-permitted', facts: {} };
+    if (transaction.kind === 'membership.admit' && !fitsEntry(transaction.body))
+      return { ok: false, code: 'malformed', facts: { field: 'addresses' } };
+    return undefined;
+  }
+
+  /** Whether a peer's block must be refused. Undecodable data is left to the block's execution. */
+  refusesAny(wires: readonly Uint8Array[], decode: (wire: Uint8Array) => DecodedTransaction): boolean {
+    try {
+      return wires.some((wire) => this.refusalOf(decode(wire)) !== undefined);
+    } catch (error) {
+      if (error instanceof LedgerError) return false;
+      throw error;
+    }
+  }
+
+  /** An institution can create any number of administrators, so each member gets an equal part of a ballot. */
+  #addVote(administrator: Uint8Array, proposal: Uint8Array): boolean {
+    const voter = readPerson(this.#get, administrator);
+    // A voter who registers in the same block cannot be counted for an institution.
+    if (voter === undefined) return false;
+    const key = toHex(proposal);
+    const votes =
+      this.#votes.get(key) ??
+      (readProposal(this.#get, proposal) ?? readRulesProposal(this.#get, proposal))?.voices ??
+      [];
+    const own = votes.filter(({ institution }) => equalBytes(institution, voter.home));
+    // The rules refuse these votes, so they take no room.
+    if (voter.role !== 'administrator' || own.some((vote) => equalBytes(vote.administrator, administrator)))
+      return true;
+    const part = VOTES_MAX / epochAt(this.#get, this.#height).members.length;
+    // One place stays free for the proposer of a ballot that opens in this block.
+    if (own.length + 1 > part || votes.length + 1 >= VOTES_MAX) return false;
+    this.#votes.set(key, [...votes, { institution: voter.home, administrator }]);
+    return true;
+  }
+}
+
+/** An application's texts are limited in characters, but the member's entry is limited in bytes. */
+function fitsEntry(applicant: MembershipAdmitBody): boolean {
+  const largest = { index: SEATS_MAX, fromHeight: HEIGHT_MAX, untilHeight: HEIGHT_MAX };
+  try {
+    STATE.institution.decode(
+      STATE.institution.encode({ ...applicant, ...largest, id: applicantId(applicant) }),
+    );
+    return true;
+  } catch (error) {
+    if (error instanceof LedgerError) return false;
+    throw error;
+  }
+}
