@@ -207,18 +207,14 @@ export class PbftCore<B> {
     if (at.accepted !== undefined) return;
     at.accepted = message;
     if (at.isValid(block.hash)) return this.#tryPrepare();
-    if (at.refused.has(block.hash)) return;
     const fresh = this.#rules.binding(message.roundChanges) === undefined;
     this.#emit({ kind: 'validate', block, round: vote.round, fresh });
   }
 
   #onValidated(hash: BlockHash, ok: boolean): void {
     const block = this.#at.bodyOf(hash);
-    if (block === undefined) return;
-    if (!ok) {
-      this.#at.refused.add(hash);
-      return;
-    }
+    // Refusals are not cached: a block that was refused for its time must pass when it is proposed again.
+    if (block === undefined || !ok) return;
     this.#at.markValid(block);
     this.#tryPrepare();
     this.#tryCommit();

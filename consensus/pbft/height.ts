@@ -32,7 +32,6 @@ export class Height<B> {
   armed = -1;
   readonly missing = new Set<BlockHash>();
   readonly accused = new Set<number>();
-  readonly refused = new Set<BlockHash>();
   /** Own votes by kind and round; null between `sign` and `signed`. */
   readonly #casts = new Map<string, Message<B> | null>();
   readonly #validated = new BoundedMap<BlockHash, Proposal<B>>(VALIDATED_KEPT_MAX);

@@ -128,6 +128,18 @@ describe('the consensus driver', () => {
     }
   });
 
+  test('commits a locked block after a power cut that outlasts the age limit for new blocks', async () => {
+    const cluster = await running(1);
+    cluster.submit(1, 'before');
+    const locked = () => cluster.nodes.filter(({ driver }) => driver?.status().phase === 'committing');
+    expect(await cluster.until(() => locked().length === 2)).toBe(true);
+    for (const index of cluster.nodes.keys()) cluster.kill(index);
+    await cluster.run(60_000);
+    await cluster.startAll();
+    expect(await cluster.until(() => cluster.heights().every((height) => height > 0))).toBe(true);
+    expect(cluster.faults()).toEqual([]);
+  });
+
   test('never forks and always recovers under random crashes and cut links', async () => {
     for (let seed = 1; seed <= 15; seed++) {
       const cluster = await running(seed);

@@ -138,6 +138,15 @@ describe('a proposal above round 0', () => {
     expect(bench.said()).toEqual([]);
   });
 
+  test('is validated again if this node refused its block before a quorum prepared it', () => {
+    const bench = new Bench();
+    bench.invalid = ['B']; // For example, the block's time is ahead of this node's clock.
+    bench.feed(proposal(1, 'B', free));
+    bench.invalid = [];
+    bench.feed(proposal(2, 'B', bound, prepares(1, 'B', [0, 1, 2])));
+    expect(bench.said()).toEqual(['prepare 2 B']);
+  });
+
   test('is accepted if it is the block of the highest prepared round', () => {
     const bench = new Bench();
     bench.feed(proposal(2, 'B', bound, prepares(1, 'B', [0, 1, 2])));
