@@ -206,6 +206,7 @@ export class PbftCore<B> {
     if (vote.round > at.round) return this.#enterRound(vote.round, 'proposal');
     if (at.accepted !== undefined) return;
     at.accepted = message;
+    this.#arm();
     if (at.isValid(block.hash)) return this.#tryPrepare();
     const fresh = this.#rules.binding(message.roundChanges) === undefined;
     this.#emit({ kind: 'validate', block, round: vote.round, fresh });
@@ -370,9 +371,11 @@ export class PbftCore<B> {
    * too few validators are up, rounds therefore stop advancing, and the first to return completes the quorum at once.
    */
   #arm(): void {
-    const { height, round, armed, active, ballots } = this.#at;
+    const { height, round, armed, active, accepted, ballots } = this.#at;
     if (!active || armed === round) return;
-    if (roundInTerm(round) > 0 && ballots.presentAt(round) < this.#rules.quorum(this.#n)) return;
+    // A proposal's round changes prove the quorum, even if their signers have failed since.
+    const needsQuorum = roundInTerm(round) > 0 && accepted === undefined;
+    if (needsQuorum && ballots.presentAt(round) < this.#rules.quorum(this.#n)) return;
     this.#at.armed = round;
     this.#emit({ kind: 'timer', name: 'round', height, round, afterMs: this.#rules.roundTimeoutMs(round) });
   }

@@ -184,6 +184,15 @@ describe('rounds', () => {
     expect(rounds()).toEqual([0, 1]);
   });
 
+  test('a justified proposal starts the timer of its round, even if its block is refused', () => {
+    const bench = new Bench();
+    bench.invalid = ['A'];
+    const changes = [0, 1, 2].map((validator) => vote(validator, 'round-change', 1, null));
+    expect(bench.feed(proposal(1, 'A', changes))).toContainEqual(
+      expect.objectContaining({ kind: 'timer', name: 'round', round: 1 }),
+    );
+  });
+
   test('a node follows f+1 others to a higher round, but not a single one', () => {
     const bench = new Bench();
     bench.feed(roundChange(0, 7));
