@@ -113,6 +113,7 @@ export class PbftCore<B> {
     this.#abstains = on;
     if (on || this.#at.deciding) return;
     if (this.#at.active) this.#runTimers();
+    this.#tryJump();
     this.#resumeRound();
   }
 

@@ -284,6 +284,13 @@ describe('an abstaining node', () => {
     expect(bench.kinds()).toContain('decided');
   });
 
+  test('joins the round of f+1 others as soon as it stops abstaining', () => {
+    const bench = new Bench();
+    bench.feed({ kind: 'abstain', on: true }, roundChange(0, 6), roundChange(1, 6));
+    bench.feed({ kind: 'abstain', on: false });
+    expect(bench.said()).toEqual(['round-change 6 null']);
+  });
+
   test('votes as soon as it stops abstaining', () => {
     const bench = new Bench();
     bench.feed({ kind: 'abstain', on: true }, proposal(0, 'A'), { kind: 'abstain', on: false });
