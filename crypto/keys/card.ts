@@ -12,6 +12,7 @@ import { isSealPublicKey } from './key-shape.ts';
 import { deriveSealKeys, type SealKeyPair } from './person.ts';
 
 const PREFIX = 'PHR1';
+const TYPED_PREFIX = /^PHR[1IL]/i;
 const CHAIN_BYTES = 4;
 const PAYLOAD_BYTES = CHAIN_BYTES + 32 + 32;
 const CHECKSUM_BYTES = 2;
@@ -49,14 +50,14 @@ export function encodeCard(chainId: Uint8Array, patient: Uint8Array, root: Uint8
   return PREFIX + encodeCrockford(concatBytes(payload, checksum(payload)));
 }
 
-/** Reads a scanned or typed card, in any case and with spaces or hyphens between its groups. Never throws. */
+/** Reads a scanned or typed card, in any case and with spaces or hyphens anywhere. Never throws. */
 export function decodeCard(
   chainId: Uint8Array,
   text: string,
 ): { patient: Uint8Array; root: Uint8Array } | 'unreadable' | 'other-network' {
-  const trimmed = text.trim();
-  const bytes = decodeCrockford(trimmed.slice(PREFIX.length), PAYLOAD_BYTES + CHECKSUM_BYTES);
-  if (bytes === undefined || trimmed.slice(0, PREFIX.length).toUpperCase() !== PREFIX) return 'unreadable';
+  const letters = text.replace(/[\s-]/g, '');
+  const bytes = decodeCrockford(letters.slice(PREFIX.length), PAYLOAD_BYTES + CHECKSUM_BYTES);
+  if (bytes === undefined || !TYPED_PREFIX.test(letters)) return 'unreadable';
   if (!equalBytes(checksum(bytes.subarray(0, PAYLOAD_BYTES)), bytes.subarray(PAYLOAD_BYTES)))
     return 'unreadable';
   if (!equalBytes(bytes.subarray(0, CHAIN_BYTES), chainId.subarray(0, CHAIN_BYTES))) return 'other-network';

@@ -133,6 +133,9 @@ describe('a card', () => {
       `\uFEFF${text.toLowerCase()}\r\n`,
       text.match(/.{4}/g).join(' '),
       text.match(/.{4}/g).join('-').replaceAll('0', 'O'),
+      text.replace('PHR', 'PHR '),
+      text.replaceAll('1', 'I'),
+      text.replaceAll('1', 'l'),
     ])
       expect(decodeCard(bytes(1), form)).toEqual({ patient: bytes(2), root: bytes(7) });
     expect(decodeCard(bytes(9), text)).toBe('other-network');

@@ -12,7 +12,7 @@ import { usePatients } from './use-patients.ts';
 import { findPatients } from '../common/find-patients.ts';
 
 const SHOWN_MAX = 6;
-const WHOLE_CARD = /^PHR1\w{112}$/i;
+const WHOLE_CARD = /^PHR[1IL]\w{112}$/i;
 
 export const isWholeCard = (text: string): boolean => WHOLE_CARD.test(text.replaceAll(/[\s-]/g, ''));
 
