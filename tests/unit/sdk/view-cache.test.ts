@@ -32,7 +32,7 @@ it('reports an outage only to the concurrent caller that must reach the node', a
 
 it('keeps the read marks of other devices when one is saved during an outage', async () => {
   const lastView = vi.fn<() => Promise<Uint8Array>>().mockRejectedValue(new ClientError('unreachable'));
-  const keys = { root: new Uint8Array(32), id: new Uint8Array(32) };
+  const keys = { root: new Uint8Array(32).fill(1), id: new Uint8Array(32) };
   const client = { keys, account: { lastView, keepView: () => Promise.resolve() } } as never;
   await saveReadMarks(client, new Map([['here', { height: 2, records: 1, unread: 0 }]]));
   lastView.mockResolvedValue(utf8('{"keptAtMs":1,"view":[["there",1]]}'));

@@ -1,6 +1,6 @@
-import { draftKeys, utf8, type DraftKeys } from '#crypto';
+import { utf8 } from '#crypto';
 import { loadCachedView, READ_HEIGHTS_VIEW, saveCachedView, type PhrClient } from '#client/sdk';
-import { openRow, putRow, sealRow } from './sealed-rows.ts';
+import { keysOf, openRow, putRow, sealRow } from './sealed-rows.ts';
 
 /** How far the user has read one conversation. */
 export interface ReadMark {
@@ -27,8 +27,6 @@ const known = new WeakMap<PhrClient, ReadMarks>();
 const MARKS_PER_ROW = 1000;
 const rowName = (page: number): string => (page === 0 ? 'read marks' : `read marks ${page}`);
 
-const keysOf = ({ keys: { root, id } }: PhrClient): DraftKeys => draftKeys(root, id);
-
 /**
  * Loads the marks, including those from other tabs, and those from the user's other devices as of sign-in.
  */
@@ -42,9 +40,11 @@ export async function loadReadMarks(client: PhrClient): Promise<ReadMarks> {
 }
 
 async function loadStoredMarks(client: PhrClient): Promise<[string, ReadMark][]> {
+  const keys = keysOf(client.keys);
+  if (keys === undefined) return [];
   const marks: [string, ReadMark][] = [];
   for (let page = 0; marks.length >= page * MARKS_PER_ROW; page += 1) {
-    const row = await openRow('marks', keysOf(client), rowName(page)).catch(() => undefined);
+    const row = await openRow('marks', keys, rowName(page)).catch(() => undefined);
     marks.push(...((row?.value ?? []) as [string, ReadMark][]));
   }
   return marks;
@@ -64,12 +64,14 @@ export async function saveReadMarks(client: PhrClient, changed: ReadMarks): Prom
   const marks = new Map(await loadReadMarks(client));
   for (const [other, mark] of changed)
     if (mark.height >= (marks.get(other)?.height ?? 0)) marks.set(other, mark);
+  const keys = keysOf(client.keys);
+  if (keys === undefined) return marks;
   known.set(client, marks);
   const read = [...marks].flatMap(([other, { height }]) => (height === 0 ? [] : [[other, height]]));
   if (isLoaded && read.length > 0) saveCachedView(client, READ_HEIGHTS_VIEW, read);
   const rows = Array.from({ length: Math.ceil(marks.size / MARKS_PER_ROW) }, (_, page) => {
     const some = [...marks].slice(page * MARKS_PER_ROW, (page + 1) * MARKS_PER_ROW);
-    return sealRow(keysOf(client), rowName(page), utf8(JSON.stringify(some)));
+    return sealRow(keys, rowName(page), utf8(JSON.stringify(some)));
   });
   for (const row of rows) await putRow('marks', row).catch(() => undefined);
   return marks;

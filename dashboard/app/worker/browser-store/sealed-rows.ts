@@ -1,8 +1,15 @@
 /** Drafts, keyrings and read marks are stored alike: as rows that are sealed under the keys of one account. */
 
-import { draftSlot, openDraft, sealDraft, toHex, type DraftKeys } from '#crypto';
+import { draftKeys, draftSlot, openDraft, sealDraft, toHex, type DraftKeys, type PersonKeys } from '#crypto';
 import type { StoreStep } from '#client/sdk';
 import { storeRequest, type SealedRow, type SealedStore } from './database.ts';
+
+/**
+ * The encryption keys, or undefined if a lock has wiped the root key, since anybody could decrypt data
+ * encrypted under zeroed keys. Never cache the result.
+ */
+export const keysOf = ({ root, id }: Pick<PersonKeys, 'root' | 'id'>): DraftKeys | undefined =>
+  root.every((byte) => byte === 0) ? undefined : draftKeys(root, id);
 
 /** @throws CryptoError `too-large` */
 export function sealRow(keys: DraftKeys, name: string, plaintext: Uint8Array): SealedRow {

@@ -1,18 +1,10 @@
-import {
-  draftKeys,
-  draftSlot,
-  openDraft,
-  sealDraft,
-  toHex,
-  utf8,
-  type DraftKeys,
-  type PersonKeys,
-} from '#crypto';
+import { draftSlot, openDraft, sealDraft, toHex, utf8, type DraftKeys, type PersonKeys } from '#crypto';
 import { VIEW_PREFIX, type CachedKeys, type KeyringCache } from '#client/sdk';
 import type { SealedRow } from '../browser-store/database.ts';
 import {
   apartSlot,
   getRow,
+  keysOf,
   openRowBytes,
   putRow,
   removeRow,
@@ -28,13 +20,6 @@ import { changeRows, isExpired } from './keyring-rows.ts';
 const LISTED_BYTES_MAX = 16 * 1024;
 
 type Root = Pick<PersonKeys, 'root' | 'id'>;
-
-/**
- * The encryption keys, or undefined if a lock has wiped the root key, since anybody could decrypt data
- * encrypted under zeroed keys. Never cache the result.
- */
-export const keysOf = ({ root, id }: Root): DraftKeys | undefined =>
-  root.every((byte) => byte === 0) ? undefined : draftKeys(root, id);
 
 const rowName = (keyring: string): string => `keyring/${keyring}`;
 

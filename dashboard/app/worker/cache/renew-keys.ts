@@ -7,7 +7,8 @@ import { readPerson, standing } from '#consensus/ledger';
 import { currentCareIndex, followState, type PhrClient } from '#client/sdk';
 import type { SealedRow } from '../browser-store/database.ts';
 import type { SignedIn } from '../rpc/context.ts';
-import { currentRows, keysOf, labelSlot } from './keyring-cache.ts';
+import { keysOf } from '../browser-store/sealed-rows.ts';
+import { currentRows, labelSlot } from './keyring-cache.ts';
 import { changeRows } from './keyring-rows.ts';
 
 interface KeyRow {

@@ -1,7 +1,7 @@
 /** The weekly check of a long chart's checkpoint. Loaded on demand. */
 import { DAY_MS } from '#base';
-import { draftKeys, toHex } from '#crypto';
-import { openRowBytes, putRow, sealRow } from '../browser-store/sealed-rows.ts';
+import { toHex } from '#crypto';
+import { keysOf, openRowBytes, putRow, sealRow } from '../browser-store/sealed-rows.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { loadKeyInformation } from './key-information.ts';
 
@@ -12,7 +12,8 @@ const CHECK_INTERVAL_MS = 7 * DAY_MS;
  * call, so that a borrowed device does not download the whole chart.
  */
 export async function checkCheckpointIfDue({ client, patient }: ChartAccess): Promise<void> {
-  const [keys, name] = [draftKeys(client.keys.root, client.keys.id), `checked ${toHex(patient)}`];
+  const [keys, name] = [keysOf(client.keys), `checked ${toHex(patient)}`];
+  if (keys === undefined) return;
   const last = await openRowBytes('marks', keys, name);
   if (last !== undefined && Date.now() - last.savedAtMs < CHECK_INTERVAL_MS) return;
   // Mark it first, so that other lists and tabs do not start the same check.

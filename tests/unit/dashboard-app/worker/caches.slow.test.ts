@@ -9,6 +9,8 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { DoctorHome } from '../../../../dashboard/app/worker/doctor/home.ts';
 import { SEALED_STORES, type SealedRow } from '../../../../dashboard/app/worker/browser-store/database.ts';
 import { browserKeyringCache } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
+import { saveReadMarks } from '../../../../dashboard/app/worker/browser-store/read-marks.ts';
+import { checkCheckpointIfDue } from '../../../../dashboard/app/worker/record/checkpoint-check.ts';
 import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
 import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { NETWORK_START_MS, type FakeNetwork } from '../../sdk/support/fake-network.ts';
@@ -229,4 +231,16 @@ it('deletes a large keyring with its owner’s other rows', async () => {
   const before = boxes();
   await dropKeyrings(keys);
   expect(boxes()).toBe(before - 1);
+});
+
+it('stores no marks under the zeros that a lock leaves of the root', async () => {
+  const patient = new Uint8Array(32).fill(3);
+  const keys = { root: new Uint8Array(32).fill(1), id: new Uint8Array(32).fill(2) };
+  const account = { lastView: () => Promise.resolve(), keepView: () => Promise.resolve() };
+  const client = { keys, account } as never;
+  const saving = saveReadMarks(client, new Map([[toHex(patient), { height: 2, records: 1, unread: 0 }]]));
+  wipe(keys.root);
+  await Promise.all([saving, checkCheckpointIfDue({ client, patient } as never)]);
+  const owner = toHex(draftKeys(keys.root, keys.id).owner);
+  expect([...rows.values()].filter((row) => row.owner === owner)).toHaveLength(0);
 });
