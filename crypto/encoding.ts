@@ -10,10 +10,22 @@ import { plainCbor } from './plain-cbor.ts';
  */
 export function encode(value: unknown): Uint8Array {
   try {
-    return plainCbor.encode(value) ?? dagCbor.encode(value);
+    return plainCbor.encode(value) ?? dagCbor.encode(withoutByteOrderMarks(value));
   } catch (error) {
     throw new CryptoError('encoding', 'value has no DAG-CBOR form', { cause: error });
   }
+}
+
+/**
+ * Removes U+FEFF from the start of every text, because `decode` would refuse the whole value (SCHEME 1). A text that
+ * was read from a file often begins with it.
+ */
+function withoutByteOrderMarks(value: unknown): unknown {
+  if (typeof value === 'string') return value.replace(/^\uFEFF+/, '');
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(withoutByteOrderMarks);
+  if (Object.getPrototypeOf(value) !== Object.prototype || CID.asCID(value) !== null) return value;
+  return Object.fromEntries(Object.entries(value).map((entry) => entry.map(withoutByteOrderMarks)));
 }
 
 /** The head of tag 42 in canonical CBOR. Bytes that lack it contain no link. */

@@ -45,6 +45,12 @@ describe('canonical encoding', () => {
       expect(() => decode(fromHex(hex), 1_000_000), what).toThrow(encoding);
     }
   });
+  it('drops byte order marks from the start of a text, which could not be decoded', () => {
+    const others = { inside: 'a\uFEFF', bytes: utf8('\uFEFF'), link: linkOf('raw', utf8('x')), none: null };
+    const bytes = encode({ text: '\uFEFF\uFEFFStop', list: [{ '\uFEFFname': '\uFEFF é' }], others });
+    expect(decode(bytes, 1000)).toEqual({ text: 'Stop', list: [{ name: ' é' }], others });
+    expect(() => decode(fromHex('64efbbbf61'), 1000)).toThrow(encoding);
+  });
   it('treats __proto__ as an ordinary key', () => {
     const value = decode(fromHex('a1695f5f70726f746f5f5fa0'), 100);
     expect(Object.getPrototypeOf(value)).toBe(Object.prototype);

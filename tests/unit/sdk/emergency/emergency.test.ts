@@ -62,7 +62,8 @@ describe('emergencies and erasure', () => {
     expect(await failureCode(bob.emergencies.request(request))).toBe('emergency-open');
     await maria.emergencies.unshare(patient);
     await maria.emergencies.optIn({ patient });
-    const second = await bob.emergencies.request(request);
+    // A text that was read from a file may begin with a byte order mark.
+    const second = await bob.emergencies.request({ ...request, text: '\uFEFFcollapsed' });
     const both = await bob.emergencies.findAll([first.emergency, second.emergency]);
     expect(both.map(({ phase }) => phase)).toEqual(['lapsed', 'waiting']);
     expect(await maria.emergencies.reason(second.emergency)).toEqual({ kind: 'text', text: 'collapsed' });
