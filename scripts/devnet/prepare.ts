@@ -68,9 +68,15 @@ export async function seededInstitution(seed: string, node: NodePlan): Promise<I
  * @throws DevnetError `already-running` (with pids), `wrong-plan` if the directory holds another devnet, or
  * `data-foreign` if it holds other files under names that the devnet uses
  */
-export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<void> {
+export async function prepareDevnet(
+  dataDir: string,
+  plan: DevnetPlan,
+  { hasHospital = false } = {},
+): Promise<void> {
   requireNotRunning(dataDir);
-  if (readDevnetState(dataDir) === undefined) requireUnusedNames(dataDir, plan);
+  const state = readDevnetState(dataDir);
+  const newServices = SERVICE_NAMES.filter((name) => hasHospital && state?.processes.has(name) !== true);
+  requireUnusedNames(dataDir, [...(state === undefined ? ownEntries(plan) : []), ...newServices]);
   if (existsSync(genesisFile(dataDir))) {
     // A devnet from an earlier release has the rules version of that release.
     const kept = readFileSync(genesisFile(dataDir));
@@ -121,11 +127,12 @@ function ownEntries(plan: DevnetPlan): string[] {
   return ['genesis.cbor', 'compile-cache', 'traffic', 'people', ...plan.nodes.map(({ name }) => name)];
 }
 
-function requireUnusedNames(dataDir: string, plan: DevnetPlan): void {
-  const taken = [...ownEntries(plan), ...SERVICE_NAMES].filter((name) => existsSync(join(dataDir, name)));
+/** Call it before the devnet first uses these names, because `reset` deletes them. @throws DevnetError `data-foreign` */
+export function requireUnusedNames(dataDir: string, names: readonly string[]): void {
+  const taken = names.filter((name) => existsSync(join(dataDir, name)));
   if (taken.length === 0) return;
   throw new DevnetError('data-foreign', [
-    `${dataDir} holds no devnet, and a new one could overwrite ${taken.join(', ')}: use another --data`,
+    `the devnet would overwrite ${taken.join(', ')} in ${dataDir}: move those files, or use another --data`,
   ]);
 }
 

@@ -8,7 +8,7 @@ import { DevnetError } from '../devnet-error.ts';
 import { startDevnetNode } from '../processes/lifecycle.ts';
 import { ADMINISTRATORS_PER_NODE, planDevnet, type DevnetPlan, type NodePlan } from '../plan.ts';
 import { poll } from '../poll.ts';
-import { genesisFile, seededInstitution, writeNode } from '../prepare.ts';
+import { genesisFile, requireUnusedNames, seededInstitution, writeNode } from '../prepare.ts';
 import { inspectNodes, requireAlive } from '../processes/readiness.ts';
 import { openAccounts } from '../scenario/accounts.ts';
 import { ScenarioCast } from '../scenario/cast.ts';
@@ -66,6 +66,7 @@ export async function addNode(
   const grown = planDevnet({ seed, basePort, founders, nodes: plan.nodes.length + 1 });
   const node = grown.nodes.at(-1);
   if (node === undefined) throw new DevnetError('node-unknown', ['no node to add']);
+  requireUnusedNames(dataDir, [node.name]);
   const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
   const voters = await administratorClients(dataDir, plan, genesis);
   const [first] = voters;

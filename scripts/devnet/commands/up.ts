@@ -157,7 +157,7 @@ export async function startDevnet(
   await requireFreePorts(plan, hasHospital ? hospitalPorts(plan) : []);
   if (options.fresh && readDevnetState(dataDir) !== undefined) removeDevnet(dataDir);
   if (entry === NODE_ENTRY) await buildPages(io);
-  await prepareDevnet(dataDir, plan);
+  await prepareDevnet(dataDir, plan, { hasHospital });
   resetTraffic(dataDir, recordTraffic);
   const genesis = decodeGenesis(new Uint8Array(readFileSync(genesisFile(dataDir))));
   io.out(

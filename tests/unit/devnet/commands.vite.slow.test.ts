@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -88,6 +88,12 @@ it('add-node gives the new administrators their passphrases, at their own node',
 it('add-node opens no proposal that the running nodes cannot decide', async () => {
   network.running.delete('south');
   await expect(run(addNodeCommand)).rejects.toThrow('3 institutions');
+  expect(network.proposals).toBe(0);
+});
+
+it("add-node does not take over somebody's folder", async () => {
+  mkdirSync(join(dataDir, 'west'));
+  await expect(run(addNodeCommand)).rejects.toMatchObject({ code: 'data-foreign' });
   expect(network.proposals).toBe(0);
 });
 

@@ -138,13 +138,27 @@ describe('plan and genesis', () => {
     expect(readdirSync(parent, { recursive: true })).toEqual(left);
   });
 
-  it.each(['north', 'traffic', 'apps'])("does not take over somebody's folder named %s", async (name) => {
+  it.each(['north', 'traffic'])("does not take over somebody's folder named %s", async (name) => {
     const dataDir = scratch();
     mkdirSync(join(dataDir, name), { recursive: true });
     const plan = planDevnet({ seed: 'demo', nodes: 1, basePort: 9000 });
     await expect(prepareDevnet(dataDir, plan)).rejects.toMatchObject({ code: 'data-foreign' });
     expect(readdirSync(dataDir, { recursive: true })).toEqual([name]);
   });
+
+  it.each(['before', 'after'])(
+    'refuses a folder named apps, made %s the devnet, only for the clinic',
+    async (when) => {
+      const dataDir = scratch();
+      const plan = planDevnet({ seed: 'demo', nodes: 1, basePort: 9000 });
+      if (when === 'after') await prepareDevnet(dataDir, plan);
+      mkdirSync(join(dataDir, 'apps'), { recursive: true });
+      await prepareDevnet(dataDir, plan);
+      await expect(prepareDevnet(dataDir, plan, { hasHospital: true })).rejects.toThrow('overwrite apps');
+      removeDevnet(dataDir);
+      expect(readdirSync(dataDir)).toEqual(['apps']);
+    },
+  );
 
   it("starts afresh in a folder that holds only the demo's data", async () => {
     const dataDir = scratch();
