@@ -14,7 +14,10 @@ export async function requireFreePorts(
     if (!(await isFree(port))) taken.push(`${port} (for ${use}) is taken by another process`);
   }
   if (taken.length > 0)
-    throw new DevnetError('ports-taken', [...taken, 'choose other ports with --port <first port>']);
+    throw new DevnetError('ports-taken', [
+      ...taken,
+      'free these ports, or start a new devnet with --port <first port>',
+    ]);
 }
 
 /**

@@ -8,6 +8,7 @@ import { DevnetError } from '../devnet-error.ts';
 import { startDevnetNode } from '../processes/lifecycle.ts';
 import { ADMINISTRATORS_PER_NODE, planDevnet, type DevnetPlan, type NodePlan } from '../plan.ts';
 import { poll } from '../poll.ts';
+import { requireFreePorts } from '../ports.ts';
 import { genesisFile, requireUnusedNames, seededInstitution, writeNode } from '../prepare.ts';
 import { inspectNodes, requireAlive } from '../processes/readiness.ts';
 import { openAccounts } from '../scenario/accounts.ts';
@@ -67,6 +68,7 @@ export async function addNode(
   const node = grown.nodes.at(-1);
   if (node === undefined) throw new DevnetError('node-unknown', ['no node to add']);
   requireUnusedNames(dataDir, [node.name]);
+  await requireFreePorts({ ...grown, nodes: [node] });
   const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
   const voters = await administratorClients(dataDir, plan, genesis);
   const [first] = voters;

@@ -45,6 +45,7 @@ vi.mock('#client/sdk', () => ({
   }),
 }));
 vi.mock('../../../scripts/devnet/commands/up.ts', () => ({ DATA_OPTION: {}, dataDirOption: () => dataDir }));
+vi.mock('../../../scripts/devnet/ports.ts', () => ({ requireFreePorts: async () => undefined }));
 vi.mock('../../../scripts/devnet/processes/process-table.ts', () => ({
   processState: ({ owner }: ProcessId) => (network.running.has(owner.name) ? 'running' : 'gone'),
 }));

@@ -29,6 +29,7 @@ import { processState, signalProcess } from '../../../scripts/devnet/processes/p
 import { inspectNodes } from '../../../scripts/devnet/processes/readiness.ts';
 import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState, requireDevnetState } from '../../../scripts/devnet/state-file.ts';
+import { addNode } from '../../../scripts/devnet/commands/add-node.ts';
 import { envCommand } from '../../../scripts/devnet/commands/inspect.ts';
 import { planFromOptions, startDevnet } from '../../../scripts/devnet/commands/up.ts';
 import { IS_LONG } from '../../tier.ts';
@@ -209,6 +210,9 @@ describe('ports', () => {
       await expect(refused).rejects.toThrow(
         new RegExp(`${basePort + 11} \\(for east API\\) is taken by another process`),
       );
+      const dataDir = scratch();
+      await prepareDevnet(dataDir, planDevnet({ seed: 'x', nodes: 1, basePort }));
+      await expect(addNode(dataDir, { io: silent() })).rejects.toMatchObject({ code: 'ports-taken' });
       expect(await findFreeBasePort(4, basePort)).toBeGreaterThan(basePort);
     } finally {
       server.close();
