@@ -124,7 +124,8 @@ export async function startAppGateway(devnet: Devnet): Promise<void> {
   const { dataDir, plan, io } = devnet;
   if (!hasTeams(dataDir)) return;
   // The passphrase is written afterwards, so its presence shows that the account exists.
-  if (!existsSync(join(dataDir, GATEWAY, 'passphrase'))) await registerGateway(dataDir, plan, io.signal);
+  if (!existsSync(join(dataDir, GATEWAY, 'passphrase')))
+    await registerGateway(dataDir, plan, io.signal).catch(setUpFailure('gateway', io.signal));
   const url = urlOf(plan, 'apps');
   const words = programOptions(devnet, GATEWAY, GATEWAY_ACCOUNT, {
     data: join(dataDir, GATEWAY, 'data'),
@@ -152,14 +153,7 @@ export function hospitalVariables(dataDir: string, plan: DevnetPlan): Record<str
 /** The settings are written last, so their presence shows that the ward exists. */
 async function prepareHospital(devnet: Devnet, file: string): Promise<void> {
   const { dataDir, plan, io } = devnet;
-  const team = await openWard(dataDir, plan, io.signal).catch((cause: unknown) => {
-    if (io.signal.aborted) throw cause;
-    throw new DevnetError(
-      'scenario-failed',
-      [`the ${WARD.name} could not be set up: ${String(cause)}`, 'start again with --fresh'],
-      { cause },
-    );
-  });
+  const team = await openWard(dataDir, plan, io.signal).catch(setUpFailure(WARD.name, io.signal));
   writeSecret(devnet, HOSPITAL_SERVER, 'openid-secret', OPENID_CLIENTS.fhir);
   const settings = {
     issuer: urlOf(plan, 'openid'),
@@ -168,6 +162,18 @@ async function prepareHospital(devnet: Devnet, file: string): Promise<void> {
     access: [{ group: WARD.group, teams: [team], scope: 'user/*.cruds', pages: ['hl7'], purpose: 'TREAT' }],
   };
   writeFileSync(file, `${JSON.stringify(settings, undefined, 2)}\n`);
+}
+
+/** A partly finished set-up cannot be repeated, because its account is already registered. */
+function setUpFailure(name: string, signal: AbortSignal): (cause: unknown) => never {
+  return (cause) => {
+    if (signal.aborted) throw cause;
+    throw new DevnetError(
+      'scenario-failed',
+      [`the ${name} could not be set up: ${String(cause)}`, 'start again with --fresh'],
+      { cause },
+    );
+  };
 }
 
 async function startFhirServer(

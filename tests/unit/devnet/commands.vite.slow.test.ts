@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Command } from '#cli';
 import { addNodeCommand } from '../../../scripts/devnet/commands/add-node.ts';
 import { faultCommand } from '../../../scripts/devnet/commands/fault.ts';
+import { startAppGateway } from '../../../scripts/devnet/hospital/services.ts';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { startDevnetNode } from '../../../scripts/devnet/processes/lifecycle.ts';
@@ -30,10 +31,12 @@ vi.mock('#cli', () => ({
 }));
 vi.mock('#client/sdk', () => ({
   TRUST_NODE: undefined,
+  emptyProfile: {},
   emptyVault: () => ({}),
   createClient: ({ baseUrl }: { baseUrl: string }) => ({
     chainId: new Uint8Array(32),
     head: async () => ({ height: 1, time: 0 }),
+    people: { register: () => Promise.reject(new Error('already registered')) },
     account: {
       addPassphrase: async ({ name }: { name: string }) => network.passphrases.push(`${name} ${baseUrl}`),
     },
@@ -107,4 +110,12 @@ it('fault restart does not wait for a quorum that is not running', async () => {
 it('fault restart stops waiting at Ctrl-C', async () => {
   network.running.delete('north');
   await expect(run(faultCommand, ['restart', 'north'], AbortSignal.abort())).rejects.toThrow('aborted');
+});
+
+const quiet = { out: () => undefined, signal: new AbortController().signal };
+
+it("up says how to go on after the gateway's set-up was interrupted", async () => {
+  await expect(startAppGateway({ dataDir, plan, io: quiet })).rejects.toThrow(
+    /already registered\s+.*--fresh/,
+  );
 });
