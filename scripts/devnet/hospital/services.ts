@@ -78,6 +78,16 @@ export async function startFhirServers(devnet: Devnet): Promise<void> {
     'registrar-passphrase-file': writeSecret(devnet, DOCTOR_SERVER, 'registrar-passphrase', REGISTRAR),
     codes: join(dataDir, DOCTOR_SERVER, 'codes'),
     shared: join(dataDir, DOCTOR_SERVER, 'shared'),
+  }).catch((error: unknown) => {
+    if (!(error instanceof DevnetError) || error.code !== 'node-ended') throw error;
+    // Users also sign in to the pages with these two accounts.
+    const advice = (account: string, file: string): string =>
+      `if you changed the passphrase of ${account}, put the new one in ${join(dataDir, DOCTOR_SERVER, file)}`;
+    throw new DevnetError(error.code, [
+      ...error.lines,
+      advice(DOCTOR, 'passphrase'),
+      advice(REGISTRAR, 'registrar-passphrase'),
+    ]);
   });
   io.out(`FHIR server of a doctor: ${urlOf(plan, 'doctor-fhir')}\n`);
   if (!hasTeams(dataDir))
@@ -233,11 +243,11 @@ async function startService(
   if (isReady === undefined) throw new DevnetError('not-ready', [`${probe} does not answer`]);
 }
 
-/** Writes the seeded secret of an account or client into a process's directory, and returns its path. */
+/** Writes the seeded secret of an account or client into a process's directory, unless the file exists. Returns its path. */
 function writeSecret({ dataDir, plan }: Devnet, directory: string, name: string, owner: string): string {
   const file = join(dataDir, directory, name);
   mkdirSync(join(dataDir, directory), { recursive: true });
-  writeFileSync(file, `${seededPassphrase(plan.seed, owner)}\n`, { mode: 0o600 });
+  if (!existsSync(file)) writeFileSync(file, `${seededPassphrase(plan.seed, owner)}\n`, { mode: 0o600 });
   return file;
 }
 

@@ -1,11 +1,11 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Command } from '#cli';
 import { addNodeCommand } from '../../../scripts/devnet/commands/add-node.ts';
 import { faultCommand } from '../../../scripts/devnet/commands/fault.ts';
-import { startAppGateway } from '../../../scripts/devnet/hospital/services.ts';
+import { startAppGateway, startFhirServers } from '../../../scripts/devnet/hospital/services.ts';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { startDevnetNode } from '../../../scripts/devnet/processes/lifecycle.ts';
@@ -54,6 +54,7 @@ vi.mock('../../../scripts/devnet/processes/process-table.ts', () => ({
 }));
 vi.mock('../../../scripts/devnet/processes/spawn.ts', async (original) => ({
   ...(await original<object>()),
+  spawnPhr: (_: string, name: string) => ({ pid: 1, startTicks: 0, owner: { name } }),
   spawnNode: (_: string, { name }: { name: string }) => ({
     pid: network.running.add(name).size,
     startTicks: 0,
@@ -117,5 +118,18 @@ const quiet = { out: () => undefined, signal: new AbortController().signal };
 it("up says how to go on after the gateway's set-up was interrupted", async () => {
   await expect(startAppGateway({ dataDir, plan, io: quiet })).rejects.toThrow(
     /already registered\s+.*--fresh/,
+  );
+});
+
+it("up names the passphrase file of a server that exits, and keeps the user's change to it", async () => {
+  const file = join(dataDir, 'fhir', 'passphrase');
+  const start = () => startFhirServers({ dataDir, plan, io: quiet }).catch(String);
+  const message = await start();
+  writeFileSync(file, 'changed on the pages');
+  await start();
+  expect(readFileSync(file, 'utf8')).toBe('changed on the pages');
+  expect(message).toContain(`alice-berg, put the new one in ${file}`);
+  expect(message).toContain(
+    `north-admin-1, put the new one in ${join(dataDir, 'fhir', 'registrar-passphrase')}`,
   );
 });
