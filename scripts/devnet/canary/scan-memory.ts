@@ -53,6 +53,7 @@ export function scanMemory(pid: number, needles: readonly Needle[]): ScanResult 
     closeSync(memory);
     if (pages !== undefined) closeSync(pages);
   }
+  if (result.bytes === 0) result.skipped.push(`memory of pid ${pid} (no region was readable)`);
   return result;
 }
 

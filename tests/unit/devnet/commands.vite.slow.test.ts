@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Command } from '#cli';
+import { plainNeedles } from '../../../scripts/devnet/canary/needles.ts';
+import { scanMemory } from '../../../scripts/devnet/canary/scan-memory.ts';
 import { addNodeCommand } from '../../../scripts/devnet/commands/add-node.ts';
 import { faultCommand } from '../../../scripts/devnet/commands/fault.ts';
 import { startAppGateway, startFhirServers } from '../../../scripts/devnet/hospital/services.ts';
@@ -48,6 +50,9 @@ vi.mock('#client/sdk', () => ({
   }),
 }));
 vi.mock('../../../scripts/devnet/commands/up.ts', () => ({ DATA_OPTION: {}, dataDirOption: () => dataDir }));
+vi.mock('../../../scripts/devnet/canary/scan-files.ts', () => ({
+  scanRange: () => ({ hits: [], bytes: 0, parts: 1, skipped: ['reading stopped'] }),
+}));
 vi.mock('../../../scripts/devnet/ports.ts', () => ({ requireFreePorts: async () => undefined }));
 vi.mock('../../../scripts/devnet/processes/process-table.ts', () => ({
   processState: ({ owner }: ProcessId) => (network.running.has(owner.name) ? 'running' : 'gone'),
@@ -132,4 +137,8 @@ it("up names the passphrase file of a server that exits, and keeps the user's ch
   expect(message).toContain(
     `north-admin-1, put the new one in ${join(dataDir, 'fhir', 'registrar-passphrase')}`,
   );
+});
+
+it('demo reports a gap if every read of memory fails', () => {
+  expect(scanMemory(process.pid, plainNeedles('word')).skipped).toHaveLength(1);
 });
