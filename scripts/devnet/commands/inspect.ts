@@ -15,6 +15,7 @@ import { requireNode } from '../processes/lifecycle.ts';
 import { genesisFile } from '../prepare.ts';
 import { inspectNodes, type DevnetNodeState } from '../processes/readiness.ts';
 import { accountTable, seededAccounts } from '../scenario/accounts.ts';
+import { shellQuote } from '../shell-quote.ts';
 import { requireDevnetState } from '../state-file.ts';
 import { DATA_OPTION, dataDirOption } from './up.ts';
 
@@ -63,8 +64,7 @@ export const envCommand: Command = {
   run({ options, io }) {
     const dataDir = dataDirOption(options, io);
     const { plan } = requireDevnetState(dataDir);
-    const print = (name: string, value: string): void =>
-      io.out(`export ${name}='${value.replaceAll("'", String.raw`'\''`)}'\n`);
+    const print = (name: string, value: string): void => io.out(`export ${name}=${shellQuote(value)}\n`);
     print('PHR_GENESIS', genesisFile(dataDir));
     for (const node of plan.nodes) print(`PHR_${node.name.toUpperCase()}_API`, node.apiUrl);
     for (const [name, value] of Object.entries(hospitalVariables(dataDir, plan))) print(name, value);

@@ -40,6 +40,7 @@ import { processState } from '../processes/process-table.ts';
 import { waitReady } from '../processes/readiness.ts';
 import { clinicInvitation } from '../scenario/accounts.ts';
 import { playScenario, requireHomes, scenarioNamed } from '../scenario/scenario.ts';
+import { shellQuote } from '../shell-quote.ts';
 import { readDevnetState, requireDevnetState } from '../state-file.ts';
 
 export const DATA_OPTION = { '--data <directory>': `the devnet's directory (default: ${DATA_DEFAULT})` };
@@ -76,7 +77,7 @@ and is kept by a later "up".`,
     const scenario = scenarioNamed(options.text('scenario'));
     const { dataDir, plan, hasHospital } = await startScenario(scenario, options, io);
     const data = options.text('data');
-    const place = data === undefined ? '' : ` --data ${/\s/.test(data) ? `'${data}'` : data}`;
+    const place = data === undefined ? '' : ` --data ${/^[\w./:\\-]+$/.test(data) ? data : shellQuote(data)}`;
     if (hasHospital)
       io.out(
         `\n${clinicInvitation(plan)}\nIf your browser cannot find that address, open ${plan.nodes[0]?.apiUrl ?? ''} instead.\nTo list all accounts, run "${DEVNET_COMMAND} accounts${place}".\n`,
