@@ -469,7 +469,7 @@ function checkProof(
 }
 
 /** Whether the values did not fit into one answer or proof. Grants grow with the number of members. */
-function isTooLarge(error: unknown): boolean {
+export function isTooLarge(error: unknown): boolean {
   if (!(error instanceof ClientError)) return false;
   const { cause, facts } = error;
   return facts['what'] === 'too-large' || (cause instanceof LedgerError && cause.facts['field'] === 'size');

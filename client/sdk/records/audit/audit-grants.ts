@@ -12,6 +12,7 @@ import {
 import { ClientError, type StateEvidence } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { readCountedList } from '../../network/ledger/counted-list.ts';
+import { isTooLarge } from '../../network/ledger/proven-state.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 
 const GRANTS_MAX = 65_536;
@@ -68,18 +69,26 @@ export async function collectGrants(
 ): Promise<GrantSegment[]> {
   const ids = await readCountedList(connection, 'grants-of', patient, options);
   const segments: GrantSegment[] = [];
+  let [first, size] = [0, GRANT_SEGMENT_MAX];
   do {
     throwIfAborted(options);
-    const first = segments.length * GRANT_SEGMENT_MAX;
-    const part = ids.slice(first, first + GRANT_SEGMENT_MAX);
+    const part = ids.slice(first, first + size);
     const keys = grantSegmentKeys(patient, first, part);
-    const { evidence, values } = await connection.state.readWithEvidence(keys, options);
-    const get: Get = (key) => values.get(toHex(key));
+    const answer = await connection.state.readWithEvidence(keys, options).catch((error: unknown) => {
+      if (part.length > 1 && isTooLarge(error)) return undefined;
+      throw error;
+    });
+    if (answer === undefined) {
+      size = Math.ceil(part.length / 2);
+      continue;
+    }
+    const get: Get = (key) => answer.values.get(toHex(key));
     // A grant was added between the two reads.
     if (first === 0 && grantCount(get, patient) !== ids.length)
       return await collectGrants(connection, patient, options);
-    segments.push({ ...evidence, first, ids: part });
-  } while (segments.length * GRANT_SEGMENT_MAX < ids.length);
+    segments.push({ ...answer.evidence, first, ids: part });
+    first += part.length;
+  } while (first < ids.length);
   return segments;
 }
 
