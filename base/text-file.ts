@@ -37,6 +37,8 @@ function encodingOf(bytes: Uint8Array): string {
 
 function describeFault(text: string): string {
   if (text.trim() === '') return 'it is empty';
+  // Firefox and Safari word their errors differently, so the search below would blame the first character.
+  if (!isJsonPrefix('[')) return 'it has a syntax error';
   if (isJsonPrefix(text)) return 'it ends too early';
   // The parser gives no position for some faults, so search for the longest prefix that it accepts.
   let [good, bad] = [0, text.length];

@@ -1,6 +1,15 @@
 import { getEventListeners } from 'node:events';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { BoundedMap, BoundedSet, CodedError, KeyedQueue, localDateTime, SerialQueue, sleep } from '#base';
+import {
+  BoundedMap,
+  BoundedSet,
+  CodedError,
+  KeyedQueue,
+  localDateTime,
+  parseJsonFile,
+  SerialQueue,
+  sleep,
+} from '#base';
 
 describe('BoundedMap and BoundedSet', () => {
   it('evicts the oldest entry, even if it was read or replaced after insertion', () => {
@@ -81,6 +90,19 @@ describe('localDateTime', () => {
   ])('stays within the years 1 to 9999: %s, %s', (zone, written, local) => {
     vi.stubEnv('TZ', zone);
     expect(localDateTime(written)).toBe(local);
+  });
+});
+
+describe('parseJsonFile', () => {
+  it('names no position in an engine whose messages it cannot read', () => {
+    const parse = vi.spyOn(JSON, 'parse').mockImplementation(() => {
+      throw new SyntaxError('JSON Parse error: Unexpected EOF');
+    });
+    try {
+      expect(() => parseJsonFile('{"a": ')).toThrow('not JSON: it has a syntax error');
+    } finally {
+      parse.mockRestore();
+    }
   });
 });
 
