@@ -1,11 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
 import {
   ADMINISTRATORS_MAX,
-  applicantId,
   epochAt,
   HEIGHT_MAX,
   INSTITUTIONS_MAX,
   LedgerError,
+  readInstitution,
   readPerson,
   readProposal,
   readRulesProposal,
@@ -14,6 +14,7 @@ import {
   type DecodedTransaction,
   type Get,
   type MembershipAdmitBody,
+  type MembershipUpdateBody,
   type Refusal,
   type Voice,
 } from '#consensus/ledger';
@@ -44,6 +45,8 @@ export class EntrySizeGuard {
       return { ok: false, code: 'not-permitted', facts: {} };
     if (transaction.kind === 'membership.admit' && !fitsEntry(transaction.body))
       return { ok: false, code: 'malformed', facts: { field: 'addresses' } };
+    if (transaction.kind === 'membership.update' && !this.#fitsUpdated(transaction.body))
+      return { ok: false, code: 'malformed', facts: { field: 'change' } };
     return undefined;
   }
 
@@ -55,6 +58,12 @@ export class EntrySizeGuard {
       if (error instanceof LedgerError) return false;
       throw error;
     }
+  }
+
+  /** The rules check an update's size, but leave no room for the height that a removal adds. */
+  #fitsUpdated({ institution, change }: MembershipUpdateBody): boolean {
+    const member = readInstitution(this.#get, institution);
+    return member === undefined || change.kind === 'administrators' || fitsEntry({ ...member, ...change });
   }
 
   /** An institution can create any number of administrators, so each member gets an equal part of a ballot. */
@@ -79,13 +88,13 @@ export class EntrySizeGuard {
   }
 }
 
-/** An application's texts are limited in characters, but the member's entry is limited in bytes. */
-function fitsEntry(applicant: MembershipAdmitBody): boolean {
+/** A member's texts are limited in characters, but its entry is limited in bytes. */
+function fitsEntry(
+  member: Pick<MembershipAdmitBody, 'name' | 'validatorKey' | 'sealKey' | 'peerId' | 'addresses'>,
+): boolean {
   const largest = { index: SEATS_MAX, fromHeight: HEIGHT_MAX, untilHeight: HEIGHT_MAX };
   try {
-    STATE.institution.decode(
-      STATE.institution.encode({ ...applicant, ...largest, id: applicantId(applicant) }),
-    );
+    STATE.institution.decode(STATE.institution.encode({ ...member, ...largest, id: new Uint8Array(32) }));
     return true;
   } catch (error) {
     if (error instanceof LedgerError) return false;

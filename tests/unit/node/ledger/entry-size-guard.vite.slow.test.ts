@@ -1,7 +1,15 @@
 import { expect, it, vi } from 'vitest';
 import { txRootOf } from '#consensus';
-import { readProposal, readRulesProposal, signAdmission } from '#consensus/ledger';
-import { backend, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
+import {
+  decodeTransaction,
+  readInstitution,
+  readProposal,
+  readRulesProposal,
+  signAdmission,
+  STATE,
+} from '#consensus/ledger';
+import { EntrySizeGuard } from '../../../../node/ledger/entry-size-guard.ts';
+import { backend, Consortium, genesisOf, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
 import { TestChain } from '../test-chain.ts';
 
 // A ballot then holds 8 votes instead of 1,024.
@@ -64,4 +72,21 @@ it('a node refuses an applicant whose entry could not be read again', () => {
   expect(application.mempool.admit(admission('ش'), true).kind).toBe('refused');
   expect(verdictOn(chain, [admission('ش')])).toEqual({ ok: false, code: 'entry-too-large' });
   expect(application.mempool.admit(admission('a'), true).kind).toBe('new');
+});
+
+it.each([
+  [4096, 'malformed'],
+  [4000, undefined],
+])('an update to %i bytes must leave room for the height of a removal', (bytes, code) => {
+  const genesis = genesisOf('test', 4);
+  const text = '院'.repeat(128);
+  const { id: institution } = Object.assign(genesis.institutions[0]!, { name: text, peerId: text });
+  const chain = new Consortium(genesis);
+  const addresses = Array<string>(8).fill('a'.repeat(255));
+  const { length } = STATE.institution.encode({ ...readInstitution(chain.get, institution)!, addresses });
+  addresses[0] = 'a'.repeat(255 + bytes - length);
+  const change = { kind: 'addresses', addresses } as const;
+  const wire = chain.sign('north-admin-1', 'membership.update', { institution, change });
+  expect(chain.fork().apply(wire)).toBe('ok');
+  expect(new EntrySizeGuard(chain.get, 1).refusalOf(decodeTransaction(wire))?.code).toBe(code);
 });
