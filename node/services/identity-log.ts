@@ -13,7 +13,7 @@ import {
   type Transaction,
 } from '#consensus/ledger';
 import { IDENTITY_LIST_MAX } from '#node/api';
-import type { LedgerStore } from '#storage';
+import type { LedgerStore, PrivateRow } from '#storage';
 import { ServiceError } from './service-types.ts';
 
 const SEARCHES = 'identity-emergency-searches';
@@ -167,6 +167,25 @@ export class IdentityLog {
     const row = this.#init.rows.get(SEARCHES, searchesKey(doctor, timeMs));
     return row && decodeSearches(row);
   }
+}
+
+/**
+ * The writes that set the counts of emergencies back to those of a restored ledger, whose last block has this
+ * time. The node counts the later ones again when it executes their blocks.
+ */
+export function rewoundSearchRows(
+  rows: Pick<LedgerStore, 'range'>,
+  restored: Pick<LedgerStore, 'get'>,
+  timeMs: number,
+): PrivateRow[] {
+  return rows.range(SEARCHES, EVERY_KEY, -1).flatMap(([key, row]): PrivateRow[] => {
+    const day = decodeSearches(row);
+    if (day.lastMs < timeMs - (timeMs % DAY_MS)) return [];
+    const before = restored.get(SEARCHES, key);
+    return [
+      [SEARCHES, key, encode({ ...day, emergencies: before ? decodeSearches(before).emergencies : 0 })],
+    ];
+  });
 }
 
 /** The row key for a doctor's searches on one day. Later days sort first. */

@@ -18,6 +18,7 @@ import type { ProgressContext } from '../../terminal/progress.ts';
 import { BlockSet } from './block-set.ts';
 import { BACKUP_BLOCKS_DIRECTORY, BACKUP_DATABASES } from './create.ts';
 import { isGood, isRestorable, type BackupFinding, type BackupVerification } from './finding.ts';
+import { keepHistory } from './keep-history.ts';
 import { isContinuous, MANIFEST_FILE } from './manifest.ts';
 import { collectAllRecords } from './records.ts';
 import { stageDatabases, type StageOptions } from './stage-databases.ts';
@@ -122,6 +123,7 @@ export async function restoreBackup(
   );
   let aside: string | null = null;
   if (isGood(findings)) {
+    if (height > 0) findings.unshift(...keepHistory(dataDir, place));
     forgetInventory(dataLayout(height > 0 ? place : dataDir).ledger);
     const parts = PARTS.filter(
       (part) => existsSync(join(place, part)) && (withAccounts || part !== ACCOUNTS),
