@@ -44,7 +44,9 @@ export const HARDENINGS_PER_HOUR = 10_000;
  */
 export const HARDENERS_ASKED = 3;
 const TIMEOUT_MS = 3_000;
-/** How long to wait for further answers after the first. */
+/** One answer may not open an account, because that member may have been away when the passphrase was set. */
+const ANSWERS_WANTED = 2;
+/** How long to wait for further answers after those. */
 const GRACE_MS = 200;
 
 interface PassphraseHardenerInit {
@@ -140,7 +142,7 @@ export async function collectHardenings(
     : await askAll(init, others.slice(HARDENERS_ASKED), blinded, signal, GRACE_MS);
 }
 
-/** Collects answers until all nodes have answered or failed, or until `graceMs` after the first answer. */
+/** Collects answers until all nodes have answered or failed, or until `graceMs` after enough have answered. */
 async function askAll(
   { request, setTimeout }: HardeningInit,
   nodes: readonly Uint8Array[],
@@ -150,6 +152,7 @@ async function askAll(
 ): Promise<HardeningAnswer[]> {
   const answers: HardeningAnswer[] = [];
   const waited = Promise.withResolvers<void>();
+  let answered = 0;
   let cancel: (() => void) | undefined;
   const options = { signal, bytesMax: HARDENING_MESSAGE_BYTES_MAX, timeoutMs: TIMEOUT_MS };
   const asked = nodes.map(async (node) => {
@@ -158,7 +161,8 @@ async function askAll(
       answers.push(
         ...expectList([reply].flat(), 1, 1 + FORMER_KEYS_MAX, 'hardenings').map((one) => answerOf(node, one)),
       );
-      cancel ??= setTimeout(() => waited.resolve(), graceMs);
+      answered += 1;
+      if (answered === ANSWERS_WANTED) cancel = setTimeout(() => waited.resolve(), graceMs);
     } catch {
       // The node is offline, runs an older release or has reached its limit. Any other answer is enough.
     }

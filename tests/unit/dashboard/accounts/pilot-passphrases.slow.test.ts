@@ -80,28 +80,32 @@ it('the passphrase of somebody with former keys is renewed too, and the last ren
 });
 
 it.each([
-  [false, 2],
-  [true, 3],
-])('with waitsForAll %s and one slow member, a node collects %i answers', async (waitsForAll, count) => {
-  const { clock } = served;
-  const [point, proof] = [new Uint8Array(32), new Uint8Array(64)];
-  const slow = Promise.withResolvers<void>();
-  const init = {
-    nodeId,
-    institutions: () => network.nodes.map(({ id }) => id),
-    setTimeout: (run: () => void, ms: number) => clock.setTimeout(run, ms),
-    request: async (node: Uint8Array) => {
-      if (node === network.nodes[FOUNDER]!.id) await slow.promise;
-      return encode({ evaluated: point, proof, publicKey: point, signature: proof });
-    },
-  };
-  const answers = collectHardenings(
-    init,
-    { blinded: point, isNew: false, waitsForAll },
-    new AbortController().signal,
-  );
-  await new Promise(setImmediate);
-  clock.advance(1_000);
-  setImmediate(slow.resolve);
-  expect(await answers).toHaveLength(count);
-});
+  [false, [FOUNDER], 2],
+  [false, [FOUNDER, 2], 3],
+  [true, [FOUNDER], 3],
+])(
+  'with waitsForAll %s and slow members %j, a node collects %i answers',
+  async (waitsForAll, late, count) => {
+    const { clock } = served;
+    const [point, proof] = [new Uint8Array(32), new Uint8Array(64)];
+    const slow = Promise.withResolvers<void>();
+    const init = {
+      nodeId,
+      institutions: () => network.nodes.map(({ id }) => id),
+      setTimeout: (run: () => void, ms: number) => clock.setTimeout(run, ms),
+      request: async (node: Uint8Array) => {
+        if (late.some((i) => node === network.nodes[i]!.id)) await slow.promise;
+        return encode({ evaluated: point, proof, publicKey: point, signature: proof });
+      },
+    };
+    const answers = collectHardenings(
+      init,
+      { blinded: point, isNew: false, waitsForAll },
+      new AbortController().signal,
+    );
+    await new Promise(setImmediate);
+    clock.advance(1_000);
+    setImmediate(slow.resolve);
+    expect(await answers).toHaveLength(count);
+  },
+);
