@@ -245,8 +245,16 @@ function copiesText({ copies, counting, storageFault }: NodeStatus): string {
   return copies === undefined ? 'not counted yet' : replicationText(copies);
 }
 
-function replicationText({ records, short, away, lost, secondsLeft, attachments = 0 }: CopyStatus): string {
-  if (short + attachments === 0) return `complete (${records} records)`;
+function replicationText({
+  records,
+  short,
+  away,
+  lost,
+  secondsLeft,
+  attachments = 0,
+  assumed = 0,
+}: CopyStatus): string {
+  if (short + attachments + assumed === 0) return `complete (${records} records)`;
   const parts = short === 0 ? [] : [`${short} of ${records} records have too few copies`];
   if (attachments > 0)
     parts.push(`${attachments} keyrings and key shares are still being copied to this node`);
@@ -255,5 +263,7 @@ function replicationText({ records, short, away, lost, secondsLeft, attachments 
   if (isWorking && secondsLeft === null) parts.push('being copied, no estimate yet');
   if (isWorking && secondsLeft !== null)
     parts.push(`being copied, about ${Math.ceil(secondsLeft / 60)} min left`);
+  if (assumed > 0)
+    parts.push(`${assumed} of ${records} records have unconfirmed copies, until more members report`);
   return parts.join('; ');
 }

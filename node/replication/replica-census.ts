@@ -23,6 +23,8 @@ export interface ReplicaCounts {
   readonly away: number;
   /** The subset of `short` that no institution holds, after all of them were asked. */
   readonly lost: number;
+  /** Records outside `short` that rely on copies which no reachable member has reported. */
+  readonly assumed: number;
 }
 
 /** A record to be copied by this node, and how many copies it lacks. */
@@ -51,6 +53,7 @@ export class ReplicaCensus {
   #underReplicated = 0;
   #away = 0;
   #lost = 0;
+  #assumed = 0;
 
   constructor(init: ReplicaCensusInit) {
     this.#init = init;
@@ -58,7 +61,7 @@ export class ReplicaCensus {
   }
 
   get result(): ReplicaCounts {
-    return { short: this.#underReplicated, away: this.#away, lost: this.#lost };
+    return { short: this.#underReplicated, away: this.#away, lost: this.#lost, assumed: this.#assumed };
   }
 
   /**
@@ -69,12 +72,16 @@ export class ReplicaCensus {
     const { own, others, accepting, copies, nowMs, awayMs } = this.#init;
     // `moreThan[i]` has a bit for each record in the word that has more than i copies.
     const moreThan = new Int32Array(copies);
+    const reported = new Int32Array(copies);
     for (let from = first; from < to; from += WORD_RECORDS) {
       const held = own.held.word(from);
-      moreThan[0] = held;
-      for (let i = 1; i < copies; i += 1) moreThan[i] = 0;
+      moreThan[0] = reported[0] = held;
+      for (let i = 1; i < copies; i += 1) moreThan[i] = reported[i] = 0;
+      for (const member of this.#reachable) add(reported, member.holding(from));
       for (const member of others) add(moreThan, member.counted(from, nowMs, awayMs));
-      const short = maskBefore(to, from) & ~own.gone.word(from) & ~(moreThan[copies - 1] ?? 0);
+      const living = maskBefore(to, from) & ~own.gone.word(from);
+      const short = living & ~(moreThan[copies - 1] ?? 0);
+      this.#assumed += countOf(living & ~short & ~(reported[copies - 1] ?? 0));
       if (short === 0) continue;
       this.#underReplicated += countOf(short);
       this.#find(from, short & ~held);

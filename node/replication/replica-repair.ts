@@ -123,7 +123,7 @@ export class ReplicaRepair {
 
   /**
    * Whether every record from before this node's start is here, or was reported by a reachable member. Ask it
-   * before deleting what may be a last copy, because `status` also counts copies that are only assumed.
+   * before deleting what may be a last copy, because `status.short` trusts copies that are only assumed.
    */
   hasKnownHolders(): boolean {
     const count = this.#recordsAtStart;
@@ -352,9 +352,10 @@ export class ReplicaRepair {
       census.count(from, Math.min(through, from + SECTION_RECORDS));
       await step();
     }
-    const { short, away, lost } = census.result;
+    const { short, away, lost, assumed } = census.result;
     this.#counts = [...this.#counts, { atMs: clock.now(), left: short - away - lost }].slice(-PACE_COUNTS);
     this.#status = { records: living, short, away, lost, secondsLeft: secondsLeft(this.#counts) };
+    if (assumed > 0) this.#status.assumed = assumed;
     return census.work;
   }
 

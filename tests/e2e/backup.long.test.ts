@@ -122,7 +122,7 @@ describe("partial data loss on a node's disk", () => {
     const whole = await poll(
       async () => {
         const status = await phr(['status', '--config', config], { cwd: scratch });
-        return status.code === 0 && !status.out.includes('MISSING') ? status.out : undefined;
+        return status.code === 0 && !/MISSING|unconfirmed/.test(status.out) ? status.out : undefined;
       },
       { timeoutMs: 120_000, signal },
     );

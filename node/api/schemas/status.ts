@@ -15,6 +15,8 @@ const copiesSchema = z.object({
   secondsLeft: z.nullable(integer),
   /** Attachments (keyrings, key shares) that this node still lacks, counted up to 1,000. */
   attachments: z.optional(integer),
+  /** Records outside `short` that rely on copies which no reachable member has reported; absent if none. */
+  assumed: z.optional(integer),
 });
 export type CopyStatus = z.infer<typeof copiesSchema>;
 

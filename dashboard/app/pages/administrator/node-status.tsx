@@ -83,10 +83,11 @@ function rowsOf(now: NodeStatus): SummaryRow[] {
 
 function copiesOf({ copies }: NodeStatus): string {
   if (copies === undefined) return t('administrator.node.copies.none');
-  const { records, short, lost } = copies;
+  const { records, short, lost, assumed = 0 } = copies;
   if (lost > 0) return t('administrator.node.copies.lost', { lost });
-  return short > 0
-    ? t('administrator.node.copies.short', { short, records })
+  if (short > 0) return t('administrator.node.copies.short', { short, records });
+  return assumed > 0
+    ? t('administrator.node.copies.assumed', { assumed, records })
     : t('administrator.node.copies.all', { records });
 }
 

@@ -69,7 +69,10 @@ test('counting replicas with word-sized bit operations gives the same result as 
       const lost = unheld.filter((number) =>
         others.every((one) => isInReach(one) && number < one.through),
       ).length;
-      expect(census.result).toEqual({ short: short.length, lost, away: unheld.length - lost });
+      const assumed = [...Array(to).keys()].filter(
+        (number) => !gone[number] && lacksOf(number) <= 0 && Number(held[number]) + holders(number) < copies,
+      ).length;
+      expect(census.result).toEqual({ short: short.length, lost, away: unheld.length - lost, assumed });
       const mine = short.filter(
         (number) =>
           held[number] &&
@@ -99,7 +102,7 @@ test('examines only as many individual records as it queues for repair, even if 
     nowMs: NOW_MS,
   });
   census.count(0, 16 * SECTION_RECORDS);
-  expect(census.result).toEqual({ short: 16 * SECTION_RECORDS, lost: 0, away: 0 });
+  expect(census.result).toEqual({ short: 16 * SECTION_RECORDS, lost: 0, away: 0, assumed: 0 });
   expect(asked).toHaveBeenCalledTimes(census.work.length);
   expect(census.work).toHaveLength(1024);
 });

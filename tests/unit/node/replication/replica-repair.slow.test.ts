@@ -174,6 +174,7 @@ describe('record replicas', () => {
     if (cause !== 'offline') for (const disk of others) world.start(disk);
     await world.clock.pass(cause === 'offline' ? MINUTE_MS : 12_000);
     expect([status(own)?.short, own.repair.hasKnownHolders()]).toEqual([0, false]);
+    if (cause === 'offline') expect(status(own)?.assumed).toBe(5);
     for (const [i, disk] of others.entries()) {
       await world.lose(disk);
       disk.blocks = blocks[i]!;
@@ -181,6 +182,7 @@ describe('record replicas', () => {
     }
     await world.clock.pass(MINUTE_MS);
     expect(own.repair.hasKnownHolders()).toBe(true);
+    expect(status(own)?.assumed).toBeUndefined();
   });
 
   it.each(['stop', 'first check'])(
