@@ -121,7 +121,7 @@ export class Account {
 
   /** Returns the recovery code, in 14 groups of 4 characters, for the person to write down. */
   recoveryCode(): string {
-    return recoveryCodeOf(this.#connection.keys.root);
+    return recoveryCodeOf(this.#root);
   }
 
   /** Checks whether a typed recovery code belongs to this account. */
@@ -158,7 +158,7 @@ export class Account {
    * be stale, so show it only until you have rebuilt the view.
    */
   async lastView(name: string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
-    const secrets = this.#viewSecrets(name);
+    const secrets = secretsOfView(this.#root, name);
     const path = `/views/${toHex(secrets.lookup)}`;
     const { box } = await this.#connection.api.get(path, keptViewSchema, options);
     try {
@@ -175,21 +175,21 @@ export class Account {
    * @throws CryptoError `too-large`, ClientError `refused`
    */
   async keepView(name: string, contents: Uint8Array, options: CallOptions = {}): Promise<void> {
-    const secrets = this.#viewSecrets(name);
+    const secrets = secretsOfView(this.#root, name);
     const box = toBase64Url(sealAccountBox(secrets, contents, VIEW_BYTES_MAX));
     const json = { view: toHex(secrets.lookup), box };
     await this.#connection.api.bytes({ method: 'POST', path: '/views', json }, 1024, options);
   }
 
   /**
-   * Refuses to work once the client is locked: locking zeroes the root key, and anybody could decrypt data
-   * sealed under an all-zero key.
+   * Refuses to work once the client is locked: locking zeroes the root key. Anybody could decrypt data
+   * sealed under zeros, and their recovery code would open nothing.
    * @throws ClientError `no-keys`
    */
-  #viewSecrets(name: string): AccountSecrets {
+  get #root(): Uint8Array {
     const { root } = this.#connection.keys;
     if (root.every((byte) => byte === 0)) throw new ClientError('no-keys');
-    return secretsOfView(root, name);
+    return root;
   }
 
   /** Lists the account's sessions at this node. */
@@ -263,7 +263,7 @@ export class Account {
   }
 
   get #labelKey(): Uint8Array {
-    return kdf(DOMAIN.account, this.#connection.keys.root, [utf8('label')], 32);
+    return kdf(DOMAIN.account, this.#root, [utf8('label')], 32);
   }
 
   #openLabel(lookup: string, label: string): string | undefined {

@@ -9,6 +9,8 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { DoctorHome } from '../../../../dashboard/app/worker/doctor/home.ts';
 import { SEALED_STORES, type SealedRow } from '../../../../dashboard/app/worker/browser-store/database.ts';
 import { browserKeyringCache } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
+import { Account } from '../../../../client/sdk/people/account/account.ts';
+import { beginReplacement } from '../../../../dashboard/app/worker/account/key-replacement.ts';
 import { saveReadMarks } from '../../../../dashboard/app/worker/browser-store/read-marks.ts';
 import { checkCheckpointIfDue } from '../../../../dashboard/app/worker/record/checkpoint-check.ts';
 import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
@@ -243,4 +245,15 @@ it('stores no marks under the zeros that a lock leaves of the root', async () =>
   await Promise.all([saving, checkCheckpointIfDue({ client, patient } as never)]);
   const owner = toHex(draftKeys(keys.root, keys.id).owner);
   expect([...rows.values()].filter((row) => row.owner === owner)).toHaveLength(0);
+});
+
+it('gives no recovery code for the zeros that a lock leaves of the root', async () => {
+  const keys = { root: new Uint8Array(32).fill(1), id: new Uint8Array(32).fill(2) };
+  const account = new Account({ keys, api: { get: () => Promise.resolve({ wraps: [] }) } } as never);
+  const client = { keys, account, backend: { random: () => new Uint8Array(32).fill(3) } };
+  const begin = () => beginReplacement({ signedIn: () => ({ client }) } as never);
+  expect(account.isRecoveryCode((await begin()).oldCode)).toBe(true);
+  const interrupted = begin();
+  wipe(keys.root);
+  await expect(interrupted).rejects.toMatchObject({ code: 'no-keys' });
 });
