@@ -84,7 +84,7 @@ it("asks about shares, limits and devices, and loses no device's reading meanwhi
     ...answer,
     patient: twin,
     categories: ['vital-signs'],
-    months: [monthOf(world.now)],
+    months: [0, 31, 62].map((days) => monthOf(world.now + days * 86_400_000)),
   });
   const limits = { '8867-4': { low: 45, high: 110 } };
   await chief.alerts.setLimits(twin, { limits });
