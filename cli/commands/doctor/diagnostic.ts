@@ -1,3 +1,4 @@
+import type { Problem } from '#node/monitoring/problems.ts';
 import { explainErrorCode } from '../../errors/guide.ts';
 
 /** One finding of `phr doctor`. For a problem, `safe` says what is unaffected and `mend` says what to do. */
@@ -7,32 +8,16 @@ export interface Diagnostic {
     | 'genesis'
     | 'key'
     | 'rights'
-    | 'disk'
-    | 'storage'
-    | 'holders'
-    | 'line'
-    | 'requests'
-    | 'mail'
     | 'clients'
     | 'recovery'
-    | 'damage'
-    | 'backup'
-    | 'bucket'
-    | 'erasure'
     | 'ports'
     | 'api'
-    | 'network'
-    | 'pilot'
-    | 'indexing'
     | 'shares'
-    | 'pages'
     | 'tls'
-    | 'openid'
     | 'member'
     | 'admins'
-    | 'clock'
     | 'release'
-    | 'rules';
+    | Problem['part'];
   state: 'ok' | 'skipped' | 'warning' | 'failed';
   text: string;
   safe?: string;
