@@ -10,16 +10,21 @@ import { plainCbor } from './plain-cbor.ts';
  */
 export function encode(value: unknown): Uint8Array {
   try {
-    return plainCbor.encode(value) ?? dagCbor.encode(withoutByteOrderMarks(value));
+    return plainCbor.encode(value) ?? dagCbor.encode(value);
   } catch (error) {
     throw new CryptoError('encoding', 'value has no DAG-CBOR form', { cause: error });
   }
 }
 
 /**
- * Removes U+FEFF from the start of every text, because `decode` would refuse the whole value (SCHEME 1). A text that
- * was read from a file often begins with it.
+ * Encodes a value with users' texts as bytes to store (SCHEME 1). A text from a file often begins with U+FEFF, which
+ * is removed because `decode` would refuse the whole value. Never use this for a value that somebody else encodes again
+ * to check a hash or signature. Throws as `encode` does.
  */
+export function encodeUserData(value: unknown): Uint8Array {
+  return plainCbor.encode(value) ?? encode(withoutByteOrderMarks(value));
+}
+
 function withoutByteOrderMarks(value: unknown): unknown {
   if (typeof value === 'string') return value.replace(/^\uFEFF+/, '');
   if (typeof value !== 'object' || value === null) return value;

@@ -64,7 +64,7 @@ export {
 } from './conversion/conversion.ts';
 export { CRYPTO_ERROR_CODES, CryptoError, type CryptoErrorCode } from './crypto-error.ts';
 export { DOMAIN, type DomainTag } from './domain-tags.ts';
-export { decode, encode } from './encoding.ts';
+export { decode, encode, encodeUserData } from './encoding.ts';
 export {
   categorySeed,
   commitGeneration,

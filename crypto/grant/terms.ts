@@ -4,7 +4,7 @@ import { openBox, sealBox } from '../box.ts';
 import { checkCompartmentName, type DelegateCompartment } from '../compartment.ts';
 import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
-import { decode, encode } from '../encoding.ts';
+import { decode, encode, encodeUserData } from '../encoding.ts';
 import { hash, type Hash } from '../hash.ts';
 import { personIdOf, type PersonKeys, type PublicKeys } from '../keys/person.ts';
 import { expectBytes, expectBytesUpTo, expectInteger, expectList, expectMap, expectText } from '../shape.ts';
@@ -50,7 +50,7 @@ export interface OpenedTerms extends GrantTerms {
  * length.
  */
 function encodeTerms(terms: GrantTerms, salt: Uint8Array, rekeyCount: number): Uint8Array {
-  const content = encode({
+  const content = encodeUserData({
     salt,
     purpose: terms.purpose,
     expires: terms.expiresAtMs,

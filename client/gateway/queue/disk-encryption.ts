@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
-import { concatBytes, decode, DOMAIN, encode, kdf, prf, toHex, utf8 } from '#crypto';
+import { concatBytes, decode, DOMAIN, encodeUserData, kdf, prf, toHex, utf8 } from '#crypto';
 import { GatewayError } from '../gateway-error.ts';
 
 const NONCE_BYTES = 24;
@@ -24,7 +24,10 @@ export class DiskCipher {
   /** Canonical CBOR of `value`, sealed for `place`. */
   seal(place: string, value: unknown): Uint8Array {
     const nonce = new Uint8Array(randomBytes(NONCE_BYTES));
-    return concatBytes(nonce, xchacha20poly1305(this.#key, nonce, utf8(place)).encrypt(encode(value)));
+    return concatBytes(
+      nonce,
+      xchacha20poly1305(this.#key, nonce, utf8(place)).encrypt(encodeUserData(value)),
+    );
   }
 
   /** @throws GatewayError `disk-damaged` */

@@ -6,6 +6,7 @@ import {
   decode,
   DOMAIN,
   encode,
+  encodeUserData,
   equalBytes,
   expectBytes,
   expectInteger,
@@ -228,7 +229,7 @@ function boxOfNote(block: Uint8Array, reader: Uint8Array): Uint8Array | undefine
 
 function encodeText({ backend }: Connection, text: string): Uint8Array {
   if (text.length > SEALED_NOTE_LENGTH_MAX) throw new ClientError('input-invalid', { what: 'text too long' });
-  return encode({ version: 1, text, salt: backend.random(16) });
+  return encodeUserData({ version: 1, text, salt: backend.random(16) });
 }
 
 function parseText(plaintext: Uint8Array): string {

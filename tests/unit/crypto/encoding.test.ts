@@ -8,6 +8,7 @@ import {
   decode,
   DOMAIN,
   encode,
+  encodeUserData,
   equalBytes,
   expectMap,
   fromBase64Url,
@@ -47,9 +48,12 @@ describe('canonical encoding', () => {
   });
   it('drops byte order marks from the start of a text, which could not be decoded', () => {
     const others = { inside: 'a\uFEFF', bytes: utf8('\uFEFF'), link: linkOf('raw', utf8('x')), none: null };
-    const bytes = encode({ text: '\uFEFF\uFEFFStop', list: [{ '\uFEFFname': '\uFEFF é' }], others });
+    const bytes = encodeUserData({ text: '\uFEFF\uFEFFStop', list: [{ '\uFEFFname': '\uFEFF é' }], others });
     expect(decode(bytes, 1000)).toEqual({ text: 'Stop', list: [{ name: ' é' }], others });
     expect(() => decode(fromHex('64efbbbf61'), 1000)).toThrow(encoding);
+  });
+  it('keeps a byte order mark in values that every release must hash alike', () => {
+    expect(toHex(encode('\uFEFFa'))).toBe('64efbbbf61');
   });
   it('treats __proto__ as an ordinary key', () => {
     const value = decode(fromHex('a1695f5f70726f746f5f5fa0'), 100);

@@ -180,6 +180,7 @@ describe('the genesis', () => {
     const refused = (changed: object, field: string): void =>
       expect(() => encodeGenesis({ ...genesis, ...changed })).toThrow(field);
     refused({ institutions: [] }, 'institutions');
+    refused({ name: '\uFEFFdevnet-a' }, 'encoding');
     refused({ institutions: [first, first, ...rest] }, 'institutions');
     refused({ institutions: [{ ...first, sealKey: node('west').seal.publicKey }, ...rest] }, 'id');
     refused({ institutions: [{ ...first, administrators: [] }, ...rest] }, 'administrators');

@@ -4,7 +4,7 @@ import {
   DRAFT_BYTES_MAX,
   draftKeys,
   draftSlot,
-  encode,
+  encodeUserData,
   hash,
   openDraft,
   sealDraft,
@@ -50,7 +50,7 @@ export class SealedTable<Row> {
   async put(id: string, row: Row): Promise<boolean> {
     const { store } = this.#init;
     if (store === undefined) return false;
-    const [keys, name, plaintext] = [this.keys(), this.#prefix() + id, encode(row)];
+    const [keys, name, plaintext] = [this.keys(), this.#prefix() + id, encodeUserData(row)];
     if (plaintext.length > DRAFT_BYTES_MAX) return false;
     const box = sealDraft(keys, this.#slot(keys, name), plaintext);
     try {

@@ -1,4 +1,4 @@
-import { decode, encode, equalBytes, expectList, expectMap, type CID } from '#crypto';
+import { decode, encode, encodeUserData, equalBytes, expectList, expectMap, type CID } from '#crypto';
 import { readPerson, stateKeys, type Guardianship, type Person } from '#consensus/ledger';
 import { Profiles } from '../registration/profile.ts';
 import { ClientError } from '#node/api';
@@ -30,7 +30,7 @@ export async function storeGuardianshipNames(
   const boxFor = async (to: Person, other: Person) => {
     const name = await nameOf(profiles, other, options);
     if (name === '') return [];
-    const plaintext = encode({ name, salt: backend.random(16) });
+    const plaintext = encodeUserData({ name, salt: backend.random(16) });
     const box = sealTo(connection, to.keys, messageContext(connection, keys.id, to.id), plaintext);
     return [{ to: to.id, box }];
   };

@@ -1,5 +1,16 @@
 import * as z from 'zod/mini';
-import { decode, DOMAIN, encode, equalBytes, expectBytes, expectList, expectMap, hash, toHex } from '#crypto';
+import {
+  decode,
+  DOMAIN,
+  encode,
+  encodeUserData,
+  equalBytes,
+  expectBytes,
+  expectList,
+  expectMap,
+  hash,
+  toHex,
+} from '#crypto';
 
 import type { Person, PersonRole } from '#consensus/ledger';
 import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
@@ -189,7 +200,7 @@ export function profileBlock(
   const boxes = uniqueBy([about, author, ...init.administrators], ({ id }) => toHex(id))
     .slice(0, PROFILE_RECIPIENTS_MAX)
     .map(({ id: to, keys: recipient }) => {
-      const plaintext = encode({ profile: parsed.data, salt: backend.random(16) });
+      const plaintext = encodeUserData({ profile: parsed.data, salt: backend.random(16) });
       return { to, box: sealTo(connection, recipient, profileBoxContext(chainId, about.id, to), plaintext) };
     });
   const block = encode({

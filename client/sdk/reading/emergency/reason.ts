@@ -1,6 +1,6 @@
 import {
   decode,
-  encode,
+  encodeUserData,
   equalBytes,
   expectBytes,
   expectInteger,
@@ -59,7 +59,7 @@ export async function storeSealedReason(
   const { text, salt, patient } = init;
   if (text.length > REASON_LENGTH_MAX) throw new ClientError('input-invalid', { what: 'text too long' });
   const readers = await readersOf(connection, patient, init.readers, options);
-  const plaintext = encode({ version: 1, text, salt });
+  const plaintext = encodeUserData({ version: 1, text, salt });
   return await connection.blocks.putRaw(sealToEach(connection, readers, plaintext), options);
 }
 

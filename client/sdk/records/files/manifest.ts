@@ -2,7 +2,7 @@ import {
   CryptoError,
   decode,
   DOMAIN,
-  encode,
+  encodeUserData,
   equalBytes,
   expectBytes,
   expectInteger,
@@ -121,7 +121,8 @@ export const partKeyword = (file: Uint8Array): string => `file:${toHex(file)}`;
 export const inlineKeyword = (file: string): string => `file-inline:${file}`;
 export const manifestKeyword = (file: Uint8Array): string => `file-manifest:${toHex(file)}`;
 
-export const encodeManifest = (manifest: FileManifest): Uint8Array => encode({ version: 1, ...manifest });
+export const encodeManifest = (manifest: FileManifest): Uint8Array =>
+  encodeUserData({ version: 1, ...manifest });
 
 /** @throws ClientError `record-invalid` if the manifest is malformed or belongs to another file */
 export function decodeManifest(bytes: Uint8Array, file: Uint8Array): FileManifest {

@@ -3,7 +3,7 @@ import {
   DOMAIN,
   draftKeys,
   draftSlot,
-  encode,
+  encodeUserData,
   equalBytes,
   expectInteger,
   expectMap,
@@ -103,7 +103,7 @@ export class Consults {
     const act = key ? JSON.stringify(key) : toHex(after);
     const id = draftSlot(draftKeys(keys.root, keys.id), `advice ${toHex(grant)} ${act} ${text}`);
     const padding = new Uint8Array(STEP_BYTES - (utf8(text).length % STEP_BYTES));
-    const plaintext = encode({ version: 1, text, timeMs: Date.now(), padding });
+    const plaintext = encodeUserData({ version: 1, text, timeMs: Date.now(), padding });
     const boxFor = (to: Person): string =>
       toBase64Url(
         sealTo(this.#connection, to.keys, this.#contextOf({ grant, id, from: me }, to.id), plaintext),

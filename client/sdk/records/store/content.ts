@@ -3,6 +3,7 @@ import {
   CryptoError,
   decode,
   encode,
+  encodeUserData,
   expectInteger,
   expectList,
   expectMap,
@@ -49,14 +50,14 @@ const BYTE_STRING = 2;
  */
 export function encodeContentPieces({ mediaType, resource, keywords, origin }: RecordContent): Uint8Array[] {
   const entries = origin === undefined ? keywords : appendOrigin(keywords, origin, KEYWORDS_MAX);
-  const skeleton = encode({
+  const skeleton = encodeUserData({
     version: 1,
     mediaType,
     resource: new Uint8Array(0),
     keywords: entries.map(({ keyword, n }) => [keyword, n]),
   });
   // Keys are sorted by length and then by bytes, so only the media type follows the resource.
-  const behind = skeleton.length - encode('mediaType').length - encode(mediaType).length;
+  const behind = skeleton.length - encode('mediaType').length - encodeUserData(mediaType).length;
   const pieces = [
     skeleton.subarray(0, behind - 1),
     encodeCborHead(BYTE_STRING, resource.length),

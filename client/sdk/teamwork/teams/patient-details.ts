@@ -1,5 +1,5 @@
 /** A patient's details in a team's roster: their source, their encoding and how they are searched. */
-import { CryptoError, decode, encode, equalBytes, expectMap, expectText } from '#crypto';
+import { CryptoError, decode, encodeUserData, equalBytes, expectMap, expectText } from '#crypto';
 import { readWriters } from '#consensus/ledger';
 import { currentName, medicalRecordNumber, objectsOf, textOf, type Resource } from '#client/clinical';
 import type { Connection } from '../../network/connection.ts';
@@ -105,7 +105,7 @@ export const isSameDetails = (a: PatientDetails, b: PatientDetails): boolean =>
   FIELDS.every((field) => a[field] === b[field]);
 
 export const encodeDetails = ({ family, given, birthDate, number }: PatientDetails): Uint8Array =>
-  encode({ family, given, birthDate, number });
+  encodeUserData({ family, given, birthDate, number });
 
 /** Returns undefined for a malformed entry, because one bad entry must not hide the others. */
 export function decodeDetails(bytes: Uint8Array): PatientDetails | undefined {

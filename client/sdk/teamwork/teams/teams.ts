@@ -1,6 +1,6 @@
 import {
   decode,
-  encode,
+  encodeUserData,
   equalBytes,
   expectMap,
   expectText,
@@ -109,7 +109,7 @@ export class Teams {
     const { leads, scope = known?.scope ?? 'full', successor = known?.successor ?? null } = init;
     const nonce = known?.nonce ?? backend.random(16);
     // The salt keeps the name from being guessed by its link on the ledger.
-    const profile = await blocks.putRaw(encode({ name, salt: backend.random(16) }), options);
+    const profile = await blocks.putRaw(encodeUserData({ name, salt: backend.random(16) }), options);
     const submitted = await submission.submit(
       'team.set',
       { nonce, scope, profile, leads, successor },
