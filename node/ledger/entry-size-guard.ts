@@ -5,10 +5,12 @@ import {
   HEIGHT_MAX,
   INSTITUTIONS_MAX,
   LedgerError,
+  readEmergency,
   readInstitution,
   readPerson,
   readProposal,
   readRulesProposal,
+  REVIEWS_MAX,
   SEATS_MAX,
   STATE,
   type DecodedTransaction,
@@ -25,12 +27,13 @@ const VOTES_MAX = INSTITUTIONS_MAX * ADMINISTRATORS_MAX;
  * Keeps transactions out of a new block if they would store an entry that is too large to decode again. The
  * frozen rules accept them, so this is a local check, and a certified block is valid either way.
  *
- * Use one guard for each block: it counts the votes that it has passed.
+ * Use one guard for each block: it counts the votes and reviews that it has passed.
  */
 export class EntrySizeGuard {
   readonly #get: Get;
   readonly #height: number;
   readonly #votes = new Map<string, Voice[]>();
+  readonly #reviews = new Map<string, number>();
 
   constructor(get: Get, height: number) {
     this.#get = get;
@@ -47,6 +50,8 @@ export class EntrySizeGuard {
       return { ok: false, code: 'malformed', facts: { field: 'addresses' } };
     if (transaction.kind === 'membership.update' && !this.#fitsUpdated(transaction.body))
       return { ok: false, code: 'malformed', facts: { field: 'change' } };
+    if (transaction.kind === 'emergency.review' && !this.#addReview(transaction.body.emergency))
+      return { ok: false, code: 'too-many-reviews', facts: { max: REVIEWS_MAX } };
     return undefined;
   }
 
@@ -64,6 +69,14 @@ export class EntrySizeGuard {
   #fitsUpdated({ institution, change }: MembershipUpdateBody): boolean {
     const member = readInstitution(this.#get, institution);
     return member === undefined || change.kind === 'administrators' || fitsEntry({ ...member, ...change });
+  }
+
+  /** For an institution's review, the rules count only the reviews of other institutions. */
+  #addReview(emergency: Uint8Array): boolean {
+    const key = toHex(emergency);
+    const count = this.#reviews.get(key) ?? readEmergency(this.#get, emergency)?.reviews.length ?? 0;
+    this.#reviews.set(key, count + 1);
+    return count < REVIEWS_MAX;
   }
 
   /** An institution can create any number of administrators, so each member gets an equal part of a ballot. */

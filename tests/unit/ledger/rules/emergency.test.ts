@@ -3,6 +3,7 @@ import { toHex } from '#crypto';
 import {
   CONSORTIUM,
   COUNTERSIGN_WINDOW_MS,
+  decodeTransaction,
   EMERGENCY_LIFETIME_MS_MAX,
   emergencyPhase,
   isServed,
@@ -19,6 +20,7 @@ import {
   stateKeys,
   verdictOf,
 } from '#consensus/ledger';
+import { EntrySizeGuard } from '../../../../node/ledger/entry-size-guard.ts';
 import { id32, node, person, standardConsortium, type Consortium } from '../consortium.ts';
 
 const maria = person('maria').id;
@@ -269,6 +271,28 @@ describe('emergencies', () => {
     expect(review('ada')).toBe('too-many-reviews');
     expect(review('gwen')).toBe('ok');
     expect(review('maria')).toBe('ok');
+  });
+
+  test('a node refuses a review that the rules accept but that overfills the entry', () => {
+    const { chain, emergency } = opened();
+    chain.timeMs += HOUR_MS;
+    const reviews = Array.from({ length: REVIEWS_MAX - 1 }, (_, i) => ({
+      by: id32(`reviewer ${i}`),
+      home: i < 7 ? id32(`institution ${i}`) : null,
+      verdict: 'justified' as const,
+      text: null,
+      height: chain.height,
+    }));
+    const entry = STATE.emergency.encode({ ...(readEmergency(chain.get, emergency) ?? never()), reviews });
+    chain.state = chain.state.with([[stateKeys.emergency(emergency), entry]]);
+    const wires = ['maria', 'ada'].map((by) =>
+      chain.sign(by, 'emergency.review', { emergency, verdict: 'justified', text: null }),
+    );
+    const guard = new EntrySizeGuard(chain.get, chain.height + 1);
+    const refusals = wires.map((wire) => guard.refusalOf(decodeTransaction(wire))?.code);
+    expect(wires.map((wire) => chain.apply(wire))).toEqual(['ok', 'ok']);
+    expect(() => readEmergency(chain.get, emergency)).toThrow('state-malformed');
+    expect(refusals).toEqual([undefined, 'too-many-reviews']);
   });
 
   test('an emergency within one institution is listed for the whole network, and any other institution can review it', () => {
