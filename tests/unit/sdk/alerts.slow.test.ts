@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeBlock } from '#consensus';
-import { decodeTransaction, readLimits, readNotices, NOTICES_MAX } from '#consensus/ledger';
+import { decodeTransaction, readLimits, readNotices, NOTICES_MAX, STATE } from '#consensus/ledger';
 import { at, HEART_RATE, LOINC, measure, measureBloodPressure } from '#client/clinical';
 import { deviceAnswer, resourceRecord, type PhrClient } from '#client/sdk';
 import { readOpenAlert, signMailReport } from '../../../node/services/open-alerts.ts';
@@ -51,6 +51,21 @@ const labResult = (more: object) => ({
 });
 
 describe('an urgent value', () => {
+  it('is not said to reach a delegate whose institution has left', async () => {
+    const { network, maria, alice, bob, patient, get, share } = await ward();
+    await share(bob);
+    expect((await maria.alerts.notices(patient)).responders).toEqual([alice.keys.id, bob.keys.id]);
+    const { id } = network.nodes[1]!;
+    const left = STATE.institution.encode({
+      ...STATE.institution.read(get, id)!,
+      untilHeight: network.height,
+    });
+    network.state = network.state.with([[STATE.institution.key(id), left]]);
+    network.commit([]);
+    await maria.alerts.setNotices(patient, true);
+    expect((await maria.alerts.notices(patient)).responders).toEqual([alice.keys.id]);
+  });
+
   it('consecutive urgent readings raise one alert, which shows the worst value and stays until a doctor acknowledges it', async () => {
     const { network, maria, alice, patient, pulse } = await ward();
     const records = [72, 140, 192, 150].map((value) => resourceRecord(pulse(value)));

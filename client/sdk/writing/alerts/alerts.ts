@@ -1,6 +1,8 @@
 import {
   ACKNOWLEDGE_RECORDS_MAX,
   mayAcknowledge,
+  readInstitution,
+  readPerson,
   readRunningGrants,
   respondersOf,
   RULES,
@@ -50,6 +52,12 @@ interface AlertsParts {
   readonly sharing: Sharing;
   readonly limits: LimitsStore;
   readonly superseded: SupersededHits;
+}
+
+/** Whether a doctor's institution has left the network. The doctor's shares still run, but open nothing. */
+function hasLeft(get: Get, doctor: Uint8Array, height: number): boolean {
+  const person = readPerson(get, doctor);
+  return person !== undefined && (readInstitution(get, person.home)?.untilHeight ?? Infinity) <= height;
 }
 
 /** Alerts about urgent values. No call raises one: every upload is screened against the patient's limits. */
@@ -169,7 +177,9 @@ export class Alerts {
       (get, { height }) => ({
         ...standingNotices(get, patient),
         isChosen: get(stateKeys.notices(patient)) !== undefined,
-        responders: respondersOf(get, patient, { timeMs: nowMs, height }),
+        responders: respondersOf(get, patient, { timeMs: nowMs, height }).filter(
+          (id) => !hasLeft(get, id, height),
+        ),
       }),
       options,
     );
