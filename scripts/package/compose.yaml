@@ -1,4 +1,4 @@
-# An example: one member with its backups and Prometheus. INSTALL.md, "In containers", has the steps.
+# An example: one member with its backups and Prometheus. DEPLOYMENT.md, "In containers", has the steps.
 name: phr
 
 x-phr: &phr
