@@ -46,8 +46,9 @@ export function generateDocuments(init: {
 function letterOf({ doctor, person }: { doctor: string; person: ClinicPerson }, day: string): Uint8Array {
   const author = CLINIC_PEOPLE.find(({ account }) => account === doctor);
   const profile = CHART_PROFILES[person.account];
+  const unlisted = profile === undefined ? 'see the chart' : 'none known';
   const named = (list: readonly (readonly [string, string, ...unknown[]])[] | undefined): string[] =>
-    (list?.length ? list.map(([, display]) => display) : ['none known']).map((line) => `    ${line}`);
+    (list?.length ? list.map(([, display]) => display) : [unlisted]).map((line) => `    ${line}`);
   return letterPdf('Letter after visit', [
     `Date: ${day}`,
     `Patient: ${person.family.toUpperCase()}, ${person.given}   born ${person.birthDate ?? 'not known'}`,

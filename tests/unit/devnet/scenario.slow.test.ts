@@ -141,6 +141,14 @@ describe('charts', () => {
     }
   });
 
+  it('denies no diagnosis or medication in a letter about a Synthea patient', () => {
+    const person = patients.find(({ account }) => account === 'luna-mccullough')!;
+    const letter = { patient: person.account, doctor: 'farid-rahman', kind: 'letter' } as const;
+    const [, binary] = generateDocuments({ ...letter, person, plan });
+    const { data } = JSON.parse(new TextDecoder().decode(binary?.resource)) as { data: string };
+    expect(atob(data)).not.toContain('none known');
+  });
+
   it('includes documents that a viewer can open: a PDF with valid cross-references, and a PNG', () => {
     const [ove] = patients.filter(({ account }) => account === 'ove-lindqvist');
     if (ove === undefined) throw new Error('nobody');
