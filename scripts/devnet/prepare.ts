@@ -140,7 +140,7 @@ export function requireUnusedNames(dataDir: string, names: readonly string[]): v
  * Removes a devnet's data. Other files are kept, except in the default directory, where the guides put files
  * that are useless without the devnet.
  *
- * @throws DevnetError `data-foreign`: a directory without a devnet is never removed
+ * @throws DevnetError `data-foreign` for a directory without a devnet, or `already-running` if another runs inside it
  */
 export function removeDevnet(dataDir: string): void {
   if (!existsSync(dataDir) || readdirSync(dataDir).length === 0) return;
@@ -148,12 +148,14 @@ export function removeDevnet(dataDir: string): void {
   if (state === undefined) {
     throw new DevnetError('data-foreign', [`${dataDir} exists but holds no devnet, so it was not changed`]);
   }
+  const isDefault = basename(dataDir) === DATA_DEFAULT;
+  // The demo runs in a subfolder, and its nodes cannot be stopped without their state file.
+  if (isDefault) for (const name of readdirSync(dataDir)) requireNotRunning(join(dataDir, name));
   const services = SERVICE_NAMES.filter((name) => state.processes.has(name));
   // The state file goes last, so that an interrupted removal can be repeated.
   for (const name of [...ownEntries(state.plan), ...services, STATE_FILE])
     rmSync(join(dataDir, name), { recursive: true, force: true });
-  if (basename(dataDir) === DATA_DEFAULT || readdirSync(dataDir).length === 0)
-    rmSync(dataDir, { recursive: true, force: true });
+  if (isDefault || readdirSync(dataDir).length === 0) rmSync(dataDir, { recursive: true, force: true });
 }
 
 /**

@@ -139,6 +139,23 @@ describe('plan and genesis', () => {
     expect(readdirSync(parent, { recursive: true })).toEqual(left);
   });
 
+  it('does not delete the default folder while the demo runs in it', async () => {
+    const dataDir = join(scratch(), '.devnet');
+    const demo = join(dataDir, 'demo');
+    const plan = planDevnet({ seed: 'demo', nodes: 1, basePort: await findFreeBasePort(1, 22_500) });
+    for (const folder of [dataDir, demo]) await prepareDevnet(folder, plan);
+    const id = startDevnetNode(demo, 'north', ENTRY);
+    try {
+      expect(() => removeDevnet(dataDir)).toThrow(`already running in ${demo}`);
+      expect(existsSync(genesisFile(dataDir))).toBe(true);
+      await stopNodes(demo);
+    } finally {
+      signalProcess(id, 'SIGKILL');
+    }
+    removeDevnet(dataDir);
+    expect(existsSync(dataDir)).toBe(false);
+  });
+
   it.each(['north', 'traffic'])("does not take over somebody's folder named %s", async (name) => {
     const dataDir = scratch();
     mkdirSync(join(dataDir, name), { recursive: true });
