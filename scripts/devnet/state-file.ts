@@ -45,7 +45,8 @@ export function readDevnetState(dataDir: string): DevnetState | undefined {
   if (!parsed.success) throw new DevnetError('state-malformed', [`${file} was not written by this devnet`]);
   const { seed, nodes, basePort, founders = nodes, scenario, processes } = parsed.data;
   return {
-    scenario,
+    // Release 0.6.0 dropped the scenario when it added a node. Only a complete clinic starts a FHIR server.
+    scenario: scenario ?? ('fhir' in processes ? 'clinic' : undefined),
     plan: planDevnet({ seed, nodes, basePort, founders }),
     processes: new Map(
       Object.entries(processes).map(([name, id]) => [name, { ...id, owner: { dataDir, name } }]),

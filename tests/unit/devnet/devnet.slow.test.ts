@@ -187,6 +187,17 @@ describe('plan and genesis', () => {
   });
 });
 
+it.each([
+  ['fhir', 'clinic'],
+  ['stand-ins', undefined],
+])("reads the scenario that 0.6.0's add-node dropped from the process %s as %s", (name, scenario) => {
+  const dataDir = join(scratch(), '..');
+  const state = { format: 'phr-mesh/devnet/1', seed: 'demo', nodes: 5, basePort: 9000, founders: 4 };
+  const processes = { [name]: { pid: process.pid, startTicks: 0 } };
+  writeFileSync(join(dataDir, 'devnet.json'), JSON.stringify({ ...state, processes }));
+  expect(requireDevnetState(dataDir).scenario).toBe(scenario);
+});
+
 it('prints shell variables for a folder with an apostrophe', async () => {
   const data = join(scratch(), "Sam's Projects");
   await prepareDevnet(data, planDevnet({ seed: 'demo', nodes: 2, basePort: 9000 }));
