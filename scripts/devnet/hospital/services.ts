@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nobleBackend, toHex } from '#crypto';
 import type { CliIo } from '#cli';
+import { TRUST_NODE } from '#client/sdk';
 import { decodeGenesis } from '#consensus/ledger';
 import type { ConfigInput } from '#node/config';
 import { DevnetError } from '../devnet-error.ts';
@@ -212,6 +213,8 @@ function programOptions(
   const options = {
     node: homeNode(devnet.plan).apiUrl,
     genesis: genesisFile(devnet.dataDir),
+    // A devnet's genesis is too old to confirm the members after `add-node`.
+    members: TRUST_NODE,
     account,
     'passphrase-file': writeSecret(devnet, name, 'passphrase', account),
     ...more,

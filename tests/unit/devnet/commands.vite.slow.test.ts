@@ -20,6 +20,7 @@ const network = vi.hoisted(() => ({
   condition: 'working',
   proposals: 0,
   passphrases: [] as string[],
+  lastCommand: '',
 }));
 
 vi.mock('#cli', () => ({
@@ -32,7 +33,7 @@ vi.mock('#cli', () => ({
   }),
 }));
 vi.mock('#client/sdk', () => ({
-  TRUST_NODE: undefined,
+  TRUST_NODE: 'trust-node',
   emptyProfile: {},
   emptyVault: () => ({}),
   createClient: ({ baseUrl }: { baseUrl: string }) => ({
@@ -59,7 +60,10 @@ vi.mock('../../../scripts/devnet/processes/process-table.ts', () => ({
 }));
 vi.mock('../../../scripts/devnet/processes/spawn.ts', async (original) => ({
   ...(await original<object>()),
-  spawnPhr: (_: string, name: string) => ({ pid: 1, startTicks: 0, owner: { name } }),
+  spawnPhr: (_: string, name: string, words: string[]) => {
+    network.lastCommand = words.join(' ');
+    return { pid: 1, startTicks: 0, owner: { name } };
+  },
   spawnNode: (_: string, { name }: { name: string }) => ({
     pid: network.running.add(name).size,
     startTicks: 0,
@@ -137,6 +141,11 @@ it("up names the passphrase file of a server that exits, and keeps the user's ch
   expect(message).toContain(
     `north-admin-1, put the new one in ${join(dataDir, 'fhir', 'registrar-passphrase')}`,
   );
+});
+
+it("up lets the clinic's servers accept members that joined later", async () => {
+  await expect(startFhirServers({ dataDir, plan, io: quiet })).rejects.toMatchObject({ code: 'node-ended' });
+  expect(network.lastCommand).toContain('--members trust-node');
 });
 
 it('demo reports a gap if every read of memory fails', () => {
