@@ -43,6 +43,7 @@ import {
   type Transaction,
   type TransactionKind,
 } from '#consensus/ledger';
+import { Overlay } from '../../../consensus/ledger/overlay.ts';
 import { depositBody } from './deposit-body.ts';
 
 /** A test consortium of four institutions with a ledger. Actors have names, and each transaction gets its own block. */
@@ -358,6 +359,13 @@ export class Consortium {
     const institution = node(leaver).id;
     this.agree(this.must(by, 'membership.remove', { institution, fromHeight }), ...voices, joiner);
     return fromHeight;
+  }
+
+  /** Changes fields of a state entry directly, to reach a limit that would take hundreds of transactions. */
+  patch(entry, key: readonly unknown[], fields: object): void {
+    const writes = new Overlay(this.get);
+    entry.write(writes, ...key, { ...entry.read(this.get, ...key), ...fields });
+    this.state = this.state.with(writes.changes());
   }
 
   /** Advances the chain to `height`, as if by empty blocks. */

@@ -51,6 +51,17 @@ describe('a verifier that tracks membership changes from the genesis', () => {
     expect(headFault(new ValidatorHistory(backend, genesis), chain.head(12))).toBe('validatorsHash');
   });
 
+  test('refuses a change that precedes or contradicts one that it knows of', () => {
+    const rival = (fromHeight: number) =>
+      new CertifiedChain(genesis, [SETS[0]!, { fromHeight, names: [...FIRST, 'foreign'] }], 'b');
+    const history = followed([]);
+    expect(headFault(history, chain.head(9))).toBeUndefined();
+    expect(headFault(history, rival(10).head(9))).toBe('nextValidatorsHash');
+    history.follow(chain.change(10));
+    expect(headFault(history, rival(6).head(5))).toBe('nextValidatorsHash');
+    expect(faultOf(() => history.follow({ ...chain.head(5), validators: setOf(FIRST) }))).toBe('order');
+  });
+
   test('accepts a repeated change, and refuses one that is out of order, skipped, empty or contradictory', () => {
     const [first, second, third] = chain.changes() as [SetChange, SetChange, SetChange];
     const history = followed([first, second]);

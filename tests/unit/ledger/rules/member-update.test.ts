@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import {
+  ADMINISTRATORS_MAX,
   APPOINTMENT_WINDOW_MS,
   epochAt,
+  NODE_KEY_CHANGES_MAX,
   NODE_UPDATE_WINDOW_MS,
   OPEN_UPDATES_MAX,
   PROPOSAL_LIFETIME_MS,
@@ -10,6 +12,7 @@ import {
   readInstitution,
   readPerson,
   signNodeKeyChange,
+  STATE,
   VerifiedCache,
   type MemberChange,
 } from '#consensus/ledger';
@@ -99,7 +102,7 @@ describe('appointing new administrators', () => {
       chain.send('north-admin-1', 'membership.update', { institution: node('east').id, change });
     for (const name of ['maria', 'elsewhere', 'north-admin-2', 'east-admin-1'])
       expect(send(appointment([name]))).toBe('already-registered');
-    for (const name of ['maria', 'west-admin-1'])
+    for (const name of ['maria', 'west-admin-1', 'nobody'])
       expect(send(appointment(['new'], [name]))).toBe('person-unknown');
     expect(send(appointment(['new', 'new']))).toBe('duplicate');
     const unproven = { ...person('new').publicKeys, delegate: person('maria').publicKeys.delegate };
@@ -108,6 +111,70 @@ describe('appointing new administrators', () => {
 });
 
 describe('a member update', () => {
+  const send = (chain: Consortium, member: string, change: MemberChange) =>
+    chain.send('north-admin-1', 'membership.update', { institution: node(member).id, change });
+
+  test('must concern a current member', () => {
+    const chain = newChain();
+    chain.agree(
+      chain.must('north-admin-1', 'membership.admit', chain.application('fifth')),
+      'north',
+      'east',
+      'south',
+    );
+    for (const name of ['fifth', 'unknown'])
+      expect(send(chain, name, ADDRESSES)).toBe('institution-not-member');
+  });
+
+  test('cannot be disputed by a suspended administrator of another member', () => {
+    const chain = newChain();
+    const body = propose(chain, 'east', ADDRESSES, ['north-admin-1']);
+    suspend(chain, 'west-admin-1', 'west-admin-2');
+    expect(chain.send('west-admin-2', 'membership.object', body)).toBe('other-institution');
+  });
+
+  test('limits the votes of one institution', () => {
+    const chain = newChain();
+    const extra = Array.from({ length: ADMINISTRATORS_MAX - 1 }, (_, i) => `north-admin-${i + 3}`);
+    for (const name of extra) chain.admit(name, 'administrator', 'north');
+    const body = propose(chain, 'east', ADDRESSES, ['north-admin-1', ...extra]);
+    expect(chain.send('north-admin-2', 'membership.vote', body)).toBe('already-decided-by-sender');
+  });
+
+  test('cannot replace a node key unless the other members form a quorum', () => {
+    const chain = new Consortium(genesisOf('test', 4, ['north', 'east']));
+    expect(send(chain, 'east', newKey(chain, 'east'))).toBe('too-few-members');
+  });
+
+  test('cannot replace a node key while a change of members is scheduled', () => {
+    const chain = newChain();
+    chain.agree(
+      chain.must('north-admin-1', 'membership.admit', chain.application('fifth')),
+      'north',
+      'east',
+      'south',
+    );
+    expect(update(chain, 'east', newKey(chain, 'east'), both('east', 'north', 'south'))).toBe(
+      'change-scheduled',
+    );
+  });
+
+  test('cannot replace a node key once the list of former keys is full', () => {
+    const chain = newChain();
+    const { id, validator } = node('former');
+    const former = {
+      institution: id,
+      validatorKey: validator.publicKey,
+      peerId: 'former',
+      epoch: 1,
+      isLost: false,
+    };
+    chain.patch(STATE.formerNodeKeys, [], {
+      keys: Array.from({ length: NODE_KEY_CHANGES_MAX }, () => former),
+    });
+    expect(send(chain, 'east', newKey(chain, 'east'))).toBe('too-many-key-changes');
+  });
+
   test.each([
     [appointment(['new']), APPOINTMENT_WINDOW_MS],
     [ADDRESSES, NODE_UPDATE_WINDOW_MS],

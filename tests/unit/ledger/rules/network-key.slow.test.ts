@@ -149,6 +149,37 @@ describe('creating a network key', () => {
     ).toEqual(['reshare-unknown', 'threshold-wrong', 'malformed', 'ok', 'already-decided-by-sender']);
   });
 
+  test('refuses a confirmation of deals that nobody made, before and after the key is ready', () => {
+    const body = { number: 1, epoch: 0, deals: [id32('no deal')], newKey: null };
+    for (const chain of [newChain(), withKey()])
+      expect(send(chain, 'north', { kind: 'key.confirm', body })).toBe('reshare-unknown');
+  });
+
+  test('refuses a correctly proven deal with a lower threshold', () => {
+    const chain = newChain();
+    const pilot = newChain(['north', 'east']);
+    const { body } = dealerOf(chain, node('north')).next(pilot.get, 1)!;
+    const { boxes } = dealOf(chain, 'north');
+    expect(send(chain, 'north', { kind: 'key.deal', body: { ...body, boxes } })).toBe('commitments-wrong');
+  });
+
+  test('a re-sharing cannot bring a new key, and a new member cannot confirm the earlier shares', () => {
+    const chain = withKey();
+    join(chain, 'fifth', THREE);
+    const deal = { ...dealOf(chain, 'north'), newKey: dealOf(newChain(), 'north').newKey };
+    expect(send(chain, 'north', { kind: 'key.deal', body: deal })).toBe('commitments-wrong');
+    const body = { number: 1, epoch: 0, deals: keyOf(chain).deals, newKey: null };
+    expect(send(chain, 'fifth', { kind: 'key.confirm', body })).toBe('not-a-holder');
+  });
+
+  test('a late member can accuse dealers only once', () => {
+    const chain = newChain(FIVE);
+    settleNetworkKey(chain, INSTITUTIONS);
+    const body = { number: 1, epoch: 0, deals: keyOf(chain).deals.slice(1), newKey: null };
+    expect(send(chain, 'fifth', { kind: 'key.confirm', body })).toBe('ok');
+    expect(send(chain, 'fifth', { kind: 'key.confirm', body })).toBe('already-decided-by-sender');
+  });
+
   test('the last member to confirm cannot substitute its own emergency key', () => {
     const chain = newChain();
     send(chain, 'west');

@@ -1,0 +1,297 @@
+import { describe, expect, test } from 'vitest';
+import {
+  BARRED_TEAMS_MAX,
+  CARE_PERIODS_MAX,
+  DUPLICATES_MAX,
+  objectorsOf,
+  readCare,
+  readCount,
+  readMerged,
+  RULES_KNOWN,
+  STATE,
+} from '#consensus/ledger';
+import { card, enrolment, jobs, sealing, teamChange } from '../care-teams.ts';
+import { addStandardActors, Consortium, DAY_MS, genesisOf, id32, node, person } from '../consortium.ts';
+import { ENROLLED, idOf, manyIds, REGISTERED, sceneOf, testOutcomes } from './scene.ts';
+
+const HOME = { untilMs: null };
+const SUMMARY = { scope: 'summary' };
+const open = (s, by, team, more) => s.send(by, 'care.open', s.referral(s.teams[team], 30, more));
+const end = (s, by, team, bar = false) => s.send(by, 'care.end', { team: s.teams[team], bar });
+const extend = (s, by, team) => s.send(by, 'care.extend', { team: s.teams[team] });
+const periodsOf = (s) => readCare(s.chain.get, s.patient).periods;
+
+function admitInEmergency(s, by, more = SUMMARY) {
+  s.openEmergency(by);
+  return open(s, by, 'ward', { untilMs: s.chain.timeMs + 60_000, ...more });
+}
+
+describe('care.open', () => {
+  testOutcomes([
+    ['a referral', 'ok', (s) => open(s, 'gp', 'ward')],
+    ['an end in the past', 'expiry-wrong', (s) => open(s, 'gp', 'ward', { untilMs: s.chain.timeMs })],
+    [
+      'a box for another team',
+      'readers-changed',
+      (s) => open(s, 'gp', 'ward', sealing(s.chain, s.teams.practice, 'full', s.patient)),
+    ],
+    ['the whole record for a summary team', 'scope-too-wide', (s) => open(s, 'gp', 'pharmacy')],
+    ['a narrower scope', 'wrong-status', (s) => open(s, 'gp', 'practice', SUMMARY)],
+    ['a ward doctor without an emergency', 'not-permitted', (s) => open(s, 'consultant', 'ward', SUMMARY)],
+    ['an emergency admission to another team', 'not-permitted', (s) => admitInEmergency(s, 'bob')],
+    ['an emergency admission in full', 'scope-too-wide', (s) => admitInEmergency(s, 'consultant', {})],
+    [
+      'a barred team with the card',
+      'team-barred',
+      (s) => {
+        end(s, 'gp', 'ward', true);
+        return s.send('consultant', 'care.open', s.admission('consultant', s.teams.ward));
+      },
+    ],
+    [
+      'a team with one key holder',
+      'team-too-small',
+      (s) => {
+        s.ok('consultant', 'team.change', teamChange(s.chain, s.teams.ward, ['consultant']));
+        return open(s, 'gp', 'ward');
+      },
+    ],
+    [
+      'a team whose institution has left',
+      'institution-not-member',
+      (s) => {
+        s.chain.patch(STATE.team, [s.teams.ward], { home: node('former').id });
+        return open(s, 'gp', 'ward');
+      },
+    ],
+    [
+      'a full list of periods',
+      'too-many-teams',
+      (s) => {
+        const [home] = periodsOf(s);
+        s.chain.patch(STATE.care, [s.patient], {
+          periods: Array.from({ length: CARE_PERIODS_MAX }, () => home),
+        });
+        return open(s, 'gp', 'ward');
+      },
+    ],
+    [
+      'too long a chain of referrals',
+      'too-many-teams',
+      (s) => {
+        open(s, 'gp', 'ward');
+        const [home, ward] = periodsOf(s);
+        s.chain.patch(STATE.care, [s.patient], {
+          periods: [home, { ...ward, referrers: manyIds(CARE_PERIODS_MAX) }],
+        });
+        return open(s, 'consultant', 'clinic');
+      },
+    ],
+  ]);
+  testOutcomes(
+    [
+      ['the patient’s choice of a home team', 'ok', (s) => open(s, s.name, 'ward', HOME)],
+      ['her doctor’s choice of a home team', 'not-permitted', (s) => open(s, 'gp', 'ward', HOME)],
+      [
+        'a home team for summaries',
+        'home-team-needed',
+        (s) => open(s, s.name, 'ward', { ...HOME, ...SUMMARY }),
+      ],
+      [
+        'a new team after a restart of the keys',
+        'consent-needed',
+        (s) => {
+          s.chain.patch(STATE.keyringRestart, [s.patient], { height: s.chain.height });
+          return open(s, s.name, 'ward');
+        },
+      ],
+    ],
+    REGISTERED,
+  );
+
+  test('the referrals and shares of a doctor in charge outlast a bar on his team', () => {
+    const s = sceneOf(REGISTERED);
+    expect([open(s, s.name, 'practice'), open(s, 'gp', 'ward')]).toEqual(['ok', 'ok']);
+    const grant = s.share('gp');
+    expect(end(s, s.name, 'practice', true)).toBe('ok');
+    expect(periodsOf(s).map(({ team }) => team)).toEqual([s.teams.ward]);
+    expect(STATE.grant.read(s.chain.get, grant).revokedHeight).toBeNull();
+  });
+});
+
+describe('care.extend', () => {
+  test.each([
+    ['a referral', 'ok', (s) => open(s, 'gp', 'ward')],
+    ['an emergency admission', 'not-permitted', (s) => admitInEmergency(s, 'consultant')],
+  ])('%s: %s', (_case, outcome, admit) => {
+    const s = sceneOf();
+    expect([admit(s), extend(s, 'consultant', 'ward')]).toEqual(['ok', outcome]);
+  });
+  testOutcomes([['the home team’s care', 'not-permitted', (s) => extend(s, 'gp', 'practice')]]);
+
+  test('takes effect only once an administrator has sent it too', () => {
+    const s = sceneOf();
+    open(s, 'gp', 'ward');
+    const before = periodsOf(s);
+    extend(s, 'consultant', 'ward');
+    expect(periodsOf(s)).toEqual(before);
+    extend(s, 'east-admin-1', 'ward');
+    expect(periodsOf(s)[1].untilMs).toBeGreaterThan(before[1].untilMs);
+  });
+});
+
+describe('care.end', () => {
+  testOutcomes(
+    [
+      [
+        'the home team’s care, by its receptionist',
+        'not-permitted',
+        (s) => {
+          open(s, s.name, 'practice', HOME);
+          s.ok('gp', 'team.assign', jobs(s.chain, s.teams.practice, { clerk: 'receptionist' }));
+          return end(s, 'clerk', 'practice');
+        },
+      ],
+      [
+        'a full list of bars',
+        'too-many-teams',
+        (s) => {
+          end(s, s.name, 'clinic', true);
+          s.chain.patch(STATE.care, [s.patient], { barred: manyIds(BARRED_TEAMS_MAX) });
+          return end(s, s.name, 'ward', true);
+        },
+      ],
+      [
+        'a doctor’s bar on the team that enrolled a visitor',
+        'home-team-needed',
+        (s) => {
+          const visitor = s.other('patient for one stay');
+          visitor.enrol({ untilMs: s.inDays(5) });
+          return end(visitor, 'gp', 'practice', true);
+        },
+      ],
+    ],
+    REGISTERED,
+  );
+
+  test('a bar after a referral has run out does not revive the ground that it outranked', () => {
+    const s = sceneOf(REGISTERED);
+    open(s, s.name, 'clinic');
+    expect(open(s, s.name, 'ward', SUMMARY)).toBe('ok');
+    expect(open(s, 'surgeon', 'ward', { untilMs: s.inDays(1) })).toBe('ok');
+    s.chain.timeMs += 2 * DAY_MS;
+    expect(end(s, s.name, 'clinic', true)).toBe('ok');
+    expect(periodsOf(s)).toEqual([]);
+  });
+});
+
+describe('enrolment and cards', () => {
+  const keys = card('first card').publicKeys;
+  const seal = keys.seal.map(() => 255);
+  const enrol = (s, more, kind = 'person.enrol') =>
+    s.send('clerk', kind, { ...enrolment(s.teams.practice), ...more });
+  testOutcomes([
+    ['an enrolment', 'ok', (s) => enrol(s)],
+    ['a team elsewhere', 'other-institution', (s) => enrol(s, { team: s.teams.ward })],
+    ['an id that is not the card’s', 'keys-invalid', (s) => enrol(s, { patient: id32('other') })],
+    ['an unusable key', 'keys-invalid', (s) => enrol(s, { seal })],
+    ['a used card', 'keys-used', (s) => enrol(s, enrolment(s.teams.practice, ENROLLED))],
+    [
+      'a stay that is over',
+      'expiry-wrong',
+      (s) => enrol(s, { untilMs: s.chain.timeMs }, 'person.enrol-stay'),
+    ],
+    ['an unusable card', 'keys-invalid', (s) => s.send('gp', 'card.set', { card: { ...keys, seal } })],
+    [
+      'a clerk’s consent without the card',
+      'not-permitted',
+      (s) => s.send('clerk', 'card.consent', { subject: id32('key'), consent: null }),
+    ],
+    [
+      'a card before the network has a key',
+      'no-network-key',
+      () => {
+        const chain = addStandardActors(new Consortium(genesisOf('test', RULES_KNOWN)));
+        return chain.send('maria', 'card.set', { patient: idOf('maria'), card: keys });
+      },
+    ],
+  ]);
+});
+
+describe('person.close', () => {
+  const close = (s, reason, survivor) => s.send('gp', 'person.close', { closure: { reason, survivor } });
+  testOutcomes([
+    ['a duplicate', 'ok', (s) => close(s, 'duplicate', idOf(REGISTERED))],
+    ['a duplicate of nobody', 'malformed', (s) => close(s, 'duplicate', null)],
+    ['a duplicate of itself', 'malformed', (s) => close(s, 'duplicate', s.patient)],
+    ['a death with a survivor', 'malformed', (s) => close(s, 'death', idOf(REGISTERED))],
+  ]);
+
+  test.each([
+    [0, 1],
+    [DUPLICATES_MAX, DUPLICATES_MAX],
+  ])('an unlinked duplicate is linked once, if there is room: %i links become %i', (before, after) => {
+    const s = sceneOf();
+    const survivor = idOf(REGISTERED);
+    s.close({ reason: 'duplicate', survivor });
+    s.chain.patch(STATE.merged, [survivor], { duplicates: manyIds(before).map((id) => ({ id, height: 1 })) });
+    for (const text of ['first', 'second']) s.ok('gp', 'record.anchor', s.note('gp', text));
+    expect(readMerged(s.chain.get, survivor)).toHaveLength(after);
+  });
+});
+
+describe('guardians and doctors in charge', () => {
+  const guardian = idOf('father');
+  testOutcomes(
+    [
+      [
+        'accepting a guardianship that has run out',
+        'expiry-wrong',
+        (s) => {
+          s.send('north-admin-1', 'guardianship.create', { guardian, untilMs: s.inDays(1), reason: null });
+          s.send('north-admin-2', 'guardianship.confirm', { guardian });
+          s.chain.timeMs += DAY_MS;
+          const guardianKey = person('father').publicKeys.sign;
+          return s.send(s.name, 'guardianship.accept', {
+            guardian,
+            guardianKey,
+            confirmedHeight: s.chain.height,
+          });
+        },
+      ],
+      [
+        'confirming a guardian for a doctor',
+        'not-a-patient',
+        (s) => s.send('north-admin-1', 'guardianship.confirm', { patient: idOf('gp'), guardian }),
+      ],
+    ],
+    REGISTERED,
+  );
+
+  test('a dismissed doctor keeps the right to object after declining a new proposal', () => {
+    const s = sceneOf(REGISTERED);
+    const pair = { patient: s.patient, doctor: idOf('gp') };
+    s.ok('north-admin-1', 'assignment.end', pair);
+    s.ok('north-admin-1', 'assignment.create', pair);
+    s.ok('gp', 'assignment.end', pair);
+    s.stands('gp', 'former-doctor');
+  });
+
+  test('a doctor who covers twice has the patient on his list once, and is no objector', () => {
+    const s = sceneOf(REGISTERED);
+    for (const days of [1, 2])
+      s.send('gp', 'cover.create', { doctors: [idOf('locum')], untilMs: s.inDays(days) });
+    expect(readCount(s.chain.get, 'covered-by', idOf('locum'))).toBe(1);
+    expect(objectorsOf(s.chain.get, s.patient, s.chain.timeMs)).toEqual([s.patient, idOf('gp')]);
+  });
+
+  test.each([
+    [4, undefined],
+    [5, { namers: [idOf('gp')] }],
+  ])('a home doctor’s cover is tied to his team only from version 5: version %i', (rules, entry) => {
+    const s = sceneOf(REGISTERED, rules);
+    expect(open(s, s.name, 'practice', HOME)).toBe('ok');
+    expect(s.send('gp', 'cover.create', { doctors: [idOf('locum')], untilMs: s.inDays(1) })).toBe('ok');
+    expect(STATE.teamCovers.read(s.chain.get, s.patient)).toEqual(entry);
+  });
+});
