@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createSharing, emergencySecret, equalBytes } from '#crypto';
-import { hashTransaction, nodesOf, SEATS_MAX } from '#consensus/ledger';
+import { COUNTERSIGN_WINDOW_MS, hashTransaction, nodesOf, SEATS_MAX } from '#consensus/ledger';
 import {
   decodeReleaseAnswer,
   encodeReleaseAnswer,
@@ -28,17 +28,17 @@ describe('a node asked to release its share', () => {
     world.nowMs = world.chain.timeMs;
   });
 
-  function deposit(nonce: number): void {
+  function deposit(nonce: number, ground = 'emergency', keys = 'maria'): void {
     const { genesis } = world.chain;
     const sharing = createSharing(backend, {
-      issuer: person('maria'),
+      issuer: { ...person(keys), id: person('maria').id },
       patient: person('maria').id,
-      secret: emergencySecret(world.vitals),
+      secret: ground === 'emergency' ? emergencySecret(world.vitals) : { bytes: new Uint8Array(32) },
       threshold: 3,
       holders: nodesOf(genesis).map(({ id, index, sealKey }) => ({ id, index, seal: sealKey })),
       nonce: new Uint8Array(16).fill(nonce),
     });
-    world.chain.must('maria', 'emergency.share', {
+    const wire = world.chain.signWith(keys, 'maria', `${ground}.share`, {
       patient: person('maria').id,
       nonce: sharing.nonce,
       threshold: 3,
@@ -50,6 +50,7 @@ describe('a node asked to release its share', () => {
         box: world.put(sharing.boxes.find((one) => equalBytes(one.id, id))!.box),
       })),
     });
+    expect(world.chain.apply(wire)).toBe('ok');
   }
 
   const itemOf = (name: string, slot = 0): ReleaseItem => ({ record: world.recordId(name), slot });
@@ -89,6 +90,19 @@ describe('a node asked to release its share', () => {
     expect(await ask('north', [itemOf('vital')])).toBe('record-unknown');
   });
 
+  test('refuses an emergency that nobody countersigned, before and after it lapses', async () => {
+    const waiting = world.chain.must('carol', 'emergency.request', world.chain.emergency('maria'));
+    expect(await ask('north', [], waiting)).toBe('not-countersigned');
+    world.chain.timeMs += COUNTERSIGN_WINDOW_MS;
+    expect(await ask('north', [], waiting)).toBe('not-countersigned');
+  });
+
+  test('names the end of an emergency, rather than a later opt-out, as its reason', async () => {
+    world.chain.must('maria', 'emergency.end', { emergency });
+    world.chain.must('maria', 'emergency.unshare', { patient: person('maria').id });
+    expect(await ask('north', [])).toBe('emergency-over');
+  });
+
   test.each(INSTITUTIONS)(
     '%s releases nothing if its view of the chain is stale or becomes stale',
     async (name) => {
@@ -126,6 +140,17 @@ describe('a node asked to release its share', () => {
     };
     expect(await ask('west', [itemOf('vital')])).toBe(code);
     expect(done).toBe(true);
+  });
+
+  test('refuses a recovery whose deposit is replaced while the node is fetching data', async () => {
+    deposit(5, 'recovery');
+    world.chain.recover('maria', 'new keys');
+    let nonce = 6;
+    world.onFetch = () => deposit(nonce++, 'recovery', 'new keys');
+    const request = encodeReleaseRequest({ ground: 'recovery', id: person('maria').id, items: [] });
+    expect(decodeProxyReply(await world.proxy('north').answer(request, signal))).toEqual({
+      refused: 'sharing-off',
+    });
   });
 
   test('refuses a box that was sealed to another node, and malformed requests', async () => {

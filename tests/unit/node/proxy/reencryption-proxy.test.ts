@@ -11,7 +11,7 @@ import {
   type Backend,
   type CID,
 } from '#crypto';
-import { readAccess, readGrant, readRecord } from '#consensus/ledger';
+import { readAccess, readGrant, readRecord, STATE } from '#consensus/ledger';
 import { verifyProxyAnswer } from '#node/api';
 import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import { VerifiedHeaderCache } from '../../../../node/proxy/anchored-header.ts';
@@ -172,6 +172,32 @@ describe('a proxy’s authorization checks', () => {
     expect(typeof (await world.ask('east', access))).toBe('object');
     world.forked = true;
     expect(await world.ask('east', access)).toBe('ledger-forked');
+  });
+
+  test('fails, and reports no refusal, if it cannot fetch a block', async () => {
+    const world = await ProxyFixture.create();
+    world.blocks.clear();
+    await expect(world.ask('south', world.access(['vital']))).rejects.toThrow('no such block');
+  });
+
+  test('refuses a signed header of the same record that is not the anchored one', async () => {
+    const world = await ProxyFixture.create();
+    const { header } = readRecord(world.chain.get, world.recordId('vital'))!;
+    world.blocks.set(header.toString(), (await world.seal('alice', 'maria', 'vital', world.labs)).header);
+    expect(await world.ask('south', world.access(['vital']))).toBe('header-mismatch');
+  });
+
+  test('refuses a stored request that does not fit its grant, without relying on the ledger’s rule', async () => {
+    const world = await ProxyFixture.create();
+    for (const [fields, refusal] of [
+      [{ grant: new Uint8Array(32) }, 'grant-unknown'],
+      [{ delegate: person('carol').id }, 'grant-unknown'],
+      [{ items: [{ record: world.recordId('vital'), slot: 0, rekey: 63 }] }, 'rekey-unknown'],
+    ] as const) {
+      const access = world.access(['vital']);
+      world.chain.patch(STATE.access, [access], fields);
+      expect(await world.ask('south', access)).toBe(refusal);
+    }
   });
 
   test('refuses an unknown slot', async () => {

@@ -50,6 +50,18 @@ describe('after a fifth institution has joined', () => {
     for (const name of FIVE) expect(await scene.world.ask(name, banked)).toBe('access-too-old');
   });
 
+  test('a holder refuses if a dealer’s box is damaged, and fails if it is missing', async () => {
+    const scene = await grown();
+    await scene.settle(...FIVE);
+    const { grant, world } = scene;
+    const access = world.access(['vital']);
+    const links = grant.shares.map(({ boxes }) => String(boxes[0]));
+    for (const link of links) world.blocks.set(link, world.blocks.get(link)!.toReversed());
+    expect(await world.ask('fifth', access)).toBe('share-invalid');
+    for (const link of links) world.blocks.delete(link);
+    await expect(world.ask('fifth', access)).rejects.toThrow('no such block');
+  });
+
   test("a holder's old share gives an invalid conversion, and its new share a valid one", async () => {
     const scene = await grown();
     const [old] = [scene.shares('north')];

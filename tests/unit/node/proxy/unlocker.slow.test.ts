@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import { KEY_REQUEST_LIFETIME_MS } from '#consensus/ledger';
+import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
+import { encodeUnlockQuery } from '../../../../node/proxy/unlocker.ts';
+import { keyRequest } from '../../ledger/care-teams.ts';
+import { backend, id32, node } from '../../ledger/consortium.ts';
+import { sceneOf } from '../../ledger/refusals/scene.ts';
+
+test.each([
+  ['a committed request', undefined, {}],
+  ['an unknown request', 'access-unknown', { id: id32('no request') }],
+  ['a node without a share', 'no-share', { holder: 'fifth' }],
+  ['an expired request', 'not-unlockable', { ageMs: KEY_REQUEST_LIFETIME_MS }],
+  ['a requester who was suspended since', 'not-unlockable', { isSuspended: true }],
+])(
+  'the refusal to unlock for %s is %s',
+  async (_case, refusal, { id, holder = 'east', ageMs = 0, isSuspended }) => {
+    const s = sceneOf();
+    const { chain } = s;
+    const request = s.ok('gp', 'key.request', keyRequest(chain, s.teams.practice, 'full', s.patient));
+    chain.timeMs += ageMs;
+    if (isSuspended) s.suspend('gp');
+    const proxy = new ReencryptionProxy({
+      backend,
+      keys: node(holder),
+      chainId: chain.chainId,
+      head: () => chain,
+      fresh: () => true,
+      clock: { now: () => chain.timeMs, setTimeout: () => () => undefined },
+    });
+    const query = encodeUnlockQuery({ id: id ?? request, height: chain.height });
+    expect(decodeProxyReply(await proxy.answer(query, new AbortController().signal)).refused).toBe(refusal);
+  },
+);
