@@ -69,6 +69,7 @@ export async function startSmartServer(
 ) {
   const provider = await LocalOpenIdProvider.start({ users: [] });
   const events: object[] = [];
+  const failures: unknown[] = [];
   const apps = ['chart', 'other'].map((id) => ({
     client_id: id,
     scope: 'user/*.cruds patient/*.cruds',
@@ -93,7 +94,7 @@ export async function startSmartServer(
       isReceptionist,
       onEvent: (event) => void events.push(event),
     },
-    onFailure: () => undefined,
+    onFailure: (error) => void failures.push(error),
   });
   const base = `http://127.0.0.1:${await server.start()}/fhir`;
   provider.addClient({ clientId: 'fhir', clientSecret: SECRET, redirectUris: [`${base}/auth/callback`] });
@@ -130,6 +131,7 @@ export async function startSmartServer(
     home: `${base}/staff`,
     provider,
     events,
+    failures,
     call,
     post,
     authorizeUrl,

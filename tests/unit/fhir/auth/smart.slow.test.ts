@@ -7,6 +7,9 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, v
 import { toHex } from '#crypto';
 import { FhirRouter } from '#client/fhir';
 import { ClientError } from '#client/sdk';
+import { RelyingParty } from '#node/api/openid.ts';
+import { AuthorizeEndpoint } from '../../../../client/fhir/auth/authorize-endpoint.ts';
+import { Tokens } from '../../../../client/fhir/auth/tokens.ts';
 import { CookieJar, locationOf, signInAtProvider } from '../../../support/openid.ts';
 import { until } from '../../../until.ts';
 import { fhirUploadRecord } from '../router-fixture.ts';
@@ -67,6 +70,51 @@ afterEach(() => void vi.useRealTimers());
 afterAll(async () => {
   await Promise.all([smart.stop(), ward.router.close()]);
   neighbour.close().closeAllConnections();
+});
+
+describe('a faulty request', () => {
+  it.each([
+    ['system/*.rs', {}, 'invalid_scope'],
+    ['user/*.rs', { aud: 'urn:another-server' }, 'invalid_request'],
+  ])('to authorize %s with %o gets %s', async (scope, more, error) => {
+    expect(errorOf(await doctor.fetch(smart.authorizeUrl(scope, more)))).toBe(error);
+  });
+
+  it.each([
+    ['revoke', {}],
+    ['launch', { app: 'chart', need_patient_banner: 'yes' }],
+  ])('to %s with %o gets invalid_request', async (endpoint, fields) => {
+    expect(await smart.post(endpoint, fields, SERVER_TOKEN)).toMatchObject({
+      status: 400,
+      error: 'invalid_request',
+    });
+  });
+
+  it.each([
+    ['staff/absent', 404],
+    ['auth/callback?state=unknown', 400],
+  ])('for %s gets %i', async (path, status) => {
+    expect((await doctor.fetch(`${smart.base}/${path}`)).status).toBe(status);
+  });
+
+  it.each([
+    ['token', Tokens.prototype, 'grant'],
+    ['authorize', AuthorizeEndpoint.prototype, 'answer'],
+  ])('is not blamed for a bug in the %s endpoint', async (endpoint, owner, method) => {
+    using _bug = vi.spyOn(owner, method).mockRejectedValue(new TypeError('internal detail'));
+    const response = await doctor.fetch(`${smart.base}/auth/${endpoint}`, { client_id: 'chart' });
+    expect(response.status).toBe(500);
+    expect(smart.failures.at(-1)).toHaveProperty('message', 'internal detail');
+    expect(await response.text()).not.toContain('internal detail');
+  });
+});
+
+it('signs nobody in whose provider gives no refresh token', async () => {
+  const finish = vi.spyOn(RelyingParty.prototype, 'finish');
+  onTestFinished(() => finish.mockRestore());
+  expect((await (await smart.signIn('cy', 'doctors')).fetch(smart.home)).status).toBe(200);
+  finish.mockResolvedValue({ ...(await finish.mock.results[0].value), refreshToken: undefined });
+  expect((await (await smart.signIn('cy', 'doctors')).fetch(smart.home)).status).toBe(303);
 });
 
 describe('staff sign-in', () => {
