@@ -31,7 +31,7 @@ import {
   wearableReadings,
   type Clinic,
 } from './support/clinic.ts';
-import type { StateAnswer } from './support/fake-responses.ts';
+import { fetchUrl, refusalResponse, type StateAnswer } from './support/fake-responses.ts';
 
 describe('a node that lies', () => {
   let clinic: Clinic;
@@ -73,6 +73,20 @@ describe('a node that lies', () => {
     const forged = network.state.with([[key, value]]);
     network.tampering.state = (answer, keys) => ({ ...answer, proof: forged.prove(keys) });
     expect(await failureCode(searchAgain())).toBe('proof-invalid');
+  });
+
+  it('cannot claim that the ledger has no block yet once it has shown one', async () => {
+    const { network, maria } = clinic;
+    let isLying = false;
+    const client = network.clientOver(maria.keys, async (input, init) =>
+      isLying && String(fetchUrl(input)).endsWith('/state')
+        ? refusalResponse(503, 'unavailable', { reason: 'no-certified-block-yet' })
+        : await network.fetchOf(0)(input, init),
+    );
+    const read = () => client.read([stateKeys.person(maria.keys.id)]);
+    await read();
+    isLying = true;
+    await expect(read()).rejects.toMatchObject({ api: { facts: { reason: 'no-certified-block-yet' } } });
   });
 
   it('cannot hide a search hit', async () => {

@@ -579,6 +579,8 @@ describe('a lying node', () => {
     const { network, maria } = await openClinic();
     const [restore, old] = [network.backUp(), network.heads.at(-1)!];
     const { height } = await write(maria, 'a');
+    // The abandoned chain stays the longer one, so that only its term shows that it is stale.
+    for (let i = 0; i < 20; i++) network.commit([]);
     const [abandoned, abandonedHead] = [network.chain[height - 1]!, network.heads.at(-1)!];
     const certificate = encodeCertificate({ ...decodeCertificate(old.certificate), round: ROUNDS_PER_TERM });
     network.tampering = { head: () => ({ ...old, certificate }) };

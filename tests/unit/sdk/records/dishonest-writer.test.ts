@@ -19,6 +19,7 @@ import {
   type StoredRecord,
 } from '#consensus/ledger';
 import type { Hit } from '#client/sdk';
+import { openContent } from '../../../../client/sdk/records/store/open-record.ts';
 import {
   failureCode,
   NOVEMBER,
@@ -124,6 +125,13 @@ describe('a custodian who anchors a forged record', () => {
     );
   });
 
+  it('cannot make an invalid record pass for an unavailable one', async () => {
+    const hit = await anchor((header) => header);
+    expect(await failureCode(clinic.maria.records.open(hit, { onUnavailable: () => undefined }))).toBe(
+      'record-invalid',
+    );
+  });
+
   it('cannot pass off a header from another position in her lane', async () => {
     expect(await opening(await anchor((header) => header, { sequence: 77, plaintext }))).toBe(
       'record-invalid',
@@ -170,5 +178,12 @@ describe('a custodian who anchors a forged record', () => {
       kitSerial: 0,
     });
     expect(await failureCode(call)).toBe('receipt-invalid');
+  });
+});
+
+it('refuses a record that claims a huge body before fetching any of it', async () => {
+  await expect(openContent({}, { bodyLength: 2 ** 40 }, {}, {})).rejects.toMatchObject({
+    code: 'record-invalid',
+    facts: { what: 'too large' },
   });
 });

@@ -1,6 +1,6 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { concatBytes, decode, encode, toHex } from '#crypto';
-import { decodeTransaction, signTransaction, type Transaction } from '#consensus/ledger';
+import { decodeTransaction, signTransaction, stateKeys, type Transaction } from '#consensus/ledger';
 import type { PhrClient, SearchResult } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { PatientLog } from '../../../../client/sdk/records/search/patient-log.ts';
@@ -43,6 +43,32 @@ describe('a node that serves a patient’s record log', () => {
   const newcomer = (node = 0): PhrClient => clinic.network.client(clinic.network.person('maria'), { node });
   const list = (client: PhrClient): Promise<SearchResult> =>
     client.records.search({ patient: clinic.maria.keys.id, categories: CATEGORIES, keywords: '*' });
+
+  it('cannot make a key that was not requested look absent', async () => {
+    const { maria, alice } = clinic;
+    const { get } = await newcomer().read([stateKeys.person(maria.keys.id)]);
+    expect(() => get(stateKeys.person(alice.keys.id))).toThrow(
+      expect.objectContaining({ code: 'input-invalid' }),
+    );
+  });
+
+  it('answers a search although another search, whose request it shares, is cancelled', async () => {
+    const { network, maria } = clinic;
+    const [first, joined] = [new AbortController(), Promise.withResolvers<void>()];
+    const query = { patient: maria.keys.id, categories: CATEGORIES, keywords: '*' };
+    let second: Promise<SearchResult> | undefined;
+    const client = network.clientOver(maria.keys, async (input, init) => {
+      if (second === undefined && String(fetchUrl(input)).endsWith('/log')) {
+        second = client.records.search(query, { onProgress: () => joined.resolve() });
+        await joined.promise;
+        first.abort();
+        first.signal.throwIfAborted();
+      }
+      return await network.fetchOf(0)(input, init);
+    });
+    expect(await failureCode(client.records.search(query, { signal: first.signal }))).toBe('aborted');
+    expect((await second)?.hits).toHaveLength(14);
+  });
 
   it('returns the whole log with proofs, however small its responses are', async () => {
     const { network } = clinic;

@@ -20,3 +20,15 @@ it.each([
 ])('a withheld message that mentions an allergy gives %s the gap %s', async (keywords, gap) => {
   expect((await searchShared(share, { keywords })).gap).toBe(gap);
 });
+
+it.each([
+  [{}, 'withheld'],
+  [{ isErased: true }, undefined],
+])('a withheld entry gives the listing %o the gap %s', async (scope, gap) => {
+  const withEntry = {
+    ...share,
+    marks: async () => ({ ...(await share.marks()), all: new Map([['01', 'chosen']]) }),
+    search: async (query) => ({ ...(await share.search(query)), hits: [{ recordId: Uint8Array.of(1) }] }),
+  };
+  expect((await searchShared(withEntry, { keywords: '*', ...scope })).gap).toBe(gap);
+});

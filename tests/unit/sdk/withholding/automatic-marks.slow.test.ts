@@ -235,6 +235,23 @@ describe('the repair of marks', () => {
     expect(await everyWord((await scene.share('laboratory')).shared)).toBe('');
   });
 
+  it('opens a wearable’s older readings only if a vital sign has a mark', async () => {
+    using scene = await openScene(5);
+    const { world, pat, patient } = scene;
+    const watch = await world.as(await world.device());
+    const reading = { ...resourceRecord(potassium()), category: 'vital-signs', keywords: ['form:spot'] };
+    const [first] = await watch.records.upload({ patient, records: [reading, reading] });
+    await world.voteRules();
+    const { records } = pat.chart();
+    const open = vi.spyOn(records.source, 'open');
+    const writers = () => open.mock.calls.flatMap(([hits]) => hits.map(({ writer }) => writer));
+    await repairMarks({ client: pat, records }, {});
+    expect(writers()).not.toContainEqual(watch.keys.id);
+    await setMarks(pat, { patient, records: [first.recordId], mark: 'chosen' }, {});
+    await repairMarks({ client: pat, records }, {});
+    expect(writers()).toContainEqual(watch.keys.id);
+  });
+
   it('opens an older record once for all callers, and a new one never', async () => {
     using scene = await openScene(5);
     const { pat, alice, patient } = scene;

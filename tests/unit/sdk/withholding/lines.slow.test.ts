@@ -4,6 +4,7 @@ import { toHex } from '#crypto';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
+import { setMarks } from '../../../../client/sdk/records/marks/marks.ts';
 import { loadAuditEntries } from '../../../../dashboard/app/worker/patient/audit-entries.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
@@ -301,6 +302,18 @@ describe('a withheld summary', () => {
     await own.create(condition('c', 'zqbipolar', { meta: RESTRICTED, note: [{ text: 'zqnote' }] }));
     await own.stopWithholding(entry, LINE);
     expect(await opens(shared)).toBe('zqbipolar');
+  });
+
+  it('stays withheld while the stop of a medicine in its text does', async () => {
+    using scene = await openDischarged();
+    const { own, doctors, bipolar, text } = scene;
+    const [stop] = await doctors.stopMedication('zqlithium');
+    await own.withhold(bipolar, LINE);
+    await setMarks(scene.pat, { patient: scene.patient, records: [stop.recordId], mark: 'chosen' }, {});
+    expect(await own.stopWithholding(bipolar, LINE)).toMatchObject({
+      documents: [],
+      kept: [{ id: text.id }],
+    });
   });
 
   it('is not returned by a doctor if the patient withheld it', async () => {

@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { areVersions, RelatedRecords } from '../../../../client/sdk/writing/withholding/related-records.ts';
 import { bundle, everyWord, medicine, now, openScene, potassium, RESTRICTED, version } from './scene.ts';
 
 const result = (id: string, effectiveDateTime: string) =>
@@ -121,4 +122,28 @@ it("names the clinician's entry when a search finds only its imported correction
   await scene.own.import(bundle(medicine('zqhers', version('a', 2021))));
   const { entries } = await scene.own.search({ text: 'zqhers' });
   expect(entries).toMatchObject([{ corrects: (await scene.entry('zqtheirs')).id }]);
+});
+
+it('takes an entry without an id and its correction for versions, in either order', () => {
+  const record = (id: number, previous: Uint8Array | null = null) => ({
+    hit: { recordId: Uint8Array.of(id), previous },
+    keywords: [],
+    mediaType: 'text/plain',
+    resource: new Uint8Array(),
+  });
+  const [entry, correction, other] = [record(1), record(2, Uint8Array.of(1)), record(3)];
+  expect(areVersions(entry, correction)).toBe(true);
+  expect(areVersions(correction, entry)).toBe(true);
+  expect(areVersions(correction, other)).toBe(false);
+});
+
+it('searches neither the other files nor the key information for the records that go with a file', async () => {
+  const find = vi.fn<() => Promise<object>>(async () => ({ hits: [], complete: true }));
+  const resource = new TextEncoder().encode(JSON.stringify({ resourceType: 'Binary', id: 'scan' }));
+  const hit = { recordId: Uint8Array.of(1), previous: null, compartment: { period: 'all' } };
+  const file = { hit, keywords: [], mediaType: 'application/fhir+json', resource };
+  const related = new RelatedRecords({ find }, {}, {});
+  const { records } = await related.collect([file], { also: (some) => related.endings(some) });
+  expect(records).toEqual([file]);
+  expect(find).not.toHaveBeenCalled();
 });
