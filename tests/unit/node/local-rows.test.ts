@@ -13,7 +13,10 @@ it('lists every namespace that a rebuild could not derive', () => {
     .map((file) => readFileSync(file, 'utf8'))
     .filter((source) => /LedgerStore|ChainReaderStore|PrivateRow|NAMESPACE/.test(source))
     .flatMap((source) =>
-      Array.from(source.matchAll(/^(?:export )?const [A-Z_]+ = \[?'([a-z-]+)'(?!, ')/gm), ([, name]) => name),
+      Array.from(
+        source.matchAll(/^(?:export )?const [A-Z_]+(?<!_DIRECTORY) = \[?'([a-z-]+)'(?!, ')/gm),
+        ([, name]) => name,
+      ),
     );
   expect(new Set(declared)).toEqual(new Set([...LOCAL_NAMESPACES, ...DERIVED]));
 });
