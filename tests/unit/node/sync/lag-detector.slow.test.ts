@@ -85,7 +85,8 @@ test('a node with rebuilt indexes backfills its own blocks while no member is re
   chain.store.write(backfillRowsAt(LEFT_AT));
   const { backfill } = syncInto(chain, { peers: [] });
   backfill.start();
-  await untilTrue(() => backfill.isWhole).finally(() => backfill.stop());
+  await untilTrue(() => backfill.isWhole);
+  await backfill.stop();
   expect(backfill.progress).toBeUndefined();
   chain.store.close();
 });
