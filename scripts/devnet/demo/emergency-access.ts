@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { nobleBackend, toHex } from '#crypto';
 import { verifyEmergencyReceipt } from '#client/sdk';
 import { genesisFile } from '../prepare.ts';
+import { waitForAgreement } from './network-state.ts';
 import { assertEqual, assertSameItems, assertThat, digestsOf } from './step.ts';
 import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
@@ -29,6 +30,7 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
   const [ove, bob] = [demo.actor('ove'), demo.actor('bob')];
   const patient = ove.person;
   const emergency = await bob.call('requestEmergency', { patient, text: 'found unconscious in the street' });
+  await waitForAgreement(demo, awake);
   await assertRefused(
     bob.call('openEmergency', emergency),
     ['no-access'],
@@ -40,6 +42,7 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
     'a countersignature from another institution',
   );
   await demo.actor('east-admin-1').call('countersignEmergency', emergency);
+  await waitForAgreement(demo, awake);
   const opening = await bob.call('openEmergency', emergency);
   const card = demo.results.oves.filter(({ category }) => category === 'emergency');
   const ofCard = opening.opened.filter((one) => card.some(({ digest }) => digest === one.digest));
@@ -63,6 +66,7 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
     'the notification that Ove receives',
   );
   await bob.call('endEmergency', emergency);
+  await waitForAgreement(demo, awake);
   await assertRefused(
     bob.call('openEmergency', emergency),
     ['not-enough-conversions'],

@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { fetchNodeStatus } from '#cli';
 import { mapConcurrently } from '#client/sdk';
 import type { Actor } from '../actor/actor-process.ts';
+import { waitForAgreement } from './network-state.ts';
 import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
 import { OVE, VITAL_SIGNS } from './records.ts';
 import { assertRefused, type DemoContext } from './context.ts';
@@ -46,6 +47,7 @@ export const peopleStep: DemoStep = {
         assertEqual(status, 'pending', `${name} after registering`);
       }),
     );
+    await waitForAgreement(demo);
     await assertNoAccessBeforeApproval(demo);
     await Promise.all([
       approvePatients(demo),

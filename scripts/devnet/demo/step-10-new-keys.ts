@@ -37,6 +37,7 @@ export const newKeysStep: DemoStep = {
     assertEqual(opened[0]?.digest ?? 'none', reading.digest, 'content of the new reading');
     demo.results.newReading = reading.record;
 
+    await waitForAgreement(demo);
     const { lines } = await ove.call('whoHasSeen', patient);
     const extensions = lines.filter(({ kind, height }) => kind === 'grant.extend' && height >= left.height);
     assertSameItems(
