@@ -352,8 +352,12 @@ it('shows a culture and a corrected report as one entry each, with access to the
     // The full feed fills the timeline's first page with today's results.
     await page.locator('#panel-timeline .proof-line').waitFor();
     const earlier = page.getByRole('button', { name: 'Show earlier records' });
-    while (await earlier.isVisible()) await earlier.click();
-    await expect.poll(shown).toMatch(/Embolus in the right pulmonary artery\.; Addendum/);
+    await expect
+      .poll(async () => {
+        if (await earlier.isVisible()) await earlier.click();
+        return await shown();
+      })
+      .toMatch(/Embolus in the right pulmonary artery\.; Addendum/);
   };
   await openTimeline();
   await expect.poll(shown).not.toMatch(/Original HL7|No intracranial|Susceptibility/);
