@@ -361,7 +361,7 @@ export class Consortium {
     return fromHeight;
   }
 
-  /** Changes fields of a state entry directly, to reach a limit that would take hundreds of transactions. */
+  /** Changes fields of a state entry directly, to reach a state that is costly or impossible to build. */
   patch(entry, key: readonly unknown[], fields: object): void {
     const writes = new Overlay(this.get);
     entry.write(writes, ...key, { ...entry.read(this.get, ...key), ...fields });

@@ -15,6 +15,12 @@ async function serve(router: object) {
 }
 const errorOf = (response: Response) => locationOf(response).searchParams.get('error');
 
+it('signs nobody in at the OpenID callback of a server without a provider', async () => {
+  const { smart } = await serve({});
+  const response = await new CookieJar().fetch(`${smart.base}/auth/callback?state=any&code=any`);
+  expect([response.status, response.headers.get('set-cookie')]).toEqual([400, null]);
+});
+
 it('refuses an app for a patient if the account has none', async () => {
   const { approve } = await serve({ patients: async () => [] });
   expect(errorOf(await approve('patient/*.rs'))).toBe('access_denied');

@@ -96,25 +96,27 @@ describe('a faulty request', () => {
   ])('for %s gets %i', async (path, status) => {
     expect((await doctor.fetch(`${smart.base}/${path}`)).status).toBe(status);
   });
+});
 
-  it.each([
-    ['token', Tokens.prototype, 'grant'],
-    ['authorize', AuthorizeEndpoint.prototype, 'answer'],
-  ])('is not blamed for a bug in the %s endpoint', async (endpoint, owner, method) => {
-    using _bug = vi.spyOn(owner, method).mockRejectedValue(new TypeError('internal detail'));
-    const response = await doctor.fetch(`${smart.base}/auth/${endpoint}`, { client_id: 'chart' });
-    expect(response.status).toBe(500);
-    expect(smart.failures.at(-1)).toHaveProperty('message', 'internal detail');
-    expect(await response.text()).not.toContain('internal detail');
-  });
+it.each([
+  ['token', Tokens.prototype, 'grant'],
+  ['authorize', AuthorizeEndpoint.prototype, 'answer'],
+])('reports a bug in the %s endpoint to the operator only', async (endpoint, owner, method) => {
+  using _bug = vi.spyOn(owner, method).mockRejectedValue(new TypeError('internal detail'));
+  const response = await doctor.fetch(`${smart.base}/auth/${endpoint}`, { client_id: 'chart' });
+  expect(response.status).toBe(500);
+  expect(smart.failures.at(-1)).toHaveProperty('message', 'internal detail');
+  expect(await response.text()).not.toContain('internal detail');
 });
 
 it('signs nobody in whose provider gives no refresh token', async () => {
-  const finish = vi.spyOn(RelyingParty.prototype, 'finish');
-  onTestFinished(() => finish.mockRestore());
-  expect((await (await smart.signIn('cy', 'doctors')).fetch(smart.home)).status).toBe(200);
+  using finish = vi.spyOn(RelyingParty.prototype, 'finish');
+  const statusAfterSignIn = async () =>
+    (await (await smart.signIn('noor', 'doctors')).fetch(smart.home)).status;
+  expect(await statusAfterSignIn()).toBe(200);
   finish.mockResolvedValue({ ...(await finish.mock.results[0].value), refreshToken: undefined });
-  expect((await (await smart.signIn('cy', 'doctors')).fetch(smart.home)).status).toBe(303);
+  expect(await statusAfterSignIn()).toBe(303);
+  expect(smart.events).toContainEqual({ event: 'provider-failure', reason: 'no_refresh_token' });
 });
 
 describe('staff sign-in', () => {

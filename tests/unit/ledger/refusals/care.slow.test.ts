@@ -44,7 +44,7 @@ describe('care.open', () => {
       'a barred team with the card',
       'team-barred',
       (s) => {
-        end(s, 'gp', 'ward', true);
+        expect(end(s, 'gp', 'ward', true)).toBe('ok');
         return s.send('consultant', 'care.open', s.admission('consultant', s.teams.ward));
       },
     ],
@@ -79,7 +79,7 @@ describe('care.open', () => {
       'too long a chain of referrals',
       'too-many-teams',
       (s) => {
-        open(s, 'gp', 'ward');
+        expect(open(s, 'gp', 'ward')).toBe('ok');
         const [home, ward] = periodsOf(s);
         s.chain.patch(STATE.care, [s.patient], {
           periods: [home, { ...ward, referrers: manyIds(CARE_PERIODS_MAX) }],
@@ -131,11 +131,11 @@ describe('care.extend', () => {
 
   test('takes effect only once an administrator has sent it too', () => {
     const s = sceneOf();
-    open(s, 'gp', 'ward');
+    expect(open(s, 'gp', 'ward')).toBe('ok');
     const before = periodsOf(s);
-    extend(s, 'consultant', 'ward');
+    expect(extend(s, 'consultant', 'ward')).toBe('ok');
     expect(periodsOf(s)).toEqual(before);
-    extend(s, 'east-admin-1', 'ward');
+    expect(extend(s, 'east-admin-1', 'ward')).toBe('ok');
     expect(periodsOf(s)[1].untilMs).toBeGreaterThan(before[1].untilMs);
   });
 });
@@ -147,7 +147,7 @@ describe('care.end', () => {
         'the home team’s care, by its receptionist',
         'not-permitted',
         (s) => {
-          open(s, s.name, 'practice', HOME);
+          expect(open(s, s.name, 'practice', HOME)).toBe('ok');
           s.ok('gp', 'team.assign', jobs(s.chain, s.teams.practice, { clerk: 'receptionist' }));
           return end(s, 'clerk', 'practice');
         },
@@ -156,7 +156,7 @@ describe('care.end', () => {
         'a full list of bars',
         'too-many-teams',
         (s) => {
-          end(s, s.name, 'clinic', true);
+          expect(end(s, s.name, 'clinic', true)).toBe('ok');
           s.chain.patch(STATE.care, [s.patient], { barred: manyIds(BARRED_TEAMS_MAX) });
           return end(s, s.name, 'ward', true);
         },
@@ -176,7 +176,7 @@ describe('care.end', () => {
 
   test('a bar after a referral has run out does not revive the ground that it outranked', () => {
     const s = sceneOf(REGISTERED);
-    open(s, s.name, 'clinic');
+    expect(open(s, s.name, 'clinic')).toBe('ok');
     expect(open(s, s.name, 'ward', SUMMARY)).toBe('ok');
     expect(open(s, 'surgeon', 'ward', { untilMs: s.inDays(1) })).toBe('ok');
     s.chain.timeMs += 2 * DAY_MS;
@@ -248,8 +248,10 @@ describe('guardians and doctors in charge', () => {
         'accepting a guardianship that has run out',
         'expiry-wrong',
         (s) => {
-          s.send('north-admin-1', 'guardianship.create', { guardian, untilMs: s.inDays(1), reason: null });
-          s.send('north-admin-2', 'guardianship.confirm', { guardian });
+          expect(
+            s.send('north-admin-1', 'guardianship.create', { guardian, untilMs: s.inDays(1), reason: null }),
+          ).toBe('ok');
+          expect(s.send('north-admin-2', 'guardianship.confirm', { guardian })).toBe('ok');
           s.chain.timeMs += DAY_MS;
           const guardianKey = person('father').publicKeys.sign;
           return s.send(s.name, 'guardianship.accept', {
@@ -280,7 +282,7 @@ describe('guardians and doctors in charge', () => {
   test('a doctor who covers twice has the patient on his list once, and is no objector', () => {
     const s = sceneOf(REGISTERED);
     for (const days of [1, 2])
-      s.send('gp', 'cover.create', { doctors: [idOf('locum')], untilMs: s.inDays(days) });
+      expect(s.send('gp', 'cover.create', { doctors: [idOf('locum')], untilMs: s.inDays(days) })).toBe('ok');
     expect(readCount(s.chain.get, 'covered-by', idOf('locum'))).toBe(1);
     expect(objectorsOf(s.chain.get, s.patient, s.chain.timeMs)).toEqual([s.patient, idOf('gp')]);
   });

@@ -20,7 +20,7 @@ describe('alerts', () => {
   const sealTo = (s, ...names) =>
     limit(s, 'gp', { boxes: names.map((name) => ({ device: idOf(name), box })) });
   function mail(s, by, ...doctors) {
-    s.send('gp', 'alert.consent', { isOn: true });
+    s.ok('gp', 'alert.consent', { patient: s.patient, isOn: true });
     write(s, NURSE, 'pulse', { urgent: [0] });
     const body = { patient: s.patient, doctors: doctors.map(idOf) };
     return s.chain.apply(signAsNode(s.chain, node(by), { kind: 'alert.mailed', body }));
@@ -31,6 +31,7 @@ describe('alerts', () => {
       'malformed',
       (s) => s.send('gp', 'record.anchor', { ...s.note('gp', 'pulse'), urgent: [1] }),
     ],
+    ['a doctor’s limits', 'ok', (s) => limit(s, 'gp', { record: write(s, 'gp') })],
     ['a nurse’s limits', 'not-permitted', (s) => limit(s, NURSE, { record: write(s, NURSE) })],
     [
       'limits in another writer’s record',

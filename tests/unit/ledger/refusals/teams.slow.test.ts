@@ -49,7 +49,7 @@ describe('team.set', () => {
       'one administrator twice',
       'already-decided-by-sender',
       (s) => {
-        set(s, 'new', 'gp');
+        expect(set(s, 'new', 'gp')).toBe('ok');
         return set(s, 'new', 'gp');
       },
     ],
@@ -85,7 +85,7 @@ describe.each([
     ],
   ])('%s: %s', (_case, outcome, change, prepare) => {
     const s = sceneOf();
-    giveKey(s, 'gp');
+    expect(giveKey(s, 'gp')).toBe('ok');
     s.ok('gp', 'team.change', newKey(s, NURSE));
     prepare?.(s);
     expect(giveKey(s, by, change)).toBe(outcome);
@@ -139,13 +139,16 @@ describe('team.remove', () => {
     { rules: 5, isRecovered: false, isListed: true },
     { rules: 5, isRecovered: true, isListed: false },
     { rules: 4, isRecovered: false, isListed: false },
-  ])('lists a removed doctor as an objector: %o', ({ rules, isRecovered, isListed }) => {
-    const s = sceneOf(ENROLLED, rules);
-    giveKey(s, 'gp');
-    if (isRecovered) s.chain.recover('gp', 'new keys');
-    expect(remove(s, 'north-admin-1', 'gp')).toBe('ok');
-    expect(STATE.formerDoctors.read(s.chain.get, s.teams.practice) !== undefined).toBe(isListed);
-  });
+  ])(
+    'lists a removed doctor as an objector only from version 5, and not after a recovery: %o',
+    ({ rules, isRecovered, isListed }) => {
+      const s = sceneOf(ENROLLED, rules);
+      expect(giveKey(s, 'gp')).toBe('ok');
+      if (isRecovered) s.chain.recover('gp', 'new keys');
+      expect(remove(s, 'north-admin-1', 'gp')).toBe('ok');
+      expect(STATE.formerDoctors.read(s.chain.get, s.teams.practice) !== undefined).toBe(isListed);
+    },
+  );
 });
 
 test.each([

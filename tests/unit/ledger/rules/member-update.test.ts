@@ -56,6 +56,11 @@ function update(chain: Consortium, member: string, change: MemberChange, voters:
 const suspend = (chain: Consortium, by: string, name: string) =>
   chain.must(by, 'person.suspend', { person: person(name).id, reason: null });
 
+function scheduleAdmission(chain: Consortium, name: string): void {
+  const proposal = chain.must('north-admin-1', 'membership.admit', chain.application(name));
+  chain.agree(proposal, 'north', 'east', 'south');
+}
+
 describe('appointing new administrators', () => {
   test('a new administrator can replace one of two, and then approve a doctor together with the remaining one', () => {
     const chain = newChain();
@@ -116,12 +121,7 @@ describe('a member update', () => {
 
   test('must concern a current member', () => {
     const chain = newChain();
-    chain.agree(
-      chain.must('north-admin-1', 'membership.admit', chain.application('fifth')),
-      'north',
-      'east',
-      'south',
-    );
+    scheduleAdmission(chain, 'fifth');
     for (const name of ['fifth', 'unknown'])
       expect(send(chain, name, ADDRESSES)).toBe('institution-not-member');
   });
@@ -131,6 +131,16 @@ describe('a member update', () => {
     const body = propose(chain, 'east', ADDRESSES, ['north-admin-1']);
     suspend(chain, 'west-admin-1', 'west-admin-2');
     expect(chain.send('west-admin-2', 'membership.object', body)).toBe('other-institution');
+  });
+
+  test('cannot make the member’s entry too large to store', () => {
+    const chain = newChain();
+    // The limits of these fields count characters, and each of these takes three bytes.
+    const longest = '院'.repeat(128);
+    chain.patch(STATE.institution, [node('east').id], { name: longest, peerId: longest });
+    const addresses = Array.from({ length: 8 }, (_, i) => `/dns4/${i}`.padEnd(256, 'a'));
+    const change = { kind: 'addresses', addresses } as const;
+    expect([send(chain, 'west', change), send(chain, 'east', change)]).toEqual(['ok', 'malformed']);
   });
 
   test('limits the votes of one institution', () => {
@@ -148,12 +158,7 @@ describe('a member update', () => {
 
   test('cannot replace a node key while a change of members is scheduled', () => {
     const chain = newChain();
-    chain.agree(
-      chain.must('north-admin-1', 'membership.admit', chain.application('fifth')),
-      'north',
-      'east',
-      'south',
-    );
+    scheduleAdmission(chain, 'fifth');
     expect(update(chain, 'east', newKey(chain, 'east'), both('east', 'north', 'south'))).toBe(
       'change-scheduled',
     );

@@ -15,6 +15,7 @@ import { interpolateShares, lagrangeAtZero } from '../../../../crypto/grant/poly
 import { invertScalar } from '../../../../crypto/scalar.ts';
 import { networkKeyStatus } from '../../../../node/monitoring/network-key-status.ts';
 import { NetworkKeyShares } from '../../../../node/proxy/network-key-shares.ts';
+import { cancelHighestTerm } from '../cancelling-deal.ts';
 import { backend, Consortium, genesisOf, id32, INSTITUTIONS, link, node, person } from '../consortium.ts';
 import { dealerOf, runDealers, settleNetworkKey, signAsNode, unlockEvidence } from '../network-key.ts';
 
@@ -170,6 +171,23 @@ describe('creating a network key', () => {
     expect(send(chain, 'north', { kind: 'key.deal', body: deal })).toBe('commitments-wrong');
     const body = { number: 1, epoch: 0, deals: keyOf(chain).deals, newKey: null };
     expect(send(chain, 'fifth', { kind: 'key.confirm', body })).toBe('not-a-holder');
+  });
+
+  test('a re-sharing does not settle on deals whose highest terms cancel', () => {
+    const chain = withKey();
+    join(chain, 'fifth', THREE);
+    const honest = THREE.map((name) => dealOf(chain, name));
+    const commitments = cancelHighestTerm(
+      chain,
+      THREE,
+      honest.map((deal) => deal.commitments),
+    );
+    for (const [i, body] of honest.with(2, { ...honest[2]!, commitments }).entries())
+      expect(send(chain, THREE[i]!, { kind: 'key.deal', body })).toBe('ok');
+    const body = { number: 1, epoch: 1, deals: STATE.keyDealing.read(chain.get, 1)!.deals, newKey: null };
+    const answers = FIVE.map((name) => send(chain, name, { kind: 'key.confirm', body }));
+    expect(answers).toEqual(['ok', 'ok', 'ok', 'commitments-wrong', 'commitments-wrong']);
+    expectUsable(chain, THREE);
   });
 
   test('a late member can accuse dealers only once', () => {

@@ -145,12 +145,12 @@ describe('a node asked to release its share', () => {
   test('refuses a recovery whose deposit is replaced while the node is fetching data', async () => {
     deposit(5, 'recovery');
     world.chain.recover('maria', 'new keys');
+    const request = encodeReleaseRequest({ ground: 'recovery', id: person('maria').id, items: [] });
+    const release = async (name: string) => decodeProxyReply(await world.proxy(name).answer(request, signal));
+    expect(await release('east')).toHaveProperty('answer');
     let nonce = 6;
     world.onFetch = () => deposit(nonce++, 'recovery', 'new keys');
-    const request = encodeReleaseRequest({ ground: 'recovery', id: person('maria').id, items: [] });
-    expect(decodeProxyReply(await world.proxy('north').answer(request, signal))).toEqual({
-      refused: 'sharing-off',
-    });
+    expect(await release('north')).toEqual({ refused: 'sharing-off' });
   });
 
   test('refuses a box that was sealed to another node, and malformed requests', async () => {

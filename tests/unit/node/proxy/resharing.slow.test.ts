@@ -9,6 +9,7 @@ import {
   RESHARE_WINDOW_MS,
 } from '#consensus/ledger';
 import type { UnverifiedProxyAnswer } from '#node/api';
+import { cancelHighestTerm } from '../../ledger/cancelling-deal.ts';
 import { backend, node, person } from '../../ledger/consortium.ts';
 import { ResharingFixture } from './resharing-fixture.ts';
 
@@ -204,6 +205,24 @@ describe('the ledger', () => {
     expect(scene.send('north', 'reshare.deal', scene.deal('north', mine))).toBe('already-decided-by-sender');
     scene.world.chain.must('maria', 'grant.revoke', { grant: scene.grant.id });
     expect(scene.send('east', 'reshare.deal', scene.deal('east', others))).toBe('reshare-not-due');
+  });
+
+  test('does not settle on deals whose highest terms cancel', async () => {
+    const scene = await grown();
+    const [{ chain }, dealers, owner] = [scene.world, FOUR.slice(0, 3), scene.grant.id];
+    const honest = dealers.map((name) => scene.deal(name, scene.shares(name)));
+    const cancelling = cancelHighestTerm(
+      chain,
+      dealers,
+      honest.map(({ commitments }) => commitments[0]!),
+    );
+    const last = { ...honest[2]!, commitments: honest[2]!.commitments.with(0, cancelling) };
+    for (const [i, deal] of honest.with(2, last).entries())
+      expect(scene.send(dealers[i]!, 'reshare.deal', deal)).toBe('ok');
+    const { deals } = readResharing(chain.get, owner)!;
+    const answers = FIVE.map((name) => scene.send(name, 'reshare.confirm', { owner, epoch: 1, deals }));
+    expect(answers).toEqual(['ok', 'ok', 'ok', 'ok', 'commitments-wrong']);
+    expect(await scene.open(...dealers)).toBe(OPENED);
   });
 
   test('refuses a confirmation that lists the wrong number of deals, lists unknown or unordered deals, or repeats an earlier one', async () => {

@@ -7,28 +7,26 @@ import { backend, id32, node } from '../../ledger/consortium.ts';
 import { sceneOf } from '../../ledger/refusals/scene.ts';
 
 test.each([
-  ['a committed request', undefined, {}],
+  ['a committed request', 'answered', {}],
   ['an unknown request', 'access-unknown', { id: id32('no request') }],
   ['a node without a share', 'no-share', { holder: 'fifth' }],
   ['an expired request', 'not-unlockable', { ageMs: KEY_REQUEST_LIFETIME_MS }],
   ['a requester who was suspended since', 'not-unlockable', { isSuspended: true }],
-])(
-  'the refusal to unlock for %s is %s',
-  async (_case, refusal, { id, holder = 'east', ageMs = 0, isSuspended }) => {
-    const s = sceneOf();
-    const { chain } = s;
-    const request = s.ok('gp', 'key.request', keyRequest(chain, s.teams.practice, 'full', s.patient));
-    chain.timeMs += ageMs;
-    if (isSuspended) s.suspend('gp');
-    const proxy = new ReencryptionProxy({
-      backend,
-      keys: node(holder),
-      chainId: chain.chainId,
-      head: () => chain,
-      fresh: () => true,
-      clock: { now: () => chain.timeMs, setTimeout: () => () => undefined },
-    });
-    const query = encodeUnlockQuery({ id: id ?? request, height: chain.height });
-    expect(decodeProxyReply(await proxy.answer(query, new AbortController().signal)).refused).toBe(refusal);
-  },
-);
+])('unlocking for %s: %s', async (_case, outcome, { id, holder = 'east', ageMs = 0, isSuspended }) => {
+  const s = sceneOf();
+  const { chain } = s;
+  const request = s.ok('gp', 'key.request', keyRequest(chain, s.teams.practice, 'full', s.patient));
+  chain.timeMs += ageMs;
+  if (isSuspended) s.suspend('gp');
+  const proxy = new ReencryptionProxy({
+    backend,
+    keys: node(holder),
+    chainId: chain.chainId,
+    head: () => chain,
+    fresh: () => true,
+    clock: { now: () => chain.timeMs, setTimeout: () => () => undefined },
+  });
+  const query = encodeUnlockQuery({ id: id ?? request, height: chain.height });
+  const reply = decodeProxyReply(await proxy.answer(query, new AbortController().signal));
+  expect('answer' in reply ? 'answered' : reply.refused).toBe(outcome);
+});

@@ -82,6 +82,25 @@ describe('a client after an agreed network restart', () => {
     expect(await read(maria)).toEqual(['a']);
   });
 
+  it('discards a late answer from the abandoned branch once another client of its vault has seen the restart', async () => {
+    const { network, maria } = await openClinic();
+    const restore = network.backUp();
+    const key = stateKeys.record((await write(maria, 'undone')).recordId);
+    let isDelayed = false;
+    const wire: typeof fetch = async (url, init) => {
+      const response = await network.fetchOf()(url, init);
+      if (isDelayed && network.term === 0) {
+        restore();
+        await maria.read([key]);
+      }
+      return response;
+    };
+    const client = network.clientOver(maria.keys, wire, 0, { vault: maria.vault });
+    expect((await client.read([key])).get(key)).toBeDefined();
+    isDelayed = true;
+    expect((await client.read([key])).get(key)).toBeUndefined();
+  });
+
   it('reports lost records from a stored vault until the report is dismissed', async () => {
     const { network, maria } = await openClinic();
     await write(maria, 'kept');

@@ -67,7 +67,7 @@ describe('a node that serves a patient’s record log', () => {
       return await network.fetchOf(0)(input, init);
     });
     expect(await failureCode(client.records.search(query, { signal: first.signal }))).toBe('aborted');
-    expect((await second)?.hits).toHaveLength(14);
+    expect((await second)?.hits).toEqual((await list(newcomer())).hits);
   });
 
   it('returns the whole log with proofs, however small its responses are', async () => {

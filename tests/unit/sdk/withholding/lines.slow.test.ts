@@ -5,6 +5,8 @@ import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { setMarks } from '../../../../client/sdk/records/marks/marks.ts';
+import { LineChange } from '../../../../client/sdk/writing/withholding/line-change.ts';
+import { ofType, RelatedRecords } from '../../../../client/sdk/writing/withholding/related-records.ts';
 import { loadAuditEntries } from '../../../../dashboard/app/worker/patient/audit-entries.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
@@ -20,6 +22,7 @@ import {
   openScene,
   potassium,
   RESTRICTED,
+  version,
   wordsIn,
 } from './scene.ts';
 
@@ -265,6 +268,20 @@ describe('a withheld line', () => {
 });
 
 describe('a withheld summary', () => {
+  it('is collected once, however many of its versions list the entry', async () => {
+    using scene = await openScene();
+    const { own } = scene;
+    for (const year of [2020, 2021]) {
+      const text = summary('summary', section('Problems', `Reviewed in ${year}`, 'Condition/b'));
+      await own.import(bundle({ ...text, ...version('summary', year) }, condition('b', 'zqbipolar')));
+    }
+    const marks = await scene.pat.records.marks({ patient: scene.patient });
+    const related = new RelatedRecords(own.records, marks, {});
+    const entries = ofType('Condition', await related.open(() => true));
+    const { documents } = await new LineChange(related, entries[0], new Set()).withhold(entries);
+    expect(documents.map(({ records }) => records.length)).toEqual([2]);
+  });
+
   it('returns only with the last of its withheld entries', async () => {
     using scene = await openDischarged();
     const { own, shared, bipolar, asthma, text } = scene;

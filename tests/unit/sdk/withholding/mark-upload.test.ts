@@ -9,8 +9,8 @@ const patient = new Uint8Array(32);
 const READS_CHART = 'reads the chart';
 
 /** A chart whose record 01 has this mark. Reading anything but its marks fails. */
-function chartWith(mark?: string) {
-  const marks = { isInForce: true, all: new Map(mark && [['01', mark]]), ofShare: new Map() };
+function chartWith(mark: string) {
+  const marks = { isInForce: true, all: new Map([['01', mark]]), ofShare: new Map() };
   const read = (): never => {
     throw new Error(READS_CHART);
   };

@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest';
+import { resourceRecord } from '#client/sdk';
 import { areVersions, RelatedRecords } from '../../../../client/sdk/writing/withholding/related-records.ts';
 import { bundle, everyWord, medicine, now, openScene, potassium, RESTRICTED, version } from './scene.ts';
 
@@ -61,6 +62,18 @@ it("withholds and erases a file whose address only ends in its Binary's id", asy
   expect.soft(await everyWord(shared)).toBe('');
   await scene.own.erase(await scene.entry('zqletter'));
   expect(await everyWord(scene.own)).toBe('');
+});
+
+it('withholds a file that is uploaded with a restricted HL7 report', async () => {
+  using scene = await openScene();
+  const { pat, patient } = scene;
+  const records = [
+    { ...report(), id: 'hl7-zqreport', meta: RESTRICTED, presentedForm: [{ url: 'Binary/scan' }] },
+    { resourceType: 'Binary', id: 'scan', contentType: 'text/plain', data: btoa('zqfile') },
+  ].map((one) => resourceRecord(one));
+  await pat.records.upload({ patient, records });
+  const { all } = await pat.records.marks({ patient });
+  expect([...all.values()]).toEqual(['restricted', 'restricted']);
 });
 
 it('withholds the ingredients that only a restricted prescription has', async () => {
