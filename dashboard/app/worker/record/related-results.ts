@@ -14,9 +14,10 @@ import { isUncodedResult } from './document-reports.ts';
 import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
 import type { ChartWithGaps } from './proof.ts';
 
-/** The number of records that are opened per step, and the number of steps. */
+/** The number of records that one step opens around an entry. */
 const STEP = 64;
 const STEPS_MAX = 16;
+const RECORDS_MAX = 2_048;
 
 /**
  * References are not indexed, so it opens the nearest records until nothing is missing.
@@ -33,18 +34,25 @@ export async function openRelatedResults(
     return isResult ? { resource, hit: record.hit } : [];
   });
   const untried = new Map<string, Hit[]>();
+  let left = RECORDS_MAX;
   for (let step = 0; step < STEPS_MAX && results.length > 0; step += 1) {
     const context = buildDisplayContext([...openedRecordCache(chart).values()], undefined);
-    const needs = results.flatMap(({ resource, hit }) =>
-      missingTypes(resource, context, withPanels).map((type) => ({ type, hit, resource })),
+    const missing = results.map((one) => ({
+      ...one,
+      types: missingTypes(one.resource, context, withPanels),
+    }));
+    const needs = missing.flatMap(({ types, ...one }) =>
+      [...new Set(types)].map((type) => ({ ...one, type })),
     );
+    // A step grows with the number of missing records, so that a list of reports needs few round trips.
+    const size = Math.min(left, Math.max(STEP, missing.flatMap(({ types }) => types).length));
     const wanted = new Set<Hit>();
     for (const [type, same] of Map.groupBy(needs, (need) => need.type)) {
       const hits =
         untried.get(type) ?? (await findHits(chart, { keywords: [`type:${type}`], isByPeople: true })).hits;
       const unopened = chartOf(chart).records.unopened(hits);
       for (const { hit, resource } of same) {
-        if (wanted.size >= STEP) break;
+        if (wanted.size >= size) break;
         const seeksPanel = type === 'Observation' && !('result' in resource || 'hasMember' in resource);
         for (const one of nearest(unopened, hit, seeksPanel)) wanted.add(one);
       }
@@ -54,17 +62,18 @@ export async function openRelatedResults(
       );
     }
     if (wanted.size === 0) return;
+    left -= wanted.size;
     await openHits(chart, [...wanted]);
   }
 }
 
-/** The types of the records that a result or report needs, and that the context lacks. */
+/** The type of each record that a result or report needs, and that the context lacks. */
 function missingTypes(resource: JsonObject, context: RecordContext, withPanels: boolean): string[] {
-  const types = new Set<string>();
+  const types: string[] = [];
   const follow = (from: JsonObject, member: string, type: string): JsonObject[] =>
     objectsOf(from[member]).flatMap((reference) => {
       const targets = context.candidatesFor(reference, from);
-      if (targets.length === 0 && textOf(reference['reference'])?.startsWith('#') === false) types.add(type);
+      if (targets.length === 0 && textOf(reference['reference'])?.startsWith('#') === false) types.push(type);
       return targets;
     });
   const members = new Set([resource]);
@@ -74,9 +83,9 @@ function missingTypes(resource: JsonObject, context: RecordContext, withPanels: 
   const parents = parentsOf(resource, context);
   for (const one of [...members, ...parents]) follow(one, 'specimen', 'Specimen');
   const needsParent = parents.length === 0 && isUncodedResult(resource);
-  if (needsParent) types.add('DiagnosticReport');
-  if (needsParent && withPanels) types.add('Observation');
-  return [...types];
+  if (needsParent) types.push('DiagnosticReport');
+  if (needsParent && withPanels) types.push('Observation');
+  return types;
 }
 
 /**
