@@ -182,7 +182,7 @@ describe('with long lists and a long chart as well', { timeout: LONG_MS }, () =>
     await votes.close();
     mkdirSync(dirname(accounts));
     using database = new DatabaseSync(accounts);
-    database.exec('CREATE TABLE wraps (box BLOB)');
+    database.exec('CREATE TABLE wraps (lookup BLOB)');
   });
 
   test('control: reports each cost limit that is exceeded', async () => {
