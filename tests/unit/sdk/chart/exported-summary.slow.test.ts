@@ -7,6 +7,8 @@ import { runExport } from '../../../../cli/commands/export/run.ts';
 import { createFhirClient } from '../../fhir/ward.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 
+// An export is the same in every zone, while the key information shows the reader's days.
+vi.stubEnv('TZ', 'UTC');
 const world = await World.open();
 afterAll(() => world[Symbol.dispose]());
 await world.assign('alice');
