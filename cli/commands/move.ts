@@ -10,44 +10,54 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
+import { PATIENT_OPTION } from '../filter-options.ts';
 import { findMember } from './member/lookup.ts';
 
 type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
 
 /**
- * Run by a patient to request a move to another institution, or to cancel a move by naming the current
- * institution.
+ * Run by a patient or her guardian to request a move to another institution, or to cancel a move by naming the
+ * current institution.
  */
 export const runMoveRequest: MoveSubcommand = async (client, args) => {
   const { io } = args;
+  const patient = args.options.id('patient') ?? client.keys.id;
   const { id: home } = await findMember(client, 'home', args);
-  const profile = await profileFor(client, home, args);
-  const { height } = await client.people.move({ home, ...(profile && { profile }) }, { signal: io.signal });
-  const move = await client.people.moveOf(client.keys.id, { signal: io.signal });
+  const profile = await profileFor(client, patient, home, args);
+  const { height } = await client.people.move(
+    { patient, home, ...(profile && { profile }) },
+    { signal: io.signal },
+  );
+  const move = await client.people.moveOf(patient, { signal: io.signal });
+  const [who, whose, stay] = equalBytes(patient, client.keys.id)
+    ? ['you', 'your', 'stay']
+    : ['the patient', 'their', 'stays'];
   if (move === undefined)
     return printResult(
       args,
       { height, home: null },
-      'request cancelled: you stay with your current institution\n',
+      `request cancelled: ${who} ${stay} with ${whose} current institution\n`,
     );
   const from = new Date(move.receiveFromMs).toISOString();
-  const text = `requested; the new institution can accept you from ${from}, or at once if your institution has left the network\n`;
+  const text = `requested; the new institution can accept ${who} from ${from}, or at once if ${whose} institution has left the network\n`;
   return printResult(args, { height, home: toHex(home), receiveFrom: from }, text);
 };
 
 /** The patient's details for a new institution. Unreadable details must not keep her from moving. */
 async function profileFor(
   client: PhrClient,
+  patient: Uint8Array,
   home: Uint8Array,
   { io }: CommandArgs,
 ): Promise<Profile | undefined> {
-  const self = await client.people.myself({ signal: io.signal });
-  if (self === undefined || equalBytes(self.home, home)) return undefined;
-  const profile = await client.profiles.of(self, { signal: io.signal }).catch((error: unknown) => {
+  const person = await client.people.find(patient, { signal: io.signal });
+  if (person === undefined || equalBytes(person.home, home)) return undefined;
+  const profile = await client.profiles.of(person, { signal: io.signal }).catch((error: unknown) => {
     if (!(error instanceof ClientError) || io.signal.aborted) throw error;
-    io.err('Warning: your details cannot be read, so the new institution must enter them again.\n');
     return undefined;
   });
+  if (profile === undefined && person.profile !== null)
+    io.err("Warning: the patient's details cannot be read, so the new institution must enter them again.\n");
   return profile && { ...profile, number: '', message: '' };
 }
 
@@ -110,12 +120,13 @@ it has left the network.`,
   subcommands: [
     {
       name: 'ask',
-      summary: 'request a move (patients)',
-      description: 'Requests a move, and sends your details to the new institution.',
+      summary: 'request a move (patients and guardians)',
+      description: "Requests a move, and sends the patient's details to the new institution.",
       options: {
         '--home <name>': required(
           'name or node id of the new institution; name your current one to cancel the request',
         ),
+        ...PATIENT_OPTION,
         ...JSON_OPTION,
         ...PERSON_OPTIONS,
       },

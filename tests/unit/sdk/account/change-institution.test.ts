@@ -6,9 +6,10 @@ import { emptyProfile, type PhrClient } from '#client/sdk';
 import { identityInputs, type Identity } from '../../../../client/sdk/people/registration/identity-input.ts';
 import { toHex } from '#crypto';
 import { runMoveList, runMoveReceive, runMoveRequest } from '../../../../cli/commands/move.ts';
-import { failureCode } from '../support/clinic.ts';
+import { failureCode, registerAndApprove } from '../support/clinic.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { mailsOf } from '../support/notifications.ts';
+import { administratorsAt } from '../support/region.ts';
 
 const PIA: Identity = { familyName: 'Sørensen', givenNames: 'Pia', birthDate: '1961-03-09' };
 const backend = await createNativeBackend();
@@ -100,6 +101,19 @@ test('phr move ask gives the new institution her details, without her old number
   await step(runMoveRequest, eva, { home: toHex(network.nodes[2]!.id) });
   const [move] = await administrators[2]!.people.moving(network.nodes[2]!.id);
   expect(await administrators[2]!.profiles.of(move!.patient)).toEqual({ ...profile, number: '' });
+});
+
+test('phr move ask lets a guardian move the patient, but nobody else', async () => {
+  const [patient, gwen] = [pia.keys.id, await registerAndApprove(network, 'gwen', 'patient')];
+  const request = { patient: toHex(patient), home: toHex(network.nodes[2]!.id) };
+  await expect(step(runMoveRequest, gwen, request)).rejects.toMatchObject({ code: 'refused' });
+
+  const [one, two] = administratorsAt(network, 0);
+  await one.guardians.propose({ patient, guardian: gwen.keys.id, untilMs: network.timeMs + MOVE_WINDOW_MS });
+  await two.guardians.confirm(patient, gwen.keys.id);
+  await pia.guardians.accept(gwen.keys.id);
+  expect(await step(runMoveRequest, gwen, request)).toMatchObject({ home: request.home });
+  expect(await step(runMoveList, administrators[2]!)).toMatchObject([{ person: request.patient }]);
 });
 
 test('phr move receive refuses half an identity', async () => {
