@@ -33,7 +33,7 @@ export class EntrySizeGuard {
   readonly #get: Get;
   readonly #height: number;
   readonly #votes = new Map<string, Voice[]>();
-  readonly #reviews = new Map<string, number>();
+  readonly #reviewers = new Map<string, Set<string>>();
 
   constructor(get: Get, height: number) {
     this.#get = get;
@@ -50,7 +50,10 @@ export class EntrySizeGuard {
       return { ok: false, code: 'malformed', facts: { field: 'addresses' } };
     if (transaction.kind === 'membership.update' && !this.#fitsUpdated(transaction.body))
       return { ok: false, code: 'malformed', facts: { field: 'change' } };
-    if (transaction.kind === 'emergency.review' && !this.#addReview(transaction.body.emergency))
+    if (
+      transaction.kind === 'emergency.review' &&
+      !this.#addReview(transaction.sender, transaction.body.emergency)
+    )
       return { ok: false, code: 'too-many-reviews', facts: { max: REVIEWS_MAX } };
     return undefined;
   }
@@ -72,11 +75,12 @@ export class EntrySizeGuard {
   }
 
   /** For an institution's review, the rules count only the reviews of other institutions. */
-  #addReview(emergency: Uint8Array): boolean {
+  #addReview(reviewer: Uint8Array, emergency: Uint8Array): boolean {
     const key = toHex(emergency);
-    const count = this.#reviews.get(key) ?? readEmergency(this.#get, emergency)?.reviews.length ?? 0;
-    this.#reviews.set(key, count + 1);
-    return count < REVIEWS_MAX;
+    // The rules refuse a second review by the same person, so it takes no room.
+    const reviewers = (this.#reviewers.get(key) ?? new Set<string>()).add(toHex(reviewer));
+    this.#reviewers.set(key, reviewers);
+    return (readEmergency(this.#get, emergency)?.reviews.length ?? 0) + reviewers.size <= REVIEWS_MAX;
   }
 
   /** An institution can create any number of administrators, so each member gets an equal part of a ballot. */

@@ -295,6 +295,16 @@ describe('emergencies', () => {
     expect(refusals).toEqual([undefined, 'too-many-reviews']);
   });
 
+  test('one person’s repeated reviews leave room for the patient’s in the same block', () => {
+    const { chain, emergency } = opened();
+    const guard = new EntrySizeGuard(chain.get, chain.height + 1);
+    const body = { emergency, verdict: 'justified', text: null } as const;
+    const review = (by: string) =>
+      guard.refusalOf(decodeTransaction(chain.sign(by, 'emergency.review', body)));
+    for (let i = 0; i < REVIEWS_MAX; i++) review('bob');
+    expect(review('maria')).toBeUndefined();
+  });
+
   test('an emergency within one institution is listed for the whole network, and any other institution can review it', () => {
     const chain = shared();
     const emergency = chain.must('carol', 'emergency.request', chain.emergency('maria'));
