@@ -82,6 +82,19 @@ function decodedOrRefusal(
   }
 }
 
+/**
+ * Refuses a pending transaction that needs an undecodable entry, which earlier releases could store. No valid block
+ * holds such a transaction, and an exception would stop every node that has it queued.
+ */
+export function refuseIfUnreadable<T>(check: () => T): T | Refusal {
+  try {
+    return check();
+  } catch (error) {
+    if (!(error instanceof LedgerError) || error.code !== 'state-malformed') throw error;
+    return { ok: false, code: 'not-permitted', facts: {} };
+  }
+}
+
 /** Checks whether a transaction would apply as the first of the next block, without changing the state. */
 export function checkTransaction(
   backend: Backend,
@@ -91,7 +104,7 @@ export function checkTransaction(
 ): { readonly ok: true } | Refusal {
   const unknown = unknownRules(state, context);
   if (unknown !== undefined) return unknown;
-  const result = judge(backend, readsOf(state), context, transaction);
+  const result = refuseIfUnreadable(() => judge(backend, readsOf(state), context, transaction));
   return result.ok ? { ok: true } : result;
 }
 
@@ -129,7 +142,7 @@ export function selectTransactions(
     while (next !== undefined) {
       const transaction: DecodedTransaction = next;
       next = undefined;
-      const result = execute(backend, block.get, context, transaction);
+      const result = refuseIfUnreadable(() => execute(backend, block.get, context, transaction));
       const { sender, nonce } = transaction.transaction;
       if (result.ok) {
         block.absorb(result.writes);

@@ -5,6 +5,7 @@
 export {
   applyTransactions,
   checkTransaction,
+  refuseIfUnreadable,
   selectTransactions,
   type Applied,
   type BlockRefusal,

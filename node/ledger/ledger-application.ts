@@ -30,6 +30,7 @@ import {
   readSchedule,
   readsOf,
   RULES_KNOWN,
+  refuseIfUnreadable,
   selectTransactions,
   TransactionDecoder,
   validatorsAt,
@@ -191,7 +192,7 @@ export class LedgerApplication {
     const context = this.#context(this.height + 1);
     const verdict = checkTransaction(this.#init.backend, this.#state, context, decoded);
     if (!verdict.ok) return verdict;
-    return this.rules.unready(decoded) ?? this.#sizeGuard().refusalOf(decoded) ?? verdict;
+    return this.#localRefusal(decoded, this.#sizeGuard()) ?? verdict;
   }
 
   knowsRules(): boolean {
@@ -250,7 +251,7 @@ export class LedgerApplication {
     ]);
     const guard = this.#sizeGuard();
     const candidates = this.#fitting([...waiting]).filter((candidate) => {
-      const refusal = this.rules.unready(candidate) ?? guard.refusalOf(candidate);
+      const refusal = this.#localRefusal(candidate, guard);
       if (refusal !== undefined) this.mempool.refuse(candidate.hash, refusal);
       return refusal === undefined;
     });
@@ -385,6 +386,11 @@ export class LedgerApplication {
     items: readonly Uint8Array[],
   ): EvidenceOfBlock {
     return { reporter: this.validatorsAt(height)[proposer]?.id ?? new Uint8Array(32), items };
+  }
+
+  /** This node's reason to keep a transaction out of a new block, even if the rules accept it. */
+  #localRefusal(decoded: DecodedTransaction, guard: EntrySizeGuard): Refusal | undefined {
+    return refuseIfUnreadable(() => this.rules.unready(decoded) ?? guard.refusalOf(decoded));
   }
 
   #sizeGuard(): EntrySizeGuard {
