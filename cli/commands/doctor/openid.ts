@@ -57,7 +57,7 @@ async function diagnoseProvider(
         part: 'openid',
         state: 'failed',
         text: `${problem.text} (${error.reason})`,
-        safe: 'The node treats this as an outage: open sessions continue.',
+        safe: 'Open sessions continue.',
         mend: problem.mend,
       };
   }

@@ -57,7 +57,7 @@ export const importCommand: Command = {
   summary: 'import records from hospitals, phones, devices and apps',
   description: `
 Imports FHIR (JSON, NDJSON or XML), Apple Health exports, tables (CSV, TSV or .xlsx), clinical documents (CDA), HL7 v2
-messages (ADT and ORU) and archives of these. Every record is encrypted on this machine, and FHIR resources are stored unchanged.
+messages (ADT, ORU, OUL and MDM) and archives of these. Every record is encrypted on this machine, and FHIR resources are stored unchanged.
 
 A folder or a zip file, such as a portal's download, is imported as a whole. Its PDFs, pictures and other documents are kept
 as files with a title and a date, and a DICOM disc as one file. The words in a PDF can be searched.
