@@ -141,15 +141,13 @@ function auditorWorkflow(): void {
       await press(uiText('auditor.chain.start'));
       await hear(uiText('auditor.chain.holds'));
       await menu(uiText('shell.menu.activity'));
-      await page.getByText(/of [\d,]+ events/).waitFor();
+      const count = page.getByText(/of [\d,]+ events/);
+      const found = async () => Number.parseInt((await count.innerText()).replaceAll(',', ''));
       const rows = page.locator('tbody tr');
-      const all = await rows.count();
+      const all = await found();
       // Type one character at a time: the field must keep the focus while the list changes.
       await type(uiText('auditor.filter.concerning'), 'noor');
-      await page.waitForFunction((before) => {
-        const now = document.querySelectorAll('tbody tr').length;
-        return now > 0 && now < before;
-      }, all);
+      await expect.poll(found).toBeLessThan(all / 2);
       expect(await page.getByLabel(uiText('auditor.filter.concerning')).inputValue()).toBe('noor');
       expect(
         await page
