@@ -91,7 +91,7 @@ export function refuseIfUnreadable<T>(check: () => T): T | Refusal {
     return check();
   } catch (error) {
     if (!(error instanceof LedgerError) || error.code !== 'state-malformed') throw error;
-    return { ok: false, code: 'not-permitted', facts: {} };
+    return { ok: false, code: 'not-permitted', facts: { ...error.facts, cause: error.code } };
   }
 }
 

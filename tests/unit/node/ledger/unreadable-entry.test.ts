@@ -39,7 +39,10 @@ it.each([
       const outcome = application.mempool.wait(application.decode(second).hash, new AbortController().signal);
 
       await chain.commit(block);
-      expect(await outcome).toMatchObject({ kind: 'refused', refusal: { code: 'not-permitted' } });
+      expect(await outcome).toMatchObject({
+        kind: 'refused',
+        refusal: { code: 'not-permitted', facts: { cause: 'state-malformed' } },
+      });
       expect(application.height).toBe(2);
     }
   },
