@@ -121,7 +121,8 @@ it has left the network.`,
     {
       name: 'ask',
       summary: 'request a move (patients and guardians)',
-      description: "Requests a move, and sends the patient's details to the new institution.",
+      description:
+        "Requests a move, and sends the patient's details to the new institution if you can read them.",
       options: {
         '--home <name>': required(
           'name or node id of the new institution; name your current one to cancel the request',
