@@ -56,7 +56,9 @@ async function settle(page: Page, path: string): Promise<void> {
 
 async function waitUntilLoaded(page: Page): Promise<void> {
   await page.waitForFunction(
-    () => document.querySelector('h1') !== null && document.querySelector('.loading, .progress') === null,
+    () =>
+      document.querySelector('h1') !== null &&
+      document.querySelector('.loading, .progress, .outdated-mark') === null,
     undefined,
     { timeout: SETTLED_TIMEOUT_MS },
   );
@@ -108,6 +110,7 @@ async function savePicture(
   from?: Locator,
 ): Promise<string> {
   await page.setViewportSize(size);
+  await waitUntilLoaded(page);
   // Wait for the graphics to be redrawn at the new width.
   await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
   await page.evaluate(() => scrollTo(0, 0));
@@ -156,7 +159,6 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
     run: runInShell,
     async capture(page, name, from) {
       if (!isWanted(`tutorial/${name}.png`)) return;
-      await waitUntilLoaded(page);
       await page.mouse.move(0, 0);
       process.stdout.write(
         `${await savePicture(page, `tutorial/${name}.png`, DESK, TUTORIAL_HEIGHT_MAX, from)}\n`,
