@@ -141,23 +141,23 @@ function auditorWorkflow(): void {
       await press(uiText('auditor.chain.start'));
       await hear(uiText('auditor.chain.holds'));
       await menu(uiText('shell.menu.activity'));
-      const count = page.getByText(/of [\d,]+ events/);
-      const found = async () => Number.parseInt((await count.innerText()).replaceAll(',', ''));
+      await page.getByText(/of [\d,]+ events/).waitFor();
       const rows = page.locator('tbody tr');
-      const all = await found();
+      // A filter searches the newest blocks first, so choose the administrator who has just acted.
+      const others = rows.filter({ hasNotText: 'Ingrid Dahl' });
+      expect(await others.count()).toBeGreaterThan(0);
       // Type one character at a time: the field must keep the focus while the list changes.
-      await type(uiText('auditor.filter.concerning'), 'noor');
-      await expect.poll(found).toBeLessThan(all / 2);
-      expect(await page.getByLabel(uiText('auditor.filter.concerning')).inputValue()).toBe('noor');
+      await type(uiText('auditor.filter.concerning'), 'ingrid');
+      await expect.poll(async () => (await rows.count()) > 3 && (await others.count())).toBe(0);
+      expect(await page.getByLabel(uiText('auditor.filter.concerning')).inputValue()).toBe('ingrid');
       expect(
         await page
           .getByLabel(uiText('auditor.filter.concerning'))
           .evaluate((field) => field === document.activeElement),
       ).toBe(true);
-      expect(await rows.count()).toBeGreaterThan(3);
       await press(uiText('auditor.export.title'));
       await page.getByRole('heading', { name: uiText('auditor.export.proofs') }).waitFor();
-      expect(await page.getByLabel(uiText('auditor.filter.concerning')).inputValue()).toBe('noor');
+      expect(await page.getByLabel(uiText('auditor.filter.concerning')).inputValue()).toBe('ingrid');
       await menu(uiText('shell.menu.activity'));
       await hear(uiText('auditor.events.title'));
     });
