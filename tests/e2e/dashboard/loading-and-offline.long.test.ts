@@ -1,7 +1,9 @@
-import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { toHex } from '#crypto';
+import type { Page, Request } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { fromBase64Url, toHex } from '#crypto';
+import { decodeTransaction } from '#consensus/ledger';
 import { builtPages, eventually, startTestDashboard } from '../../unit/dashboard/harness.ts';
+import { countRows } from './support/browser-store.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
 import {
@@ -168,23 +170,10 @@ async function keptText(page: Page): Promise<string> {
   });
 }
 
-async function countOf(page: Page, store: 'drafts' | 'heights'): Promise<number> {
-  return page.evaluate(
-    (name) =>
-      new Promise<number>((resolve) => {
-        const request = indexedDB.open('phr-mesh');
-        request.addEventListener('success', () => {
-          const database = request.result;
-          if (!database.objectStoreNames.contains(name)) return resolve(-1);
-          const asked = database.transaction(name).objectStore(name).count();
-          asked.addEventListener('success', () => {
-            database.close();
-            resolve(asked.result);
-          });
-        });
-      }),
-    store,
-  );
+function isRecordWrite(request: Request): boolean {
+  if (!request.url().endsWith('/api/v1/transactions')) return false;
+  const wire = fromBase64Url(request.postDataJSON().transaction);
+  return decodeTransaction(wire).transaction.kind === 'record.anchor';
 }
 
 describe('an unsent form', () => {
@@ -204,7 +193,7 @@ describe('an unsent form', () => {
   it('stores an unsent form encrypted in the browser, and restores it after a reload', async () => {
     await navigateInApp(page, note);
     await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill(CANARY);
-    await eventually(() => countOf(page, 'drafts')).toBe(1);
+    await eventually(() => countRows(page, 'drafts')).toBe(1);
     const kept = await keptText(page);
     expect(kept).toContain('/assets/');
     const telling = [...CANARY.split(' '), toHex(all.maria.keys.id), 'KELLER'];
@@ -215,14 +204,17 @@ describe('an unsent form', () => {
   });
 
   it('is not shown as a draft if it was submitted but the response was lost', async () => {
-    await page.route('**/api/v1/transactions', () => undefined);
+    // The chart behind the form may still be sending its access report, which is a transaction too.
+    await page.route('**/api/v1/transactions', async (route, request) => {
+      if (!isRecordWrite(request)) await route.continue();
+    });
+    onTestFinished(() => page.unrouteAll({ behavior: 'ignoreErrors' }));
     await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Murmur');
-    const sent = page.waitForRequest('**/api/v1/transactions');
+    const sent = page.waitForRequest(isRecordWrite);
     await page.getByRole('button', { name: uiText('doctor.note.action') }).click();
     await sent;
     await page.reload();
     await page.getByText(uiText('error.timed-out.action')).waitFor();
-    await page.unroute('**/api/v1/transactions');
   });
 
   it("restores a draft in the user's second tab, but not after a long idle time or a browser restart", async () => {
@@ -274,7 +266,7 @@ describe('an unsent form', () => {
     expect(await page.evaluate(() => localStorage.getItem('phr-session'))).toBeNull();
     await page.getByRole('button', { name: uiText('shell.drafts.keep') }).click();
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
-    expect(await countOf(page, 'drafts')).toBe(1);
+    expect(await countRows(page, 'drafts')).toBe(1);
     expect(await page.evaluate(() => localStorage.getItem('phr-session'))).toBeNull();
     await page.reload();
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
@@ -283,7 +275,7 @@ describe('an unsent form', () => {
     // There is no prompt, since this user has no drafts.
     await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
-    expect(await countOf(page, 'drafts')).toBe(1);
+    expect(await countRows(page, 'drafts')).toBe(1);
   });
 
   it('deletes a draft if its owner chooses to when signing out', async () => {
@@ -293,7 +285,7 @@ describe('an unsent form', () => {
     await page.getByRole('button', { name: uiText('shell.drafts.drop') }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
-    expect(await countOf(page, 'drafts')).toBe(0);
+    expect(await countRows(page, 'drafts')).toBe(0);
   });
 
   it('deletes a draft once the form is submitted', async () => {
@@ -301,11 +293,11 @@ describe('an unsent form', () => {
     await page.waitForURL((url) => url.pathname === '/patient');
     await navigateInApp(page, '/patient/records?form=reading');
     await page.getByLabel(uiText('patient.reading.systolic')).fill('121');
-    await eventually(() => countOf(page, 'drafts')).toBe(1);
+    await eventually(() => countRows(page, 'drafts')).toBe(1);
     await page.getByLabel(uiText('patient.reading.diastolic')).fill('79');
     await page.getByRole('button', { name: uiText('patient.reading.add') }).click();
     await page.getByText(uiText('patient.reading.added')).waitFor();
-    await eventually(() => countOf(page, 'drafts')).toBe(0);
+    await eventually(() => countRows(page, 'drafts')).toBe(0);
   });
 });
 
@@ -314,7 +306,7 @@ describe('a node with an outdated ledger', () => {
     const { page, context } = await all.fixture.window();
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.getByText(uiText('patient.home.lead')).waitFor();
-    await eventually(() => countOf(page, 'heights')).toBe(1);
+    await eventually(() => countRows(page, 'heights')).toBe(1);
     // Pretend that this browser has seen a later height, so that the node appears to show an older copy.
     await page.evaluate(
       () =>

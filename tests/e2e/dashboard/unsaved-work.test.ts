@@ -1,14 +1,16 @@
 /** Work that is submitted on a failing connection is either stored or visibly unsaved. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { toHex } from '#crypto';
-import { emptyProfile, resourceRecord, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { toHex, utf8 } from '#crypto';
+import { emptyProfile, OUTBOX_TAG, resourceRecord, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { countRows } from './support/browser-store.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { inspect } from './support/desk-steps.ts';
 import { JOURNEY_PASSPHRASE } from './support/journey-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 const ACCOUNT = 'unsaved-alice';
+const REMINDER_TAG = toHex(utf8('unsaved'));
 const STOP = /LINDQVIST, Ove · Stop medicine: .*Metoprolol/;
 
 let fixture: DashboardFixture;
@@ -133,7 +135,10 @@ describe('on a failing connection', () => {
     await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Ward round');
     await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Pulse 38.');
     const fail = await hang();
-    await Promise.all([page.waitForRequest('**/api/v1/status/details'), press('doctor.note.action')]);
+    await press('doctor.note.action');
+    // No request shows that the note is on its way, because the chart makes the same ones.
+    await expect.poll(() => countRows(page, 'reports', OUTBOX_TAG)).toBe(1);
+    await expect.poll(() => countRows(page, 'reports', REMINDER_TAG)).toBe(0);
     await page.goto('about:blank');
     fail();
     await reconnect();

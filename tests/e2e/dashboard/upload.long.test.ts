@@ -8,6 +8,7 @@ import { CATEGORIES } from '#client/clinical';
 import { letterPdf } from '../../../scripts/devnet/scenario/clinic-documents.ts';
 import { poll } from '../../../scripts/devnet/poll.ts';
 import { WAIT_MS } from '../../tier.ts';
+import { countRows } from './support/browser-store.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
 import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
@@ -268,21 +269,7 @@ async function begin(title: string, chosen: string): Promise<void> {
 }
 
 /** Counts the person's encrypted drafts in this browser, one of which is the list of uploads. */
-const keptDrafts = (): Promise<number> =>
-  page.evaluate(
-    () =>
-      new Promise<number>((resolve, reject) => {
-        const opening = indexedDB.open('phr-mesh');
-        opening.addEventListener('error', () => reject(new Error('no storage')));
-        opening.addEventListener('success', () => {
-          const count = opening.result.transaction('drafts').objectStore('drafts').count();
-          count.addEventListener('success', () => {
-            opening.result.close();
-            resolve(count.result);
-          });
-        });
-      }),
-  );
+const keptDrafts = (): Promise<number> => countRows(page, 'drafts');
 
 async function openDocuments(): Promise<void> {
   await navigateInApp(page, '/patient/records?form=document');
