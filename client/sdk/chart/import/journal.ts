@@ -10,6 +10,7 @@
  * | `withdrawn <id>` | a version that marks an older record as entered in error |
  * | `done` | the import has read its whole file |
  * | `undoing`, `undone` | the last import is being undone, or has been |
+ * | `refused` | cancels the preceding `undoing`, which erased nothing; releases up to 0.6.0 ignore it |
  */
 import { toHex } from '#crypto';
 
@@ -37,6 +38,7 @@ interface JournalledImport {
 async function scan(journal: ImportJournal) {
   const imports: JournalledImport[] = [];
   let [at, wasUndone, endsWithUndo] = [0, false, false];
+  let before = { wasUndone, endsWithUndo, isDone: false };
   for await (const line of journal.read()) {
     at += 1;
     const last = imports.at(-1);
@@ -46,10 +48,14 @@ async function scan(journal: ImportJournal) {
       imports.push({ fingerprint, from: at, to: at, isDone: false });
     else if (last && isId) last.to = at;
     else if (line === 'done' || line === 'undoing' || line === 'undone') {
+      before = { wasUndone, endsWithUndo, isDone: last?.isDone === true };
       wasUndone = line !== 'done';
       endsWithUndo = wasUndone;
       if (last) last.isDone = line === 'done';
       if (line === 'undone') imports.pop();
+    } else if (last && line === 'refused') {
+      ({ wasUndone, endsWithUndo } = before);
+      last.isDone = before.isDone;
     }
   }
   return { imports, wasUndone, endsWithUndo };

@@ -367,14 +367,18 @@ describe('chart.undoImport', () => {
     expect(await summaries()).not.toContain('Peanut');
   });
 
-  it('is available to a guardian for seven days', async () => {
+  async function withGuardian() {
     const { network, maria, administrators } = await openClinic();
     const gwen = await registerAndApprove(network, 'gwen', 'patient');
     const pair = { patient: maria.keys.id, guardian: gwen.keys.id };
     await administrators[0].guardians.propose({ ...pair, untilMs: network.timeMs + 90 * DAY_MS });
     await administrators[1].guardians.confirm(pair.patient, pair.guardian);
     await maria.guardians.accept(gwen.keys.id);
-    const chart = gwen.chart({ patient: pair.patient });
+    return { network, maria, chart: gwen.chart({ patient: pair.patient }) };
+  }
+
+  it('is available to a guardian for seven days', async () => {
+    const { network, chart } = await withGuardian();
     expect(await failureCode(chart.import(pulseTable(70), { signal: afterBlocks(network, 1) }))).toBe(
       'aborted',
     );
@@ -382,6 +386,31 @@ describe('chart.undoImport', () => {
     expect(await chart.import(pulseTable(2), { isRestoring: true })).toMatchObject({ stored: 2 });
     wait(network, 8 * DAY_MS);
     expect(await failureCode(chart.undoImport())).toBe('erasure-not-requested');
+  });
+
+  it('does not let the next import restore an erased entry if it was refused', async () => {
+    const { network, maria, chart } = await withGuardian();
+    const [file, journal] = [bundle(allergy('Latex'), allergy('Peanut')), newJournal()];
+    await chart.import(file, { journal });
+    const { entries } = await maria.chart().search({ type: 'AllergyIntolerance' });
+    await maria.chart().erase(entries[0]);
+    wait(network, 8 * DAY_MS);
+    expect(await failureCode(chart.undoImport({ journal }))).toBe('erasure-not-requested');
+    expect(await chart.import(file, { journal })).toMatchObject({ stored: 0 });
+    await chart.erase(entries[1]);
+    expect(await failureCode(chart.undoImport({ journal }))).toBe('window-open');
+    expect(await chart.import(file, { journal })).toMatchObject({ stored: 0 });
+    expect(await maria.chart().undoImport({ journal })).toMatchObject({ erased: 1 });
+    expect(await chart.import(file, { journal })).toMatchObject({ stored: 2 });
+  });
+
+  it('lets the next import restore what it erased before a refusal', async () => {
+    const { network, chart } = await withGuardian();
+    await chart.import(pulseTable(70));
+    expect(await failureCode(chart.undoImport({ signal: afterBlocks(network, 1) }))).toBe('aborted');
+    wait(network, 8 * DAY_MS);
+    expect(await failureCode(chart.undoImport())).toBe('erasure-not-requested');
+    expect(await chart.import(pulseTable(70))).toMatchObject({ stored: 64 });
   });
 
   it('ignores a checkpoint from before the undo', async () => {
