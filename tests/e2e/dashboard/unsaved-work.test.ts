@@ -84,6 +84,8 @@ describe('on a failing connection', () => {
     await navigateInApp(page, `${chart}?form=stop&record=${medicine}`);
     await page.getByLabel(uiText('entry.change.reason')).fill('Heart block');
     await page.getByText('LINDQVIST, Ove').first().waitFor();
+    // This menu appears with the banner, whose call gives the reminder the patient's name.
+    await page.getByRole('button', { name: uiText('clinical.add'), exact: true }).waitFor();
     const fail = await hang();
     await press('entry.change.stop.action');
     await navigateInApp(page, '/doctor/patients');
