@@ -18,8 +18,8 @@ export async function loadVault(chain: string): Promise<Vault> {
 }
 
 /**
- * Stores a vault's position and members. The height never decreases, because several windows may write at
- * once.
+ * Stores a vault's position and members, unless another window has stored a newer one. Of two windows that
+ * write at the same moment, either may win.
  */
 export async function saveVerifiedHeight(chain: string, vault: Vault): Promise<void> {
   const { newestHeight: height, term = 0, trust } = vault;
