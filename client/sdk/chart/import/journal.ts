@@ -38,27 +38,30 @@ interface JournalledImport {
 async function scan(journal: ImportJournal) {
   const imports: JournalledImport[] = [];
   let [at, wasUndone, endsWithUndo] = [0, false, false];
-  let before = { wasUndone, endsWithUndo, isDone: false };
+  let restored = new Set<string>();
+  let before = { wasUndone, endsWithUndo, restored, isDone: false };
   for await (const line of journal.read()) {
     at += 1;
     const last = imports.at(-1);
     const [fingerprint, isId] = [FIRST_LINE.exec(line)?.[1], ID_LINE.test(line)];
     if (isId) endsWithUndo = false;
+    if (isId && wasUndone) restored.add(line);
     if (fingerprint !== undefined || (isId && last === undefined))
       imports.push({ fingerprint, from: at, to: at, isDone: false });
     else if (last && isId) last.to = at;
     else if (line === 'done' || line === 'undoing' || line === 'undone') {
-      before = { wasUndone, endsWithUndo, isDone: last?.isDone === true };
+      before = { wasUndone, endsWithUndo, restored, isDone: last?.isDone === true };
+      restored = new Set();
       wasUndone = line !== 'done';
       endsWithUndo = wasUndone;
       if (last) last.isDone = line === 'done';
       if (line === 'undone') imports.pop();
     } else if (last && line === 'refused') {
-      ({ wasUndone, endsWithUndo } = before);
+      ({ wasUndone, endsWithUndo, restored } = before);
       last.isDone = before.isDone;
     }
   }
-  return { imports, wasUndone, endsWithUndo };
+  return { imports, wasUndone, endsWithUndo, restored };
 }
 
 /** The hex ids of the last import that has not been undone. */
@@ -84,6 +87,8 @@ export async function readLastImport(journal: ImportJournal): Promise<LastImport
 export interface JournalWriter {
   /** True if the file's last import was undone, so importing it again must restore the erased records. */
   readonly wasUndone: boolean;
+  /** The hex ids that unfinished imports have stored since that undo. If one is erased, it must stay erased. */
+  readonly restored: ReadonlySet<string>;
   /** False after an undo: resuming from an earlier checkpoint would skip the records that the undo erased. */
   readonly canResume: boolean;
   /** Whether the journal's last import is this one. A repeated import that stores nothing is not recorded. */
@@ -100,7 +105,7 @@ export async function openJournal(
   fingerprint: string,
   isResumed: boolean,
 ): Promise<JournalWriter> {
-  const { imports, wasUndone, endsWithUndo } = await scan(journal);
+  const { imports, wasUndone, endsWithUndo, restored } = await scan(journal);
   const last = imports.at(-1);
   let hasBegun = last?.isDone === false && ((isResumed && !endsWithUndo) || last.fingerprint === fingerprint);
   const append = async (lines: readonly string[]): Promise<void> => {
@@ -112,6 +117,7 @@ export async function openJournal(
   if (!hasBegun && last?.fingerprint !== undefined && last.fingerprint !== fingerprint) await append([]);
   return {
     wasUndone,
+    restored,
     canResume: !endsWithUndo,
     hasBegun: () => hasBegun,
     recordIds: async () => (hasBegun ? (await readLastImport(journal))?.record : undefined),
@@ -122,4 +128,10 @@ export async function openJournal(
       if (hasBegun) await append(['done']);
     },
   };
+}
+
+/** Marks an interrupted import or undo of these contents as a finished import, because the chart has them all. */
+export async function finishImportOf(journal: ImportJournal, fingerprint: string): Promise<void> {
+  const last = (await scan(journal)).imports.at(-1);
+  if (last?.isDone === false && last.fingerprint === fingerprint) await journal.append(['done']);
 }

@@ -1,19 +1,16 @@
-import { equalBytes, fromHex, recordIdOf, release, toHex, webBodies } from '#crypto';
+import { equalBytes, fromHex, release, toHex, webBodies } from '#crypto';
 import { ERASE_RECORDS_MAX, readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
-import { uniqueBy } from '../../network/collections.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import {
   decodeManifest,
   FILE_MANIFEST_TYPE,
   FILE_PART_TYPE,
-  inlineKeyword,
   manifestKeyword,
   partKeyword,
-  partNonceOf,
-  REFERENCE_INDEX,
   type FileManifest,
 } from './manifest.ts';
+import type { ErasedFileTest } from './erased-files.ts';
 import type { FileDependencies, FileUpload, UploadedFile } from './upload.ts';
 import type { OpenedRecord } from '../store/open-record.ts';
 import type { Hit } from '../search/search.ts';
@@ -76,25 +73,9 @@ export class Files {
   }
 
   /** Returns a test of whether a file was uploaded as a document, under any date, and then erased. @internal */
-  async findErased(
-    patient: Uint8Array,
-    options: CallOptions = {},
-  ): Promise<(file: string) => Promise<boolean>> {
-    const { keyrings, records } = this.#client;
-    const query = { patient, categories: ['document'], keywords: 'type:DocumentReference', isErased: true };
-    const { hits } = await records.search(query, options);
-    const erased = new Set(hits.map(({ recordId }) => toHex(recordId)));
-    const lanes = uniqueBy(hits, ({ writer, compartment }) => `${toHex(writer)} ${compartment.period}`);
-    const hadParts = (file: string): boolean =>
-      lanes.some(({ writer, compartment: { category, period } }) =>
-        keyrings.compartments(patient, [category], [period]).some((compartment) => {
-          const nonce = partNonceOf(compartment, fromHex(file), REFERENCE_INDEX, 0);
-          return erased.has(toHex(recordIdOf(patient, writer, nonce)));
-        }),
-      );
-    const wasInline = async (file: string): Promise<boolean> =>
-      (await records.search({ ...query, keywords: [inlineKeyword(file)] }, options)).hits.length > 0;
-    return async (file) => hits.length > 0 && (hadParts(file) || (await wasInline(file)));
+  async findErased(patient: Uint8Array, options: CallOptions = {}): Promise<ErasedFileTest> {
+    const { findErasedFiles } = await import('./erased-files.ts').catch(throwUnreachable);
+    return await findErasedFiles(this.#client, patient, options);
   }
 
   /** Opens a file of a patient whose keys the caller holds. @throws ClientError `not-found`, `no-access` */

@@ -32,6 +32,8 @@ export interface UnanchoredInit {
   readonly records: readonly UploadRecord[];
   /** Stores erased records again. By default they stay erased, whoever imports them. */
   readonly isRestoring?: boolean;
+  /** The hex ids of records that `isRestoring` does not bring back. @internal */
+  readonly except?: ReadonlySet<string>;
 }
 
 /**
@@ -115,6 +117,8 @@ export async function findUnanchored(
       return anchors === 'erased' || (form.isMarker && anchors.length > 0) ? form : [];
     }),
   );
+  const staysErased = (id: Uint8Array): boolean =>
+    init.except?.has(toHex(id)) === true && typeof readRecord(get, id)?.erasedHeight === 'number';
   const opened: Hit[] = [];
   const locate = locator(connection, keyrings, patient, options);
   // `again` collects the records whose id belongs to an erased record. They get the nonce of the next
@@ -124,7 +128,7 @@ export async function findUnanchored(
     if (record.originals?.some((form) => erased.has(form))) return undefined;
     const [first] = slots;
     const anchors = findAnchors(slots, idsOf, get, own);
-    if (anchors === 'erased' && isRestoring) again.push(record);
+    if (anchors === 'erased' && isRestoring && !slots.flatMap(idsOf).some(staysErased)) again.push(record);
     if (first === undefined || anchors === 'erased') return undefined;
     if (anchors.some(({ recordId }) => unavailable.has(toHex(recordId)))) return void again.push(record);
     const isOwn = anchors.some(({ writer }) => equalBytes(writer, own));

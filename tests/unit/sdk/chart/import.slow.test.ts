@@ -413,6 +413,45 @@ describe('chart.undoImport', () => {
     expect(await chart.import(pulseTable(70))).toMatchObject({ stored: 64 });
   });
 
+  it('lets a truncated file restore each entry only once', async () => {
+    const [chart, journal] = [(await openClinic()).maria.chart(), newJournal()];
+    const whole = utf8(JSON.stringify(bundle(allergy('Latex'), allergy('Peanut'))));
+    await chart.import(whole, { journal });
+    await chart.undoImport({ journal });
+    await expect(chart.import(whole.slice(0, -30), { journal })).rejects.toMatchObject({
+      code: 'breaks-off',
+    });
+    await chart.erase((await chart.search({ type: 'AllergyIntolerance' })).entries[0]);
+    await chart.import(whole, { journal });
+    expect(await allergies(chart)).toEqual(['Peanut']);
+  });
+
+  it('lets an interrupted import restore each document only once', async () => {
+    const [chart, journal] = [(await openClinic()).maria.chart(), newJournal()];
+    const letters = folder({ 'a.txt': 'Dear Dr Ek', 'b.txt': 'Dear Dr Wu' });
+    await chart.import(letters, { journal });
+    await chart.undoImport({ journal });
+    const stop = new AbortController();
+    const onProgress = ({ report }) => void (report.stored === 1 && stop.abort());
+    expect(await failureCode(chart.import(letters, { journal, onProgress, signal: stop.signal }))).toBe(
+      'aborted',
+    );
+    await chart.erase((await chart.search({ type: 'DocumentReference' })).entries[0]);
+    const { documents } = await chart.import(letters, { journal });
+    expect(documents.map(({ name }) => name)).toEqual(['b.txt']);
+  });
+
+  it('is called off by importing a document that it has not erased', async () => {
+    const [chart, journal] = [(await openClinic()).maria.chart(), newJournal()];
+    const importLetter = () =>
+      chart.import(folder({ 'a.txt': 'Dear Dr Ek' }), { journalOf: async () => journal });
+    await importLetter();
+    journal.append(['undoing']);
+    await importLetter();
+    await chart.erase((await chart.search({ type: 'DocumentReference' })).entries[0]);
+    expect(await importLetter()).toMatchObject({ stored: 0 });
+  });
+
   it('ignores a checkpoint from before the undo', async () => {
     const { network, chart, journal } = await setUp();
     let resume;
