@@ -1,7 +1,7 @@
 import { fromHex, recordIdOf, toHex } from '#crypto';
 import { uniqueBy } from '../../network/collections.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
-import { inlineKeyword, partNonceOf, REFERENCE_INDEX } from './manifest.ts';
+import { inlineKeyword, PART_ATTEMPTS_MAX, partNonceOf, REFERENCE_INDEX } from './manifest.ts';
 import type { FileDependencies } from './upload.ts';
 
 /**
@@ -27,14 +27,12 @@ export async function findErasedFiles(
         .filter((id) => erased.has(id)),
     );
   return async (file, among) => {
-    if (hits.length === 0) return false;
-    // An upload moves to the next attempt only if the record of the previous one was erased.
-    for (let attempt = 0; ; attempt += 1) {
-      const ids = erasedUploads(file, attempt);
-      if (ids.length === 0) break;
-      if (ids.some((id) => among?.has(id) ?? true)) return true;
-    }
-    if (among !== undefined) return false;
+    if (hits.length === 0 || among?.size === 0) return false;
+    if (among !== undefined)
+      return Array.from({ length: PART_ATTEMPTS_MAX }, (_, attempt) => erasedUploads(file, attempt))
+        .flat()
+        .some((id) => among.has(id));
+    if (erasedUploads(file, 0).length > 0) return true;
     return (await records.search({ ...query, keywords: [inlineKeyword(file)] }, options)).hits.length > 0;
   };
 }

@@ -89,6 +89,8 @@ export async function digestParts(
 /** Reserved part numbers for the two records of a file that are not parts. */
 export const MANIFEST_INDEX = 0xffff_ffff;
 export const REFERENCE_INDEX = 0xffff_fffe;
+/** The maximum number of nonces tried for a part. The next one is tried when a nonce's record was erased. */
+export const PART_ATTEMPTS_MAX = 16;
 
 /**
  * The nonce of a part: PRF(ix, file id, u32 part number, u32 attempt). Anybody with the patient's seeds

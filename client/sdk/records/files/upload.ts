@@ -16,6 +16,7 @@ import {
   MANIFEST_INDEX,
   manifestKeyword,
   MEDIA_TYPE_LENGTH_MAX,
+  PART_ATTEMPTS_MAX,
   partKeyword,
   partNonceOf,
   REFERENCE_INDEX,
@@ -32,8 +33,6 @@ import { ownMarkOf } from '../marks/own-mark.ts';
 
 /** The number of parts per batch. The client's other uploads can run between batches. */
 const PARTS_AT_ONCE = 8;
-/** The maximum number of nonces tried for a part. The next one is tried when a nonce's record was erased. */
-const ATTEMPTS_MAX = 16;
 
 /** The progress of a file's upload. */
 export interface FileProgress {
@@ -238,7 +237,7 @@ export class FileUploadTask {
     const compartments = this.#client.keyrings.compartments(patient, [category], [month]);
     if (compartments.length === 0) throw errorFor('compartment-locked');
     const locations = new Map<number, PartLocation>();
-    for (let attempt = 0; attempt < ATTEMPTS_MAX && locations.size < numbers.length; attempt += 1) {
+    for (let attempt = 0; attempt < PART_ATTEMPTS_MAX && locations.size < numbers.length; attempt += 1) {
       const asked = numbers
         .filter((number) => !locations.has(number))
         .map((number) => ({

@@ -184,6 +184,13 @@ describe('chart.import', () => {
     });
   });
 
+  it('skips a stored document although its journal cannot be read', async () => {
+    const [chart, letter] = [(await openClinic()).maria.chart(), folder({ 'a.txt': 'Dear Dr Ek' })];
+    await chart.import(letter);
+    const journalOf = vi.fn().mockRejectedValue(new Error('EACCES'));
+    expect(await chart.import(letter, { journalOf })).toMatchObject({ isDone: true, alreadyPresent: 1 });
+  });
+
   it('leaves an erased small upload erased when a folder has it', async () => {
     const chart = (await openClinic()).maria.chart();
     await chart.erase(await chart.addDocument(new File(['Dear Dr Ek'], 'letter.txt')));
