@@ -429,6 +429,7 @@ export class FakeNetwork {
   /** Ends all sessions, so that each client's next call has to sign in again. */
   readonly endSessions = (): void => this.#sessions.clear();
 
+  // oxlint-disable-next-line complexity -- split `serve` before adding a branch
   async #serve(node: NodeKeys, url: string, init: RequestInit): Promise<Response> {
     const path = new URL(url).pathname.slice(API_PREFIX.length);
     init.signal?.throwIfAborted();

@@ -70,6 +70,7 @@ export class Visits {
    * @param numbers the message's numbers from declared systems
    * @returns whether the message moved the patient to a live ward
    */
+  // oxlint-disable-next-line complexity -- split `apply` before adding a branch
   apply(
     message: PatientMessage,
     numbers: readonly JsonObject[],

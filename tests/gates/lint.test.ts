@@ -5,6 +5,7 @@ import { plantedFiles, PlantedTree, ROOT, runTool } from './planted-tree.ts';
 const FOLDERS = ['base', 'crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard', 'tests'];
 const LINES_MAX = 800;
 const FUNCTION_LINES_MAX = 100;
+const COMPLEXITY_MAX = 40;
 /** A placeholder code for unused disable directives, which the linter reports without a rule code. */
 const UNUSED_DIRECTIVE = 'unused-directive';
 
@@ -16,6 +17,8 @@ const lines = (count: number): string =>
   Array.from({ length: count }, (_, n) => `export const value${n} = ${n};\n`).join('');
 const functionWithLines = (bodyLines: number): string =>
   `export function sum(): number {\n  let total = 0;\n${'  total += 1;\n'.repeat(bodyLines - 2)}  return total;\n}\n`;
+const functionWithPaths = (paths: number): string =>
+  `export function sum(n: number): number {\n  let total = 0;\n${'  if (n > total) total += 1;\n'.repeat(paths - 1)}  return total;\n}\n`;
 
 const planted = (await Promise.all(FOLDERS.map((folder) => plantedFiles(folder)))).flat();
 const generated = [
@@ -31,6 +34,12 @@ const generated = [
     expected: ['eslint(max-lines-per-function)'],
   },
   { path: 'storage/short-function.ts', text: functionWithLines(FUNCTION_LINES_MAX - 2), expected: [] },
+  {
+    path: 'storage/tangled.ts',
+    text: functionWithPaths(COMPLEXITY_MAX + 1),
+    expected: ['eslint(complexity)'],
+  },
+  { path: 'storage/branching.ts', text: functionWithPaths(COMPLEXITY_MAX), expected: [] },
 ];
 
 describe('the linter, with the configuration of the project', () => {

@@ -168,6 +168,7 @@ async function copyIndexes(init: Update, work: ProgressContext): Promise<Continu
   return manifest;
 }
 
+// oxlint-disable-next-line complexity -- split `copyChanges` before adding a branch
 async function copyChanges(init: Update, work: ProgressContext): Promise<ContinuousManifest> {
   const { dataDir, directory, rereads, ignoresStamps = false } = init;
   const [from, to] = [dataLayout(dataDir), dataLayout(directory)];

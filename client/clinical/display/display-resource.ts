@@ -95,6 +95,7 @@ function correctionPhrase(resource: JsonObject, context: RecordContext): Phrase 
  * Builds the display form of a resource. Without a record context, other versions and the patient's age and
  * sex are unknown.
  */
+// oxlint-disable-next-line complexity -- split `displayResource` before adding a branch
 export function displayResource(
   resource: unknown,
   context: RecordContext = createRecordContext([resource], { nowMs: Date.now() }),

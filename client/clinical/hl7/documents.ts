@@ -195,6 +195,7 @@ const quantityText = (quantity: unknown): string =>
  * @returns the key of the DocumentReference
  * @throws Hl7Conflict
  */
+// oxlint-disable-next-line complexity -- split `applyDocument` before adding a branch
 export function applyDocument(
   draft: ChartDraft,
   document: SentDocument,

@@ -207,6 +207,7 @@ function statedStatus({ obr, orc, results }: OrderGroup, context: SenderContext)
   return status === undefined || results.every(({ obx }) => obx.at(11) !== '') ? 'cancelled' : status;
 }
 
+// oxlint-disable-next-line complexity -- split `readOrder` before adding a branch
 function readOrder(
   group: OrderGroup,
   resultGroups: readonly ResultGroup[],

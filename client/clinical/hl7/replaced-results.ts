@@ -172,6 +172,7 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
   return { replaced: new Set([...replaced, ...sections]), overtaken };
 }
 
+// oxlint-disable-next-line complexity -- split `replaces` before adding a branch
 function replaces(
   later: Finding,
   earlier: Finding,

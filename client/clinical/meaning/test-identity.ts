@@ -83,6 +83,7 @@ export interface IdentifiedTest {
  * Identifies a test by the institution's local codes, then by standard codes, then by exact name.
  * @param confirmed a LOINC code for a value that has none of its own
  */
+// oxlint-disable-next-line complexity -- split `identifyTest` before adding a branch
 export function identifyTest(
   part: JsonObject,
   resource: JsonObject,

@@ -198,6 +198,7 @@ function fitsItsTest({ test, numbers }: Measurement): boolean {
   return numbers.some(({ value }) => value >= low && value <= high);
 }
 
+// oxlint-disable-next-line complexity -- split `measurementOf` before adding a branch
 function measurementOf(
   part: JsonObject,
   { test, isCoded, isUnmapped, specimen, assumedUnit }: IdentifiedTest,

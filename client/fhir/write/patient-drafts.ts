@@ -85,6 +85,7 @@ export class PatientDrafts {
   }
 
   /** Sets `existing` or `replaces` if the Patient is known. @throws FhirError unless that is certain */
+  // oxlint-disable-next-line complexity -- split `identify` before adding a branch
   async identify(draft: ResourceDraft, isNamesakeConfirmed = false): Promise<ResourceDraft> {
     const { resource, place, method, condition, id } = draft;
     const named = draft.existing ?? draft.replaces;

@@ -147,6 +147,7 @@ export class TableReader {
   }
 
   /** @throws RecordsError `too-large`, `no-table`, `no-time-column`, `no-measure-column` */
+  // oxlint-disable-next-line complexity -- split `push` before adding a branch
   *push(row: SourceRow): Generator<ParsedItem> {
     if ((row.fields?.findLastIndex((field) => field !== '') ?? 0) >= COLUMNS_MAX)
       throw new RecordsError('too-large', { columnsMax: COLUMNS_MAX, line: row.line });

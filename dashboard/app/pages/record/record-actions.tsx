@@ -43,6 +43,7 @@ const STRUCK = new Set(
 );
 
 /** The actions on a record for users who may write: correct it, cancel it, or mark it as entered in error. */
+// oxlint-disable-next-line complexity -- split `RecordActions` before adding a branch
 export function RecordActions(props: { chart: ChartLocation; view: RecordView; read: ResourceDisplayView }) {
   const { view, read } = props;
   const { id: record, rights, isOwn, writerRole } = view;
