@@ -182,7 +182,7 @@ const browser = await chromium.launch({
 try {
   if (scratch !== undefined) {
     await ensureBuilt();
-    const plan = planDevnet({ seed: 'screens', nodes: 4, basePort: await findFreeBasePort(4, 17_000) });
+    const plan = planDevnet({ seed: 'screens', nodes: 4, basePort: await findFreeBasePort(4, 18_000) });
     await startDevnet(dataDir, plan, { fresh: true, io, hasHospital: true });
     const signingIn = [...SCREENSHOTS.flatMap(({ who }) => who ?? []), ...TUTORIAL_ACCOUNTS];
     await playScenario('clinic', { dataDir, plan, io, nowMs: Date.now(), signingIn });

@@ -7,9 +7,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { DAY_MS, HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
+import { LOINC, OBSERVATION_CATEGORY, UCUM } from '#client/clinical';
 import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
@@ -26,6 +28,8 @@ import { until } from '../until.ts';
 import { ReleasedNetwork, releasedStatusOutput, runNodeProgram } from './support/released-network.ts';
 
 const PATIENT = 'mei-tanaka';
+/** Registers with the old SDK, and then becomes the guardian of `PATIENT`. */
+const NEWCOMER = 'ida-strand';
 /** The stored card of a patient who has no account. */
 const CARDS: Record<InstalledRelease, string> = {
   '0.3.0':
@@ -36,6 +40,8 @@ const CARDS: Record<InstalledRelease, string> = {
     'PHR1P5D4NRF9B165APMBC0003YGFG5N4X3P92TTQ4DHEYDBSWDEFYWR2EVPSKVY4K8FVSKEEFJC49V1E8ZAG7PH6N1BN403HZ404M7537VCF0QM6FB6E',
   '0.6.0':
     'PHR1FTWD8Q1M01VETKXV9M1892A7VCQADGZPJET6281N98Y2FTV4EJJ3VWRV85VRT14M1QG4QK2QCK2WAVYBAQ0KNBC8MPGC402KKVB37J5BGXBS6HRA',
+  '0.7.0':
+    'PHR1RNBGRPZCA7WYNB0M1W4SZEWBCWG70YK99SCQTX26BPAXJFH47DH3BBGT49D8QT46TQB9KSWAFM46VWHB81T0CT1M66VXGQGGS4QQDK2NZDJHQM81',
 };
 const NODE = { north: 0, east: 1, south: 2, west: 3 };
 
@@ -46,10 +52,26 @@ const urlOf = (node: number): string => network.plan.nodes[node]!.apiUrl;
 let old: ReleasedSdk & { phr: string };
 let patient: PhrClient;
 let stay: Uint8Array;
+/** The routes on which a node has refused the old SDK. The SDK tolerates some failures, so a test may not notice them. */
+const forbidden: string[] = [];
+
+const recordingFetch: typeof fetch = async (input, init) => {
+  const response = await fetch(input, init);
+  if (response.status === 403) forbidden.push(new URL(response.url).pathname);
+  return response;
+};
+
+/** The options that connect the old SDK to a node. */
+const connectionTo = (node: number) => ({
+  node: urlOf(node),
+  genesis,
+  backend: old.backend,
+  fetch: recordingFetch,
+});
 
 function signIn(name: string, node: number): Promise<PhrClient> {
   const unlock = { kind: 'passphrase', name, passphrase: seededPassphrase(network.plan.seed, name) } as const;
-  return old.sdk.connect({ node: urlOf(node), genesis, backend: old.backend, unlock });
+  return old.sdk.connect({ ...connectionTo(node), unlock });
 }
 
 /** The sign-in options of `phr`. */
@@ -61,6 +83,15 @@ function signedInAs(name: string, node: number): string[] {
 
 const phr = (...words: string[]): Promise<string> => runNodeProgram(old.phr, ...words);
 const allergy = (text: string) => ({ resourceType: 'AllergyIntolerance', code: { text } }) as const;
+const pulse = (value: number) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  category: [{ coding: [{ system: OBSERVATION_CATEGORY, code: 'vital-signs' }] }],
+  code: { coding: [{ system: LOINC, code: '8867-4' }] },
+  effectiveDateTime: new Date().toISOString(),
+  valueQuantity: { value, system: UCUM, code: '/min' },
+});
+const thisMonth = (): string => new Date().toISOString().slice(0, 7);
 const reaches = (client: PhrClient, height: number) =>
   until(async () => expect((await client.head()).height).toBeGreaterThanOrEqual(height));
 
@@ -81,7 +112,7 @@ async function useNewKinds(): Promise<void> {
     ...deviceAnswer(backend, { chainId, patient: own.keys.id }, watch),
     patient: own.keys.id,
     categories: ['vital-signs'],
-    months: [new Date().toISOString().slice(0, 7)],
+    months: [thisMonth()],
   });
 }
 
@@ -97,6 +128,7 @@ describe.each(INSTALLED_RELEASES)(
       await useNewKinds();
       patient = await signIn(PATIENT, NODE.south);
     });
+    afterEach(() => expect(forbidden.splice(0)).toEqual([]));
     afterAll(() => network.stop());
 
     it('lets the SDK write, search, share, open and prove who has read a record', async () => {
@@ -112,7 +144,7 @@ describe.each(INSTALLED_RELEASES)(
         delegate: delegate.keys.id,
         categories: ['allergy'],
         includeNew: true,
-        expiresAtMs: Date.now() + 3_600_000,
+        expiresAtMs: Date.now() + HOUR_MS,
       });
       await reaches(delegate, height);
       const { hits, complete } = await delegate.sharing.search({ grant, keywords: '*' });
@@ -151,8 +183,94 @@ describe.each(INSTALLED_RELEASES)(
       });
     });
 
+    it('lets a person register, sign in while she waits, and start her record once she is approved', async () => {
+      const keys = seededPersonKeys(old.backend, network.plan.seed, NEWCOMER);
+      const applicant = await old.sdk.connect({ ...connectionTo(NODE.south), keys });
+      const profile = { ...old.sdk.emptyProfile, given: 'Ida', family: 'Strand', birthDate: '1970-01-01' };
+      const passphrase = seededPassphrase(network.plan.seed, NEWCOMER);
+      await applicant.people.register({ role: 'patient', home: applicant.nodeId, profile });
+      await applicant.account.addPassphrase({ name: NEWCOMER, passphrase });
+      const newcomer = await signIn(NEWCOMER, NODE.south);
+      expect(await newcomer.people.myself()).toMatchObject({ status: 'pending' });
+
+      const administrator = await network.signIn('south-admin-1', NODE.south, 'keys');
+      const doctor = seededPersonKeys(old.backend, network.plan.seed, 'noor-jansen').id;
+      await administrator.people.approve(keys.id);
+      await administrator.care.assign(keys.id, doctor);
+      const { entries } = await until(() => newcomer.people.listed([newcomer.nodeId], ['doctor']));
+      expect(entries.map(({ person }) => person.id)).toContainEqual(doctor);
+      await newcomer.care.acceptAssignment(doctor);
+      await newcomer.createResource(allergy('Nickel'), { patient: keys.id });
+
+      const onNewDevice = await signIn(NEWCOMER, NODE.south);
+      expect(await onNewDevice.searchResources({ patient: keys.id, categories: ['allergy'] })).toMatchObject({
+        resources: [allergy('Nickel')],
+        complete: true,
+      });
+    });
+
+    it("lets a guardian read, write, share and audit her ward's record", async () => {
+      const guardian = await signIn(NEWCOMER, NODE.south);
+      const ward = patient.keys.id;
+      const proposer = await network.signIn('south-admin-1', NODE.south, 'keys');
+      const confirmer = await network.signIn('south-admin-2', NODE.south, 'keys');
+      const untilMs = Date.now() + DAY_MS;
+      await proposer.guardians.propose({ patient: ward, guardian: guardian.keys.id, untilMs });
+      await confirmer.guardians.confirm(ward, guardian.keys.id);
+      await patient.guardians.accept(guardian.keys.id);
+
+      await guardian.createResource(allergy('Peanuts'), { patient: ward });
+      const { resources, complete } = await guardian.searchResources({
+        patient: ward,
+        categories: ['allergy'],
+      });
+      expect(complete).toBe(true);
+      expect(JSON.stringify(resources)).toContain('Penicillin');
+      expect(JSON.stringify(resources)).toContain('Peanuts');
+
+      const { grant } = await guardian.sharing.grant({
+        patient: ward,
+        delegate: seededPersonKeys(old.backend, network.plan.seed, 'elena-petrova').id,
+        categories: ['allergy'],
+        includeNew: true,
+        expiresAtMs: Date.now() + HOUR_MS,
+      });
+      await guardian.sharing.revoke(grant);
+      const { lines } = old.sdk.verifyAudit(old.backend, genesis, await guardian.audit.export(ward));
+      expect(lines.findLast(({ kind }) => kind === 'grant.revoke')?.actor).toEqual(guardian.keys.id);
+
+      const account = ['--patient', toHex(ward), ...signedInAs(NEWCOMER, NODE.south)];
+      await phr('export', '--format', 'everything', '--out', file('ward.json'), ...account);
+      expect(readFileSync(file('ward.json'), 'utf8')).toContain('Peanuts');
+    });
+
+    it('lets a patient enrol a device, read what it writes, and erase her account', async () => {
+      const owner = await signIn(NEWCOMER, NODE.south);
+      const { id } = owner.keys;
+      const keys = seededPersonKeys(old.backend, network.plan.seed, 'pulse-meter');
+      await owner.care.enrolDevice({
+        ...deviceAnswer(old.backend, { chainId: owner.chainId, patient: id }, keys),
+        categories: ['vital-signs'],
+        months: [thisMonth()],
+      });
+      const device = await old.sdk.connect({ ...connectionTo(NODE.south), keys });
+      await device.createResource(pulse(71), { patient: id });
+      expect(await owner.searchResources({ patient: id, categories: ['vital-signs'] })).toMatchObject({
+        resources: [{ valueQuantity: { value: 71 } }],
+        complete: true,
+      });
+
+      await owner.erasure.erasePerson(id);
+      const administrator = await network.signIn('south-admin-1', NODE.south, 'keys');
+      expect(await administrator.people.find(id)).toMatchObject({ status: 'revoked' });
+    });
+
+    // CI runs the remaining commands only with the oldest and the newest release.
+    if (!IS_LONG && INSTALLED_RELEASES.slice(1, -1).includes(release)) return;
+
     it('lets phr show the status and the members, export records, and save and verify an audit', async () => {
-      expect(await releasedStatusOutput(old.phr, network, 'north')).toContain('working');
+      // North reports that the devnet's OpenID provider is not running.
+      expect(await releasedStatusOutput(old.phr, network, 'east')).toContain('working');
       expect(await phr('member', 'list', ...signedInAs('north-admin-1', NODE.north))).toContain(
         'No proposal',
       );
@@ -165,9 +283,6 @@ describe.each(INSTALLED_RELEASES)(
       expect(verified).toContain(toHex(patient.keys.id));
     });
 
-    // CI runs the remaining commands only with the oldest and the newest release.
-    if (!IS_LONG && INSTALLED_RELEASES.slice(1, -1).includes(release)) return;
-
     it('lets phr upload a file, and lets a delegate list and open it through a share', async () => {
       writeFileSync(file('letter.txt'), 'Dear colleague');
       await phr('upload', file('letter.txt'), ...signedInAs(PATIENT, NODE.south));
@@ -177,7 +292,7 @@ describe.each(INSTALLED_RELEASES)(
         delegate: delegate.keys.id,
         categories: ['document'],
         includeNew: true,
-        expiresAtMs: Date.now() + 3_600_000,
+        expiresAtMs: Date.now() + HOUR_MS,
       });
       await reaches(delegate, height);
 

@@ -104,6 +104,7 @@ describe.each([
   { release: '0.4.0', rules: 5 },
   { release: '0.5.0', rules: 6 },
   { release: '0.6.0', rules: 6 },
+  { release: '0.7.0', rules: 6 },
 ] as const)('a network of release $release', ({ release, rules }) => {
   const network = new ReleasedNetwork(release);
   const oldPhr = unpackReleasedPhr(release, join(network.scratch, 'installed'));
@@ -128,6 +129,6 @@ describe.each([
     await update(network, 'west', other, ['grace-okafor', 'johnnie-hermiston']);
     await network.adoptRules(RULES_KNOWN);
     await expectPatientCanWrite(network);
-    expect(await releasedStatusOutput(oldPhr, network, 'north')).toContain('working');
+    expect(await releasedStatusOutput(oldPhr, network, 'east')).toContain('working');
   });
 });

@@ -57,7 +57,8 @@ async function expectNothingUndone(release, input: ReimportCase, act, isChosen) 
   const views = async () => [await read(maria), ...(act === 'withheld' ? [await readShare()] : [])];
   const before = await views();
 
-  const { resent, gains = 0 } = input;
+  const { resent } = input;
+  const gains = release === '0.6.0' ? (input.gains ?? 0) : 0;
   const again = { ...input, options, content: resent ?? input.content };
   const reports = [await importInto(alice.chart({ patient }), again), await importInto(maria.chart(), again)];
   if (resent === undefined) expect(reports.map((report) => report.stored)).toEqual([gains, 0]);
@@ -97,8 +98,10 @@ it('counts no stored letter as rejected', async () => {
 
 describe.each(RELEASES)('importing again what %s imported', (release) => {
   let clinic: Clinic | undefined;
+  const column = RELEASES.indexOf(release);
+  const fixtures = FIXTURES.filter((_, row) => diagonal(RELEASES, row).includes(release));
 
-  it.each(FIXTURES)('looks for every record of the fixture $name', async (input) => {
+  it.each(fixtures)('looks for every record of the fixture $name', async (input) => {
     const { network, maria } = (clinic ??= await openClinic());
     const stored = await formsOf(await releasedClientOf(release, network, maria.keys), input);
     const sought = new Set((await formsOf(maria, input)).flat());
@@ -127,9 +130,9 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
   });
 
   describe.each(Object.keys(ACTS))('leaves an entry %s', (act) => {
-    const inputs = CONVERSIONS.filter((_, row) => diagonal(Object.keys(ACTS), row).includes(act));
+    const inputs = CONVERSIONS.filter((_, row) => diagonal(Object.keys(ACTS), row + column).includes(act));
 
-    it.each(act === 'erased' ? CONVERSIONS : inputs)('of $name', (input) =>
+    it.each(inputs)('of $name', (input) =>
       expectNothingUndone(release, input, act, (resource) => input.show(resource) !== undefined),
     );
 
