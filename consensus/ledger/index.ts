@@ -11,6 +11,7 @@ export {
   type BlockRefusal,
   type Selection,
 } from './apply.ts';
+export { readAdoptionHeight } from './adoption.ts';
 export { approvalsNeeded } from './approvals.ts';
 export { attachmentsOf, personConcerned } from './attachments.ts';
 export {
@@ -121,6 +122,8 @@ export {
   readKeyDealing,
   readNetworkKeys,
 } from './network-key.ts';
+export { caringInstitutions, hasLeftNetwork, hasOnlyCard, isOutsideConsent } from './moves.ts';
+export { mayReopenOwn } from './reopening.ts';
 export { isUnlockable, unlockContextOf } from './unlocking.ts';
 export {
   findPiece,

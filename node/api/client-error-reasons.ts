@@ -135,6 +135,21 @@ export const CLIENT_ERROR_REASONS = {
   'survivor-locked': ['no-access', 'survivor'],
   'own-tags-unavailable': ['no-access', 'tags of the own institution'],
   'other-tags-unavailable': ['no-access', 'tags of another institution'],
+
+  // Moves
+  'moves-need-vote': [
+    'input-invalid',
+    'an administrator can ask for a move only once the members have voted for version 7 of the rules',
+  ],
+  'move-not-due': ['refused', 'a patient can be received only three days after the request'],
+  'move-stopped': [
+    'refused',
+    'a patient cannot move while suspended, or during a claim or recovery of the account',
+  ],
+  'move-details-needed': [
+    'input-invalid',
+    "the request lacks the patient's name or date of birth; enter them from the chart",
+  ],
 } as const;
 
 export type SdkReason = keyof typeof CLIENT_ERROR_REASONS;

@@ -111,7 +111,7 @@ async function list(client: PhrClient, { options, io }: CommandArgs): Promise<Ex
       rulesRows(status)
         .map(([label, text]) => `${label.padEnd(12)} ${text}\n`)
         .join(''),
-    ...(olderClients ? [olderClientsText(olderClients, RULES_KNOWN)] : []),
+    ...(olderClients ? [olderClientsText(olderClients, RULES_KNOWN, change.version)] : []),
     ...open.map((proposal) => `${proposalTitle(proposal)}\n${proposalDetails(proposal)}`),
     ...(open.length === 0 ? ['No proposal is open.\n'] : []),
   ];
@@ -216,9 +216,12 @@ async function showOlderClients(
   { options, io }: CommandContext,
 ): Promise<void> {
   if (options.flag('json')) return;
-  io.out(
-    `${olderClientsText(await client.consortium.olderClients(version, { signal: io.signal }), version)}\n`,
-  );
+  const call = { signal: io.signal };
+  const [members, rules] = await Promise.all([
+    client.consortium.olderClients(version, call),
+    client.consortium.rules(call),
+  ]);
+  io.out(`${olderClientsText(members, version, rules.version)}\n`);
 }
 
 /** Proposes an upgrade of the ledger's rules, once every required node has announced support for them. */

@@ -71,7 +71,7 @@ export function openProposalJson(proposal: OpenProposal) {
   };
 }
 
-export function olderClientsText(members: readonly OlderClients[], version: number): string {
+export function olderClientsText(members: readonly OlderClients[], version: number, inForce: number): string {
   const lines = members.map(({ name, report }) => {
     const counts = report?.clients.map(
       ({ rules, by, signIns, lastDayMs }) =>
@@ -82,7 +82,8 @@ export function olderClientsText(members: readonly OlderClients[], version: numb
       : 'unknown: its node is unreachable or needs an update';
     return `  ${oneLine(name).padEnd(20)} ${text}\n`;
   });
-  return `Older clients, which will stop working under rules version ${version}:\n${lines.join('')}${UPDATE_ADVICE}${version >= RULES.withholding ? WITHHOLDING_ADVICE : ''}`;
+  const advice = ADVICE.filter(([since]) => inForce < since && since <= version).map(([, text]) => text);
+  return `Older clients, which will stop working under rules version ${version}:\n${lines.join('')}${UPDATE_ADVICE}${advice.join('')}`;
 }
 
 const WITHHOLDING_ADVICE = `
@@ -91,6 +92,17 @@ programs of release 0.4.0 or earlier that read shares or import records. An olde
 delegate's search is refused if it matches a withheld record, and an older
 importer withholds nothing.
 `;
+
+const CONSENT_ADVICE = `
+Version 7 lets a patient reopen her record, and administrators move a patient who
+has only a card. If another institution has consented to a claim or a guardian
+that is not finished by then, it must consent again.
+`;
+
+const ADVICE = [
+  [RULES.withholding, WITHHOLDING_ADVICE],
+  [RULES.handedMoves, CONSENT_ADVICE],
+] as const;
 
 const UPDATE_ADVICE = `
 Before the vote, each institution must update the programs that read whole

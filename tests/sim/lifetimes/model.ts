@@ -11,7 +11,7 @@ import { SUMMARY_KINDS, type EntryKind } from './entries.ts';
 import { Exposure } from './exposure.ts';
 
 export const OLDEST_RULES = 3;
-export const NEWEST_RULES = 6;
+export const NEWEST_RULES = 7;
 export const CARE_DAYS = 92;
 
 export type Scope = 'full' | 'summary';

@@ -146,6 +146,31 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     versions: { 6: { from: 1, kinds: 49 } },
     refusals: 0,
   },
+  'rules-7.chain': {
+    root: 'da962514ed9ed60c13d9d537c92487382fe05544f59c64be6a759192194ce7c2',
+    versions: { 6: { from: 1, kinds: 33 }, 7: { from: 148, kinds: 101 } },
+    refusals: 92,
+  },
+  'rules-7-genesis.chain': {
+    root: 'da86ba450e1576bcb28eef6146ff45ae2731ff330783caf1778c9af34fb99ea8',
+    versions: { 7: { from: 1, kinds: 33 } },
+    refusals: 43,
+  },
+  'rules-7-disclosures.chain': {
+    root: '1bc0b376bcbfa76b5aa6da568d093846ab3d772a43ecdb03330564c9bb5f4ccd',
+    versions: { 7: { from: 1, kinds: 10 } },
+    refusals: 2,
+  },
+  'rules-7-care.chain': {
+    root: '8dbf8b02d6a2f436f3c4780a515d2fb87dd771f435b6d8add5fb869e9e3cf452',
+    versions: { 7: { from: 1, kinds: 63 } },
+    refusals: 119,
+  },
+  'rules-7-moves.chain': {
+    root: '777ecd7ea149f23cf26f8e0c18bbba7c4d63e87fc32015d687e2e440e477c07c',
+    versions: { 6: { from: 1, kinds: 16 }, 7: { from: 94, kinds: 23 } },
+    refusals: 41,
+  },
 };
 
 const backend = await createNativeBackend();

@@ -9,7 +9,7 @@ import {
   readPerson,
   readRecoveredHeight,
   readRestartHeight,
-  readRuleChange,
+  readAdoptionHeight,
   RULES,
   rulesAt,
   standing,
@@ -133,8 +133,7 @@ export async function requestErasures(
 
 /** The records merged into this one, erased or not. Undefined if any is old enough to have a duplicate without a link. */
 function linkedRecords(get: Get, patient: Uint8Array): Uint8Array[] | undefined {
-  const { version, fromHeight } = readRuleChange(get);
-  if (version < RULES.mergeLinks) return undefined;
+  const fromHeight = readAdoptionHeight(get, RULES.mergeLinks);
   const found = new Map([[toHex(patient), patient]]);
   for (const survivor of found.values()) {
     if ((readPerson(get, survivor)?.registeredHeight ?? 0) < fromHeight) return undefined;

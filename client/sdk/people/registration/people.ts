@@ -24,6 +24,9 @@ import type { Submitted } from '../../network/ledger/submission.ts';
 import { readProfileReaders } from '../../network/consortium/roster.ts';
 import { storeSealedNote } from '../../keys/sealed-note.ts';
 import { uniqueIds } from '../../network/collections.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import type { PeopleClient } from '../people-client.ts';
+import type { AcceptedMove, AcceptOptions, MoveOptions } from './moves.ts';
 
 /** The argument of `people.register`. */
 export interface RegisterInit {
@@ -38,8 +41,10 @@ export interface RegisterInit {
 export class People {
   readonly #connection: Connection;
   readonly #directory: Directory;
+  readonly #client: () => PeopleClient;
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, client: () => PeopleClient) {
+    this.#client = client;
     this.#connection = connection;
     this.#directory = new Directory(connection);
   }
@@ -119,13 +124,22 @@ export class People {
    * Requests a move to another institution, with a profile for its administrators. Naming the current institution
    * cancels the request. It can be accepted after three days, or at once if the current institution has left the
    * network. A guardian passes `patient` to move her ward.
+   *
+   * An administrator passes `patient` for somebody who has only a card; see `moveOptions`. Her details are then sent by
+   * default, if he can read them. Nothing notifies her, so write to her.
+   * @throws ClientError `input-invalid` (`moves-need-vote`) for an administrator before rules version 7
    */
   async move(
     init: { readonly home: Uint8Array; readonly profile?: Profile; readonly patient?: Uint8Array },
     options: CallOptions = {},
   ): Promise<Submitted> {
     const { keys, submission, blocks } = this.#connection;
-    const { home, profile, patient = keys.id } = init;
+    const { home, patient = keys.id } = init;
+    let { profile } = init;
+    if (!equalBytes(patient, keys.id)) {
+      const { profileToSend } = await import('./moves.ts').catch(throwUnreachable);
+      profile = await profileToSend(this.#client(), { patient, home, profile }, options);
+    }
     let link: CID | null = null;
     if (profile !== undefined) {
       const administrators = await this.#administratorsOf(home, options);
@@ -139,6 +153,20 @@ export class People {
       link = await blocks.putRaw(bytes, options);
     }
     return await submission.submit('person.move', { patient, home, profile: link }, options);
+  }
+
+  /**
+   * Returns where the signed-in administrator can ask to move a patient who has only a card, or why he cannot. Her own
+   * institution asks for that of her home team. Once hers has left, any member asks but the receiver.
+   *
+   * @example
+   * const { destinations: [home] } = await admin.people.moveOptions(patient);
+   * if (home) await admin.people.move({ patient, home });
+   * @throws ClientError `not-found`
+   */
+  async moveOptions(patient: Uint8Array, options: CallOptions = {}): Promise<MoveOptions> {
+    const { findMoveOptions } = await import('./moves.ts').catch(throwUnreachable);
+    return await findMoveOptions(this.#client(), patient, options);
   }
 
   /** Returns a patient's open request to move, or undefined if the ledger proves that there is none. */
@@ -161,7 +189,18 @@ export class People {
     });
   }
 
-  /** Accepts a patient's move, as an administrator of the new institution. `identifiers` are as for `approve`. */
+  /**
+   * Receives a patient, as an administrator of the new institution, so that she is found by name. It runs
+   * `identities.check` with her details, and stops if somebody else has them, unless `allowMatches` is set.
+   * @throws ClientError `not-found` without a request to move here; `refused` (`move-not-due`, `move-stopped`);
+   * `input-invalid` (`move-details-needed`) if `profile` is required; `no-access` as `identities.check`
+   */
+  async accept(patient: Uint8Array, options: AcceptOptions = {}): Promise<AcceptedMove> {
+    const { acceptMove } = await import('./moves.ts').catch(throwUnreachable);
+    return await acceptMove(this.#client(), this.#connection, patient, options);
+  }
+
+  /** The last step of `accept`. Without the `identifiers` from `identities.check`, nobody finds her by name. */
   async receive(
     person: Uint8Array,
     options: CallOptions & { readonly identifiers?: readonly Uint8Array[] } = {},

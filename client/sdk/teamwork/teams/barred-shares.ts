@@ -6,7 +6,7 @@ import {
   readCare,
   readEndedWith,
   RULES,
-  rulesAt,
+  readAdoptionHeight,
   standing,
   STATE,
   type CarePeriod,
@@ -79,7 +79,7 @@ async function findUnrecordedShares(
         (grant) =>
           grant.revokedHeight === null &&
           block.timeMs < grant.expiresAtMs &&
-          rulesAt(get, grant.height) < RULES.oneModelOfCare &&
+          grant.height < readAdoptionHeight(get, RULES.oneModelOfCare) &&
           !restsOnOwnGround(get, grant, block),
       ),
     options,

@@ -5,7 +5,7 @@ import {
   readCare,
   readRecovery,
   RULES,
-  rulesAt,
+  readAdoptionHeight,
   STATE,
   type Bodies,
   type Get,
@@ -42,6 +42,6 @@ export function isCardExposed(get: Get, patient: Uint8Array): boolean {
   // Before cards had holds, only administrators could scan one for a claim.
   return (
     isClaimedByCard(get, patient) &&
-    rulesAt(get, readRecovery(get, patient)?.startedHeight ?? 0) < RULES.cardHolds
+    (readRecovery(get, patient)?.startedHeight ?? 1) < readAdoptionHeight(get, RULES.cardHolds)
   );
 }

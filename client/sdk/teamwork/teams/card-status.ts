@@ -1,6 +1,7 @@
 /** Reads a card's status and the actions that await its consent. Use these readers with `followState`. */
 import {
   coversBox,
+  isOutsideConsent,
   isSameId,
   readCare,
   readGuardianships,
@@ -9,6 +10,7 @@ import {
   readRecovery,
   STATE,
   type Get,
+  type Moment,
   type Recovery,
 } from '#consensus/ledger';
 
@@ -40,12 +42,19 @@ export function readCardStatus(get: Get, patient: Uint8Array, timeMs: number): C
   return { state: heldUntilMs === null ? 'active' : 'held', heldUntilMs };
 }
 
-export function readAwaitedConsents(get: Get, patient: Uint8Array, timeMs: number): AwaitedConsent[] {
+export function readAwaitedConsents(
+  get: Get,
+  patient: Uint8Array,
+  { timeMs, height }: Moment,
+): AwaitedConsent[] {
   const { enrolment, consent, card, closure } = readCare(get, patient);
   if (enrolment === null || closure !== null) return [];
+  const isFromOutside = (subject: Uint8Array): boolean => isOutsideConsent(get, patient, subject, height + 1);
   const hasGuardianConsent = (guardian: Uint8Array): boolean => {
     const given = STATE.guardianConsent.read(get, patient, guardian);
-    return given !== undefined && (given.card === null || isSameId(card, given.card));
+    return (
+      given !== undefined && (given.card === null ? isFromOutside(guardian) : isSameId(card, given.card))
+    );
   };
   const recovery = readRecovery(get, patient);
   const claims: AwaitedConsent[] =
@@ -57,5 +66,7 @@ export function readAwaitedConsents(get: Get, patient: Uint8Array, timeMs: numbe
     )
     .map(({ guardian, untilMs }): AwaitedConsent => ({ kind: 'guardian', subject: guardian, untilMs }));
   // Before version 5 of the rules, a guardian's consent is in the same field as a claim's.
-  return [...claims, ...guardians].filter(({ subject }) => !isSameId(consent?.subject, subject));
+  const hasConsent = (subject: Uint8Array): boolean =>
+    isSameId(consent?.subject, subject) && (consent?.isByCard === true || isFromOutside(subject));
+  return [...claims, ...guardians].filter(({ subject }) => !hasConsent(subject));
 }

@@ -53,6 +53,7 @@ export async function findResultsToReview(
     query.startMs ??
     (await readWorkStart(
       new CertifiedBlocks(connection),
+      connection.state,
       await connection.state.read([stateKeys.rules()], options),
       options,
     ));

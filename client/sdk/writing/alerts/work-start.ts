@@ -3,8 +3,9 @@
  * starts a week before the update. The vote for rules version 6 dates the update for every device alike.
  */
 import { DAY_MS } from '#base';
-import { readRuleChange, RULES, rulesAt } from '#consensus/ledger';
+import { readAdoptionHeight, RULES, rulesAt } from '#consensus/ledger';
 import type { CertifiedBlocks } from '../../network/ledger/certified-blocks.ts';
+import { followState, type StateReader } from '../../network/ledger/follow-state.ts';
 import type { ProvenValues } from '../../network/ledger/proven-state.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
@@ -18,12 +19,17 @@ const WEEK_MS = 7 * DAY_MS;
  */
 export async function readWorkStart(
   blocks: Pick<CertifiedBlocks, 'block'>,
-  { get, height, header }: ProvenValues,
+  state: StateReader,
+  proven: ProvenValues,
   options: CallOptions,
 ): Promise<number> {
-  const { before, fromHeight } = readRuleChange(get);
-  if (rulesAt(get, height) < RULES.withholding) return Math.max(0, (header?.time ?? 0) - WEEK_MS);
-  if (fromHeight === 1 || before >= RULES.withholding) return 0;
+  const { height, header } = proven;
+  if (rulesAt(proven.get, height) < RULES.withholding) return Math.max(0, (header?.time ?? 0) - WEEK_MS);
+  const fromHeight = await followState(state, (get) => readAdoptionHeight(get, RULES.withholding), {
+    ...options,
+    from: proven,
+  });
+  if (fromHeight === 1) return 0;
   const block = await blocks.block(fromHeight - 1, options).catch(tolerateFailure(options));
   return block === undefined ? 0 : block.header.time - WEEK_MS;
 }

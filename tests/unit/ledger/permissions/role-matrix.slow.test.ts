@@ -217,7 +217,7 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     card.set              unknown       inactive      + / no        no            role          no            no            no            no            role          role          no            inactive
     card.block            unknown       inactive      none / no     none / no     role          none / no     no / none     none / no     no / none     role          role          none / no     no
     card.consent          unknown       inactive      role          role          role          wrong-status  wrong-status  wrong-status  wrong-status  role          role          wrong-status  inactive
-    person.close          unknown       inactive      role          role          role          + / no        no            no            no            role          role          + / no        inactive
+    person.close          unknown       inactive      no            no            role          + / no        no            no            no            role          role          + / no        inactive
     emergency.allow       unknown       inactive      box / no      no            role          no            no            no            no            role          role          role          inactive
     record.anchor         unknown       inactive      + / no        keys / no     + / patient   + / no        +             no            no            role          role          role          inactive
     record.erase          unknown       inactive      + / no        wait / no     role          role          role          role          role          role          role          role          inactive
@@ -232,7 +232,7 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     access.report         unknown       inactive      + / no        + / no        role          + / no        +             no            no            role          role          role          inactive
     person.rotate-keys    unknown       inactive      +             +             role          +             +             +             +             +             +             +             inactive
     person.erase          unknown       inactive      + / no        wait / no     role          role          role          role          role          role          role          role          inactive
-    person.move           unknown       inactive      busy / no     keys / no     role          role          role          role          role          role          role          role          inactive
+    person.move           unknown       inactive      busy / no     keys / no     role          role          role          role          role          role          role          no            inactive
     person.receive        unknown       inactive      role          role          role          role          role          role          role          role          role          none          inactive
     recovery.start        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     recovery.veto         unknown       inactive      + / no        + / no        role          + / no        no            no            no            no            no            + / no        no

@@ -124,7 +124,7 @@ describe('taking over an account that a registrar made', () => {
       teams: [],
       hasCard: false,
       hasEmergencyAccess: true,
-      movingTo: network.nodes[2]!.id,
+      movingTo: null,
       mailAddress: null,
     });
     await client.records.upload({ patient, records: [allergy] });

@@ -62,6 +62,8 @@ describe('time', () => {
     const later = await add(world, old, potassium(5.5));
     world.wait(70);
     await expectListed(world, 'alice', results(open, later));
+    await world.voteRules();
+    await expectListed(world, 'alice', results(open, later));
   });
 
   it('lowers a late report to a review, and keeps history quiet', async () => {

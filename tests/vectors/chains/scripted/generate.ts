@@ -2,7 +2,7 @@
  * Records the chains for a version of the ledger's rules: `node tests/vectors/chains/scripted/generate.ts <version>`.
  * `rules-<version>.chain` begins one version earlier, votes the new one in, and then uses every transaction kind.
  * `rules-<version>-genesis.chain`, `-disclosures.chain` and `-care.chain` begin at the new version.
- * `-merges.chain` and `-pilot.chain` begin at version 5, and vote the new one in.
+ * `rules-6-merges.chain`, `rules-6-pilot.chain` and `rules-7-moves.chain` begin one version earlier, and vote theirs in.
  *
  * For a new version, add an entry to `FIRST_USE` and its changes to `useVersionedRules`.
  */
@@ -15,6 +15,7 @@ import { useCare } from './care.ts';
 import { useDisclosures } from './disclosures.ts';
 import { useEveryKind } from './every-kind.ts';
 import { useMerges } from './merges.ts';
+import { useMoves } from './moves.ts';
 import { growPilot } from './pilot.ts';
 import { Recorder } from './recorder.ts';
 import { VOTE_BLOCKS, voteForRules } from './votes.ts';
@@ -23,13 +24,14 @@ import { TREATING_STORIES } from '../../../unit/ledger/treating-stories.ts';
 const NOT_IN_FORCE = 'rules-not-in-force';
 const nina = person('nina').id;
 
-/** For each version, a transaction that the version before it refuses as `rules-not-in-force`. */
-const FIRST_USE: Record<number, (chain: Recorder) => Uint8Array> = {
+/** For each version, a transaction that the version before it refuses as `rules-not-in-force`, if there is one. */
+const FIRST_USE: Record<number, ((chain: Recorder) => Uint8Array) | null> = {
   2: (chain) => chain.finishResharing('north'),
   3: (chain) => chain.sign('nina', 'record.anchor', chain.anchor('nina', 'nina', { first: ['~first'] })),
   4: (chain) => chain.sign('nina', 'keyring.give', chain.gift('nina', 'nina')),
   5: (chain) => chain.sign('nina', 'device.enrol-for', { patient: nina, ...chain.device('nina', 'first') }),
   6: (chain) => chain.sign('nina', 'record.checked', { patient: nina, height: 1 }),
+  7: null,
 };
 
 const version = Number(process.argv[2]);
@@ -40,15 +42,16 @@ const upgraded = new Recorder(genesisOf('upgraded', version - 1));
 useVersionedRules(upgraded);
 const fromHeight = voteForRules(upgraded, version);
 upgraded.advance(fromHeight - 2);
-upgraded.expect(NOT_IN_FORCE, firstUse(upgraded));
+if (firstUse) upgraded.expect(NOT_IN_FORCE, firstUse(upgraded));
 upgraded.advance(fromHeight - 1);
-upgraded.expect('ok', firstUse(upgraded));
+if (firstUse) upgraded.expect('ok', firstUse(upgraded));
 upgraded.expect(
   'rules-settled',
   upgraded.sign('east-admin-1', 'rules.propose', { version, fromHeight: fromHeight + VOTE_BLOCKS }),
 );
 useVersionedRules(upgraded);
 useEveryKind(upgraded);
+if (version > 6) upgraded.expect('ok', FIRST_USE[6]!(upgraded));
 
 // The first membership change does not wait for a resharing, so a fifth founder can leave immediately.
 const founded = new Recorder(genesisOf('founded', version, [...INSTITUTIONS, 'founder']));
@@ -68,6 +71,11 @@ const late = { version: version + 1, fromHeight: founded.height + 4 };
 founded.agree(founded.must('north-admin-1', 'rules.propose', late), ...INSTITUTIONS);
 if (version >= 4) updateMember(upgraded);
 
+if (version === 7) {
+  const moving = new Recorder(genesisOf('moving', 6));
+  useMoves(moving, version);
+  moving.save(`rules-${version}-moves`);
+}
 if (version >= 4) {
   const disclosing = new Recorder(genesisOf('disclosing', version));
   useDisclosures(disclosing);
@@ -80,7 +88,7 @@ if (version >= 5) {
   for (const [name, play] of Object.entries(stories)) play(new Story(caring, teams, name));
   caring.save(`rules-${version}-care`);
 }
-if (version >= 6) {
+if (version === 6) {
   const merging = new Recorder(genesisOf('merging', 5));
   useMerges(merging, version);
   merging.save(`rules-${version}-merges`);

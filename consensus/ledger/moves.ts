@@ -1,0 +1,57 @@
+/** The conditions for moving a patient who has only a card, shared by the rules and by clients. */
+import { equalBytes } from '#crypto';
+import { runningPeriods } from './carers.ts';
+import {
+  readCare,
+  readGuardians,
+  readInstitution,
+  readPerson,
+  readTeam,
+  RULES,
+  rulesAt,
+  STATE,
+  type Get,
+} from './schema/index.ts';
+import type { Moment } from './standing.ts';
+
+/** Whether a patient has neither an account nor a guardian, so that only an administrator can ask for her move. */
+export const hasOnlyCard = (get: Get, patient: Uint8Array, timeMs: number): boolean =>
+  readCare(get, patient).enrolment !== null && readGuardians(get, patient, timeMs).length === 0;
+
+/** For the block after the moment. Unlike `isMemberAt`, it does not throw while a client has yet to prove the entry. */
+export const hasLeftNetwork = (get: Get, institution: Uint8Array, { height }: Moment): boolean =>
+  (readInstitution(get, institution)?.untilHeight ?? Number.POSITIVE_INFINITY) <= height + 1;
+
+/**
+ * The institutions that may receive such a patient: that of her home team or, if it has left the network, those whose teams
+ * now have her whole record. The list can include her own institution, and can repeat one.
+ */
+export function caringInstitutions(get: Get, patient: Uint8Array, moment: Moment): Uint8Array[] {
+  const periods = runningPeriods(readCare(get, patient), moment.timeMs).flatMap(
+    ({ team, scope, untilMs }) => {
+      const institution = readTeam(get, team)?.home;
+      if (institution === undefined || scope !== 'full') return [];
+      return { institution, isHome: untilMs === null, isMember: !hasLeftNetwork(get, institution, moment) };
+    },
+  );
+  const hasLeft = periods.some(({ isHome, isMember }) => isHome && !isMember);
+  return periods
+    .filter(({ isHome, isMember }) => isMember && (isHome || hasLeft))
+    .map(({ institution }) => institution);
+}
+
+/**
+ * Whether a consent that was given without the card counts in block `height`. It must come from outside the patient's present
+ * institution, which could otherwise consent as an outsider, receive her, and then claim her account alone.
+ */
+export function isOutsideConsent(
+  get: Get,
+  patient: Uint8Array,
+  subject: Uint8Array,
+  height: number,
+): boolean {
+  if (rulesAt(get, height) < RULES.handedMoves) return true;
+  const by = STATE.outsideConsent.read(get, patient, subject);
+  const home = readPerson(get, patient)?.home;
+  return by !== undefined && home !== undefined && !equalBytes(by, home);
+}

@@ -1,0 +1,140 @@
+/** Administrators move a patient who has only a card, and nobody takes her over that way. */
+import { expect, it } from 'vitest';
+import { refused, Scene } from './scene.ts';
+
+const ask = (by, { patient }, to) => by.admin.people.move({ patient, home: to.id });
+const obstacle = async (by, { patient }) => (await by.admin.people.moveOptions(patient)).obstacle;
+
+it('moves her only to the institution of her home team, at the request of her own', async () => {
+  const scene = await Scene.open();
+  const { north, east, south, west } = scene;
+  const owner = { patient: (await scene.register('owner')).keys.id };
+  const rut = await scene.enrol('Rut');
+  const stay = await scene.enrol('Siv', { stay: true });
+  const changed = await scene.enrol('Eva');
+  const claimer = await scene.enrol('Ida');
+  await scene.write(north.doctor, rut.patient, 'Penicillin');
+  await scene.nameSuccessor();
+
+  // South has copies of two cards.
+  for (const { card } of [rut, stay]) await south.doctor.carePeriods.admit({ card, team: south.team });
+  await south.doctor.carePeriods.setHomeTeam({ ...stay, team: south.team });
+  for (const one of [rut, stay]) await refused('other-institution', ask(south, one, south));
+  for (const to of [south, east]) await refused('home-team-needed', ask(north, rut, to));
+  await refused('not-permitted', ask(north, owner, east));
+  expect([await obstacle(south, rut), await obstacle(north, rut), await obstacle(north, owner)]).toEqual([
+    'other-institution',
+    'no-team',
+    'has-account',
+  ]);
+
+  for (const one of [rut, changed, claimer]) {
+    await north.doctor.carePeriods.setHomeTeam({ patient: one.patient, team: east.team });
+    expect(await north.admin.people.moveOptions(one.patient)).toMatchObject({
+      obstacle: null,
+      destinations: [east.id],
+    });
+    await ask(north, one, east);
+  }
+  await refused('window-open', east.admin.people.receive(rut.patient));
+  // She has six identity checks in all, and an early attempt uses none.
+  for (let i = 0; i < 7; i++) await refused('move-not-due', east.admin.people.accept(rut.patient));
+  await east.doctor.carePeriods.setHomeTeam({ ...changed, team: west.team });
+  await scene.recover(claimer.patient, 'Ida', (subject) =>
+    east.doctor.cards.consent({ ...claimer, subject }),
+  );
+  await refused('home-team-needed', east.admin.people.receive(changed.patient));
+  await refused('move-unknown', east.admin.people.receive(claimer.patient));
+
+  expect(await east.admin.people.accept(rut.patient)).toMatchObject({ matches: [], isFindable: true });
+  const profile = await east.second.profiles.of(await east.second.people.find(rut.patient));
+  expect(profile).toMatchObject({ ...rut.profile, number: '' });
+  await refused('compartment-locked', scene.read(east.admin, rut.patient));
+
+  await scene.northLeaves();
+  expect(await scene.findByName(rut)).toEqual([rut.patient]);
+  await west.doctor.carePeriods.admit({ card: rut.card, team: west.team });
+  expect(await scene.read(west.doctor, rut.patient)).toEqual(['Penicillin']);
+  await refused('other-institution', ask(west, rut, south));
+  await refused('own-case', ask(south, stay, south));
+
+  // The accepted risk in docs/security/CARE.md: with a second member, the copied card is now enough.
+  await ask(west, stay, south);
+  await south.admin.people.receive(stay.patient);
+});
+
+it("does not count the receiver's own consents to a claim or a guardian, and lists them as awaited", async () => {
+  const scene = await Scene.open(6);
+  const { network, north, east, west } = scene;
+  const clerk = await scene.register('clerk', 1);
+  const early = await scene.enrol('early');
+  const late = await scene.enrol('late');
+  const consent = async ({ admin }, { patient, profile }) => {
+    for (const subject of [network.person(profile.given).sign.publicKey, clerk.keys.id])
+      await admin.cards.consent({ patient, subject });
+  };
+  await scene.nameSuccessor();
+  for (const { patient } of [early, late])
+    await north.doctor.carePeriods.setHomeTeam({ patient, team: east.team });
+  await consent(east, early);
+  expect(await obstacle(north, early)).toBe('needs-vote');
+  await refused('moves-need-vote', ask(north, early, east));
+  await scene.vote();
+  await consent(east, late);
+
+  for (const one of [early, late]) {
+    const { patient, profile } = one;
+    const awaited = async () => (await east.admin.cards.awaitedConsents(patient)).map(({ kind }) => kind);
+    await ask(north, one, east);
+    scene.days(3);
+    await east.admin.people.accept(patient);
+    await refused('consent-needed', scene.recover(patient, profile.given, undefined, east));
+    await refused('consent-needed', scene.appoint(patient, clerk, east));
+    expect(await awaited()).toEqual(['claim', 'guardian']);
+    await consent(west, one);
+    expect(await awaited()).toEqual([]);
+    await east.second.guardians.confirm(patient, clerk.keys.id);
+    await east.second.recoveries.finish(patient);
+  }
+});
+
+it('lets two members rescue a patient who was left behind, once a team has his whole record', async () => {
+  const scene = await Scene.open();
+  const { north, east, south, west } = scene;
+  const ulf = await scene.enrol('Ulf');
+  const { patient, card, profile } = ulf;
+  await scene.write(north.doctor, patient, 'Penicillin');
+  await scene.northLeaves();
+
+  const request = { patient, reason: 'ETREAT', text: 'Unconscious on arrival', lifetimeMs: 3_600_000 };
+  await south.admin.emergencies.countersign((await south.doctor.emergencies.request(request)).emergency);
+  await south.doctor.carePeriods.open({ patient, team: south.team, scope: 'summary' });
+  await refused('home-team-needed', ask(west, ulf, south));
+  await east.doctor.carePeriods.admit({ card, team: east.team });
+  await refused('not-permitted', east.doctor.carePeriods.setHomeTeam({ patient, card, team: east.team }));
+  await refused('own-case', ask(east, ulf, east));
+  expect(await obstacle(east, ulf)).toBe('own-case');
+
+  await ask(west, ulf, east);
+  await refused('move-details-needed', east.admin.people.accept(patient));
+  await east.admin.people.accept(patient, { profile });
+  expect(await scene.findByName(ulf)).toEqual([patient]);
+  expect(await east.second.profiles.of(await east.second.people.find(patient))).toMatchObject(profile);
+
+  await refused('consent-needed', east.doctor.carePeriods.setHomeTeam({ patient, team: east.team }));
+  await east.doctor.carePeriods.setHomeTeam({ patient, card, team: east.team });
+  await west.doctor.carePeriods.admit({ card: await scene.replaceCard(patient, east), team: west.team });
+  expect(await scene.read(west.doctor, patient)).toEqual(['Penicillin']);
+});
+
+it("ends a thief's request when the account is recovered", async () => {
+  const scene = await Scene.open();
+  const { north, south } = scene;
+  const { keys, people } = await scene.register('ada');
+  await people.move({ home: south.id });
+  await north.admin.people.suspend(keys.id);
+  await scene.recover(keys.id, 'ada again');
+  await north.admin.people.reinstate(keys.id);
+  expect(await south.admin.people.moving(south.id)).toEqual([]);
+  await refused('move-unknown', south.admin.people.receive(keys.id));
+});
