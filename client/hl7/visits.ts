@@ -1,22 +1,10 @@
 /** Tracks the patients currently on live wards, from ADT messages. */
-import { DAY_MS } from '#base';
 import { utf8 } from '#crypto';
 import { objectsOf, type JsonObject } from '#client/clinical';
 import type { PatientMessage } from '#client/clinical/hl7';
 import type { InboxFile } from './inbox-file.ts';
 import type { Place } from './skim.ts';
-
-/**
- * How long a visit is remembered after its last event. Senders often do not report the end of an outpatient
- * visit.
- */
-const KEPT_MS = { inpatient: 92 * DAY_MS, other: DAY_MS };
-
-/** Events after which the patient is at the place in PV1-3. */
-const MOVES = new Set(['A01', 'A02', 'A04', 'A06', 'A07', 'A12', 'A13', 'A17']);
-const ADMISSIONS = new Set(['A01', 'A06']);
-const REGISTRATIONS = new Set(['A04', 'A07']);
-const ENDS = new Set(['A03', 'A11']);
+import { actionFor, afterArrival, afterDeparture, isRunning, relateEvent } from './visit-events.ts';
 
 export interface WardVisit {
   /** A keyed hash of the patient's number. */
@@ -70,73 +58,51 @@ export class Visits {
    * @param numbers the message's numbers from declared systems
    * @returns whether the message moved the patient to a live ward
    */
-  // oxlint-disable-next-line complexity -- split `apply` before adding a branch
   apply(
     message: PatientMessage,
     numbers: readonly JsonObject[],
     stated: Place,
     { isLive, isRepeat }: { isLive: (ward: string) => boolean; isRepeat: boolean },
   ): boolean {
-    const { event, recorded, priorIdentifiers } = message;
-    const sentPlace = ADMISSIONS.has(event) ? { ...stated, isInpatient: stated.isInpatient ?? true } : stated;
+    const { priorIdentifiers } = message;
     const [number] = numbers;
     if (number === undefined) return false;
-    const [nowMs, recordedMs] = [Date.now(), Date.parse(recorded)];
-    const [stored, duplicate] = [numbers, priorIdentifiers]
+    const known = [numbers, priorIdentifiers]
       .flatMap((some) => this.#stored(some) ?? [])
       .toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b.expiresMs - a.expiresMs);
-    const isStay = stored !== undefined && isRunningStay(stored);
-    const isOtherVisit = stored !== undefined && isAboutOtherVisit(stored, sentPlace, event);
-    // The events of an outpatient visit do not show whether a stay has ended.
-    const beginsStay =
-      isOtherVisit && !stored?.place.isInpatient && MOVES.has(event) && sentPlace.isInpatient === true;
-    if (isRepeat && !beginsStay && [stored, duplicate].some((one) => one && !one.isReplayed)) return false;
-    // A message replaces only the numbers of its own systems.
-    const unsent = objectsOf(stored?.patient['identifier']).filter(
-      ({ system }) => ![...numbers, ...priorIdentifiers].some((one) => one['system'] === system),
-    );
-    const [id, identifier] = [this.#idOf(number), [...numbers, ...unsent]];
-    const sent = { ...stored?.patient, ...message.patient, identifier };
-    const isOutdated = stored !== undefined && !beginsStay && recordedMs < stored.recordedMs;
-    const isCurrent = stored !== undefined && isRunning(stored) && !isOtherVisit && !isOutdated;
-    // Some senders turn a visit into a stay with an update.
-    const isMove =
-      MOVES.has(event) || (event === 'A08' && isCurrent && !isStay && sentPlace.isInpatient === true);
-    if (!isMove && !ENDS.has(event)) {
-      // Apply a correction or a merge. From a late message, only the numbers of a merge are used.
-      const patient = isOutdated ? { ...stored.patient, identifier } : sent;
-      if (duplicate) this.#delete(duplicate.id);
-      if (stored === undefined) return false;
-      const { visit } = stored.place.visit === sentPlace.priorVisit ? sentPlace : stored.place;
-      this.#put({ ...stored, id, patient, place: { ...stored.place, visit }, isReplayed: isRepeat }, stored);
-      return false;
+    const [stored, duplicate] = known;
+    const wasApplied = isRepeat && known.some(({ isReplayed }) => !isReplayed);
+    const sent = { code: message.event, place: stated, recordedMs: Date.parse(message.recorded), wasApplied };
+    const event = relateEvent(sent, stored, isLive);
+    const identifier = [...numbers, ...unsentNumbers(stored, [...numbers, ...priorIdentifiers])];
+    // From a late message, only the numbers of a merge are used.
+    const patient = { ...stored?.patient, ...(!event.isOutdated && message.patient), identifier };
+    const id = this.#idOf(number);
+    const action = actionFor(event);
+    switch (action) {
+      case 'amend':
+        if (duplicate) this.#delete(duplicate.id);
+        if (stored)
+          this.#put(
+            { ...stored, id, patient, place: renumbered(stored.place, stated), isReplayed: isRepeat },
+            stored,
+          );
+        break;
+      case 'drop-earlier':
+        if (stored) this.#put({ ...stored, earlier: undefined }, stored);
+        break;
+      case 'arrive': {
+        const { earlier, ...state } = afterArrival(event, Date.now());
+        this.#put({ id, patient, ...state, isReplayed: isRepeat, earlier }, stored);
+        break;
+      }
+      case 'leave':
+        this.#put({ id, patient, ...afterDeparture(event, Date.now()), isReplayed: isRepeat }, stored);
+        break;
+      case 'ignore':
+        break;
     }
-    const continues = stored !== undefined && !isOtherVisit && (isRunning(stored) || event === 'A13');
-    const place = continues ? updatedPlace(stored.place, sentPlace) : sentPlace;
-    const arrives = isMove && isLive(place.ward);
-    if (isOtherVisit && !arrives && stored?.earlier?.place.visit === place.visit)
-      this.#put({ ...stored, earlier: undefined }, stored);
-    if (isOutdated || (stored === undefined && !isLive(place.ward))) return false;
-    if (isOtherVisit && (!arrives || (isStay && !place.isInpatient))) return false;
-    const staysOnWard = arrives && stored?.hasEnded === false && stored.place.ward === place.ward;
-    // The admission before a transfer is unknown if its ward is not live.
-    const isInpatient = place.isInpatient ?? (arrives && !REGISTRATIONS.has(event) ? true : undefined);
-    const keptMs = arrives && isInpatient ? KEPT_MS.inpatient : KEPT_MS.other;
-    const sinceMs = staysOnWard ? stored.sinceMs : nowMs;
-    const visit = {
-      id,
-      patient: sent,
-      place: { ...place, isInpatient },
-      sinceMs,
-      hasEnded: !arrives,
-      recordedMs,
-    };
-    const earlier = earlierVisit(stored, isOtherVisit);
-    // A patient who is discharged from a stay has left, even if no message ended her earlier visit.
-    const resumed = earlier && (event === 'A11' || !isStay) ? { ...earlier, hasEnded: false } : {};
-    const overlap = arrives ? { earlier } : resumed;
-    this.#put({ ...visit, expiresMs: nowMs + keptMs, isReplayed: isRepeat, ...overlap }, stored);
-    return arrives;
+    return action === 'arrive';
   }
 
   forget(patient: JsonObject): void {
@@ -195,30 +161,11 @@ function numbersAgree(stored: readonly JsonObject[], sent: readonly JsonObject[]
   );
 }
 
-/** An inpatient can have an outpatient visit elsewhere without leaving the ward. */
-function isAboutOtherVisit(stored: WardVisit, sent: Place, event: string): boolean {
-  const { visit, ward } = stored.place;
-  if (visit !== '' && sent.visit !== '') return visit !== sent.visit && visit !== sent.priorVisit;
-  if (!isRunningStay(stored) || event === 'A07' || (event !== 'A04' && sent.ward === ward)) return false;
-  return sent.isInpatient === undefined
-    ? sent.ward !== '' && (event === 'A04' || ENDS.has(event))
-    : !sent.isInpatient;
-}
+/** The stored numbers that a message leaves alone. It replaces only those of its own systems. */
+const unsentNumbers = (stored: WardVisit | undefined, sent: readonly JsonObject[]): JsonObject[] =>
+  objectsOf(stored?.patient['identifier']).filter(
+    ({ system }) => !sent.some((one) => one['system'] === system),
+  );
 
-function earlierVisit(stored: WardVisit | undefined, isOtherVisit: boolean): WardVisit['earlier'] {
-  if (stored === undefined || !isRunning(stored)) return undefined;
-  const { place, sinceMs, expiresMs, earlier } = stored;
-  if (isOtherVisit) return { place, sinceMs, expiresMs };
-  return earlier && earlier.expiresMs > Date.now() ? earlier : undefined;
-}
-
-/** An empty ward or class changes nothing. */
-const updatedPlace = (stored: Place, sent: Place): Place => ({
-  ...(sent.ward === '' ? stored : sent),
-  visit: sent.visit,
-  isInpatient: sent.isInpatient ?? stored.isInpatient,
-});
-
-const isRunningStay = (visit: WardVisit): boolean => isRunning(visit) && visit.place.isInpatient === true;
-
-const isRunning = ({ hasEnded, expiresMs }: WardVisit): boolean => !hasEnded && expiresMs > Date.now();
+const renumbered = (stored: Place, sent: Place): Place =>
+  stored.visit === sent.priorVisit ? { ...stored, visit: sent.visit } : stored;
