@@ -184,11 +184,14 @@ export class Intake {
     if (message.type !== 'ADT' || wards === undefined) return;
     const place = placeOf(message.original, settings);
     const isLive = (ward: string): boolean => teamOfWard(wards, ward) !== undefined;
-    // An urgent result from the emergency department can precede the patient's transfer to a live ward.
     const identifier = this.#numbers.of(message.patient);
-    if (!inbox.visits.apply(message, identifier, place, { isLive, isRepeat })) return;
-    const retired = this.#mergedInto(numberLabels({ identifier }));
-    if (retired.length > 0) inbox.patients.noteInCare(retired);
+    const hasArrived = inbox.visits.apply(message, identifier, place, { isLive, isRepeat });
+    // Any message that names a live ward makes her results expected, whatever we make of her visits.
+    if (!hasArrived && !isLive(place.ward)) return;
+    const labels = numberLabels({ identifier });
+    const retired = this.#mergedInto(labels);
+    inbox.patients.noteInCare([...labels, ...retired]);
+    // An urgent result from the emergency department can precede the patient's transfer to a live ward.
     inbox.release([...numberLabels(message.patient), ...retired], { isUrgentOnly: true });
   }
 

@@ -222,6 +222,25 @@ it.each<[Fields, string, string]>([
   expect(await deliver(message(header(fields), obr(), obx({ 5: '7.8', 8: flag })))).toEqual([reason]);
 });
 
+it.each([
+  ['on the second day of an observation stay', 'A04:W4:O', 1.5, 'not-in-care!'],
+  ['after an update corrects the ward', 'A01:W5:I A08:W4:I', 0, 'not-in-care!'],
+  ['after the emergency visit has ended late', 'A04:W4:E A01:W4:I A03:W4:E', 0, 'not-in-care!'],
+  ['a month after a transfer away', 'A01:W4:I A02:W5:I', 30, 'not-in-care!'],
+  ['later than that', 'A01:W4:I A02:W5:I', 33, ''],
+  ['on another ward', 'A01:W5:I A08:W5:I', 0, ''],
+])('decides whether to page %s', async (_, steps, days, expected) => {
+  for (const [event = '', ward = '', kind = ''] of steps.split(' ').map((step) => step.split(':')))
+    await deliver(movement(event, pid('Vic'), place(ward, { 2: kind, 19: '' })));
+  vi.setSystemTime(Date.now() + days * DAY_MS);
+  expect((await deliver(result(pid('Vic')))).join()).toBe(expected);
+});
+
+it('pages for a parked result once an update names the live ward', async () => {
+  await deliver(movement('A01', pid('Vic'), place('W5')), result(pid('Vic')));
+  expect(await deliver(movement('A08', pid('Vic'), place('W4')))).toContain('not-in-care!');
+});
+
 it('keeps a stay through an outpatient visit that has no visit number', async () => {
   const [bed, clinic] = [place('W4', { 19: '' }), place('CLINIC', { 2: 'O', 19: '' })];
   const visit = () => ['A04', 'A03'].map((event) => movement(event, pid('Vic'), clinic));
