@@ -2,7 +2,7 @@
 import { extensionOriginalText, nonEmptyText, stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
 import { isPlaceholder } from '../datatypes/placeholder.ts';
-import { absenceCodesOf } from '../codes/absence-codes.ts';
+import { absenceCodesOf, isWrittenAbsence } from '../codes/absence-codes.ts';
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 
 const NAMED_TYPE =
@@ -13,7 +13,6 @@ const PLACEHOLDER_CODES = new Set(['261665006', '74964007']);
 /** A generated narrative is a name only if it is short, and neither lists elements nor begins by saying that something is missing. */
 const BARE_NAME =
   /^(?!.*\b(?:narrative|status|id|code)\b)(?![^,;(]*\b(?:no|(?<!do )not|none|nil|unknown)\b).{1,200}$/i;
-const DENIAL = /^(?:no|none|nil|nkd?a|keine?|aucune?|absence d|pas|sin|geen)\b/i;
 
 export function withRealName(resource: JsonObject): JsonObject {
   if (!NAMED_TYPE.test(resourceTypeOf(resource))) return resource;
@@ -28,7 +27,10 @@ export function withRealName(resource: JsonObject): JsonObject {
     [text, ...codings.map(({ display }) => display)].some((one) => one && !isName(one));
   if (!hasPlaceholder && codings.length > 0) return resource;
   // "Unknown" beside the code for "no known allergy" is the weaker statement, and must stay.
-  if (absenceCodesOf(concept).length > 0 || real.some(({ display }) => DENIAL.test(textOf(display) ?? '')))
+  if (
+    absenceCodesOf(concept).length > 0 ||
+    real.some(({ display }) => isWrittenAbsence(stripSemanticTag(textOf(display) ?? '')))
+  )
     return resource;
   const name = [
     ...real.map(({ display }) => display),

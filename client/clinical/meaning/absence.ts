@@ -1,6 +1,6 @@
 /** Recognises entries that state an absence, such as "no known allergies". */
 import { codingsOf, lookupOwn, objectsOf, resourceTypeOf, type JsonObject } from '../resource.ts';
-import { absenceCodesOf } from '../codes/absence-codes.ts';
+import { absenceCodesOf, BARE_NONE, ONE_DENIED, WRITTEN_ABSENCES } from '../codes/absence-codes.ts';
 import { conceptName, stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../wording/english.ts';
 import { isEmptyPhrase, keyedPhrase, renderPhrase, type Phrase } from '../wording/phrase.ts';
@@ -62,39 +62,9 @@ const BY_NAME = new Map(
 export const noneKnownIn = (section: string): AbsenceStatement | undefined =>
   Object.values(ABSENT).find((one) => one.section === section && one.kind === 'none' && one.isWhole);
 
-/**
- * Free-text forms of the absence codes. Each pattern must match the whole text, because trailing words could
- * reverse the meaning.
- */
-const WRITTEN: readonly (readonly [pattern: RegExp, code: string])[] = [
-  [/^(no (known )?(drug|medication|medicine) allerg(y|ies)|nkda)$/i, 'no-known-medication-allergies'],
-  [/^no known food allerg(y|ies)$/i, 'no-known-food-allergies'],
-  [
-    /^(no (known )?(active )?allerg(y|ies)( (known|reported|(and|or) (intolerances?|adverse reactions?)))?|nka|keine( bekannten)? allergien?( bekannt)?|(aucune|pas d.|absence d.) ?allergies?( connues?)?|sin alergias( conocidas)?|geen( bekende)? allergie[ën]*( bekend)?)$/i,
-    'no-known-allergies',
-  ],
-  [
-    /^(no known (problems?|conditions?|diagnos[ei]s)|no (known )?(current |active )?problems?( or disability)?|(aucun|pas d.) ?ant[ée]c[ée]dents?( (connu|notable|particulier)s?)?|keine vorerkrankung(en)?)$/i,
-    'no-known-problems',
-  ],
-  [
-    /^(no (known )?(current |regular )?(medications?|medicines|drugs)|(aucun|pas de) traitement( en cours)?|keine (dauer)?medikation)$/i,
-    'no-known-medications',
-  ],
-];
-/** Matches a bare "none" that does not name its section. */
-const BARE_NONE = /^(none( known)?|nil( known)?|no known)$/i;
-
 /** Phrases that mean that allergies were not asked about. */
 const UNASKED =
   /^(not (on file|recorded|asked|assessed)|no allerg\w+ (information|on file|recorded)|unknown|unable to (assess|obtain)|nicht (erfragt|erhoben)|unbekannt|inconnu|(allergies? )?non (renseign|recherch)\S*|desconocid[oa]|onbekend)$/i;
-
-/**
- * Matches the denial of a single allergy, such as "No known latex allergy" or "Pas d'allergie à la
- * pénicilline". The denial must be a word of its own, unlike in "Novocaine allergy".
- */
-const ONE_DENIED =
-  /^((not?|keine?|aucune|sin|geen) |pas d. ?)(known )?([\p{L}-]+ ?)?(all?erg|intol)\p{L}*( (to|à la|au|aux|à|a|gegen|auf|voor) [\p{L}-]+)?$/iu;
 
 /** Maximum length of an absence statement. A longer text is assumed to say more than "none". */
 const ABSENCE_LENGTH_MAX = 80;
@@ -105,7 +75,7 @@ export function writtenAbsence(written: string, section: string): AbsenceStateme
   const text = written.trim().replace(/\.$/, '');
   if (BY_NAME.has(text.toLowerCase())) return BY_NAME.get(text.toLowerCase());
   if (BARE_NONE.test(text)) return noneKnownIn(section);
-  const [, code = ''] = WRITTEN.find(([pattern]) => pattern.test(text)) ?? [];
+  const [, code = ''] = WRITTEN_ABSENCES.find(([pattern]) => pattern.test(text)) ?? [];
   if (code !== '' || section !== 'allergies') return lookupOwn(ABSENT, code);
   if (UNASKED.test(text)) return ABSENT['no-allergy-info'];
   return ONE_DENIED.test(text) ? { kind: 'none', section, isWhole: false, text } : undefined;

@@ -95,6 +95,16 @@ export function abatementOf(condition: JsonObject, language: string): DisplayTim
   return displayTimeAt(condition, ['abatement'], language);
 }
 
+/** Whether a condition is coded as active, and only words that are no date say that it has ended. The code wins. */
+export function isActiveDespiteWords(condition: JsonObject): boolean {
+  const words = textOf(condition['abatementString'])?.trim();
+  return (
+    words !== undefined &&
+    fhirDateEndMs(words) === undefined &&
+    codedStatus(condition['clinicalStatus'], ['active'], 'en').code === 'active'
+  );
+}
+
 export function conditionStanding(
   condition: JsonObject,
   context: Clock & Pick<RecordContext, 'language'>,
@@ -110,7 +120,7 @@ export function conditionStanding(
   const hasAbated = abatement !== null && (fhirDateEndMs(abated) === undefined || hasPassed(abated, context));
   const hasEnded =
     ENDED.some((one) => one === course.code) ||
-    (['', 'active'].includes(course.code) && hasAbated) ||
+    (['', 'active'].includes(course.code) && hasAbated && !isActiveDespiteWords(condition)) ||
     condition['abatementBoolean'] === true;
   return {
     standing: verification.code === 'refuted' ? 'excluded' : hasEnded ? 'ended' : 'current',

@@ -61,6 +61,8 @@ export interface InterpretedObservation {
   readonly local: LocalMeaning | undefined;
   /** Parts without a value or a flag, such as a panel itself, are left out. */
   readonly measurements: readonly Measurement[];
+  /** The values that words call a target. They join no trend and raise no alert, but they are shown. */
+  readonly targets: readonly Measurement[];
 }
 
 export function interpretObservation(
@@ -69,13 +71,19 @@ export function interpretObservation(
 ): InterpretedObservation {
   const written = measuredDateOf(observation, context);
   const local = localMeaningOf(observation, context);
-  const measurements = [observation, ...objectsOf(observation['component'])]
-    .filter((part) => hasResult(part) && !isTargetValue(part, observation))
-    .flatMap(
-      (part) =>
-        pressuresIn(part, observation, context, local) ?? interpretPart(part, observation, context, local),
-    );
-  return { written, timeMs: fhirDateStartMs(written), local, measurements };
+  const { measured = [], targets = [] } = Object.groupBy(
+    [observation, ...objectsOf(observation['component'])].filter(hasResult),
+    (part) => (isTargetValue(part, observation) ? 'targets' : 'measured'),
+  );
+  const interpret = (part: JsonObject): Measurement | Measurement[] =>
+    pressuresIn(part, observation, context, local) ?? interpretPart(part, observation, context, local);
+  return {
+    written,
+    timeMs: fhirDateStartMs(written),
+    local,
+    measurements: measured.flatMap(interpret),
+    targets: targets.flatMap(interpret),
+  };
 }
 
 /**
@@ -111,8 +119,8 @@ const STATED_TARGET =
 const DEADLINE = /\b(20\d\d\b|[\d-]{1,5} ?(day|week|month|year)|(day|week|month|year) \d+)/gi;
 
 /**
- * Whether a value is a target rather than a measurement. For example, "Target weight after dialysis" has the
- * code of a weight.
+ * Whether words call a value a target rather than a measurement. For example, "Target weight after dialysis" has the
+ * code of a weight. This is a guess.
  */
 export function isTargetValue(part: JsonObject, observation = part): boolean {
   if (
@@ -121,8 +129,8 @@ export function isTargetValue(part: JsonObject, observation = part): boolean {
     isTargetValue(observation)
   )
     return (sourceFlags(part) ?? []).length === 0;
-  const name = conceptName(part['code'], 'en');
-  if (typeof name !== 'string' || !TARGET.test(name.replaceAll(DEADLINE, '').replaceAll(STATED_TARGET, '')))
+  const words = `${textOf(conceptName(part['code'], 'en')) ?? ''}\n${writtenPressure(part)?.[3] ?? ''}`;
+  if (!TARGET.test(words) || !TARGET.test(words.replaceAll(DEADLINE, '').replaceAll(STATED_TARGET, '')))
     return false;
   // A laboratory also calls the gene that it looks for a target.
   const isFinding = categoryOf(observation) === 'laboratory' && /^\D+$/.test(valueTextOf(part) ?? '');
@@ -139,6 +147,12 @@ const valueTextOf = (part: JsonObject): string | undefined =>
       conceptName(part['valueCodeableConcept'], 'en'),
   );
 
+/** The two numbers of a text such as `230/135 mmHg`, and the words after them. */
+const writtenPressure = (part: JsonObject): RegExpExecArray | null =>
+  /^(\d{2,3}) ?\/ ?(?:(\d{1,3})|p\b|palp)(?: ?\(\d{2,3}\))?(\D{0,80})$/i.exec(
+    valueTextOf(part)?.trim() ?? '',
+  );
+
 /** Splits a blood pressure that was sent as one text, such as `230/135 mmHg`, into its two components. */
 function pressuresIn(
   part: JsonObject,
@@ -146,11 +160,8 @@ function pressuresIn(
   context: RecordContext,
   local: LocalMeaning | undefined,
 ): Measurement[] | undefined {
-  const [, upper, lower, rest = ''] =
-    /^(\d{2,3}) ?\/ ?(?:(\d{1,3})|p\b|palp)(?: ?\(\d{2,3}\))?(\D{0,80})$/i.exec(
-      valueTextOf(part)?.trim() ?? '',
-    ) ?? [];
-  if (upper === undefined || TARGET.test(rest.replaceAll(STATED_TARGET, ''))) return undefined;
+  const [, upper, lower, rest = ''] = writtenPressure(part) ?? [];
+  if (upper === undefined) return undefined;
   const { test, isUnmapped } = identifyTest(part, resource, context);
   if (test === undefined || !isBloodPressurePanel(test.code)) return undefined;
   // Whole numbers with a systolic value this large can only be millimetres of mercury.

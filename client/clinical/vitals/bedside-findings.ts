@@ -1,6 +1,7 @@
 /** The two observations of a ward round that are not numbers: consciousness, and whether the patient is given oxygen. */
 import { conceptCodes, stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
+import { isPlaceholder } from '../datatypes/placeholder.ts';
 import { at, objectsOf, textOf, unitOf, type JsonObject } from '../resource.ts';
 
 /** The question, and then its answers, as SNOMED CT codes with their names. */
@@ -24,10 +25,11 @@ const CONSCIOUSNESS_CODES = new Set([BEDSIDE_CODES.consciousness[0], '67775-7', 
 /** LOINC's answers, in the order of the levels. */
 const LOINC_LEVELS = ['la9340-6', 'la6560-2', 'la17108-4', 'la17107-6', 'la9343-0'];
 const LOINC_NAMES = ['alert', 'confused', 'verbal', 'painful', 'unresponsive'];
-/** Reduced consciousness on other scales, which has no certain level of ACVPU. */
-const REDUCED = /^(?:drowsy|somnolent|lethargic|obtunded|stupor(?:ous)?|coma(?:tose)?|unconscious)$/;
-/** Answers whose initial is not a letter of ACVPU. */
-const OTHER_ANSWER = /^(?:conscious|unknown|unable to assess)$/;
+/** The whole answers that mean full consciousness. Any other words are urgent. */
+const AWAKE =
+  /^(?:a|(?:mentally |awake and )?alert(?:(?:,| and) (?:orient(?:at)?ed(?: ?x ?[34])?|not confused))?|awake|conscious)$/;
+/** The whole answers that say nothing about it. */
+const NO_ANSWER = /^(?:unknown|unable to assess|not assessed|asleep)$/;
 const [OXYGEN_FLOW, OXYGEN_CONCENTRATION] = ['3151-8', '3150-0'];
 
 /** The codes and names of an answer, in lower case. "U - Unresponsive" is both. */
@@ -47,14 +49,16 @@ const answersOf = ({ valueCodeableConcept: concept, valueString }: JsonObject): 
       .split(/(?<=^\w)\s*[-–=:]\s*(?=[a-z]{4})/),
   );
 
-const consciousnessAnswers = (part: JsonObject): string[] =>
-  conceptCodes(part['code']).some((code) => CONSCIOUSNESS_CODES.has(code)) ? answersOf(part) : [];
+const asksConsciousness = (part: JsonObject): boolean =>
+  conceptCodes(part['code']).some((code) => CONSCIOUSNESS_CODES.has(code));
+
+const consciousnessAnswers = (part: JsonObject): string[] => (asksConsciousness(part) ? answersOf(part) : []);
 
 /** @param part an Observation or one of its components */
 export function consciousnessIn(part: JsonObject): Consciousness | undefined {
   const answers = consciousnessAnswers(part);
   if (answers.length === 0) return undefined;
-  const isLettered = !answers.some((answer) => OTHER_ANSWER.test(answer));
+  const isLettered = !answers.some((answer) => answer === 'conscious' || NO_ANSWER.test(answer));
   return CONSCIOUSNESS_LEVELS.findLast((level, i) => {
     const [code, name] = BEDSIDE_CODES[level];
     const known = [code, name.toLowerCase(), LOINC_LEVELS[i], LOINC_NAMES[i], level];
@@ -62,9 +66,30 @@ export function consciousnessIn(part: JsonObject): Consciousness | undefined {
   });
 }
 
+/** An answer's words. A standard code for "alert" vouches for its names in any language, but not for another text. */
+function consciousnessWords(part: JsonObject): string[] {
+  const { valueCodeableConcept: concept } = part;
+  const codes = conceptCodes(concept).map((code) => code.toLowerCase());
+  const isCodedAlert = codes.some((code) => code === BEDSIDE_CODES.alert[0] || code === LOINC_LEVELS[0]);
+  const names = isCodedAlert ? answersOf({ valueCodeableConcept: { coding: at(concept, 'coding') } }) : [];
+  const words = consciousnessAnswers(part).filter(
+    (answer) => /\p{L}{2}/u.test(answer) && !names.includes(answer) && !isPlaceholder(answer),
+  );
+  const texts = words.filter((answer) => !codes.includes(answer));
+  // A local code may be a word, and all that there is.
+  return texts.length > 0 ? texts : words.filter((answer) => !/\d/.test(answer));
+}
+
 export const hasReducedConsciousness = (part: JsonObject): boolean =>
-  (consciousnessIn(part) ?? 'alert') !== 'alert' ||
-  consciousnessAnswers(part).some((answer) => REDUCED.test(answer));
+  asksConsciousness(part) &&
+  ((consciousnessIn(part) ?? 'alert') !== 'alert' ||
+    consciousnessWords(part).some((answer) => !AWAKE.test(answer) && !NO_ANSWER.test(answer)));
+
+/** Whether the question of consciousness has an answer that does not plainly say "alert", such as an unknown code. */
+export const hasUnclearConsciousness = (part: JsonObject): boolean =>
+  asksConsciousness(part) &&
+  consciousnessIn(part) !== 'alert' &&
+  !consciousnessAnswers(part).some((answer) => AWAKE.test(answer));
 
 /** Reads a coded finding, a flow rate or an inspired concentration. */
 export function oxygenTherapyIn(part: JsonObject): OxygenTherapy | undefined {

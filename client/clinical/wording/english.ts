@@ -178,7 +178,10 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'unchecked.flag': 'flag not recognised',
   'unchecked.range': 'its range or flag does not fit this test',
   'unchecked.date': 'no date',
+  'unchecked.target': 'may be a target',
+  'unchecked.answer': 'answer not recognised',
   'unchecked.implausible': 'value not believed',
+  'active-despite-end': 'coded as active, with the end given as “{end}”',
   'reported-as': 'reported as {value}',
   'extreme-value': 'extreme value, check the source',
   'results-missing': {

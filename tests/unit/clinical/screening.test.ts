@@ -439,7 +439,14 @@ it.each([
   [result(coded('http://loinc.org', '6301-6', 'INR, goal 2.5'), [9]), 'urgent'],
   [result('Vancomycin goal trough', [60, 'mg/L'], flag('HH')), 'urgent'],
   [result('SARS-CoV-2 Target 1', 'Detected'), 'test, review'],
-  [result(coded('http://loinc.org', '6301-6', 'INR (target)'), [9], flag('N')), 'fine'],
+  [result(coded('http://loinc.org', '6301-6', 'INR (target)'), [9], flag('N')), 'target, review'],
+  [result(coded('http://loinc.org', '6301-6', 'INR (above therapeutic target)'), [9]), 'target, review'],
+  [result(coded('http://loinc.org', '6301-6', 'INR (target)'), [2.5]), 'target'],
+  [result(coded('http://loinc.org', '29463-7', 'Target weight'), [71, 'kg'], VITAL), 'fine'],
+  [result('85354-9', '220/130 off target', VITAL), 'target, review'],
+  [result('85354-9', '130/80 target', VITAL), 'target'],
+  [result('85354-9', '220/130, then 215/125', VITAL), 'value, review'],
+  [result('Tacrolimus over target', [35, 'ng/mL']), 'target, review'],
 ])('tells a result from a target: $code.text', (resource, expected) => {
   expect(outcome(resource)).toBe(expected);
 });
@@ -598,15 +605,15 @@ it('screens a pulse oximetry in the report of a venous gas', () => {
 it.each([
   ['INR target 2-3', 'urgent'],
   ['INR (above target)', 'urgent'],
-  ['INR (target at 6 months)', 'fine'],
-  ['INR, goal 2027', 'fine'],
+  ['INR (target at 6 months)', 'target, review'],
+  ['INR, goal 2027', 'target, review'],
 ])('tells whether "%s" was measured', (name, expected) => {
   expect(outcome(result(coded('http://loinc.org', '6301-6', name), [9]))).toBe(expected);
 });
 
 it('tells targets from results among components', () => {
   const code = coded('http://loinc.org', '85354-9', 'Target blood pressure');
-  expect(outcome({ ...pressure(185, 105), code })).toBe('fine');
+  expect(outcome({ ...pressure(185, 105), code })).toBe('target, review');
   const component = [part('SARS-CoV-2 Target 1', 'Detected')];
   expect(outcome(observation({ code: { text: 'PCR' }, component }))).toBe('test, review');
 });

@@ -21,7 +21,7 @@ const recordsIn = (context: RecordContext): SeriesRecord[] =>
 
 const labSeriesIn = (context: RecordContext): LabResultSeries[] =>
   labResultSeries(
-    recordsIn(context).filter(({ resource }) => isListedResult(resource)),
+    recordsIn(context).filter(({ resource }) => isListedResult(resource, context)),
     context,
   );
 
@@ -134,7 +134,8 @@ export function trendLines(context: RecordContext, words: DisplayMessages): stri
       ];
     }),
   );
-  const tests = labSeriesIn(context).map(({ name, unit, results }): Phrase => {
+  const trends = labSeriesIn(context).filter(({ isApart }) => !isApart);
+  const tests = trends.map(({ name, unit, results }): Phrase => {
     const points = results.map((result): Phrase => {
       const { text, value = 0, bound, isConverted, flags, status } = result;
       const converted: Phrase = [boundedText(decimalText(Number(value.toPrecision(3))), bound), ' ', unit];

@@ -11,7 +11,7 @@ import type { DisplayRule } from './rule.ts';
 import { displayTimeAt, type DisplayTime } from '../../meaning/element.ts';
 import type { DisplayMessageKey } from '../../wording/english.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
-import { abatementOf, conditionStanding } from '../../meaning/standing.ts';
+import { abatementOf, conditionStanding, isActiveDespiteWords } from '../../meaning/standing.ts';
 
 /** For each verification status: the label before the condition, and the status's own name shown after it. */
 const CERTAINTY: Readonly<Record<string, readonly [label: DisplayMessageKey, own: DisplayMessageKey]>> = {
@@ -37,7 +37,9 @@ export const conditionRule: DisplayRule = (condition, context) => {
   if (absence !== undefined) return { kind: 'condition', standing: 'excluded', statement: absence.text };
   const { standing, verification, course, state, isHistory } = conditionStanding(condition, context);
   const certainty = lookupOwn(CERTAINTY, verification.code);
-  const abatement = abatementOf(condition, language);
+  const stated = abatementOf(condition, language);
+  const doubtedEnd = standing === 'current' && isActiveDespiteWords(condition) ? stated?.text : undefined;
+  const abatement = doubtedEnd ? null : stated;
   const severity = conceptName(condition['severity'], language);
   const onset = displayTimeAt(condition, ['onset'], language);
   const isDated = onset !== null || abatement !== null;
@@ -62,6 +64,7 @@ export const conditionRule: DisplayRule = (condition, context) => {
       certainty === undefined ? '' : keyedPhrase(certainty[1]),
       verification.unknown,
       course.unknown,
+      doubtedEnd ? keyedPhrase('active-despite-end', { end: doubtedEnd }) : '',
     ],
     time: isDated
       ? onsetToAbatement(onset, abatement)

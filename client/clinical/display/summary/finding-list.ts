@@ -2,7 +2,7 @@
 import { yieldsTo } from '../../identity/authorship.ts';
 import { hasPassed, isAhead, type Clock } from '../../datatypes/clock.ts';
 import { fhirDateEndMs } from '../../datatypes/date.ts';
-import { at, codingsOf, textOf } from '../../resource.ts';
+import { at, textOf } from '../../resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import {
   comparable,
@@ -15,13 +15,10 @@ import {
   type Entry,
   type Listing,
 } from './entry.ts';
-import { DIRECTIVE_NAME, isCoded, mentionsResuscitation } from '../../meaning/directive.ts';
+import { timePhrase } from '../line.ts';
+import { answerKindOf } from '../../meaning/status-answer.ts';
 import { isRedCellAntibody, namesRedCellAntibody } from '../../meaning/red-cell-antibody.ts';
-import {
-  keyInformationSectionFor,
-  PREGNANCY_MS,
-  type KeyInformationSectionId,
-} from '../../meaning/sections.ts';
+import { PREGNANCY_MS, type KeyInformationSectionId } from '../../meaning/sections.ts';
 import type { ResourceDisplay } from '../types.ts';
 
 /** Sections whose undated entries could be mistaken for recent ones. */
@@ -61,7 +58,9 @@ export function buildFindingList(
       if (
         others.some(
           (one) =>
-            timeMs < (entryTimeMs(one) ?? timeMs) && outlasts(one, entry, clock) && replaces(one, entry),
+            timeMs < (entryTimeMs(one) ?? timeMs) &&
+            outlasts(one, entry, clock) &&
+            replaces(one, entry, section),
         )
       )
         return [omit(entry, 'earlier')];
@@ -71,10 +70,13 @@ export function buildFindingList(
     return [];
   });
   const isRepeatable = section === 'procedures' || section === 'immunizations';
-  const items = groupByContent(shown).map((same) => {
+  const groups = groupByContent(shown);
+  const rivals = section === 'directives' && groups.length > 1 ? groups.map(([main]) => main) : undefined;
+  const items = groups.map((same) => {
     const [main, ...earlier] = same;
     if (isRepeatable) omitted.push(...earlier.map((entry) => omit(entry, 'earlier')));
-    return { ...main, entries: isRepeatable ? [main] : same, text: findingPhrase(main, section) };
+    const day = rivals ? directiveTimePhrase(main, rivals) : dayPhrase(main);
+    return { ...main, entries: isRepeatable ? [main] : same, text: findingPhrase(main, section, day) };
   });
   return { items, omitted };
 }
@@ -86,34 +88,27 @@ function outlasts(later: Entry, earlier: Entry, clock: Clock): boolean {
   return !isAhead(later.display.time?.start, clock) && (!isOver(later) || isOver(earlier));
 }
 
-/** LOINC codes that do not say what a directive is about. */
-const ANY_DIRECTIVE = ['42348-3', '75320-2', '93037-0', '100824-2'];
-const NO_ANSWER =
-  /\bunknown\b|^(not (yet )?(asked|known|discussed|assessed|recorded|documented|on file)|unable to|no information)/;
-
 /** Whether a later observation of the same name answers the earlier one's question. */
-function replaces({ resource, display }: Entry, earlier: Entry): boolean {
-  if (resource['dataAbsentReason'] !== undefined || yieldsTo(resource, earlier.resource)) return false;
-  if (isEmptyPhrase(display.value) && !isEmptyPhrase(earlier.display.value)) return false;
-  const isNull = codingsOf(resource['valueCodeableConcept']).some(
-    ({ system, code }) => /NullFlavor|absent-reason/.test(system) && code !== 'OTH',
-  );
-  if (isNull || NO_ANSWER.test(comparable(display.value))) return false;
-  // One name such as "Advance directive" covers a proxy, a living will and each refusal.
-  const { resourceType, code } = resource;
-  const isGeneral =
-    DIRECTIVE_NAME.test(comparable(display.statement)) ||
-    isCoded(code, ANY_DIRECTIVE) ||
-    keyInformationSectionFor({ resourceType, code }) === undefined;
+function replaces(later: Entry, earlier: Entry, section: KeyInformationSectionId): boolean {
+  const kind = answerKindOf(later.resource, section);
   return (
-    !isGeneral ||
-    [resource, earlier.resource].every((one) =>
-      mentionsResuscitation({ ...one, note: undefined, text: undefined }),
-    )
+    kind !== undefined &&
+    kind === answerKindOf(earlier.resource, section) &&
+    !yieldsTo(later.resource, earlier.resource)
   );
 }
 
-function findingPhrase(entry: Entry, section: KeyInformationSectionId): Phrase {
+/** When a directive was given. One that shares its day with another shows its time too. */
+export function directiveTimePhrase(entry: Entry, others: readonly Entry[]): Phrase {
+  if (isEmptyPhrase(dayPhrase(entry))) return keyedPhrase('no-date');
+  const day = comparable(dayPhrase(entry));
+  const sharesDay = others.some(
+    (one) => one.resource !== entry.resource && comparable(dayPhrase(one)) === day,
+  );
+  return sharesDay ? timePhrase(entry.display.time) : dayPhrase(entry);
+}
+
+function findingPhrase(entry: Entry, section: KeyInformationSectionId, day: Phrase): Phrase {
   const { statement, value, parts, qualifiers, note } = entry.display;
   const isBare =
     section === 'blood-group' &&
@@ -122,7 +117,6 @@ function findingPhrase(entry: Entry, section: KeyInformationSectionId): Phrase {
     parts.length === 0 &&
     !/\p{L}/u.test(comparable(statement).replaceAll(BLOOD_GROUP_WORDS, '')) &&
     isEmptyPhrase([qualifiers, note]);
-  const day = dayPhrase(entry);
   return joinPhrases([
     isBare ? value : contentPhrase(entry.display),
     isEmptyPhrase(day) && DATED.has(section) ? keyedPhrase('no-date') : day,
@@ -157,29 +151,14 @@ export function bloodGroupsDisagree(entries: readonly Entry[]): boolean {
 }
 
 const NEGATIVE =
-  /^\W*(neg|n[ée]g|not[- ](detected|found|present)|no[- ]|non[- ](r[ée]a|d[ée]te)|none\b|nil\b|absen|kein|nicht|aucun|geen|no$|sin )/i;
-/** Words or a second clause that qualify a negative result, as in "Negative, previous anti-K". */
-const QUALIFIED =
-  /\banti-|^no (new|other|further|additional|longer|change|sample|specimen|result)|([,;.(]| [–-] |\b(but|except|other than)\b).*(anti|pos)/is;
+  /^(n[eé]g(ati(ve?|e?f|vo))?|not (detected|found|present)|non[- ]?reactive|(none|no antibodies)( (detected|found))?|no|nil|absent|nicht nachweisbar|keine|aucun|geen)( \(qualifier value\))?\.?$/;
 
 /**
  * False only for a plain negative. Antibodies matter for life, even if a later screen is negative: the titre can fall
  * below the detection limit, and the next incompatible transfusion raises it again.
  */
-function mayHaveAntibody({ value, parts, note }: ResourceDisplay): boolean {
+function mayHaveAntibody({ value, parts, note, flags }: ResourceDisplay): boolean {
   const results = [value, ...parts.map((part) => part.value)].filter((one) => !isEmptyPhrase(one));
-  return (
-    results.length === 0 ||
-    results.some((one) => !NEGATIVE.test(leadOf(one)) || QUALIFIED.test(comparable([one, '; ', note])))
-  );
+  if (results.length === 0 || !isEmptyPhrase(note) || flags.length > 0) return true;
+  return results.some((one) => !NEGATIVE.test(comparable(one)));
 }
-
-/** The start of a phrase: its text, or its message key. */
-const leadOf = (phrase: Phrase): string =>
-  typeof phrase === 'string'
-    ? phrase
-    : 'word' in phrase
-      ? phrase.word
-      : 'date' in phrase
-        ? phrase.date
-        : leadOf(phrase.find((part) => !isEmptyPhrase(part)) ?? '');

@@ -9,7 +9,7 @@ import {
   type Quote,
 } from './key-information.ts';
 import { bannerQuote, isEmptyTemplate, onlyDeniesAllergies, quotedAllergies } from './quoted-lists.ts';
-import { dayOrUndated } from './shared-lists.ts';
+import { directiveTimePhrase } from './finding-list.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
 import { currentNameOf, deathOf, demographicPhrases } from '../../datatypes/person.ts';
 import {
@@ -67,6 +67,10 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const directives = groups.find(({ section }) => section === 'directives');
   const { items = [], quotes: quoted = [], warning = '' } = directives ?? {};
   const hasDirective = items.length > 0 || quoted.some((quote) => !isEmptyTemplate(quote, 'directives'));
+  const stated = items.flatMap((item) => [item, ...(item.corrections ?? [])]);
+  const directiveQuotes = quotesIn(directives, 'text');
+  // Of several directives, the reader must see which is the latest. A share may lack a later one.
+  const isDated = context.share !== undefined || stated.length + directiveQuotes.length > 1;
   const omitted = allergies?.omitted.filter(({ reason }) => reason !== 'absence') ?? [];
   const listed = (allergies?.items ?? []).flatMap((item) => [
     { text: shortAllergyPhrase(item, context), entries: ownEntries(item) },
@@ -91,13 +95,11 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
     hasDied: patient !== null && deathOf(patient) !== null,
     identity: patient === null ? [] : demographicPhrases(patient, context),
     directives: [
-      ...(directives?.items ?? [])
-        .flatMap((item) => [item, ...(item.corrections ?? [])])
-        .map((entry) => {
-          const text = joinPhrases([headPhrase(entry.display), valuePhrase(entry.display)], ': ');
-          return context.share ? joinPhrases([text, dayOrUndated(entry)]) : text;
-        }),
-      ...quotesIn(directives, 'text').map((quote) => [keyedPhrase('section.directives'), ': ', quote]),
+      ...stated.map((entry) => {
+        const text = joinPhrases([headPhrase(entry.display), valuePhrase(entry.display)], ': ');
+        return isDated ? joinPhrases([text, directiveTimePhrase(entry, items)]) : text;
+      }),
+      ...directiveQuotes.map((quote) => [keyedPhrase('section.directives'), ': ', quote]),
     ],
     omittedDirectives: joinPhrases(
       [

@@ -51,7 +51,7 @@ export function asShared(
   return {
     ...group,
     items: items.map((item) =>
-      hasDirective && isEmptyPhrase(dayPhrase(item))
+      hasDirective && items.length === 1 && isEmptyPhrase(dayPhrase(item))
         ? { ...item, text: joinPhrases([item.text, dayOrUndated(item)]) }
         : item,
     ),

@@ -110,18 +110,21 @@ export function fingerprintOf(name: string): number {
 }
 
 /** Increase this when a release displays something that earlier releases treated as history. */
-const HISTORY_REVISION = 1;
+const HISTORY_REVISION = 2;
+
+const historyMarkOf = ({ names }: CheckpointHistory, revision: number): number =>
+  fingerprintOf(`history ${revision}/${names.size}`);
 
 /**
- * The pivot which says that this release's rules chose the history. Earlier releases copy it, but it lapses when they
- * add to the history. A release that increases the number should write the earlier marks too.
+ * The pivots which say that this release's rules chose the history, and that earlier releases need not choose it again.
+ * Those releases copy our mark, but it lapses when they add to the history.
  */
-export const historyMarkOf = ({ names }: CheckpointHistory): number =>
-  fingerprintOf(`history ${HISTORY_REVISION}/${names.size}`);
+export const historyMarksOf = (history: CheckpointHistory): number[] =>
+  Array.from({ length: HISTORY_REVISION }, (_, i) => historyMarkOf(history, i + 1));
 
 /** Whether a checkpoint's history may hold an entry that this release shows. */
 export const hasEarlierHistory = ({ history }: CheckpointContents): boolean =>
-  history.names.size > 0 && !history.pivots.has(historyMarkOf(history));
+  history.names.size > 0 && !history.pivots.has(historyMarkOf(history, HISTORY_REVISION));
 
 export function encryptCheckpoint(
   backend: Backend,

@@ -24,7 +24,7 @@ import type { Checkpoint, CheckpointState } from './checkpoints.ts';
 import {
   fingerprintOf,
   FINGERPRINTS_MAX,
-  historyMarkOf,
+  historyMarksOf,
   LIST_ENTRIES_MAX,
   NO_HISTORY,
   type CheckpointContents,
@@ -133,8 +133,8 @@ export async function updateCheckpoint(
   if (latest && upcoming)
     all['measurements'] = uniqueBy([...upcoming, ...latest.entries], ({ recordId }) => toHex(recordId));
   const pivots = withMarks(history.pivots, state.checkpoint, latest);
-  if (reading.checkpoint) pivots.delete(historyMarkOf(reading.checkpoint.history));
-  pivots.add(historyMarkOf(history));
+  if (reading.checkpoint) for (const mark of historyMarksOf(reading.checkpoint.history)) pivots.delete(mark);
+  for (const mark of historyMarksOf(history)) pivots.add(mark);
   const fitting = Object.entries(all).filter(
     ([, hits]) => hits !== undefined && hits.length <= LIST_ENTRIES_MAX,
   );

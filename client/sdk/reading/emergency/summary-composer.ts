@@ -24,6 +24,7 @@ import type { UploadRecord } from '../../records/store/seal-and-upload.ts';
 import type { Hit } from '../../records/search/search.ts';
 import { EMERGENCY_COMPARTMENT } from './compartment.ts';
 import {
+  EARLIER_READING_KEYWORDS,
   hasOtherFormat,
   jsonOf,
   SUMMARY_FORMAT_KEYWORD,
@@ -101,7 +102,13 @@ function summaryRecord(resource: Uint8Array, before: Hit | undefined): UploadRec
     resource,
     category: EMERGENCY_COMPARTMENT.category,
     month: EMERGENCY_COMPARTMENT.period,
-    keywords: ['type:bundle', SUMMARY_KEYWORD, SUMMARY_FORMAT_KEYWORD, SUMMARY_READING_KEYWORD],
+    keywords: [
+      'type:bundle',
+      SUMMARY_KEYWORD,
+      SUMMARY_FORMAT_KEYWORD,
+      SUMMARY_READING_KEYWORD,
+      ...EARLIER_READING_KEYWORDS,
+    ],
     ...(before && { amends: { recordId: before.recordId, header: before.header } }),
   };
 }

@@ -50,7 +50,7 @@ export function measuresOf(records: readonly OpenedRecord[], context: RecordCont
   const series = seriesOf(all, context);
   const tags = new Map(records.map(({ hit, keywords }) => [toHex(hit.recordId), keywords]));
   const tests = labResultSeries(
-    all.filter(({ resource }) => isListedResult(resource)),
+    all.filter(({ resource }) => isListedResult(resource, context)),
     context,
   );
   return [
@@ -63,7 +63,10 @@ export function measuresOf(records: readonly OpenedRecord[], context: RecordCont
       const own = new Set(
         test.results.flatMap(({ recordId }) => tags.get(recordId) ?? []).map(({ keyword }) => keyword),
       );
-      const keywords = test.keywords.filter((one) => one.startsWith('loinc:') && own.has(one));
+      // A row for the odd reading of a vital sign must not send the reader through all the others with its code.
+      const keywords = test.isApart
+        ? []
+        : test.keywords.filter((one) => one.startsWith('loinc:') && own.has(one));
       return { ...testMeasure(test, context), keywords };
     }),
   ];

@@ -186,7 +186,10 @@ describe('laboratory results', () => {
   });
 
   it('exclude vital signs, unless a laboratory measured them', () => {
-    const glucose = { code: { coding: [{ system: 'http://loinc.org', code: '15074-8' }] } };
+    const glucose = {
+      code: { coding: [{ system: 'http://loinc.org', code: '15074-8' }] },
+      valueQuantity: { value: 5, unit: 'mmol/L' },
+    };
     expect(of(measureLike('/min'), lab('2026-01-01', 5, { ...glucose, category: [] }))).toEqual([]);
     expect(of(lab('2026-01-01', 5, glucose))).toHaveLength(1);
   });

@@ -209,22 +209,28 @@ it('the checkpoint and the summary are updated incrementally as notes are saved'
   });
 });
 
-it('shows what release 0.6.0 took for history, through a checkpoint that both releases then keep', async () => {
-  const released = () => releasedClientOf('0.6.0', network, gp.keys);
-  const writer = await released();
-  await writePlainly(writer, [
-    { resourceType: 'ServiceRequest', status: 'active', intent: 'order', subject, code: { text: 'DNI' } },
-    ...['Epilepsy', 'Gout'].map((name) => condition(name, 'active', { abatementString: 'ongoing' })),
-  ]);
-  expect(await writer.chart({ patient }).updateCheckpoint({ isForced: true })).toBe(true);
-  const text = expect.stringMatching(/Epilepsy.*Gout.*DNI/s);
-  expect(await readOnNewDevice()).toMatchObject({ text, isShort: false });
-  const [entry, earlier] = [onLedger(), (await released()).chart({ patient })];
-  await earlier.keyInformation({ isWhole: true });
-  expect((await earlier.keyInformation()).checkpoint?.author).toEqual(consultant.keys.id);
-  expect(await readOnNewDevice()).toMatchObject({ text, isShort: true });
-  expect(onLedger()).toEqual(entry);
-});
+it.each([
+  ['0.6.0', 'ongoing'],
+  ['0.7.0', 'improving'],
+] as const)(
+  'shows what release %s took for history, through a checkpoint that both releases then keep',
+  async (release, abatementString) => {
+    const released = () => releasedClientOf(release, network, gp.keys);
+    const writer = await released();
+    await writePlainly(writer, [
+      { resourceType: 'ServiceRequest', status: 'active', intent: 'order', subject, code: { text: 'DNI' } },
+      ...['Epilepsy', 'Gout'].map((name) => condition(name, 'active', { abatementString })),
+    ]);
+    expect(await writer.chart({ patient }).updateCheckpoint({ isForced: true })).toBe(true);
+    const text = expect.stringMatching(/Epilepsy.*Gout.*DNI/s);
+    expect(await readOnNewDevice()).toMatchObject({ text, isShort: false });
+    const [entry, earlier] = [onLedger(), (await released()).chart({ patient })];
+    await earlier.keyInformation({ isWhole: true });
+    expect((await earlier.keyInformation()).checkpoint?.author).toEqual(consultant.keys.id);
+    expect(await readOnNewDevice()).toMatchObject({ text, isShort: true });
+    expect(onLedger()).toEqual(entry);
+  },
+);
 
 it('does not let a node hide a record that was written after the checkpoint', async () => {
   await writePlainly(fresh(gp), [allergy('Latex')]);

@@ -104,6 +104,34 @@ it('accepts a summary of release 0.5.0 as complete', async () => {
   expect(seen).toMatchObject({ complete: true, page: { gap: null } });
 });
 
+it('renews a summary in which release 0.7.0 hid a directive, and both releases then keep it', async () => {
+  const { world, patient, alice } = await openChart({ isDeposit: true });
+  const released = () => releasedClient('0.7.0', world, 'alice');
+  const chart = (await released()).chart({ patient });
+  for (const [valueString, effectiveDateTime] of [
+    ['DNR', '2024-01-05'],
+    ['Unchanged', '2024-06-01'],
+  ])
+    await chart.create({
+      resourceType: 'Observation',
+      status: 'final',
+      code: { text: 'Code status' },
+      valueString,
+      effectiveDateTime,
+    });
+  expect((await read(world)).texts.join()).not.toContain('DNR');
+  await alice.emergencies.refresh(patient);
+  const summaries = async () =>
+    (await alice.records.search({ patient, categories: ['emergency'], keywords: '*' })).hits.length;
+  const count = await summaries();
+  for (const client of [await released(), await world.fresh('alice'), await released()])
+    await client.emergencies.refresh(patient);
+  expect(await summaries()).toBe(count);
+  const { texts, complete } = await read(world);
+  expect(complete).toBe(true);
+  for (const text of texts) expect(text).toMatch(/Unchanged, .*2024.*\n.*DNR, .*2024/);
+});
+
 it('shows no stale line of a summary that is behind', async () => {
   const { world, patient, alice, chart } = await openChart();
   const order = { resourceType: 'ServiceRequest', intent: 'order', code: { text: 'Do not resuscitate' } };

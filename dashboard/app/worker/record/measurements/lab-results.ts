@@ -67,7 +67,9 @@ export function labResultViews(
   isGapless: IsGapless,
 ): LabResultView[] {
   const urgency = ({ flags }: LabResultView): number => Number(flags.includes('critical'));
-  const results = records.map(toSeriesRecord).filter(({ resource }) => isListedResult(resource));
+  const results = records
+    .map(toSeriesRecord)
+    .filter(({ resource }) => isListedResult(resource, displayContext));
   return labResultSeries(results, displayContext)
     .flatMap((series) => {
       const { test, unit, name, range } = series;
