@@ -1,5 +1,12 @@
 import { equalBytes, toHex } from '#crypto';
-import { ClientError, type PhrClient, type Profile } from '#client/sdk';
+import {
+  ClientError,
+  readableProfile,
+  type AcceptedMove,
+  type MoveObstacle,
+  type PhrClient,
+  type Profile,
+} from '#client/sdk';
 import {
   JSON_OPTION,
   printResult,
@@ -15,14 +22,28 @@ import { findMember } from './member/lookup.ts';
 
 type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
 
+export const OBSTACLE_TEXTS: Record<MoveObstacle, string> = {
+  'has-account': 'They have an account, and must ask to move themselves, under Account → My institution.',
+  'has-guardian': 'Their guardian must ask for the move, with "phr move ask".',
+  'other-institution': 'An administrator of their own institution must ask for the move.',
+  'needs-vote': 'The members must first vote for version 7 of the rules ("phr member adopt --rules 7").',
+  suspended: 'They are suspended. Their institution must reinstate them first.',
+  'recovery-open': 'A claim or recovery of their account must first be finished or stopped.',
+  'no-team':
+    'Their home team must be at the new institution. If that team has left the network, a team there must first admit them with their card.',
+  'own-case': 'Your institution would receive them, so an administrator of another member must ask.',
+};
+
 /**
- * Run by a patient or her guardian to request a move to another institution, or to cancel a move by naming the
- * current institution.
+ * Run by a patient, her guardian or, if she has only a card, an administrator. Naming the current institution cancels
+ * the request.
  */
 export const runMoveRequest: MoveSubcommand = async (client, args) => {
   const { io } = args;
   const patient = args.options.id('patient') ?? client.keys.id;
   const { id: home } = await findMember(client, 'home', args);
+  const isAdministrator = (await client.people.myself({ signal: io.signal }))?.role === 'administrator';
+  if (isAdministrator) await requireDestination(client, home, args);
   const profile = await profileFor(client, patient, home, args);
   const { height } = await client.people.move(
     { patient, home, ...(profile && { profile }) },
@@ -38,10 +59,26 @@ export const runMoveRequest: MoveSubcommand = async (client, args) => {
       { height, home: null },
       `request cancelled: ${who} ${stay} with ${whose} current institution\n`,
     );
+  if (isAdministrator) io.err('Nothing notifies the patient, so write to them.\n');
   const from = new Date(move.receiveFromMs).toISOString();
   const text = `requested; the new institution can accept ${who} from ${from}, or at once if ${whose} institution has left the network\n`;
   return printResult(args, { height, home: toHex(home), receiveFrom: from }, text);
 };
+
+/** Explains a refusal better than the ledger's code would. A withdrawal is left to the ledger. */
+async function requireDestination(
+  client: PhrClient,
+  home: Uint8Array,
+  { options, io }: CommandArgs,
+): Promise<void> {
+  const patient = options.requiredId('patient');
+  const call = { signal: io.signal };
+  const { obstacle, destinations } = await client.people.moveOptions(patient, call);
+  const isNamed = (id: Uint8Array | undefined): boolean => id !== undefined && equalBytes(id, home);
+  if (destinations.some(isNamed) || isNamed((await client.people.find(patient, call))?.home)) return;
+  const reason = obstacle ?? (isNamed(client.nodeId) ? 'own-case' : 'no-team');
+  throw new UsageError(`you cannot ask for this patient's move. ${OBSTACLE_TEXTS[reason]}`);
+}
 
 /** The patient's details for a new institution. Unreadable details must not keep her from moving. */
 async function profileFor(
@@ -75,39 +112,81 @@ export const runMoveList: MoveSubcommand = async (client, args) => {
   return printResult(args, lines, texts.join('') || 'nobody has asked to move here (proven)\n');
 };
 
-/**
- * Run by an administrator who has checked an identity document. The names and birth date on that document let
- * other institutions find the patient.
- */
+type Details = Pick<Profile, 'family' | 'given' | 'birthDate'>;
+type Receipt = (client: PhrClient, details: Details | undefined, args: CommandArgs) => Promise<AcceptedMove>;
+
+/** Run by an administrator. The patient's names and birth date let other institutions find her. */
 export const runMoveReceive: MoveSubcommand = async (client, args) => {
   const { options, io } = args;
   const person = options.requiredId('person');
-  const isUnnamed = ['family', 'given', 'birth-date'].every((name) => options.text(name) === undefined);
-  const checked = isUnnamed
+  const details = ['family', 'given', 'birth-date'].every((name) => options.text(name) === undefined)
     ? undefined
-    : await client.identities.check(
-        person,
-        {
-          familyName: options.requiredText('family'),
-          givenNames: options.requiredText('given'),
-          birthDate: options.requiredText('birth-date'),
-        },
-        { signal: io.signal },
-      );
-  const matches = (checked?.matches ?? []).map((one) => toHex(one.person));
-  const unchecked = (checked?.unchecked ?? []).map((one) => toHex(one.institution));
+    : {
+        family: options.requiredText('family'),
+        given: options.requiredText('given'),
+        birthDate: options.requiredText('birth-date'),
+      };
+  const { obstacle } = await client.people.moveOptions(person, { signal: io.signal });
+  const askedHerself = obstacle === 'has-account' || obstacle === 'has-guardian';
+  const { height, isFindable, ...found } = await (askedHerself ? receiveInPerson : receiveSent)(
+    client,
+    details,
+    args,
+  );
+  const matches = found.matches.map((one) => toHex(one.person));
+  const unchecked = found.unchecked.map((one) => toHex(one.institution));
   for (const id of unchecked)
     io.err(`Warning: institution ${id.slice(0, 16)} could not be searched for a second registration.\n`);
-  if (matches.length > 0 && !options.flag('yes'))
+  if (height === null)
     throw new UsageError(`already registered as ${matches.join(', ')}: check this, then pass --yes`);
-  const identifiers = checked === undefined ? {} : { identifiers: checked.identifiers };
-  const { height } = await client.people.receive(person, { signal: io.signal, ...identifiers });
-  if (isUnnamed)
+  if (!isFindable)
     io.err(
       'Warning: nobody can find this patient by name, even in an emergency, until you correct their details on the pages.\n',
     );
   const result = { height, person: toHex(person), matches, unchecked };
   return printResult(args, result, `the patient is registered here from block ${height}\n`);
+};
+
+/** The patient wrote the details of her request herself, so only those of an identity document count. */
+const receiveInPerson: Receipt = async (client, details, { options, io: { signal } }) => {
+  const person = options.requiredId('person');
+  const identity = details && {
+    familyName: details.family,
+    givenNames: details.given,
+    birthDate: details.birthDate,
+  };
+  const {
+    identifiers = [],
+    matches = [],
+    unchecked = [],
+  } = identity ? await client.identities.check(person, identity, { signal }) : {};
+  if (matches.length > 0 && !options.flag('yes'))
+    return { height: null, isFindable: false, matches, unchecked };
+  const { height } = await client.people.receive(person, { signal, identifiers });
+  return { height, isFindable: identifiers.length > 0, matches, unchecked };
+};
+
+/** An administrator asked for a patient who has only a card. Typed details replace those that he sent. */
+const receiveSent: Receipt = async (client, details, { options, io: { signal } }) => {
+  const person = options.requiredId('person');
+  const [patient, move] = await Promise.all([
+    client.people.find(person, { signal }),
+    client.people.moveOf(person, { signal }),
+  ]);
+  const sent =
+    details &&
+    patient &&
+    move &&
+    (await readableProfile(client, { ...patient, profile: move.profile }, { signal }));
+  const typed = details && { profile: { ...sent, ...details } };
+  return await client.people
+    .accept(person, { signal, allowMatches: options.flag('yes'), ...typed })
+    .catch((error: unknown) => {
+      if (!(error instanceof ClientError) || error.reason !== 'move-details-needed') throw error;
+      throw new UsageError(
+        'the request has no details: pass --family, --given and --birth-date from the chart',
+      );
+    });
 };
 
 export const moveCommand: Command = {
@@ -120,9 +199,13 @@ it has left the network.`,
   subcommands: [
     {
       name: 'ask',
-      summary: 'request a move (patients and guardians)',
-      description:
-        "Requests a move, and sends the patient's details to the new institution if you can read them.",
+      summary: 'request a move (patients, guardians and administrators)',
+      description: `
+Requests a move, and sends the patient's details to the new institution if you can read them.
+
+An administrator asks for a patient who has only a card, to the institution of their home team. Once the patient's own
+institution has left the network, any member but the receiver can ask. This needs version 7 of the rules. To move a whole
+practice, use "phr team hand-over".`,
       options: {
         '--home <name>': required(
           'name or node id of the new institution; name your current one to cancel the request',
@@ -144,7 +227,9 @@ it has left the network.`,
       summary: 'accept a patient after checking their identity (administrators)',
       description: `
 Accepts a patient whose identity document you have seen. With --family, --given and --birth-date, first searches all
-institutions for the same identity, and records it so that later searches find the patient.`,
+institutions for the same identity, and records it so that later searches find the patient.
+
+For a patient who has only a card, the details that came with the request are used. If none came, pass them from the chart.`,
       options: {
         '--person <id>': required('the patient'),
         '--family <name>': 'family name',

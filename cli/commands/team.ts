@@ -11,6 +11,7 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
+import { handOverCommand } from './hand-over.ts';
 import { mergeCommand } from './merge.ts';
 
 const OPTIONS = { ...JSON_OPTION, ...PERSON_OPTIONS };
@@ -22,7 +23,7 @@ export const TEAM_ACTIONS = { list, add, patients };
 
 export const teamCommand: Command = {
   name: 'team',
-  summary: 'show your care teams, choose jobs and find patients',
+  summary: 'show your care teams, choose jobs, and find or hand over patients',
   description: `
 A clinician reads and writes the records of the team's patients. A program does too, but cannot close an alert. A
 receptionist enrols, finds and admits patients, and opens no record. Jobs and the roster need version 5 of the rules.`,
@@ -61,6 +62,7 @@ Exit codes: 0 every patient has a name; 3 some names are missing.`,
       run: asPerson(TEAM_ACTIONS.patients),
     },
     mergeCommand,
+    handOverCommand,
   ],
 };
 

@@ -141,6 +141,14 @@ export const CLIENT_ERROR_REASONS = {
     'input-invalid',
     'an administrator can ask for a move only once the members have voted for version 7 of the rules',
   ],
+  'no-successor': [
+    'not-found',
+    'this team does not exist, or two administrators have not named its successor',
+  ],
+  'no-hand-over-step': [
+    'no-access',
+    "a handover needs a doctor of the closing team, a member of its successor, or an administrator of either's institution",
+  ],
   'move-not-due': ['refused', 'a patient can be received only three days after the request'],
   'move-stopped': [
     'refused',

@@ -147,7 +147,7 @@ async function reportLeftBehind(
   try {
     const count = await countLeftBehind(client, member, { signal: io.signal });
     io.err(describeLeftBehind(count));
-    return count;
+    return { patients: count.patients, unableToMove: count.unableToMove };
   } catch (error) {
     if (!(error instanceof ClientError) || io.signal.aborted) throw error;
     io.err(

@@ -1,15 +1,27 @@
 /** Counts the patients whom a member's departure would leave without an institution. */
 import { equalBytes, toHex } from '#crypto';
-import { readCare, readGuardians, readMove, readPerson, readRecovery, type Get } from '#consensus/ledger';
+import {
+  hasOnlyCard,
+  isSameId,
+  readCare,
+  readMove,
+  readPerson,
+  readRecovery,
+  readTeam,
+  type Get,
+} from '#consensus/ledger';
 import { followState, type CallOptions, type PhrClient } from '#client/sdk';
+import { plural } from './proposal-text.ts';
 
 const PAGE_PATIENTS = 256;
 
 export interface LeftBehind {
   /** Patients who still belong to the member, apart from those whose records are closed. */
   readonly patients: number;
-  /** Those of them who could not move afterwards. */
+  /** Those of them who could not ask to move afterwards. */
   readonly unableToMove: number;
+  /** Its closed records whose home team is still there, and would take their keys with it. Absent if there are none. */
+  readonly closedRecords?: number;
 }
 
 /** @throws ClientError */
@@ -24,27 +36,42 @@ export async function countLeftBehind(
   });
   const ids = [...new Map(entries.map((id) => [toHex(id), id])).values()];
   const count = { patients: 0, unableToMove: 0 };
+  let closedRecords = 0;
   for (let first = 0; first < ids.length; first += PAGE_PATIENTS) {
     const page = ids.slice(first, first + PAGE_PATIENTS);
-    const abilities = await followState(
+    const { abilities, closed } = await followState(
       client,
-      (get, { timeMs }) =>
-        page.filter((id) => belongsTo(get, id, member)).map((id) => canMove(get, id, timeMs)),
+      (get, { timeMs }) => ({
+        abilities: page.filter((id) => belongsTo(get, id, member)).map((id) => canMove(get, id, timeMs)),
+        closed: page.filter((id) => isClosedAt(get, id, member)).length,
+      }),
       options,
     );
     count.patients += abilities.length;
     count.unableToMove += abilities.filter((isAble) => !isAble).length;
+    closedRecords += closed;
   }
-  return count;
+  return closedRecords > 0 ? { ...count, closedRecords } : count;
 }
 
-export function describeLeftBehind({ patients, unableToMove }: LeftBehind): string {
-  if (patients === 0) return '';
-  const stranded = ` ${unableToMove} of them could not move afterwards, because they have only a card, are suspended or are being recovered.`;
-  return (
-    `Warning: ${patients} ${patients === 1 ? 'patient' : 'patients'} would be left behind. ` +
-    `Until they move, nobody can find them by name, even in an emergency.${unableToMove > 0 ? stranded : ''} See docs/MOVING.md.\n`
-  );
+export function describeLeftBehind({ patients, unableToMove, closedRecords = 0 }: LeftBehind): string {
+  const sentences = [
+    patients > 0 &&
+      `${plural(patients, 'patient')} would be left behind. Until they move, nobody can find them by name, even in an emergency.`,
+    unableToMove > 0 &&
+      `${unableToMove} of them could not ask to move afterwards, because they have only a card, are suspended or are being recovered.`,
+    closedRecords > 0 &&
+      `${plural(closedRecords, 'closed record')} would lose the home team, and may never be opened again.`,
+  ].filter(Boolean);
+  return sentences.length > 0
+    ? `Warning: ${sentences.join(' ')} See "phr team hand-over" and docs/MOVING.md.\n`
+    : '';
+}
+
+function isClosedAt(get: Get, id: Uint8Array, member: Uint8Array): boolean {
+  const { closure, periods } = readCare(get, id);
+  const home = closure && periods.find(({ untilMs }) => untilMs === null);
+  return isSameId(home ? readTeam(get, home.team)?.home : undefined, member);
 }
 
 function belongsTo(get: Get, id: Uint8Array, member: Uint8Array): boolean {
@@ -53,12 +80,8 @@ function belongsTo(get: Get, id: Uint8Array, member: Uint8Array): boolean {
   return equalBytes(person.home, member) && (person.status === 'active' || person.status === 'suspended');
 }
 
-/** A move needs her own request or a guardian's, an active account and no open recovery. */
+/** Without another member's help, a move needs her own request or a guardian's, an active account and no open recovery. */
 function canMove(get: Get, id: Uint8Array, timeMs: number): boolean {
   if (readPerson(get, id)?.status !== 'active' || readRecovery(get, id)?.status === 'open') return false;
-  return (
-    readCare(get, id).enrolment === null ||
-    readGuardians(get, id, timeMs).length > 0 ||
-    readMove(get, id) !== undefined
-  );
+  return !hasOnlyCard(get, id, timeMs) || readMove(get, id) !== undefined;
 }

@@ -10,7 +10,7 @@ export const minuteText = (timeMs: number): string =>
   `${new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
 /** Collapses white space, so that an applicant cannot forge output lines through its chosen name. */
-const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
+export const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
 
 export function proposalTitle(proposal: OpenProposal): string {
   const name = oneLine(proposal.name);

@@ -50,6 +50,9 @@ it('counts the patients whom a removal would leave behind, and still proposes it
     `member remove --institution ${toHex(network.nodes[0].id)} --json ${signIn}`.split(' '),
     { cwd },
   );
-  expect([code, err]).toEqual([0, expect.stringMatching(/3 patients would be left behind.* 2 of them/)]);
+  expect([code, err]).toEqual([
+    0,
+    expect.stringMatching(/3 patients would be left behind.* 2 of them.* 1 closed record /),
+  ]);
   expect(JSON.parse(out).leftBehind).toEqual({ patients: 3, unableToMove: 2 });
 });

@@ -33,6 +33,9 @@ import { readCountedList } from '../../network/ledger/counted-list.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import type { TeamworkClient } from '../teamwork-client.ts';
+import type { HandOver, HandOverOptions, Succession } from './hand-over.ts';
 import { submitCard } from './card-replacement.ts';
 import { jobOf, presentReceptionists } from '../../keys/team-keys/jobs.ts';
 import type { TeamKeyKeeper, TeamKeyStatus } from '../../keys/team-keys/team-key-keeper.ts';
@@ -78,13 +81,15 @@ export type PendingAct = { [K in JointKind]: { readonly kind: K; readonly body: 
 export class Teams {
   readonly #connection: Connection;
   readonly #keeper: TeamKeyKeeper;
+  readonly #client: () => TeamworkClient;
   /**
    * By institution: how much of its list was read, and which acts were open. An act that reopens is listed
    * again.
    */
   readonly #seenActs = new Map<string, { count: number; open: Uint8Array[] }>();
 
-  constructor(connection: Connection, keeper: TeamKeyKeeper) {
+  constructor(connection: Connection, keeper: TeamKeyKeeper, client: () => TeamworkClient) {
+    this.#client = client;
     this.#connection = connection;
     this.#keeper = keeper;
   }
@@ -214,6 +219,25 @@ export class Teams {
     return joined.filter(
       ({ job, members }) => job !== null || members.some(({ person }) => equalBytes(person, id)),
     );
+  }
+
+  /**
+   * Does the caller's step in giving a closing team's patients to its named successor; see `HandOverStep`. It finds its work
+   * on the ledger, so it is safe to repeat. An administrator receives at most 120 patients an hour, and the rest wait.
+   *
+   * @example
+   * const { waiting, manual } = await doctor.teams.handOver(practice);
+   * @throws ClientError `not-found` (`no-successor`); `no-access` (`no-hand-over-step`); `input-invalid` (`moves-need-vote`)
+   */
+  async handOver(team: Uint8Array, options: HandOverOptions = {}): Promise<HandOver> {
+    const { handOver } = await import('./hand-over.ts').catch(throwUnreachable);
+    return await handOver(this.#client(), this.#connection, team, options);
+  }
+
+  /** The closing teams in whose handover the caller has a step. @internal */
+  async successions(options: CallOptions = {}): Promise<Succession[]> {
+    const { findSuccessions } = await import('./hand-over.ts').catch(throwUnreachable);
+    return await findSuccessions(this.#connection, options);
   }
 
   /**

@@ -128,10 +128,10 @@ export class Scene {
     await second.guardians.confirm(patient, keys.id);
   }
 
-  /** Names east's team as the successor of north's. */
-  async nameSuccessor() {
+  /** Names the successor of north's team. */
+  async nameSuccessor(successor = this.east.team) {
     const { admin, second, doctor, team } = this.north;
-    await admin.teams.propose({ team, name: 'Team 0', leads: [doctor.keys.id], successor: this.east.team });
+    await admin.teams.propose({ team, name: 'Team 0', leads: [doctor.keys.id], successor });
     await approvePending(second);
   }
 
