@@ -47,3 +47,4 @@ export const STAFF = PEOPLE.filter((name) => CAST[name]!.role === 'staff');
 export const GUARDIANS = ['mum', 'dad'];
 export const FAMILY = ['pat', ...GUARDIANS];
 export const TEAM_NAMES = Object.keys(TEAMS);
+export const homeOfTeam = (team: string): number => CAST[TEAMS[team]!.leads[0]!]!.home;

@@ -1,7 +1,7 @@
 /** Runs a script in a new world, and applies each step to the model as well. */
 import { ClientError } from '#client/sdk';
 import { ACTS } from './acts/index.ts';
-import { DOCTORS } from './cast.ts';
+import { DOCTORS, FAMILY } from './cast.ts';
 import { Failure, mustWork } from './checks/failure.ts';
 import { Hoards } from './checks/secrecy.ts';
 import { withFault } from './faults.ts';
@@ -116,5 +116,5 @@ function* stepsAfterClosure(current: () => Model): Generator<Step> {
   for (const name of DOCTORS) yield { name: 'wake', args: [name] };
   for (const name of current().registered)
     if (current().readsAll(name)) yield { name: 'check', args: [name, 'new'] };
-  for (const name of DOCTORS) yield { name: 'reopen', args: [name] };
+  for (const name of [...DOCTORS, ...FAMILY]) yield { name: 'reopen', args: [name] };
 }

@@ -119,7 +119,9 @@ export class Model {
   enrolledBy: string | undefined;
   hasCard = false;
   hasRecoveryDeposit = false;
-  hasMoved = false;
+  /** The patient's institution, and how often it has changed. */
+  home = 0;
+  moves = 0;
   isClosed = false;
   readonly entries: Entry[] = [];
   /** The names of the patient's duplicates. */
@@ -218,6 +220,10 @@ export class Model {
 
   isHomeDoctor(name: string): boolean {
     return isDoctor(name) && this.isInHomeTeam(name);
+  }
+
+  get homeTeam(): string | undefined {
+    return this.periods.find(({ until }) => until === Infinity)?.team;
   }
 
   /** Whether this is a doctor in charge or a doctor of the home team. */

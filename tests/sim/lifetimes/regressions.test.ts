@@ -4,6 +4,11 @@ import { play } from './lifetime.ts';
 import { allowedPart, parseScript } from './script.ts';
 
 const SCRIPTS = {
+  'a patient reopens a record that was closed before the vote, and a new team reads it':
+    'rules 6; register; found ward; found practice; refer pat ward full; write chief allergy; death chief; ' +
+    'wait 100; vote; reopen pat; refer pat practice full',
+  'a closed record follows its home team to another institution':
+    'found practice; found ward; enrol; write gp allergy; death gp; hand-over gp ward; office-move; reopen chief; card chief',
   "a team's first check finds an old urgent value":
     'rules 5; found practice; enrol; write partner urgent; wait 20; check-work new',
   'a treating share does not revive the keys of a former doctor':

@@ -225,7 +225,7 @@ export class World {
 
   /** An administrator of an institution other than the patient's. */
   get outsideAdministrator(): PhrClient {
-    return this.administrator(this.person('pat').home + 1);
+    return this.administrator((this.person('pat').home + 1) % 3);
   }
 
   /** Gives the second approval to the action that is waiting for one. */
@@ -283,6 +283,16 @@ export class World {
     await this.replaceKeys(name);
   }
 
+  /** Moves the patient who has only a card. */
+  async moveByOffice(node: number): Promise<void> {
+    const { patient } = this;
+    await this.administratorOf('pat').identities.ensureKey();
+    await this.administratorOf('pat').people.move({ patient, home: this.network.nodes[node]!.id });
+    this.wait(4);
+    await this.administrator(node).people.accept(patient);
+    this.person('pat').home = node;
+  }
+
   #adopt(name: string, client: PhrClient): PhrClient {
     const person = this.person(name);
     person.keys = { ...derivePersonKeys(this.network.backend, client.keys.root.slice()), id: person.id };
@@ -307,8 +317,8 @@ export class World {
     return this.teams.get(name)!;
   }
 
-  async setLeads(name: string, leads: readonly string[]): Promise<void> {
-    const proposal = { name, leads: await this.#ids(leads), team: this.teams.get(name) };
+  async setLeads(name: string, leads: readonly string[], successor?: Uint8Array): Promise<void> {
+    const proposal = { name, leads: await this.#ids(leads), team: this.teams.get(name), successor };
     const { team } = await this.administratorOf(leads[0]!).teams.propose(proposal);
     await this.approvePending(this.administratorOf(leads[0]!, 1));
     this.teams.set(name, team);

@@ -1,5 +1,5 @@
 /** Actions on accounts and their keys: signing in, suspension, replacement, recovery, claiming and moving. */
-import { PEOPLE } from '../cast.ts';
+import { GUARDIANS, homeOfTeam, PEOPLE } from '../cast.ts';
 import { isDoctor, type Model } from '../model.ts';
 import { outcomeOf } from '../world.ts';
 import type { Acts } from './act.ts';
@@ -178,10 +178,33 @@ export const ACCOUNT_ACTS: Acts = {
     weight: 1,
     args: [],
     isFaultless: true,
-    when: (model) => model.readsAll('pat') && !model.hasMoved,
+    when: (model) => model.readsAll('pat') && model.home !== 2,
     apply(model) {
-      Object.assign(model, { hasMoved: true, day: model.day + 4 }).personalKeysChanged('pat');
+      Object.assign(model, { home: 2, moves: model.moves + 1, day: model.day + 4 }).personalKeysChanged(
+        'pat',
+      );
     },
     run: (world) => world.move('pat', 2),
+  },
+
+  /** Administrators move a patient who has only a card to the institution of her home team. */
+  'office-move': {
+    weight: 8,
+    args: [],
+    needs: ['hand-over'],
+    isFaultless: true,
+    when: (model) =>
+      model.rules >= 7 &&
+      model.patient === 'card-only' &&
+      !model.suspended.has('pat') &&
+      !GUARDIANS.some((name) => model.roleOf(name) === 'guardian') &&
+      model.homeTeam !== undefined &&
+      homeOfTeam(model.homeTeam) !== model.home &&
+      // Each receipt uses one of the six identity checks that a patient has.
+      model.moves < 6,
+    apply(model) {
+      Object.assign(model, { home: homeOfTeam(model.homeTeam!), moves: model.moves + 1, day: model.day + 4 });
+    },
+    run: (world, model) => world.moveByOffice(homeOfTeam(model.homeTeam!)),
   },
 };

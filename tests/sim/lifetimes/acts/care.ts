@@ -1,6 +1,6 @@
 /** Actions on a patient's care: registration, cards, care teams, and closing the record. */
 import { CONSORTIUM } from '#consensus/ledger';
-import { DOCTORS, FAMILY, PEOPLE, TEAM_NAMES } from '../cast.ts';
+import { CAST, DOCTORS, FAMILY, PEOPLE, TEAM_NAMES } from '../cast.ts';
 import { loadLists } from '../checks/lists.ts';
 import { CARE_DAYS, isDoctor, type Model, type Period, type Scope } from '../model.ts';
 import type { Acts } from './act.ts';
@@ -11,6 +11,7 @@ function enrol(model: Model, by: string): void {
   Object.assign(model, { patient: 'card-only', hasCard: true, emergencyAccess: 'box', summaryMayLag: true });
   model.registered.add(by);
   model.enrolledBy = by;
+  model.home = CAST[by]!.home;
   // The front desk can read the key generation in which it wrote the patient's name. See "Who can read what"
   // in CARE-TEAMS.md.
   model.exposure.follow(by, 'full', model.day);
@@ -45,6 +46,12 @@ export function openCare(model: Model, team: string, scope: string, terms: Parti
 
 function endCare(model: Model, isEnded: (period: Period) => boolean): void {
   model.periods = model.periods.filter((period) => !isEnded(period));
+}
+
+function setHomeTeam(model: Model, team: string): void {
+  endCare(model, (period) => period.team === team || isHomeTeam(model, period.team));
+  model.dormantTeam = undefined;
+  openCare(model, team, 'full', { until: Infinity });
 }
 
 /**
@@ -192,14 +199,34 @@ export const CARE_ACTS: Acts = {
       !model.barred.has(team) &&
       (model.isHerSide(by) ||
         (model.hasCard && (model.dormantTeam ? isDoctor(by) && model.readsAll(by) : model.isHomeDoctor(by)))),
-    apply(model, _by, team) {
-      endCare(model, (period) => period.team === team || isHomeTeam(model, period.team));
-      model.dormantTeam = undefined;
-      openCare(model, team, 'full', { until: Infinity });
-    },
+    apply: (model, _by, team) => setHomeTeam(model, team),
     async run(world, _model, by, team) {
       const terms = { team: await world.team(team), ...(isDoctor(by) && { card: world.card }) };
       await (await world.as(by)).carePeriods.setHomeTeam({ patient: world.patient, ...terms });
+    },
+  },
+
+  /** The home team closes, and hands over to its successor without her card. The model leaves out her duplicates. */
+  'hand-over': {
+    weight: 3,
+    args: [DOCTORS, TEAM_NAMES],
+    needs: ['found', 'office-move'],
+    isFaultless: true,
+    when: (model, by, team) =>
+      model.homeTeam !== undefined &&
+      model.homeTeam !== team &&
+      model.jobOf(by, model.homeTeam) === 'clinician' &&
+      [...model.teams.get(model.homeTeam)!.leads].every((name) => model.isActive(name)) &&
+      model.cliniciansOf(team).length >= 2 &&
+      !model.barred.has(team) &&
+      model.duplicates.length === 0 &&
+      (!model.isClosed || model.rules >= 7),
+    apply: (model, _by, team) => setHomeTeam(model, team),
+    async run(world, model, by, team) {
+      const closing = model.homeTeam!;
+      await world.setLeads(closing, [...model.teams.get(closing)!.leads], await world.team(team));
+      const { manual } = await (await world.as(by)).teams.handOver(await world.team(closing));
+      if (manual[0]) throw manual[0].error ?? new Error(manual[0].reason);
     },
   },
 
@@ -258,9 +285,10 @@ export const CARE_ACTS: Acts = {
 
   reopen: {
     weight: 6,
-    args: [DOCTORS],
+    args: [[...FAMILY, ...DOCTORS]],
     isFaultless: true,
-    when: (model, by) => model.isClosed && model.readsAll(by),
+    when: (model, by) =>
+      model.isClosed && (isDoctor(by) ? model.readsAll(by) : model.rules >= 7 && model.isHerSide(by)),
     apply: (model) => void (model.isClosed = false),
     run: (world, _model, by) => world.close(by, null),
   },
