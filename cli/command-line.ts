@@ -15,6 +15,7 @@ import {
 import { stripControlCharacters, wrapLine, wrapWidth } from './terminal/text.ts';
 import { Options, type OptionValues } from './options.ts';
 import { readOptionsFile } from './options-file.ts';
+import { mayIgnore } from './sibling-options.ts';
 
 export interface CommandLine {
   readonly name: string;
@@ -48,6 +49,7 @@ export async function runCommandLine(
   const io = sanitizedIo(terminal, terminal.hasColors === true && !isJson);
   let exitCode: ExitCode = EXIT.ok;
   const program = buildProgram(line, async (command, parsed) => {
+    checkSiblingOptions(parsed, io);
     const options = new Options(optionValues(command, parsed, argv, io.cwd), io.cwd);
     exitCode = (await command.run?.({ options, positionals: parsed.args, io })) ?? EXIT.ok;
   });
@@ -176,6 +178,27 @@ const specsOf = (specs: Command['options'] = {}): [string, OptionSpec][] =>
   Object.entries(specs).map(([key, spec]) => [key, typeof spec === 'string' ? { description: spec } : spec]);
 
 const asSentence = (summary: string): string => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`;
+
+/** Refuses, or warns about, each given option that only the subcommand's siblings have. */
+function checkSiblingOptions(parsed: Commander, io: CliIo): void {
+  const { parent } = parsed;
+  const has = (command: Commander, name: string): boolean =>
+    command.options.some((option) => option.name() === name);
+  const foreign = (parent?.options ?? [])
+    .filter((option) => parent?.getOptionValueSource(option.attributeName()) === 'cli')
+    .map((option) => option.name())
+    // Every command prints its errors as JSON on request.
+    .filter((name) => name !== 'json' && !has(parsed, name));
+  const ownerOf = (name: string): string =>
+    commandPath(parent?.commands.find((sibling) => has(sibling, name)) ?? parsed);
+  const refused = foreign.find((name) => !mayIgnore(commandPath(parsed), name));
+  if (refused !== undefined)
+    throw new UsageError(
+      `--${refused} is an option of "${ownerOf(refused)}", not of this command. Nothing was done`,
+    );
+  for (const name of foreign)
+    io.err(`Warning: --${name} is ignored: it is an option of "${ownerOf(name)}".\n`);
+}
 
 /** The option values by long name. The command line overrides an options file, which overrides the environment. */
 function optionValues(

@@ -35,13 +35,8 @@ export const loadGateway = () => import('#client/gateway');
 
 export async function runGateway(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
-  // The parser accepts the options of "serve" here too, and a backup must never be silently left out.
-  const other = ['options', 'backup', 'metrics-port'].find((name) => name in options.values);
-  if (other !== undefined) throw new UsageError(`--${other} is an option of "phr gateway serve"`);
-  for (const name of ['public-url', 'host', 'tls-cert', 'tls-key'].filter((one) => one in options.values))
-    io.err(
-      `Warning: --${name} is ignored: it is an option of "phr gateway serve". This gateway serves plain HTTP on 127.0.0.1.\n`,
-    );
+  if (['public-url', 'host', 'tls-cert', 'tls-key'].some((name) => name in options.values))
+    io.err('This gateway serves plain HTTP on 127.0.0.1.\n');
   const { Gateway, openEnrolments, openGatewayEnrolment } = await loadGateway();
   const common = { ...commonOptions(args), ...brokerOptions(args) };
   if (common.mqttUrl !== undefined) trustSystemAuthorities();
@@ -68,10 +63,6 @@ export async function runGateway(args: CommandArgs): Promise<ExitCode> {
 
 export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCode> {
   const { options, io } = args;
-  if ('mqtt' in options.values)
-    io.err(
-      'Warning: --mqtt is ignored: it is an option of "phr gateway run". This gateway reads from no broker.\n',
-    );
   const { InstitutionGateway } = await loadGateway();
   const { certificateExpiresAtMs, ...listener } = listenerOptions(args);
   const metricsAddress = readMetricsAddress(options);

@@ -129,11 +129,9 @@ const EXISTING_BACKUP = {
 type Run = NonNullable<Command['run']>;
 
 const nodeOrServer =
-  (forNode: Run, forServer?: Run): Run =>
+  (forNode: Run, forServer: Run): Run =>
   (args) => {
     if (args.options.text('options') === undefined) return forNode(args);
-    if (forServer === undefined)
-      throw new UsageError('a server makes its own backup: set "backup" in its options file');
     if (args.options.text('config') !== undefined) throw new UsageError('give either --config or --options');
     return forServer(args);
   };
@@ -166,11 +164,12 @@ each job last succeeded.`,
         ...CONFIG_OPTION,
         '--backup <directory>': required('where the backup disk is mounted'),
         '--keep <number>': `how many daily backups to keep (default: ${KEEP_DEFAULT})`,
+        '--scratch <directory>': 'where to copy the ledger for its verification (default: beside the backup)',
         ...INTERVAL_OPTION,
         ...NEW_DISK_OPTION,
         '--once': 'make one update, run the jobs that are due, and exit',
       },
-      run: nodeOrServer(service),
+      run: service,
     },
     {
       name: 'create',
@@ -188,7 +187,7 @@ Exit codes: 0 the backup is written; 3 it is written, but the running node could
         ...NEW_DISK_OPTION,
         ...JSON_OPTION,
       },
-      run: nodeOrServer(create),
+      run: create,
     },
     {
       name: 'follow',
@@ -204,7 +203,7 @@ reports the backup's age. Run it as the node's user.`,
         ...NEW_DISK_OPTION,
         '--once': 'make one update; exit with 1 if it fails and with 3 if records are missing',
       },
-      run: nodeOrServer(follow),
+      run: follow,
     },
     {
       name: 'rotate',
@@ -224,7 +223,7 @@ Exit codes: 0 the backup is written and verified; 1 it failed, and nothing was d
         ...NEW_DISK_OPTION,
         ...JSON_OPTION,
       },
-      run: nodeOrServer(rotate),
+      run: rotate,
     },
     {
       name: 'key',

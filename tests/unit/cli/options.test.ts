@@ -21,7 +21,7 @@ const line = phrCommandLine(() => Promise.reject(new Error('no node in this test
 afterEach(() => vi.unstubAllEnvs());
 
 /** The option values with which `phr` would run a command. */
-async function parse(text: string): Promise<unknown> {
+async function parse(text: string, errors: string[] = []): Promise<unknown> {
   let parsed: unknown;
   const recording = (command: Command): Command => ({
     ...command,
@@ -33,12 +33,12 @@ async function parse(text: string): Promise<unknown> {
   });
   const io = {
     out: () => {},
-    err: (said: string) => void (parsed ??= said),
+    err: (said: string) => void errors.push(said),
     cwd: '/',
     signal: new AbortController().signal,
   };
   await runCommandLine({ ...line, commands: line.commands.map(recording) }, text.split(' '), io);
-  return parsed;
+  return parsed ?? errors[0];
 }
 
 describe('options', () => {
@@ -56,6 +56,33 @@ describe('options', () => {
     expect(await parse('backup create --config c --backup b --yes')).toMatchObject({ backup: 'b' });
     expect((await phr(['backup', 'create', '--help'])).out).not.toContain('--yes');
     expect(await parse('backup create --config c --backup b --peers')).toContain("unknown option '--peers'");
+  });
+
+  it.each([
+    ['team add p --dry-run', 'team merge'],
+    ['team --dry-run patients --fill', 'team merge'],
+    ['share add-late g --from 2015-01', 'share view'],
+    ['share allow e --delegate d', 'share view'],
+    ['audit save --out o --to 9', 'audit export'],
+    ['backup create --config c --backup b --height 9', 'backup restore'],
+    ['emergency countersign --emergency e --minutes 5', 'emergency ask'],
+    ['gateway invite --code c --months 1', 'gateway admit'],
+    ['gateway withdraw --data d --patient p', 'gateway invite'],
+    ['member finish --proposal p --fingerprint 1', 'member admit'],
+    ['outbox send --patient p', 'outbox add'],
+  ])('"%s" does nothing, because only "%s" would respect the limit', async (text, owner) => {
+    expect(await parse(text)).toContain(`is an option of "phr ${owner}", not of this command`);
+  });
+
+  it.each([
+    ['audit verify --genesis g f --account anna', 'account'],
+    ['backup create --config c --backup b --yes', 'yes'],
+    ['gateway admit --code c --answer a --patient p', 'patient'],
+    ['share list --from 2015-01', 'from'],
+  ])('"%s" runs, with a warning about --%s', async (text, name) => {
+    const said: string[] = [];
+    expect(await parse(text, said)).toHaveProperty(name);
+    expect(said).toEqual([expect.stringContaining(`Warning: --${name} is ignored`)]);
   });
 
   it('an option that needs a value does not consume the next option', async () => {
