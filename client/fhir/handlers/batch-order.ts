@@ -4,11 +4,15 @@ import { canonicalJson } from '../format/exact-json.ts';
 import { unstoredPredicate } from '../write/conditions.ts';
 import { entryType, isReadEntry, tryParseWriteEntry, type BundleEntry } from './bundle-entries.ts';
 
+/** After every write of `rankOf`, and before the reads. */
+const LATE_DELETION_RANK = 6.9;
+
 type Group = readonly BundleEntry[];
 
 interface Write {
   readonly entry: BundleEntry;
   readonly group: Group;
+  readonly isConditional: boolean;
   /** Whether its id or condition selects the resource that another entry writes. */
   readonly selects: (other: BundleEntry) => boolean;
 }
@@ -35,7 +39,14 @@ export function orderGroups(
       }
     done.add(group);
   };
-  for (const group of groups.toSorted((a, b) => groupRank(a) - groupRank(b))) visit(group);
+  // A deletion that must follow a write waits for all writes, so that it draws none ahead of what that refers to.
+  const waiting = new Set(
+    writes.flatMap((write, i) =>
+      isDeletion(write) && writes.slice(0, i).some((earlier) => compete(earlier, write)) ? [write.group] : [],
+    ),
+  );
+  const rank = (group: Group): number => (waiting.has(group) ? LATE_DELETION_RANK : groupRank(group));
+  for (const group of groups.toSorted((a, b) => rank(a) - rank(b))) visit(group);
   return { ordered: [...done].map((group) => group.filter((entry) => !overtaken.has(entry))), overtaken };
 }
 
@@ -60,7 +71,7 @@ const groupRank = (group: Group): number => Math.min(...group.map(rankOf)) + (gr
 
 function writeOf(entry: BundleEntry, group: Group): Write | undefined {
   const asked = tryParseWriteEntry(entry);
-  if (asked === undefined || asked.method === 'DELETE') return undefined;
+  if (asked === undefined) return undefined;
   const { id, condition } = asked;
   const matches = condition && unstoredPredicate(condition);
   const query = entry.call.query.toString();
@@ -68,10 +79,15 @@ function writeOf(entry: BundleEntry, group: Group): Write | undefined {
     matches === undefined
       ? id !== undefined && call.path === entry.call.path
       : (query !== '' && call.query.toString() === query) || (isObject(value) && matches(value as Resource));
-  return { entry, group, selects };
+  return { entry, group, selects, isConditional: condition !== undefined };
 }
 
-const compete = (a: Write, b: Write): boolean =>
-  entryType(a.entry) === entryType(b.entry) &&
-  (a.selects(b.entry) || b.selects(a.entry)) &&
-  canonicalJson(a.entry.value) !== canonicalJson(b.entry.value);
+const isDeletion = ({ entry }: Write): boolean => entry.call.method === 'DELETE';
+
+/** Only the stored resources show whether an earlier condition selects what is deleted, so it is assumed to. */
+const compete = (earlier: Write, later: Write): boolean =>
+  entryType(earlier.entry) === entryType(later.entry) &&
+  (earlier.selects(later.entry) ||
+    later.selects(earlier.entry) ||
+    (earlier.isConditional && isDeletion(later))) &&
+  canonicalJson(earlier.entry.value) !== canonicalJson(later.entry.value);

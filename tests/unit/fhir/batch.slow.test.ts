@@ -67,6 +67,30 @@ describe('linked entries', () => {
       expect(await statusOf(id)).toMatchObject({ id, status: 'final' });
   });
 
+  const remove = (url: string) => ({ request: { method: 'DELETE', url } });
+  const byOrder = (id: string) => `Observation?identifier=urn:order|${id}`;
+
+  it.each([
+    ['d1', 'Observation/d1', 'Observation/d1'],
+    ['d2', 'Observation/d2', byOrder('d2')],
+    ['d3', byOrder('d3'), 'Observation/d3'],
+    ['d4', byOrder('d4'), byOrder('d4')],
+  ])('leave %s deleted after PUT %s and DELETE %s', async (id, updated, deleted) => {
+    await ward.put(culture(id, 'preliminary'));
+    const answer = await ward.batch(put(culture(id, 'final'), updated), remove(deleted));
+    expect(entryStatuses(answer)).toEqual([200, 204]);
+    expect((await ward.get(`Observation/${id}`)).status).toBe(410);
+  });
+
+  it('draw no write ahead of its patient for the sake of a deletion', async () => {
+    const answer = await ward.batch(
+      putEntry(result('Patient/newcomer', 'Culture', { id: 'd5' })),
+      remove('Observation/d5'),
+      putEntry(person('Nell', { id: 'newcomer' })),
+    );
+    expect(entryStatuses(answer)).toEqual([201, 204, 201]);
+  });
+
   it('refuse an earlier update that cannot run first', async () => {
     const answer = await ward.batch(
       putEntry(culture('x', 'preliminary', on('urn:uuid:1'))),
