@@ -14,7 +14,7 @@ import { canonicalJson, listReferences, mapReferences } from '../format/exact-js
 /** Keeps the elements and extensions that were not sent, and other systems' identifiers, labels and tags. */
 export function mergeUpdate(current: Resource, message: JsonObject): JsonObject {
   const sent = withoutImplied(current, message);
-  const stored = withSeparateContained(current, sent);
+  const stored = withSeparateContained(withoutCancelledDischarge(current, sent), sent);
   // The members of a choice, such as `deceased[x]`, end in their type and replace each other.
   const elementOf = (name: string): string => {
     const type = elementsOf(current.resourceType)?.get(name)?.type;
@@ -43,6 +43,28 @@ export function mergeUpdate(current: Resource, message: JsonObject): JsonObject 
   for (const name of needed) for (const next of listReferences(candidates.get(name))) needed.add(next);
   const contained = [...needed].flatMap((name) => candidates.get(name) ?? []);
   return mergeLists({ contained }, merged, { contained: 'id' });
+}
+
+const ONGOING_VISIT = /^(?:planned|arrived|triaged|in-progress|onleave)$/;
+
+/** Removes all that a visit says about its discharge, if the message says that the visit goes on. */
+function withoutCancelledDischarge(stored: JsonObject, sent: JsonObject): JsonObject {
+  const status = textOf(sent['status']) ?? '';
+  const losesEnd =
+    at(stored, 'period', 'end') !== undefined &&
+    isObject(sent['period']) &&
+    sent['period']['end'] === undefined;
+  const isReopened =
+    status !== 'finished' && (losesEnd || (stored['status'] === 'finished' && ONGOING_VISIT.test(status)));
+  if (stored['resourceType'] !== 'Encounter' || !isReopened) return stored;
+  const { length: _length, period, hospitalization, ...visit } = stored;
+  const [{ end: _end, _end: _endExtras, ...since } = {}] = objectsOf(period);
+  const [{ dischargeDisposition: _how, destination: _where, ...stay } = {}] = objectsOf(hospitalization);
+  return {
+    ...visit,
+    ...(Object.keys(since).length > 0 && { period: since }),
+    ...(Object.keys(stay).length > 0 && { hospitalization: stay }),
+  };
 }
 
 /** A plain yes must not replace the date of death or the birth order that implies it. */

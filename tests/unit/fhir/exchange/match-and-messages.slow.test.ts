@@ -268,6 +268,26 @@ describe('messages', () => {
     expect(mergeUpdate({ resourceType, ...stored }, sent)).toEqual({ resourceType, ...expected });
   });
 
+  it.each([
+    [{ status: 'in-progress', period: { start: '2026-10-01' } }, false],
+    [{ status: 'in-progress' }, false],
+    [{ status: 'unknown', period: { start: '2026-10-01' } }, false],
+    [{ status: 'finished' }, true],
+    [{ status: 'finished', period: { start: '2026-10-01' } }, true],
+  ])('after a discharge and then %j, a visit keeps its disposition: %s', (sent, isKept) => {
+    const [admitSource, dischargeDisposition] = [{ text: 'Emergency' }, { text: 'Died' }];
+    const stored = {
+      resourceType: 'Encounter',
+      status: 'finished',
+      period: { start: '2026-10-01', end: '2026-10-05' },
+      length: { value: 4, unit: 'd' },
+      hospitalization: { admitSource, dischargeDisposition, destination: { display: 'Mortuary' } },
+    };
+    const merged = mergeUpdate(stored, sent);
+    const reopened = { period: { start: '2026-10-01' }, hospitalization: { admitSource } };
+    expect(merged).toEqual({ ...(isKept ? stored : { resourceType: 'Encounter', ...reopened }), ...sent });
+  });
+
   it('acknowledges a header that has its id only in fullUrl', async () => {
     const { id: _, ...bare } = header('');
     const [response] = responseResources(await send(bare, result(ward.a, 'Cl')));
