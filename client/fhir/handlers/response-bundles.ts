@@ -1,6 +1,7 @@
 import type { ChartView } from '../account/chart-cache.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
+import { withExactNumbers } from '../format/exact-json.ts';
 import { subsetResource, type Page, type SearchMatches } from '../search/search.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
 import { newestResource, type ResourceView } from '../account/resource-view.ts';
@@ -8,6 +9,7 @@ import {
   authorshipOf,
   encodeSummary,
   originOf,
+  parseJsonKeepingDecimals,
   withAuthorship,
   withOrigin,
   withoutDescription,
@@ -194,21 +196,25 @@ export function patientSummaryBundle(
   };
   const document = encodeSummary(init, (one) => descriptions.get(authorshipOf(one)?.record) ?? {});
   const summary = JSON.parse(new TextDecoder().decode(document)) as Resource & {
-    entry: { resource: Resource }[];
+    entry: { fullUrl: string; resource: Resource }[];
   };
+  const served = new Map(chart.all.map(({ key, resource }) => [`${base}/${key}`, resource]));
   return {
     ...summary,
-    entry: summary.entry.map((one) => ({ ...one, resource: withoutServerTags(one.resource) })),
+    entry: summary.entry.map((one) => ({
+      ...one,
+      resource: withExactNumbers(withoutServerTags(one.resource), served.get(one.fullUrl)),
+    })),
   };
 }
 
-/** A served resource with plain numbers, and with the author and source that its line in the chart names. */
+/** A served resource with its numbers as the chart reads them, and with the author and source that its line in the chart names. */
 function summarySource({ resource, kept, corrects }: ResourceView): Resource {
   const stored = newestResource(kept);
   const author = authorshipOf(stored);
   const { fullUrl: _url, corrects: _version, ...origin } = originOf(stored);
   // The tag keeps a result without a code from displacing a coded one, as it does in the chart.
-  const plain = JSON.parse(
+  const plain = parseJsonKeepingDecimals(
     JSON.stringify(withoutDescription(isWrittenHere(stored) ? marked(resource, 'resolved') : resource)),
   ) as Resource;
   return withAuthorship(withOrigin(plain, origin), author && { ...author, ...(corrects && { corrects }) });

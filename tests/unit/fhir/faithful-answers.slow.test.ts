@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { OBSERVATION_CATEGORY } from '#client/clinical';
 import { AccessScopes, FhirServer, parseRegisteredClients } from '#client/fhir';
 import { capabilityStatement } from '../../../client/fhir/handlers/capability-statement.ts';
 import { until } from '../../until.ts';
@@ -367,4 +368,19 @@ it('writes audit lines for the data returned to each client, and none for other 
   for (const client of ['one', 'one', 'two']) await next.call('GET', `${maria}/$everything`, { client });
   expect((await lines()).slice(before)).toEqual(['search', 'search', 'open', 'open']);
   await next.router.close();
+});
+
+it('keeps the trailing zeros of a decimal in $summary', async () => {
+  const own = await openWard();
+  onTestFinished(() => own.router.close());
+  const potassium = result(own.a, 'Potassium', {
+    category: [{ coding: [{ system: OBSERVATION_CATEGORY, code: 'laboratory' }] }],
+    effectiveDateTime: new Date().toISOString(),
+    valueQuantity: { value: JSON.rawJSON('4.10'), unit: 'mmol/L' },
+    referenceRange: [{ low: { value: JSON.rawJSON('3.50') }, high: { value: 5.1 } }],
+  });
+  await own.batch(postEntry(potassium));
+  const text = JSON.stringify((await own.get(`${own.a}/$summary`)).body);
+  for (const part of ['"value":4.10,', '"value":3.50}', '"value":5.1}', '4.10 mmol/L'])
+    expect(text).toContain(part);
 });
