@@ -186,15 +186,20 @@ export async function buildImportOverview(
   return {
     ...view,
     records: view.records + documents.length,
-    documents: await previewDocuments(documents.slice(0, DOCUMENTS_MAX)),
+    documents: await previewDocuments(documents.slice(0, DOCUMENTS_MAX), knownOf),
     documentCount: documents.length,
     ...(failure && { failure }),
   };
 }
 
 /** Previews documents one at a time, because a PDF is held in memory while it is read. */
-async function previewDocuments(documents: readonly ImportDocument[]): Promise<DocumentPreview[]> {
+async function previewDocuments(
+  documents: readonly ImportDocument[],
+  knownOf: () => Promise<readonly JsonObject[]>,
+): Promise<DocumentPreview[]> {
   const previews: DocumentPreview[] = [];
-  for (const document of documents) previews.push(previewDocument(document, await document.describe()));
+  let known: ReturnType<typeof knownOf> | undefined;
+  for (const document of documents)
+    previews.push(previewDocument(document, await document.describe(() => (known ??= knownOf()))));
   return previews;
 }

@@ -108,7 +108,7 @@ function asRestricted(document: ImportDocument): ImportDocument {
   return {
     ...document,
     files: files.map((file) => ({ ...file, isRestricted: true })),
-    describe: async () => ({ ...(await document.describe()), isRestricted: true }),
+    describe: async (knownOf) => ({ ...(await document.describe(knownOf)), isRestricted: true }),
     ...(earlierParts && {
       earlierParts: async () =>
         (await earlierParts()).map((part) => ({ ...part, current: asRestricted(part.current) })),

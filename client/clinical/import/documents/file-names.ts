@@ -74,10 +74,16 @@ export function calendarDay(time: string | undefined): string | undefined {
   return isPossible && new Date(ms).toISOString().slice(0, 10) === day ? day : undefined;
 }
 
-/** A date in a file's name with the year first, as cameras and scanners write it. Other orders are ambiguous. */
-export function dayInName(path: string): string | undefined {
+/**
+ * The dates in a file's name, latest first. Only those with the year first count, as cameras and scanners write them.
+ * Other orders are ambiguous.
+ */
+export function daysInName(path: string): string[] {
   const dates = baseName(path).matchAll(/(?<!\d)(\d{4})([-_. ]?)(\d\d)\2(\d\d)(?:\d{6}|\d{9})?(?!\d)/g);
-  return [...dates].flatMap(([, year, , month, day]) => calendarDay(`${year}${month}${day}`) ?? [])[0];
+  return [...dates]
+    .flatMap(([, year, , month, day]) => calendarDay(`${year}${month}${day}`) ?? [])
+    .toSorted()
+    .toReversed();
 }
 
 /** The day of a modification time in this device's zone, or today if the time is implausible. */

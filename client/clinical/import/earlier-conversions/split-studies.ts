@@ -31,7 +31,7 @@ export function withEarlierParts(
         const [first, ...others] = earlier.files.flatMap(({ open }) => originals.get(open) ?? []);
         if (first === undefined) continue;
         const packed = dicomDocument(commonFolder([first, ...others]), [first, ...others], []);
-        parts.push({ earlier, current: { ...packed, describe: () => earlier.describe() } });
+        parts.push({ earlier, current: { ...packed, describe: (knownOf) => earlier.describe(knownOf) } });
       }
     }
     return parts;

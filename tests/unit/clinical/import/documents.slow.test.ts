@@ -6,6 +6,7 @@ import { readDicomStudy } from '../../../../client/clinical/import/documents/dic
 import { readXdmEntries } from '../../../../client/clinical/import/documents/xdm.ts';
 import { bytesFile, seekable } from '../../../../client/clinical/streams/seekable-file.ts';
 import { fc } from '../../../seeded.ts';
+import { openClinic } from '../../sdk/support/clinic.ts';
 import { dicomFile, fillerText, FOLDER, FOLDER_DOCUMENTS, pdfFile } from './document-inputs.ts';
 
 type Files = Readonly<Record<string, Uint8Array>>;
@@ -298,4 +299,23 @@ it.each([
   ['GBK', '\u00D0\u00D8', '胸'],
 ])('decodes a DICOM title in %s', (characterSet, description, title) => {
   expect(readDicomStudy(dicomFile({ characterSet, description })).title).toBe(`MR ${title}`);
+});
+
+it.each([
+  ['Rossi_1961-04-12_xray_2024-03-05.jpg', '2024-03-05'],
+  ['20240305 xray, compared with 20190102.jpg', '2024-03-05'],
+  ['Rossi_19610412_xray.jpg', '2021-05-06'],
+])('dates %s by the latest date that is not the date of birth', async (name, day) => {
+  const knownOf = async () => [{ resourceType: 'Patient', birthDate: '1961-04-12' }];
+  const file = await open({ [name]: Uint8Array.of(0xff, 0xd8, 0xff) });
+  const { documents } = await buildImportOverview(file, OPTIONS.subject, { knownOf });
+  expect(documents).toMatchObject([{ day, isDateEstimated: true }]);
+});
+
+it("stores no document under the patient's date of birth", async () => {
+  const chart = (await openClinic()).maria.chart();
+  await chart.create({ resourceType: 'Patient', name: [{ family: 'Rossi' }], birthDate: '1961-04-12' });
+  const files = { 'Rossi_1961-04-12.jpg': Uint8Array.of(0xff, 0xd8, 0xff) };
+  const archive = new File([zipSync(files, { mtime: new Date(2021, 4, 6, 12) })], 'scans.zip');
+  expect((await chart.import(archive)).documents).toMatchObject([{ day: '2021-05-06' }]);
 });
