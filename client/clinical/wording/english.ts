@@ -203,6 +203,8 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'sign.8867-4': 'Heart rate',
   'sign.8480-6': 'Systolic blood pressure',
   'sign.8462-4': 'Diastolic blood pressure',
+  ecg: 'ECG',
+  'ecg-lead': 'Lead {lead}',
   'sign.85354-9': 'Blood pressure',
   'sign.8310-5': 'Body temperature',
   'sign.2708-6': 'Oxygen saturation',
