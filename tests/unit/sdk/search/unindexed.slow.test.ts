@@ -138,6 +138,22 @@ describe.each([...INSTALLED_RELEASES, 'today'] as const)('values written by the 
   });
 });
 
+it('finds a value by its right side, although 0.6.0 compared it with a range in another unit', async () => {
+  const { network, maria } = await openClinic();
+  const fever = { ...part(LOINC, '8310-5', 37.8, 'Cel'), referenceRange: [{ text: '97.0-99.0 F' }] };
+  const released = await releasedClientOf('0.6.0', network, maria.keys);
+  await released.createResource(observation('fever', fever));
+  await released.createResource(observation('slow', pulse(38)));
+  expect((await search(released.chart(), 'flag:low')).ids).toBe('fever slow');
+  for (const [text, ids] of [
+    ['flag:high', 'fever'],
+    ['flag:low', 'slow'],
+    ['loinc:8310-5 high', 'fever'],
+    ['flag:abnormal', 'fever slow'],
+  ])
+    expect(await search(maria.chart(), text), text).toEqual({ ids, complete: true });
+});
+
 it('is incomplete until it has checked every value that a program stored under its own keywords', async () => {
   const { maria } = await openClinic();
   const records = Array.from({ length: 513 }, (_, i) => ({
