@@ -219,6 +219,33 @@ describe('the urgent list', () => {
     expect(await episodes()).toEqual([['170 0 170 continuing', '205 0 205 unknown']]);
   });
 
+  it('lists one episode for a pressure whose two values peak in different readings', async () => {
+    const readings = [
+      [225, 135],
+      [240, 125],
+    ].map((values, i) => ({ n: ++n, timeMs: now() + (i - 1) * 5 * MINUTE_MS, code: PRESSURE, values }));
+    await fixture.post(url, 'cuff', readings);
+    await tick();
+    expect(await episodes()).toEqual([['240 5 240 continuing']]);
+  });
+
+  it('gives no time of day to a value that has only a date', async () => {
+    for (const [value, day] of [
+      [192, '2026-11-20'],
+      [180, '2026-11-21'],
+    ] as const) {
+      const pulse = measure(
+        HEART_RATE,
+        { value },
+        { subject: `Patient/${toHex(patient)}`, effective: new Date(now()).toISOString() },
+      );
+      await fixture.maria.chart().create({ ...pulse, effectiveDateTime: day });
+    }
+    const [{ text }] = await work('urgent-value');
+    expect(text).toMatch(/earlier: worst 192 \S+ on 2026-11-20/);
+    expect(text).not.toContain('00:00');
+  });
+
   it('leads with the newest of the values that a patient has entered', async () => {
     for (const [value, hours] of [
       [192, 5],

@@ -49,6 +49,13 @@ interface Traced {
   readonly isCut: boolean;
 }
 
+/** The episode of one measure and side. */
+interface TracedFinding extends Traced {
+  readonly finding: MeasureFinding;
+  /** How far its worst value is beyond the limit, as a fraction of that limit. */
+  readonly excess: number;
+}
+
 /**
  * Makes one alert of each row, and a second one of its settled records. A failure to read the surrounding records leaves
  * every alert urgent.
@@ -104,9 +111,7 @@ export async function traceAlerts(
 function withPressuresJoined(rows: readonly Row[]): Row[] {
   const keyOf = (row: Row): Row | string => {
     const findings = row.flatMap((value) => value.findings);
-    const isCuff =
-      row.every(({ stored }) => stored !== undefined) &&
-      findings.every(({ code }) => code === SYSTOLIC.code || code === DIASTOLIC.code);
+    const isCuff = row.every(({ stored }) => stored !== undefined) && findings.every(isPressure);
     return isCuff ? [...new Set(findings.map(({ side }) => side))].join() : row;
   };
   return [...Map.groupBy(rows, keyOf).values()].map((same) =>
@@ -225,7 +230,7 @@ function traceSource(values: Row, { nearby, limits, own, nowMs }: Surroundings):
           .filter(({ value }) => reachesLimit(rule, value)),
       ]),
     );
-    return episodesOf(readings.of(finding.code), rule, nowMs).flatMap((episode): Traced[] => {
+    return episodesOf(readings.of(finding.code), rule, nowMs).flatMap((episode): TracedFinding[] => {
       const { startMs, endMs, worst, latest, repeatMs } = episode;
       const touching = values.filter((one) =>
         urgentIn.get(one)?.some(({ timeMs }) => timeMs >= startMs && timeMs <= endMs),
@@ -244,15 +249,53 @@ function traceSource(values: Row, { nearby, limits, own, nowMs }: Surroundings):
         ...(stream && { repeatMs }),
       } as const;
       const isSettled = !isCut && maySettle(episode) && limits?.settling?.includes(finding.code) === true;
-      return [{ episode: shown, values: touching, isSettled, isCut: isCut && stream !== undefined }];
+      const excess = Math.abs(worst.value / rule.limit - 1);
+      return [
+        {
+          episode: shown,
+          values: touching,
+          isSettled,
+          isCut: isCut && stream !== undefined,
+          finding,
+          excess,
+        },
+      ];
     });
   });
-  // A blood pressure can be beyond both of its limits at once.
-  return [...Map.groupBy(all, ({ episode }) => episode.worst.timeMs).values()].flatMap((same) => {
-    const [longest] = same.toSorted((a, b) => b.episode.endMs - a.episode.endMs);
-    return longest ? { ...longest, values: [...new Set(same.flatMap((one) => one.values))] } : [];
+  return joinSimultaneous(all);
+}
+
+/** A blood pressure can be beyond both of its limits at once. That is one episode, wherever its two values peak. */
+function joinSimultaneous(all: readonly TracedFinding[]): Traced[] {
+  const groups: TracedFinding[][] = [];
+  for (const one of all.toSorted((a, b) => a.episode.startMs - b.episode.startMs)) {
+    const group = groups.find((others) => others.some((other) => isSameEvent(other, one)));
+    if (group === undefined) groups.push([one]);
+    else group.push(one);
+  }
+  return groups.flatMap((same) => {
+    const [last] = same.toSorted((a, b) => b.episode.endMs - a.episode.endMs);
+    const [furthest] = same.toSorted((a, b) => b.excess - a.excess);
+    if (last === undefined || furthest === undefined) return [];
+    const startMs = Math.min(...same.map(({ episode }) => episode.startMs));
+    return {
+      episode: { ...last.episode, startMs, worst: furthest.episode.worst },
+      values: [...new Set(same.flatMap(({ values }) => values))],
+      isSettled: same.every(({ isSettled }) => isSettled),
+      isCut: same.some(({ isCut }) => isCut),
+    };
   });
 }
+
+/** @param later starts no earlier than `earlier` */
+const isSameEvent = (earlier: TracedFinding, later: TracedFinding): boolean =>
+  earlier.episode.worst.timeMs === later.episode.worst.timeMs ||
+  (isPressure(earlier.finding) &&
+    isPressure(later.finding) &&
+    earlier.finding.side === later.finding.side &&
+    later.episode.startMs <= earlier.episode.endMs);
+
+const isPressure = ({ code }: MeasureFinding): boolean => code === SYSTOLIC.code || code === DIASTOLIC.code;
 
 /**
  * Groups values of which only their writer's finding is known: those that people entered, and those that match no episode

@@ -1,6 +1,6 @@
 import { MINUTE_MS } from '#base';
 import { Literal } from '../../design/index.ts';
-import { recentTimeText } from '../../i18n/format.ts';
+import { partialDateText, recentTimeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import type { EpisodeView } from '../../worker/alerts/alert-view.ts';
 import { resourceValueText } from '../record/resource-row.tsx';
@@ -33,13 +33,15 @@ export function EpisodeLines({ episodes }: { episodes: readonly EpisodeView[] })
 }
 
 function courseText({ state, startMs, endMs, latest, latestMs }: EpisodeView): string {
-  const [time, isSingle] = [recentTimeText(startMs), latestMs === startMs];
+  const isSingle = latestMs === startMs;
+  const hasOnlyDate = latest.written !== '' && !latest.written.includes('T');
+  const latestTime = hasOnlyDate ? partialDateText(latest.written) : recentTimeText(latestMs);
+  const time = isSingle ? latestTime : recentTimeText(startMs);
   return [
     endMs - startMs < MINUTE_MS
       ? time
       : t('urgent.episode.span', { time, duration: durationText(endMs - startMs) }),
-    !isSingle &&
-      t('urgent.episode.latest', { value: resourceValueText(latest), time: recentTimeText(latestMs) }),
+    !isSingle && t('urgent.episode.latest', { value: resourceValueText(latest), time: latestTime }),
     state !== 'continuing' && !(isSingle && state === 'unknown') && t(`urgent.episode.${state}`),
   ]
     .filter(Boolean)

@@ -16,6 +16,8 @@ import { useRecordPages } from '../../../../dashboard/app/pages/record/use-recor
 import { Page as SeriesPage } from '../../../../dashboard/app/pages/record/measurements/series.tsx';
 import { observationSets } from '../../../../dashboard/app/worker/record/measurements/observation-sets.ts';
 import { TaggedValue } from '../../../../dashboard/app/pages/record/resource-row.tsx';
+import { EpisodeLines } from '../../../../dashboard/app/pages/alerts/episode-lines.tsx';
+import { episodeView } from '../../../../dashboard/app/worker/alerts/alert-view.ts';
 import { textOf } from './elements.ts';
 import { mountHook } from './hooks.ts';
 
@@ -198,4 +200,25 @@ it('does not say that a measure is unshared when only the chosen period is empty
   const { type, props } = guard.props.children({ found: [], proof: {}, isComplete: true });
   const withoutBanner = () => type(props).props.children.slice(1);
   expect(await shown(withoutBanner, {})).toContain('this period');
+});
+
+it.each([
+  ['2024-03-05', /^Tue 05-Mar-2024$/],
+  ['2024-03-05T12:00:00Z', /\d\d:\d\d/],
+])('gives an episode of %s a time of day only if its value has one', async (effectiveDateTime, expected) => {
+  const pulse = measure(
+    HEART_RATE,
+    { value: 190 },
+    { subject: 'Patient/1', effective: '2024-03-05T12:00:00Z' },
+  );
+  const timeMs = Date.parse(effectiveDateTime);
+  const value = { resource: { ...pulse, effectiveDateTime }, timeMs, record: '' };
+  const episode = episodeView({
+    state: 'unknown',
+    startMs: timeMs,
+    endMs: timeMs,
+    worst: value,
+    latest: value,
+  });
+  expect((await shown(EpisodeLines, { episodes: [episode] })).trim()).toMatch(expected);
 });
