@@ -45,6 +45,46 @@ export function nameWords(name: string): string[] {
   return folded.split(/[^\p{L}\p{N}]+/u).filter((word) => word !== '');
 }
 
+/** ICAO 9303's two-letter spellings that `nameWords` shortens. */
+const EXPANSIONS: Readonly<Record<string, string>> = {
+  ä: 'ae',
+  ö: 'oe',
+  ü: 'ue',
+  ø: 'oe',
+  æ: 'ae',
+  œ: 'oe',
+  å: 'aa',
+};
+
+/**
+ * The names under which the same person may have been registered from another document, if they give another input.
+ * `nameWords` drops only one letter of a pair, so it parts Rüegg from RUEEGG. It cannot change, because the ledger's
+ * tags depend on it.
+ */
+export function otherSpelling(identity: Identity): Identity | undefined {
+  const expand = (name: string): string =>
+    name
+      .toLowerCase()
+      .normalize()
+      .replaceAll(/[äöüøæœå]/g, (letter) => EXPANSIONS[letter] ?? letter)
+      .slice(0, NAME_LENGTH_MAX);
+  const shorten = (name: string): string => name.replaceAll(/([aou]e)e+|(aa)a+/gi, '$1$2');
+  const { birthDate } = identity;
+  const own = namesOf(identity).join(' ');
+  return [expand, shorten]
+    .map((respell) => ({
+      familyName: respell(identity.familyName),
+      givenNames: respell(identity.givenNames),
+      birthDate,
+    }))
+    .find((other) => namesOf(other).join(' ') !== own);
+}
+
+const namesOf = ({ familyName, givenNames }: Identity): [family: string, given: string] => [
+  nameWords(familyName).join(''),
+  nameWords(givenNames)[0] ?? '',
+];
+
 /**
  * The 32-byte inputs of the oblivious PRF. One combines the whole family name, the first given name and the
  * date of birth, because further given names are often omitted. The other is the identity number, if there is
@@ -53,8 +93,7 @@ export function nameWords(name: string): string[] {
  * @throws ClientError `input-invalid`
  */
 export function identityInputs(identity: Identity): { basis: IdentityBasis; input: Uint8Array }[] {
-  const family = nameWords(identity.familyName).join('');
-  const [given = ''] = nameWords(identity.givenNames);
+  const [family, given] = namesOf(identity);
   if (family === '' || given === '') throw new ClientError('input-invalid', { what: 'name' });
   const { birthDate, number } = identity;
   const day = new Date(`${birthDate}T00:00:00Z`);

@@ -20,7 +20,7 @@ import {
 import type { Connection } from '../../network/connection.ts';
 import { Consortium } from '../../network/consortium/consortium.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
-import { identityInputs, type Identity, type IdentityBasis } from './identity-input.ts';
+import { identityInputs, otherSpelling, type Identity, type IdentityBasis } from './identity-input.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import { uniqueBy } from '../../network/collections.ts';
 
@@ -109,7 +109,8 @@ export class Identities {
     const identifiers = witnessedTags(asked.tagged, own);
     if (identifiers.length === 0)
       throw errorFor('other-tags-unavailable', { code: limit ? 'limit-reached' : 'no-key', ...limitFacts });
-    return { identifiers, ...(await this.#matches(applicant, asked, options)) };
+    const found = await this.#matches(applicant, asked, options);
+    return { identifiers, ...(await this.#withOtherSpelling(found, applicant, identity, 'check', options)) };
   }
 
   /**
@@ -124,8 +125,9 @@ export class Identities {
     options: CallOptions & { readonly emergency?: boolean } = {},
   ): Promise<IdentitySearch> {
     const { id } = this.#connection.keys;
-    const asked = await this.#ask(id, identity, options.emergency === true ? 'emergency' : 'search', options);
-    return await this.#matches(id, asked, options);
+    const purpose = options.emergency === true ? 'emergency' : 'search';
+    const found = await this.#matches(id, await this.#ask(id, identity, purpose, options), options);
+    return await this.#withOtherSpelling(found, id, identity, purpose, options);
   }
 
   /** Lists the newest emergency searches that this node answered, as an auditor. The list is not proven. */
@@ -197,6 +199,24 @@ export class Identities {
     return asked;
   }
 
+  /** Adds the registrations under a name's other spelling. Few names have one, and it takes one more evaluation. */
+  async #withOtherSpelling(
+    found: IdentitySearch,
+    about: Uint8Array,
+    identity: Identity,
+    purpose: IdentityPurpose,
+    options: CallOptions,
+  ): Promise<IdentitySearch> {
+    const other = otherSpelling(identity);
+    if (other === undefined || found.limit !== undefined) return found;
+    const more = await this.#matches(about, await this.#ask(about, other, purpose, options), options);
+    return {
+      ...more,
+      matches: uniqueBy([...found.matches, ...more.matches], matchKey),
+      unchecked: uniqueBy([...found.unchecked, ...more.unchecked], ({ institution }) => toHex(institution)),
+    };
+  }
+
   /** Finds the registrations under these tags, other than that of `except`. */
   async #matches(
     except: Uint8Array,
@@ -243,9 +263,11 @@ export class Identities {
       return isOther ? [{ institution, person, basis }] : [];
     });
     // A registration is found once for each of its witnesses.
-    return uniqueBy(found, (one) => `${toHex(one.person)}/${one.basis}`);
+    return uniqueBy(found, matchKey);
   }
 }
+
+const matchKey = ({ person, basis }: IdentityMatch): string => `${toHex(person)}/${basis}`;
 
 interface InstitutionTags {
   readonly institution: Uint8Array;

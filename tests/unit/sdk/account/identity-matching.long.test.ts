@@ -3,6 +3,7 @@ import { createNativeBackend } from '#crypto/native';
 import {
   identityInputs,
   nameWords,
+  otherSpelling,
   type Identity,
 } from '../../../../client/sdk/people/registration/identity-input.ts';
 import type { PhrClient } from '#client/sdk';
@@ -54,6 +55,21 @@ describe('identity matching across institutions', () => {
     const other = await apply('other', 1);
     const stranger = { ...written, birthDate: '1961-03-10' };
     expect(await administrators[1]!.identities.check(other, stranger)).toMatchObject({ matches: [] });
+  });
+
+  test.each([
+    ['Rüegg', 'RUEEGG'],
+    ['RUEEGG', 'Rüegg'],
+    ['Ruegg', 'RUEEGG'],
+    ['BOEE', 'Bøe'],
+    ['RUEEGG', 'RUEEGG'],
+  ])('finds %s as %s, under the tags that earlier releases stored', async (stored, typed) => {
+    const pia = await approveChecked('pia', 0, { ...PIA, familyName: stored });
+    const again = await apply('pia in the east', 1);
+    expect(await administrators[1]!.identities.check(again, { ...PIA, familyName: typed })).toMatchObject({
+      matches: [{ person: pia, basis: 'names' }],
+      unchecked: [],
+    });
   });
 
   test('finds a patient by her lifelong number after a name change, and the ledger refuses a duplicate at her own institution', async () => {
@@ -314,6 +330,17 @@ describe('name normalisation', () => {
     expect(new Set(forms).size).toBe(1);
     expect(forms[0]).not.toBe('');
   });
+
+  test('keeps the forms on which stored tags depend', () => {
+    expect(['Rüegg', 'RUEEGG', 'Bøe', 'BOEE'].flatMap(nameWords)).toEqual(['rugg', 'ruegg', 'bo', 'boe']);
+  });
+
+  test.each(['Müller', 'MUELLER', 'Åberg', 'Lee', 'Aimée', 'محمد'])(
+    'spends no second evaluation on %s',
+    (familyName) => {
+      expect(otherSpelling({ ...PIA, familyName })).toBeUndefined();
+    },
+  );
 
   test('keeps different names distinct, in every writing system', () => {
     const names = ['Meier', 'Maier', 'Meyer', 'Иванов', 'Петров', '王', '李', 'محمد'];
