@@ -1,5 +1,6 @@
 /** The address at which other institutions dial a node. It goes on the ledger, so correcting it takes a vote. */
 import { isIP } from 'node:net';
+import { multiaddr } from '@multiformats/multiaddr';
 import { UsageError } from '../command.ts';
 
 const TCP_ADDRESS = /^(?:\/ip6zone\/[^/\s]+(?=\/ip6\/))?\/(ip[46]|dns[46]?)\/([^/]+)\/tcp\/([1-9]\d{0,4})$/;
@@ -21,7 +22,7 @@ export function announceAddress(text: string, port: number): string {
   const address = text.startsWith('/')
     ? `/${text.split('/').filter(Boolean).join('/')}`
     : `/${isIP(text) === 0 ? 'dns4' : `ip${isIP(text)}`}/${text}/tcp/${port}`;
-  if (!isTcpAddress(address) && !INDIRECT_ADDRESS.test(address))
+  if (!(isTcpAddress(address) || INDIRECT_ADDRESS.test(address)) || !isMultiaddr(address))
     throw new UsageError(
       'the address to announce must be a host name, an IP address or /dns4/<name>/tcp/<port>',
     );
@@ -35,4 +36,13 @@ function isTcpAddress(address: string): boolean {
     ? family !== 0 || HOST_NAME.test(host)
     : protocol === `ip${family}`;
   return isHost && !WILDCARD.test(host) && Number(port) <= 65_535;
+}
+
+/** Whether the other members' libp2p can parse the address. */
+function isMultiaddr(address: string): boolean {
+  try {
+    return multiaddr(address).bytes.length > 0;
+  } catch {
+    return false;
+  }
 }

@@ -272,6 +272,7 @@ function backupProblem({ backup }: NodeStatus): Problem | undefined {
     return failed(`The continuous backup is not keeping up. ${check}`);
   if (late.includes('daily')) return failed(`The daily backup has failed or is overdue. ${check}`);
   if (late.length > 0) return warning(`The verification of the continuous backup is overdue. ${check}`);
+  if (backup.atMs === null && backup.isLate) return warning(`No backup has been completed yet. ${check}`);
   if (backup.isLate)
     return warning('The last backup is more than two days old. Run "phr backup run --backup <directory>".');
   if (backup.missing)

@@ -8,6 +8,8 @@ export type SlowLine = NonNullable<NodeStatus['slowLines']>[number];
 
 /** Rates that were measured this close together describe the same state of a line. */
 const CONCURRENT_MS = 30_000;
+/** A fast transfer that ends this long after a slow one may have begun after the line recovered. */
+const LATER_MS = 5_000;
 
 export const findSlowLines = (self: Uint8Array, rates: readonly MemberRates[]): SlowLine[] => [
   ...slowLinesOf(self, rates, 'sent'),
@@ -15,8 +17,9 @@ export const findSlowLines = (self: Uint8Array, rates: readonly MemberRates[]): 
 ];
 
 /**
- * A fast transfer with another member clears this node's line, and slow ones with several members point to it. A single
- * slow transfer is put down to its sender, because the upload of a line is usually its slower direction.
+ * A fast transfer with another member at the same time clears this node's line, and slow ones with several members
+ * point to it. A single slow transfer is put down to its sender, because the upload of a line is usually its slower
+ * direction.
  */
 function slowLinesOf(self: Uint8Array, rates: readonly MemberRates[], way: 'sent' | 'received'): SlowLine[] {
   const measured = rates.flatMap(({ node, [way]: rate }) => (rate === undefined ? [] : [{ node, ...rate }]));
@@ -26,13 +29,18 @@ function slowLinesOf(self: Uint8Array, rates: readonly MemberRates[], way: 'sent
   const recent = measured.filter(({ ageMs }) => ageMs <= newestMs + CONCURRENT_MS);
   const [own, theirs] = way === 'sent' ? (['up', 'down'] as const) : (['down', 'up'] as const);
   const isCertain = recent.length > 1;
-  if (!recent.every(isSlowRate) || (!isCertain && way === 'received'))
-    return slow.map(({ node, bitsPerSecond }) => ({
+  if (!recent.every(isSlowRate) || (!isCertain && way === 'received')) {
+    const fast = measured.filter((rate) => !isSlowRate(rate));
+    const lines = slow.map(({ node, bitsPerSecond, ageMs }) => ({
       member: toHex(node),
       way: theirs,
       bitsPerSecond,
-      isCertain,
+      isCertain: fast.some((one) => one.ageMs >= ageMs - LATER_MS && one.ageMs <= ageMs + CONCURRENT_MS),
     }));
+    // Slow transfers with several members and then a fast one mean that this node's line has recovered.
+    const hasRecovered = recent.filter(isSlowRate).length > 1 && !lines.some((line) => line.isCertain);
+    return hasRecovered ? [] : lines;
+  }
   // Transfers with several members share this node's line.
   const bitsPerSecond = recent.reduce((sum, rate) => sum + rate.bitsPerSecond, 0);
   return bitsPerSecond < SLOW_BITS_PER_SECOND

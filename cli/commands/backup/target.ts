@@ -25,7 +25,8 @@ export async function requireBackupDisk(dataDir: string, target: string, isNew: 
   const gone = known.find((directory) =>
     directory === target
       ? !known.some((other) => dirname(other) === dirname(target) && vouchesFor(other, target))
-      : isWithin(dirname(directory), target) && !hasEntries(dirname(directory)),
+      : // The mount point is the backup's directory or the one around it.
+        [directory, dirname(directory)].some((disk) => isWithin(disk, target) && !hasEntries(disk)),
   );
   if (gone !== undefined)
     throw new UsageError(`the backup in ${gone} is gone. Mount its disk, or add --new if the disk is new`);

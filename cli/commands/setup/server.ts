@@ -59,7 +59,9 @@ export async function setUpServer({ options, io }: CommandContext, kind: ServerK
     ],
     files: [...settingsFiles(server), ...unlockingFiles(server)],
     backup,
-    hasPrivilegedPort: ['port', 'hl7-port'].some((name) => Number(given.text(name)) <= PRIVILEGED_PORT_MAX),
+    hasPrivilegedPort: Object.keys(given.values).some(
+      (name) => /(?:^|-)port$/.test(name) && Number(given.text(name)) <= PRIVILEGED_PORT_MAX,
+    ),
   });
   const added = Object.entries(defaults).filter(([name]) => !(name in given.values));
   if (added.length > 0) {

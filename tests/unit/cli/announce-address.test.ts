@@ -46,6 +46,10 @@ it.each([
 
 it.each([
   '/dnsaddr/',
+  '/dnsaddr/north.example/x',
+  '/unix/run/x.sock',
+  'fe80::1%eth0',
+  '/ip6/fe80::1%eth0/tcp/7400',
   '/dns4/0.0.0.0/tcp/7400',
   '/ip6zone/eth0/ip4/203.0.113.7/tcp/7400',
   '/ip4/203.0.113.7/tcp/7400/ws',

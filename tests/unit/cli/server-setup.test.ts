@@ -65,6 +65,15 @@ it.each<[string, { options?: object; words?: string[]; prepare?: () => void }]>(
   },
 );
 
+it.each([
+  [{ 'metrics-port': 999 }, true],
+  [{ 'metrics-port': 9999 }, false],
+])('a unit with %j may bind a privileged port: %s', async (options, mayBind) => {
+  const file = write({ ...HL7_SERVER_OPTIONS, port: 7490, 'hl7-port': 2575, ...options });
+  expect(await phr(['setup', '--fhir', file, '--backup', '/mnt/safe'])).toMatchObject({ code: 0 });
+  expect(read('phr-fhir.service').includes('CAP_NET_BIND_SERVICE')).toBe(mayBind);
+});
+
 it('root cannot try out a server in the folder of its user', async () => {
   const file = write({ ...HL7_SERVER_OPTIONS, node: 'http://127.0.0.1:0', 'token-file': 'token' });
   actAsRootOn(folder);

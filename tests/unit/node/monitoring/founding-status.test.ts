@@ -119,12 +119,27 @@ it.for([
   [ratesOf('received', [1]), 'The line of east is probably slow: it sent to this node at 1.0 Mbit/s.'],
   [ratesOf('received', [1, 90]), 'The line of east is slow: it sent to this node at 1.0 Mbit/s. Large'],
   [ratesOf('received', [1, 1]), "This node's line is slow: it received at 2.0 Mbit/s. Large"],
+  [ratesOf('sent', [90, 1, 1], [0, 120_000, 120_000]), undefined],
+  [ratesOf('received', [90, 1, 1], [0, 20_000, 20_000]), undefined],
+  [ratesOf('sent', [90, 1], [0, 120_000]), 'The line of south is probably slow'],
+  [ratesOf('sent', [90, 1, 1], [0, 0, 120_000]), '1.0 Mbit/s. The line of west is probably slow'],
   [ratesOf('sent', [3, 3, 3]), undefined],
   [ratesOf('received', [90]), undefined],
 ] as const)('the status names the side of a slow line: %j', async ([rates, text]) => {
   const status = await northAmong([OURS, OURS, OURS])(5, { rates });
   const expected = text && { part: 'line', state: 'warning', text: expect.stringContaining(text) };
   expect(findProblems(status)).toEqual(expected ? [expected] : []);
+});
+
+it.each([
+  [null, 'No backup has been completed yet'],
+  [1, 'The last backup is more than two days old'],
+])('a late backup that was made at %s is reported as "%s"', async (atMs, text) => {
+  const jobs = [{ name: 'daily', atMs, isLate: false }];
+  const backup = { atMs, missing: null, isContinuous: false, isLate: true, jobs };
+  expect(findProblems({ ...(await northAmong([OURS, OURS, OURS])(5)), backup })).toEqual([
+    { part: 'backup', state: 'warning', text: expect.stringContaining(text) },
+  ]);
 });
 
 it('copies that time out on this node’s slow line are not called a refusal of the other member', async () => {
