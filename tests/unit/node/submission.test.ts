@@ -28,3 +28,26 @@ it('reports a resent transaction as committed if its block arrives while its att
   expect(await services.submit(wire, { signal: new AbortController().signal })).toMatchObject({ height: 2 });
   store.close();
 });
+
+it.each([
+  ['full', 'mempool-full'],
+  ['malformed', 'malformed'],
+])('answers %s from the mempool with %s, since clients retry only the first', async (kind, code) => {
+  const chain = new TestChain();
+  const { application, store } = chain;
+  await chain.commit();
+  const body = { role: 'patient', home: node('north').id, keys: person('pia').publicKeys, profile: null };
+  const services = createNodeServices({
+    application,
+    store,
+    relay: { submit: () => ({ kind }) },
+    backfill: {},
+    oracle: {},
+    quorumInReach: () => true,
+  } as unknown as Parameters<typeof createNodeServices>[0]);
+  const wire = chain.signer.sign('pia', 'person.register', body);
+  await expect(services.submit(wire, { signal: new AbortController().signal })).rejects.toMatchObject({
+    code,
+  });
+  store.close();
+});

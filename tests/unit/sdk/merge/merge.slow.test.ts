@@ -4,6 +4,7 @@ import { resourceRecord } from '#client/sdk';
 import { Cards } from '../../../../client/sdk/teamwork/cards.ts';
 import { dueMerges } from '../../../../client/sdk/teamwork/worklist/merges.ts';
 import { resourceOf } from '../../../sim/lifetimes/entries.ts';
+import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { useLiveTimers } from '../support/live.ts';
 import { openScene } from './scene.ts';
@@ -248,4 +249,35 @@ it('returns a copied referral to its sender', async () => {
   await scene.close();
   await gp.cards.merge(twin);
   expect((await chief.worklist.list()).items).toMatchObject([{ referral: { ...original, patient } }]);
+});
+
+it('copies nothing into a study that the patient refused, while the rules cannot withhold a copy', async () => {
+  using world = await World.open(5);
+  const [pat, second, gp, rosa] = [
+    await world.as('pat'),
+    await world.as('dad'),
+    await world.as('gp'),
+    await world.as('rosa'),
+  ];
+  const [{ patient }, twin, team] = [world, second.keys.id, await world.team('practice')];
+  for (const one of [pat, second]) await one.carePeriods.setHomeTeam({ patient: one.keys.id, team });
+  await world.write('gp', 'allergy', 'zqpenicillin', { patient: twin });
+  const study = {
+    protocol: 'P-1',
+    title: 'Pollen',
+    summary: 'Pollen',
+    categories: ['allergy'],
+    endsAtMs: world.now + 20 * DAY_MS,
+  };
+  const invite = async (id, to?) => (await rosa.studies.invite({ patient: id, to, study })).request;
+  await second.studies.decline(await invite(twin));
+  await gp.studies.accept(await invite(patient, gp.keys.id), { basis: 'waiver' });
+  const [{ grant }] = await gp.sharing.given(patient);
+  await world.close('gp', { reason: 'duplicate', survivor: patient }, 'dad');
+
+  await expect(gp.cards.merge(twin)).rejects.toMatchObject({ reason: 'study-declined' });
+  expect((await world.read(rosa, { grant })).tokens).toEqual([]);
+  await gp.sharing.revoke(grant);
+  await gp.cards.merge(twin);
+  expect((await world.read('pat')).tokens).toEqual(['zqpenicillin']);
 });
