@@ -197,7 +197,9 @@ export async function prepareSignIn(
       if ('unlock' in opened && error instanceof CryptoError && error.code === 'open-failed')
         throw new CryptoError(
           'open-failed',
-          'the account name and passphrase, or the recovery code, are incorrect for this node. A passphrase works only at your own institution; at another member, use --recovery-code-file',
+          'reason' in error
+            ? 'either the account name and passphrase are incorrect for this node, or an institution that helps to check them did not answer. If they are right, try again later, or use --recovery-code-file'
+            : 'the account name and passphrase, or the recovery code, are incorrect for this node. A passphrase works only at your own institution; at another member, use --recovery-code-file',
           {
             cause: error,
           },

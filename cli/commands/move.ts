@@ -201,7 +201,8 @@ it has left the network.`,
       name: 'ask',
       summary: 'request a move (patients, guardians and administrators)',
       description: `
-Requests a move, and sends the patient's details to the new institution if you can read them.
+Requests a move, and sends the patient's details to the new institution if you can read them. Replies about
+shared records stay at the old institution.
 
 An administrator asks for a patient who has only a card, to the institution of their home team. Once the patient's own
 institution has left the network, any member but the receiver can ask. This needs version 7 of the rules. To move a whole

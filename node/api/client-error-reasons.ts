@@ -55,6 +55,7 @@ export const CLIENT_ERROR_REASONS = {
   'no-keyword': ['input-invalid', 'no keyword'],
   'range-form': ['input-invalid'],
   'range-code': ['input-invalid'],
+  'range-unit': ['input-invalid'],
   'range-number': ['input-invalid'],
   'range-reversed': ['input-invalid'],
   'entry-erased': ['input-invalid', 'this entry was stored before, and has been erased'],

@@ -169,6 +169,8 @@ const SENTENCES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'no keyword': 'The search text has no keyword.',
     'range-form': 'The range is not valid.',
     'range-code': 'This code cannot be searched by range.',
+    'range-unit':
+      'Glucose is searched in mmol/L, under the code 15074-8. For 200 mg/dL or more, use 15074-8>=11.1.',
     'range-number': 'One end of the range is not a number.',
     'range-reversed': 'The range ends before it starts.',
     card: "This cannot be read as a patient's card. A scanner must use the computer's keyboard layout.",

@@ -88,6 +88,9 @@ it('pager.ts prints a message, sends the typed answer and ends with its input', 
     connect({ ...node, unlock: { kind: 'passphrase', name: 'per', passphrase: 'another' } }),
   ).rejects.toMatchObject({
     code: 'open-failed',
-    message: 'open-failed: The account name or passphrase is incorrect.',
+    // The second wording is for a member that answers late.
+    message: expect.stringMatching(
+      /^open-failed: The account name (?:or passphrase is incorrect\.$|and passphrase opened no)/,
+    ),
   });
 });

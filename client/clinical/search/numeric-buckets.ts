@@ -104,6 +104,16 @@ export function numericBucketKeywords(
 const QUERY =
   /^(?:loinc:|http:\/\/loinc\.org\|)?(\d{1,7}-\d)(>=|<=|>|<|=)(-?\d{1,6}(?:\.\d{1,4})?)(?:\.\.(-?\d{1,6}(?:\.\d{1,4})?))?$/i;
 
+/** LOINC's glucoses by mass. Their users mean mg/dL, but the buckets count mmol/L. */
+const GLUCOSE_BY_MASS: ReadonlySet<string> = new Set(
+  '2339-0 2345-7 74774-1 41653-7 32016-8 1558-6 99504-3 2340-8 2341-6 41604-0 41651-1 41652-9 104597-0 104598-8 104655-6'.split(
+    ' ',
+  ),
+);
+
+/** Whether a code implies another unit than the one in which ranges are searched. */
+export const impliesOtherUnit = (code: string): boolean => GLUCOSE_BY_MASS.has(code);
+
 interface Range {
   readonly sign: VitalSign;
   readonly operator: string;
@@ -114,7 +124,7 @@ interface Range {
 
 function rangeOf(query: string): Range | undefined {
   const [, code = '', operator = '', bound, upper] = QUERY.exec(query.trim()) ?? [];
-  const sign = measuredSignOf(code);
+  const sign = impliesOtherUnit(code) ? undefined : measuredSignOf(code);
   if (!sign || (upper !== undefined && (operator !== '=' || Number(upper) < Number(bound)))) return undefined;
   return { sign, operator, bound: Number(bound), upper: Number(upper ?? bound) };
 }

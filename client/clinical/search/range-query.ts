@@ -1,11 +1,11 @@
 import { eventDateOf } from '../clinical-month.ts';
 import { at, textOf } from '../resource.ts';
-import { isInRange, rangeKeywordsOf } from './numeric-buckets.ts';
+import { impliesOtherUnit, isInRange, rangeKeywordsOf } from './numeric-buckets.ts';
 import { isQueryDate, splitQuery } from './query-dates.ts';
 import { measuredSignOf } from '../codes/units.ts';
 
 /** The ways in which a range query can be malformed. */
-export type RangeFault = 'range-form' | 'range-code' | 'range-number' | 'range-reversed';
+export type RangeFault = 'range-form' | 'range-code' | 'range-unit' | 'range-number' | 'range-reversed';
 
 /**
  * Matches the start of a range: a code and an operator, an operator alone or before a number, or two numbers
@@ -26,6 +26,7 @@ export function rangeFaultOf(query: string): RangeFault | undefined {
     const [, code = '', operator = '', bounds = ''] = PARTS.exec(part) ?? [];
     if (operator === '') return 'range-form';
     if (!measuredSignOf(code)) return 'range-code';
+    if (impliesOtherUnit(code)) return 'range-unit';
     const numbers = bounds.split('..');
     if (!numbers.every((text) => NUMBER.test(text))) return 'range-number';
     return numbers.length === 2 && operator === '=' ? 'range-reversed' : 'range-form';

@@ -101,7 +101,7 @@ describe('an account', () => {
   it('rejects a wrong passphrase with a message that says what is unaffected', async () => {
     const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, `${FIRST}.`);
-    await page.getByText(uiText('error.open-failed.message')).waitFor();
+    await page.getByText(uiText('error.open-failed.safe')).waitFor();
     expect(new URL(page.url()).pathname).toBe('/');
     expect(await page.getByLabel(uiText('public.sign-in.passphrase')).inputValue()).toBe('');
     await context.close();
@@ -149,7 +149,7 @@ describe('an account', () => {
     await page.getByText(uiText('account.passkeys.none')).waitFor();
     await openStartPage(page);
     await page.getByRole('button', { name: uiText('public.sign-in.passkey') }).click();
-    await page.getByText(uiText('error.open-failed.message')).waitFor();
+    await page.getByText(uiText('error.open-failed.safe')).waitFor();
     await context.close();
   });
 
@@ -173,7 +173,7 @@ describe('an account', () => {
 
     const later = await fixture.window();
     await signInWithForm(later.page, NAME, FIRST);
-    await later.page.getByText(uiText('error.open-failed.message')).waitFor();
+    await later.page.getByText(uiText('error.open-failed.safe')).waitFor();
     await later.page.goto('/recover/code');
     await later.page.getByLabel(uiText('account.recovery.title'), { exact: true }).fill(used);
     await later.page.getByRole('button', { name: uiText('public.recover.action') }).click();
@@ -215,7 +215,7 @@ describe('an account', () => {
     await signInWithForm(later.page, NAME, SECOND);
     await later.page.waitForURL((url) => url.pathname === '/patient');
     await signInWithForm(later.page, NAME, BETWEEN);
-    await later.page.getByText(uiText('error.open-failed.message')).waitFor();
+    await later.page.getByText(uiText('error.open-failed.safe')).waitFor();
     await later.context.close();
   });
 

@@ -161,6 +161,9 @@ describe('a query with ranges', () => {
     ['temperature < -5', 'range-form'],
     ['=37.5', 'range-form'],
     ['1234-5>=3', 'range-code'],
+    ['2345-7>=200', 'range-unit'],
+    ['loinc:2339-0<70', 'range-unit'],
+    ['41653-7=70..99', 'range-unit'],
   ])('reports the query %s as %s', (query, fault) => {
     expect(rangeFaultOf(query)).toBe(fault);
   });
@@ -168,6 +171,7 @@ describe('a query with ranges', () => {
   it.each([
     '8867-4=150..160',
     '8867-4=150..150',
+    '14749-6>=11.1',
     'heart loinc:8867-4>=100',
     '*',
     '',

@@ -59,6 +59,18 @@ interface LegacyPassphrase {
 /** Keyed by the root, which stays the same object when former keys are linked to a person's keys. */
 export const legacyPassphrases = new WeakMap<PersonKeys['root'], LegacyPassphrase>();
 
+/** Nothing opened, but a member that did not answer may be the only one that hardened this passphrase. */
+class UncheckedPassphraseError extends CryptoError {
+  readonly reason = 'institution-away';
+
+  constructor() {
+    super(
+      'open-failed',
+      'open-failed: The account name and passphrase opened no account, but an institution that helps to check them did not answer. If they are right, try again later, or use the recovery code.',
+    );
+  }
+}
+
 export async function deriveAccountSecrets(place: AccountPlace, unlock: Unlock): Promise<AccountSecrets> {
   switch (unlock.kind) {
     case 'passphrase': {
@@ -102,7 +114,7 @@ export async function unlockAccount(
     return keys;
   } catch (error) {
     const isAbsent = error instanceof CryptoError && error.code === 'open-failed';
-    if (!isAbsent) throw error;
+    if (!isAbsent || error instanceof UncheckedPassphraseError) throw error;
     if (unlock.kind !== 'recovery-code')
       throw new CryptoError(
         'open-failed',
@@ -185,9 +197,9 @@ async function unlockWithHardening(
   // The institutions that answered may all have been away when the passphrase was set.
   const known = await recallHardening(node, secrets);
   const opened = known && (await open(known));
-  if (opened === undefined)
-    throw answer.hasFormer ? errorFor('passphrase-upgrade') : new CryptoError('open-failed');
-  return { ...opened, isFormer: opened.isFormer || answer.mayRenew };
+  if (opened !== undefined) return { ...opened, isFormer: opened.isFormer || answer.mayRenew };
+  if (answer.hasFormer) throw errorFor('passphrase-upgrade');
+  throw answer.mayRenew ? new CryptoError('open-failed') : new UncheckedPassphraseError();
 }
 
 async function connectionTo(

@@ -87,7 +87,7 @@ function Home({ view: { home, isRecovering } }: { view: View }) {
   );
 }
 
-const MEANING = ['stays', 'changes', 'who', 'doctor', 'sign-in', 'visible'] as const;
+const MEANING = ['stays', 'changes', 'who', 'replies', 'doctor', 'sign-in', 'visible'] as const;
 
 function MoveExplanation() {
   return (

@@ -47,7 +47,7 @@ export type ErrorDetails = Readonly<Record<string, string | number | boolean | n
 /** An error as the worker sends it to the page. `api` holds the node's text if the node refused. */
 export interface SerializedError {
   code: string;
-  reason?: ClientErrorReason;
+  reason?: ClientErrorReason | 'institution-away';
   facts: ErrorDetails;
   api?: { code: string; message: string; safe: string; action: string };
 }

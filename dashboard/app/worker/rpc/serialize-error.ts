@@ -11,7 +11,8 @@ export function serializeError(error: unknown): SerializedError {
     return { code: error.name === 'AbortError' ? 'aborted' : 'unforeseen', facts: { error: error.name } };
   }
   const serialized: SerializedError = { code: api?.code ?? code, facts: { ...facts, ...factsOf(api) } };
-  if (error.name === 'ClientError' && api === undefined && reason !== undefined) serialized.reason = reason;
+  const isOurs = error.name === 'ClientError' || error.name === 'CryptoError';
+  if (isOurs && api === undefined && reason !== undefined) serialized.reason = reason;
   if (api !== undefined) {
     serialized.api = { code: api.code, message: api.message, safe: api.safe, action: api.action };
   }

@@ -90,7 +90,7 @@ describe('an emergency at night, with one node down', () => {
     await typeInto(page.getByLabel(uiText('account.confirm.passphrase')), `${JOURNEY_PASSPHRASE}!`);
     await press(page, uiText('account.mail.confirm'));
     await page
-      .getByText(/passphrase is incorrect|does not open/)
+      .getByText(/passphrase is incorrect|passphrase didn’t work|does not open/)
       .first()
       .waitFor();
     expect(await maria.emergencies.of(maria.keys.id)).toEqual([]);

@@ -167,7 +167,9 @@ describe('a lost phone', () => {
     await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), code);
     await press(page, uiText('public.recover.action'));
     await page
-      .getByText(/This code is valid, but it doesn’t open the account|passphrase is incorrect/)
+      .getByText(
+        /This code is valid, but it doesn’t open the account|passphrase is incorrect|passphrase didn’t work/,
+      )
       .first()
       .waitFor();
     await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), newCode);

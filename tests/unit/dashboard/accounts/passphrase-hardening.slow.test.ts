@@ -12,6 +12,8 @@ import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
 import { evaluateIdentities } from '#crypto/identity';
 import { connect, createClient, unlockAccount, type PhrClient } from '#client/sdk';
 import { HARDENINGS_PER_HOUR, PassphraseHardener, signHostStatement } from '#node/services';
+import { CallError } from '../../../../dashboard/app/worker/rpc/call-error.ts';
+import { serializeError } from '../../../../dashboard/app/worker/rpc/serialize-error.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { fakeStatus, fetchUrl } from '../../sdk/support/fake-responses.ts';
 import { memoryReportStore } from '../../sdk/support/memory-report-store.ts';
@@ -144,6 +146,21 @@ describe('a passphrase hardened by other institutions', () => {
     expect(isSent(toHex((await secretsFromPassphrase({ ...unlock, chainId, nodeId })).lookup))).toBe(false);
     await client().account.removeWrap(lookup);
     await expect(open()).rejects.toMatchObject({ reason: 'known-device' });
+  });
+
+  it('does not call a passphrase incorrect while the only institution that knows it is away', async () => {
+    const unlock = { kind: 'passphrase', name: 'outage', passphrase: 'two herons by the weir' } as const;
+    services.away = [2, 3];
+    const { lookup } = await client().account.addPassphrase(unlock);
+    const failureOf = (typed = {}) => unlockAccount(place(), { ...unlock, ...typed }).catch((error) => error);
+    services.away = [1];
+    const error = await failureOf();
+    expect(error).toMatchObject({ code: 'open-failed', message: expect.stringContaining('did not answer') });
+    expect(new CallError(serializeError(error)).what).toContain('didn’t answer');
+
+    services.away = [];
+    expect((await failureOf({ passphrase: 'one heron by the weir' })).message).toMatch(/is incorrect\.$/);
+    await client().account.removeWrap(lookup);
   });
 
   it('does not reveal the passphrase to a node that impersonates the other institutions', async () => {
