@@ -54,7 +54,7 @@ export async function* verifyPack(store: PackStore, pack: Pack): AsyncGenerator<
   for await (const batch of readLiveSections(store, pack)) {
     await store.exclusive(async (set) => {
       if (!set.packs.has(pack.id) || set.isUnindexed(pack)) return;
-      const { unindexed } = await compareWithIndex(set, pack, batch);
+      const { unindexed } = await compareWithIndex(store, set, pack, batch);
       // A crash can leave two copies of a block, and only a writer can add a tombstone for one of them.
       if (unindexed.some(({ key }) => store.options.mode !== 'read' || !set.locate(key)))
         throw new IndexDamage('a block is missing');
@@ -75,7 +75,7 @@ export async function compactPack(store: PackStore, pack: Pack, signal?: AbortSi
     await store.exclusive(async (set) => {
       if (set.isUnindexed(pack))
         throw new Error(`the index was rebuilt while ${pack.name} was being compacted`);
-      const { indexed, unindexed } = await compareWithIndex(set, pack, batch);
+      const { indexed, unindexed } = await compareWithIndex(store, set, pack, batch);
       if (unindexed.length > 0) throw new IndexDamage('a block is missing');
       await set.append(indexed.map((block) => ({ block, replaces: set.locate(block.key) })));
     });
@@ -119,6 +119,7 @@ export async function linkPacks(store: PackStore, from: string, signal?: AbortSi
  * on the index.
  */
 async function compareWithIndex(
+  store: PackStore,
   set: PackSet,
   pack: Pack,
   sections: readonly Section[],
@@ -127,6 +128,10 @@ async function compareWithIndex(
     isAt(set.locate(key), pack, offset) ? 'indexed' : 'others',
   );
   if (others.length === 0) return { indexed, unindexed: [] };
-  const { dead, isDamaged } = await pack.tombstones();
-  return { indexed, unindexed: isDamaged ? [] : others.filter((one) => !hasTombstone(dead, one)) };
+  const { dead, hasBadEntry } = await pack.tombstones();
+  const unindexed = others.filter((one) => !hasTombstone(dead, one));
+  if (!hasBadEntry) return { indexed, unindexed };
+  // A section leaves the index only after its tombstone is synced, so this entry was not torn, but lost.
+  if (unindexed.length > 0) store.report(pack.tombstoneFile, 'an entry');
+  return { indexed, unindexed: [] };
 }

@@ -21,6 +21,8 @@ const TOMBSTONE_BYTES = 40;
 /** Reads and writes up to this size are synchronous, because that is cheaper than using the thread pool. */
 const INLINE_BYTES_MAX = 128 * 1024;
 const SECTOR_BYTES = 4096;
+/** The smallest unit that a disk writes atomically. */
+const ATOMIC_BYTES = 512;
 
 const [read, write] = [promisify(fs.read), promisify(fs.write)];
 
@@ -53,6 +55,9 @@ export interface Tombstone {
 export interface Tombstones {
   /** The keys of the dead sections, by offset. */
   readonly dead: ReadonlyMap<number, string>;
+  /** Whether any entry fails its checksum. */
+  readonly hasBadEntry: boolean;
+  /** Whether one of those is not what a power cut leaves of an append. */
   readonly isDamaged: boolean;
 }
 
@@ -172,13 +177,13 @@ export class Pack {
   async tombstones(): Promise<Tombstones> {
     const list = (await readRange(this.tombstoneFile)) ?? Buffer.alloc(0);
     const dead = new Map<number, string>();
-    let isDamaged = false;
+    const bad: number[] = [];
     for (let at = 0; at + TOMBSTONE_BYTES <= list.length; at += TOMBSTONE_BYTES) {
       if (crc32(list.subarray(at, at + 36)) === list.readUInt32BE(at + 36))
         dead.set(list.readUInt32BE(at + 32), list.toString('hex', at, at + 32));
-      else isDamaged = true;
+      else bad.push(at);
     }
-    return { dead, isDamaged };
+    return { dead, hasBadEntry: bad.length > 0, isDamaged: bad.some((at) => !isTorn(list, at)) };
   }
 
   async addTombstones(tombstones: readonly Tombstone[]): Promise<void> {
@@ -251,6 +256,15 @@ export class Pack {
     }
     if (position === 0) await syncDirectory(dirname(file));
   }
+}
+
+/** An append can extend a file without writing all of its sectors, which then read as zeros. */
+function isTorn(list: Buffer, at: number): boolean {
+  const end = at + TOMBSTONE_BYTES;
+  const split = Math.min(end, at - (at % ATOMIC_BYTES) + ATOMIC_BYTES);
+  return [list.subarray(at, split), list.subarray(split, end)].some(
+    (part) => part.length > 0 && part.every((byte) => byte === 0),
+  );
 }
 
 /** Reads a range. Bad sectors read as zeros, so that only the blocks in them are lost. */

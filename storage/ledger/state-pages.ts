@@ -193,6 +193,8 @@ export class StatePages {
   /** Discards all saved states. There must be no active readers. */
   clear(): void {
     this.#clearHeads();
+    // Without this sync, a power cut could leave a new file empty, which counts as damage.
+    fdatasyncSync(this.#file);
     this.#isDamaged = false;
     this.#head = NOTHING;
     this.#slots = NOTHING.slots;

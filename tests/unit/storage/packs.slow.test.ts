@@ -421,8 +421,29 @@ describe('damaged files', () => {
   });
 
   it.each([
+    ['a whole entry', 1, (entry: Buffer) => entry.fill(0)],
+    // The thirteenth entry covers bytes 480 to 520.
+    ['the part in the next sector', 12, (entry: Buffer) => entry.fill(0, 32)],
+    ['the part in the previous sector', 12, (entry: Buffer) => entry.fill(0, 0, 32)],
+  ])('a tombstone that a power cut has torn is no damage: %s', async (_name, before, tear) => {
+    const directory = await filled(4, [3]);
+    const file = `${packFiles(directory)[0]}.deleted`;
+    const entry = readFileSync(file);
+    writeFileSync(file, Buffer.concat([...Array<Buffer>(before).fill(entry), tear(Buffer.from(entry))]));
+    await using store = await open(directory);
+    await store.deleteBatch(cidsOf([2]));
+    await store.compact();
+    expect([store.quarantined, await missingFrom(store, 4)]).toEqual([0, [2, 3]]);
+  });
+
+  it.each([
     ['a row that vanished', (directory: string) => loseRow(directory, 2), [3]],
     ['a tombstone', (directory: string) => flipBit(`${packFiles(directory)[0]}.deleted`, 35), [3]],
+    [
+      'a tombstone that was synced, and reads as zeros',
+      (directory: string) => writeFileSync(`${packFiles(directory)[0]}.deleted`, Buffer.alloc(40)),
+      [3],
+    ],
     [
       'a range that begins in a deleted block',
       (directory: string) => [950, 1050].forEach((at) => flipBit(packFiles(directory)[0]!, at)),
