@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { equalBytes, type CID } from '#crypto';
-import { absentIfUnreadable } from '#storage';
+import { absentIfUnreadable, StorageError } from '#storage';
 import { NetworkError } from '../network/network-error.ts';
 import type { Network } from '../network/network.ts';
 import { walkRecords, type RecordDag, type RecordHeaderParser } from './record-dag.ts';
@@ -36,6 +36,9 @@ export interface ReplicaHolderInit {
 
 /** The policy for blocks that no committed transaction links yet. */
 export interface PendingBlockPolicy {
+  /** Returns the blocks that are no part of an erased record, and erases whatever else they show to be such a part. */
+  withoutErased(blocks: readonly ReplicaBlock[]): Promise<readonly ReplicaBlock[]>;
+  isErased(cid: CID): boolean;
   /** Called before another member's blocks are stored. It throws to refuse them. */
   take(blocks: readonly { cid: CID; bytes: Uint8Array }[]): Promise<void>;
   /**
@@ -82,7 +85,8 @@ export class ReplicaHolder {
 
   /**
    * Returns a receipt for the records, or the blocks that are missing or damaged here.
-   * @throws NetworkError `malformed` if a block is not a record header of `patient` or not a body root
+   * @throws NetworkError `malformed` if a block is not a record header of `patient` or not a body root; StorageError
+   * `block-erased`
    */
   async receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaResponse> {
     const { pendingBlocks } = this.#init;
@@ -95,6 +99,7 @@ export class ReplicaHolder {
     const { missing, present, records } = await walkRecords(headers, patient, parseHeader, async (cid) =>
       this.#readWhole(cid),
     );
+    if (missing.some((cid) => pendingBlocks?.isErased(cid))) throw new StorageError('block-erased');
     if (missing.length > 0) return { kind: 'missing', cids: missing.slice(0, REPLICA_LINKS_MAX) };
     await pendingBlocks?.promise([...present.values()]);
     const signature = signReceipt(storedHashOf(chainId, patient, records));
@@ -102,10 +107,17 @@ export class ReplicaHolder {
     return { kind: 'receipt', signature };
   }
 
-  async #store(blocks: readonly ReplicaBlock[]): Promise<void> {
-    await this.#init.pendingBlocks?.take(blocks);
-    // The store verifies every block against its CID, and returns once it is on disk.
-    await this.#init.network.blocks.putMany(blocks);
+  async #store(offered: readonly ReplicaBlock[]): Promise<void> {
+    const { network, pendingBlocks } = this.#init;
+    const blocks = (await pendingBlocks?.withoutErased(offered)) ?? offered;
+    await pendingBlocks?.take(blocks);
+    try {
+      // The store verifies every block against its CID, and returns once it is on disk.
+      await network.blocks.putMany(blocks);
+    } finally {
+      // A record may have been erased while its blocks waited for the disk.
+      await pendingBlocks?.withoutErased(blocks);
+    }
   }
 
   async #findMissing(cids: readonly CID[]): Promise<CID[]> {

@@ -1,4 +1,4 @@
-import { toHex, type CID } from '#crypto';
+import { isLink, toHex, type CID } from '#crypto';
 import { faultBound } from '#consensus';
 import { placement } from '#storage';
 import { abortCause, untilAborted } from '../network/frame-stream.ts';
@@ -320,7 +320,9 @@ export class Replication {
   ): Promise<number> {
     if (!lacking.every((cid) => ours.has(String(cid)))) throw new NetworkError('receipt-refused');
     // Blocks are sent from the end of the list. A holder that fetches the same record starts at its beginning.
-    let left = [...new Map(lacking.map((cid) => [String(cid), cid])).values()];
+    // Headers and lists of blocks go first, because a holder needs them to erase a body.
+    const unique = [...new Map(lacking.map((cid) => [String(cid), cid])).values()];
+    let left = unique.toSorted((a, b) => Number(isLink(b, 'raw')) - Number(isLink(a, 'raw')));
     let [sent, bytesMax, checkedAtMs] = [0, STORE_BYTES, performance.now()];
     const storeNext = async (): Promise<void> => {
       if (performance.now() - checkedAtMs > QUICK_MS) {

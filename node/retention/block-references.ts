@@ -80,6 +80,11 @@ export class BlockReferences {
     );
   }
 
+  /** The kind of reference with which a block was erased; undefined if it was not. */
+  erasedAs(cid: CID): number | undefined {
+    return this.#store.get(ERASED, digestOf(cid))?.[0];
+  }
+
   /**
    * Returns the rows that link blocks to `owner`, which belongs to `person`. An attachment that already
    * belongs to another person gets a disputed link, which does not keep the block by itself. A body that was

@@ -155,6 +155,20 @@ export class BlockRetention {
     await this.#delete(cid, () => !this.#init.references.isLinked(cid.multihash.digest));
   }
 
+  /**
+   * Erases the body of a record whose header arrives only after its erasure. Until then, this node could not know
+   * which blocks the body has. The header stands in as their owner, because its own claim about its record is unproven.
+   */
+  eraseLateBody(header: CID, body: readonly CID[]): void {
+    const { references } = this.#init;
+    const blocks = body.filter((cid) => references.erasedAs(cid) === undefined);
+    if (blocks.length === 0) return;
+    const owner = header.multihash.digest;
+    this.#write(references.link(owner, owner, blocks, REFERENCE_KIND.body));
+    this.#write(this.#leaving(owner, owner));
+    this.wake();
+  }
+
   async #delete(cid: CID, isDue: () => boolean): Promise<void> {
     const deletion = { digest: cid.multihash.digest, isDue };
     this.#deleting.add(deletion);

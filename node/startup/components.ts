@@ -74,6 +74,7 @@ import { RecordNumbering } from '../replication/record-numbering.ts';
 import { ReplicaRepair } from '../replication/replica-repair.ts';
 import { openBucket } from '../bucket/open-bucket.ts';
 import { PackOffloader } from '../bucket/pack-offloader.ts';
+import { withoutErasedRecords } from '../retention/late-copies.ts';
 import { PackCompactor } from '../retention/pack-compactor.ts';
 import { loadState } from './rebuild.ts';
 import { Scrub } from '../replication/scrub.ts';
@@ -181,7 +182,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const pendingUploads = new PendingUploads({ store, references, clock, logger, isSettled, delete: remove });
   const signed = (records: RecordDag['records']) =>
     recordSignedReceipt({ repair, retention }, records, clock);
-  const { replication, holderProbe } = openReplication(core, pendingUploads, signed);
+  const { replication, holderProbe } = openReplication(core, pendingUploads, signed, () => retention);
   const evidence = openEvidence(core);
   const proxy = openProxy(core, evidence);
   const oracle = new IdentityOracle({
@@ -326,8 +327,10 @@ function openReplication(
   core: Core,
   pendingUploads: PendingUploads,
   signed: (records: RecordDag['records']) => Promise<void>,
+  retention: () => BlockRetention,
 ): Pick<NodeComponents, 'replication' | 'holderProbe'> {
-  const { backend, keys, chainId, clock, logger, roster, network, disk, writeProbe } = core;
+  const { backend, keys, chainId, clock, logger, roster, network, disk, writeProbe, references } = core;
+  const read = (cid: CID) => network.blocks.getLocal(cid, { evenErased: true });
   const holderProbe = new HolderProbe({
     clock,
     connected: () => network.connected(),
@@ -342,6 +345,8 @@ function openReplication(
     parseHeader: summarizeRecordHeader,
     storedHashOf,
     pendingBlocks: {
+      withoutErased: (blocks) => withoutErasedRecords({ references, retention: retention(), read }, blocks),
+      isErased: (cid) => references.isErased(cid.multihash.digest),
       take: async (blocks) => {
         await disk.require(blocks.reduce((sum, { bytes }) => sum + bytes.length, 0));
         // An empty request is another member's probe.

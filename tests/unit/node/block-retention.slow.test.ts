@@ -21,6 +21,7 @@ import { bodyBlocks } from '../../../node/replication/record-dag.ts';
 import { BlockReferences } from '../../../node/retention/block-references.ts';
 import { BlockRetention } from '../../../node/retention/block-retention.ts';
 import { HeliaBlockstore, PinDatastore } from '../../../node/network/helia-stores.ts';
+import { withoutErasedRecords } from '../../../node/retention/late-copies.ts';
 import { PENDING_UPLOAD_TTL_MS, PendingUploads } from '../../../node/retention/pending-uploads.ts';
 import { isBlockPinned } from '../../../node/retention/pins.ts';
 import { ServingGate } from '../../../node/retention/serving-gate.ts';
@@ -86,7 +87,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
       linked: (digests) => linked.push(...digests.map(toHex)),
       onRelease: (owner) => released.push(toHex(owner)),
     });
-    return { store, blocks, retention, uploads, helia };
+    return { store, blocks, references, read, retention, uploads, helia };
   };
   let parts = await open();
   const missing = new Set(lacks.map(String));
@@ -194,6 +195,52 @@ describe('block retention', () => {
     node.faults.unreadable = '';
     await node.restart();
     await expect.poll(stored).toEqual([false, false]);
+  });
+
+  test.each(['with', 'before', 'after'])(
+    'a late copy leaves nothing of an erased record whose body comes %s its header, and keeps a live one',
+    async (order) => {
+      const [erased, live] = [await upload(), await upload()];
+      const node = await openNode(clinic, [erased.header, erased.body, live.header, live.body]);
+      await clinic.maria.erasure.erase(clinic.maria.keys.id, [erased.recordId]);
+      await node.follow();
+      const requests = {
+        with: [[erased.body, erased.header, live.header, live.body]],
+        before: [
+          [erased.body, live.body],
+          [erased.header, live.header],
+        ],
+        after: [
+          [erased.header, live.header],
+          [erased.body, live.body],
+        ],
+      }[order]!;
+      for (const cids of requests) {
+        const offered = cids.map((cid) => ({ cid, bytes: clinic.network.everStored(cid)! }));
+        for (const { cid } of await withoutErasedRecords(node.parts(), offered)) await node.put(cid);
+      }
+      await node.follow();
+      const stored = [erased.header, erased.body, live.header, live.body].map(node.parts().read);
+      expect((await Promise.all(stored)).map(Boolean)).toEqual([false, false, true, true]);
+    },
+  );
+
+  test("a late header that is forged, or that links another record's body, deletes nothing", async () => {
+    const [erased, live] = [await upload(), await upload()];
+    const foreign = await anchorForeign(live.body, 'late');
+    const node = await openNode(clinic, [erased.header, live.header, foreign.header]);
+    await clinic.maria.erasure.erase(clinic.maria.keys.id, [erased.recordId]);
+    await tom.erasure.erase(tom.keys.id, [foreign.recordId]);
+    await node.follow();
+    const offer = async (cid: CID, source: CID): Promise<void> => {
+      await withoutErasedRecords(node.parts(), [{ cid, bytes: clinic.network.everStored(source)! }]);
+      await node.follow();
+    };
+    await offer(erased.header, live.header);
+    await node.put(live.header);
+    await node.seen(live.header);
+    await offer(foreign.header, foreign.header);
+    expect(await node.holds(live.body)).toBe(true);
   });
 
   test('garbage collection by Helia deletes only expired uploads, even after a restart', async () => {
