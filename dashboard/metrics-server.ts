@@ -120,6 +120,11 @@ const METRICS: readonly MetricDefinition[] = [
     'signed-in staff whom the provider has not confirmed for five minutes',
     (s) => s.staffSignIn?.unchecked,
   ],
+  [
+    'phr_disk_sync_seconds',
+    'how long the data disk takes to sync a small write',
+    (s) => s.disk?.syncMs && s.disk.syncMs / 1000,
+  ],
   ['phr_damaged_files', 'files found damaged in the last week', (s) => s.disk?.damaged],
   ['phr_damaged_files_unrepaired', 'damaged files that the node has not replaced', (s) => s.disk?.unrepaired],
   [

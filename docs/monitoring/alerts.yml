@@ -209,6 +209,13 @@ groups:
         annotations:
           summary: Less than 2 GB are free. Below 512 MiB the node takes no more records.
           action: Make room or a larger disk. Never delete files of the node's data folder by hand.
+      - alert: PhrDiskSlow
+        expr: phr_disk_sync_seconds > 0.5
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The disk takes more than half a second to sync a small write, which slows saving at every member.
+          action: Check the disk, and what else is using it.
       - alert: PhrDiskRefusesRecords
         expr: phr_disk_free_bytes < 512 * 1024 * 1024
         for: 1m

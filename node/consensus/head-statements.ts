@@ -28,6 +28,15 @@ const CLOCK_SAMPLES = 5;
  * missing a disagreement is worse than acting on a stale one.
  */
 const WITNESS_MS = 15_000;
+/** Ticks come every second. A longer gap shows that the driver was held up, as by a slow disk. */
+const TICK_GAP_MS_MAX = 1_250;
+
+interface ClockSample {
+  /** The stated time minus this node's monotonic time when it processed the statement. */
+  readonly offsetMs: number;
+  /** How long the statement may have waited at this node before that. */
+  readonly waitMs: number;
+}
 
 interface ReceivedStatement {
   readonly height: number;
@@ -36,8 +45,7 @@ interface ReceivedStatement {
   readonly isSilent: boolean;
   readonly isPaused: boolean;
   readonly seenAtMonotonicMs: number;
-  /** Stated time minus this node's monotonic time, for the last few statements. */
-  readonly clockSamples: readonly number[];
+  readonly clockSamples: readonly ClockSample[];
 }
 
 /** The newest signed head statement of each validator, from which a node knows that its view is current. */
@@ -47,6 +55,8 @@ export class HeadStatements {
   /** Keyed by peer number. */
   readonly #received = new Map<number, ReceivedStatement>();
   #clockDiffers = false;
+  /** The monotonic times of the last two ticks, oldest first. */
+  #ticksMs: number[] = [];
 
   constructor(ports: ConsensusPorts, validatorIndex: ValidatorIndex) {
     this.#ports = ports;
@@ -89,7 +99,8 @@ export class HeadStatements {
     if (!verifyTagged(backend, DOMAIN.headStatement, message, signature, signer.publicKey)) return undefined;
     const seenAtMonotonicMs = monotonicTime(clock);
     const earlier = before !== undefined && isFresh(before, nowMs) ? before.clockSamples : [];
-    const clockSamples = [timeMs - seenAtMonotonicMs, ...earlier].slice(0, CLOCK_SAMPLES);
+    const sample = { offsetMs: timeMs - seenAtMonotonicMs, waitMs: this.#waitMs(seenAtMonotonicMs) };
+    const clockSamples = [sample, ...earlier].slice(0, CLOCK_SAMPLES);
     const times = { statedAtMs: timeMs, seenAtMs: nowMs, seenAtMonotonicMs, clockSamples };
     this.#received.set(peer, { height, isSilent, isPaused, ...times });
     return before === undefined ? Number.POSITIVE_INFINITY : nowMs - before.seenAtMs;
@@ -123,7 +134,7 @@ export class HeadStatements {
   clockOffsetMs(): number {
     const offsets = [...this.#received.values()]
       .filter(({ isPaused }) => !isPaused)
-      .flatMap((heard) => this.#aheadMs(heard, HEAD_FRESH_MS) ?? [])
+      .flatMap((heard) => this.#provenAheadMs(heard) ?? [])
       .toSorted((a, b) => a - b);
     if (offsets.length < (this.#validatorIndex.present().length < MEMBERS_MIN ? 1 : 2)) return 0;
     const middle = (offsets.length - 1) / 2;
@@ -142,9 +153,10 @@ export class HeadStatements {
 
   /**
    * Logs once when this node's clock is far enough off for proposals to be rejected, and once when it is back
-   * in sync.
+   * in sync. Call it at each tick.
    */
   compareClocks(): void {
+    this.#ticksMs = [...this.#ticksMs, monotonicTime(this.#ports.clock)].slice(-2);
     const offsetMs = this.clockOffsetMs();
     const differs = Math.abs(offsetMs) > PROPOSAL_AHEAD_MS_MAX;
     if (differs === this.#clockDiffers) return;
@@ -156,7 +168,7 @@ export class HeadStatements {
     return [...this.#received].flatMap(([peer, heard]) => {
       const { height, seenAtMs, isSilent, isPaused } = heard;
       const id = this.#validatorIndex.idOf(peer);
-      const aheadMs = this.#aheadMs(heard, HEAD_FRESH_MS);
+      const aheadMs = this.#provenAheadMs(heard);
       return id === undefined ? [] : [{ id, height, seenAtMs, isSilent, isPaused, aheadMs }];
     });
   }
@@ -169,7 +181,22 @@ export class HeadStatements {
     const { clock } = this.#ports;
     const monotonicMs = monotonicTime(clock);
     if (!isWithin(withinMs, seenAtMonotonicMs, monotonicMs)) return undefined;
-    return Math.max(...clockSamples) + monotonicMs - clock.now();
+    return Math.max(...clockSamples.map(({ offsetMs }) => offsetMs)) + monotonicMs - clock.now();
+  }
+
+  /** Like `#aheadMs`, but a peer is behind only by what this node's own delays cannot explain. */
+  #provenAheadMs(heard: ReceivedStatement): number | undefined {
+    const aheadMs = this.#aheadMs(heard, HEAD_FRESH_MS);
+    if (aheadMs === undefined || aheadMs >= 0) return aheadMs;
+    const best = Math.max(...heard.clockSamples.map(({ offsetMs }) => offsetMs));
+    const bestWithoutWait = Math.max(...heard.clockSamples.map(({ offsetMs, waitMs }) => offsetMs + waitMs));
+    return Math.min(0, aheadMs + bestWithoutWait - best);
+  }
+
+  /** Inputs are processed in order, so a statement has arrived since the tick before the last. */
+  #waitMs(nowMs: number): number {
+    const [before = nowMs, last = before] = this.#ticksMs;
+    return Math.max(last - before, nowMs - last) > TICK_GAP_MS_MAX ? nowMs - before : 0;
   }
 
   /** The peer's entry in the current validator set. Statements of removed validators do not count. */

@@ -99,11 +99,13 @@ export class HealthMonitor {
     const freeBytes = await new DiskSpace(config.dataDir).freeBytes().catch(() => Number.POSITIVE_INFINITY);
     const entries = damage.entries();
     const backup = readBackupStatus(config.dataDir, clock.now());
+    const { syncMs } = this.#parts.writeProbe;
     this.#health = {
       disk: {
         space: freeBytes < DISK_RESERVE_BYTES ? 'full' : freeBytes < LOW_SPACE_BYTES ? 'low' : 'ok',
         damaged: new Set(entries.map(({ file }) => file)).size,
         unrepaired: entries.filter(({ isHandled }) => !isHandled).length,
+        ...(syncMs !== undefined && { syncMs }),
       },
       ...(backup && { backup }),
     };

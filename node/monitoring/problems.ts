@@ -13,6 +13,9 @@ import { hasSlowUpload, slowLineWarning } from './slow-lines.ts';
 import { describeDuration, describeOffset, describeTime } from './time-text.ts';
 import { describePagesFault } from './pages-advice.ts';
 
+/** A save waits for several syncs in a row, so slower ones are noticeable. */
+const SYNC_MS_MAX = 500;
+
 export interface Problem {
   readonly part:
     | 'network'
@@ -68,6 +71,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     indexingProblem,
     clockProblem,
     storageProblem,
+    slowDiskProblem,
     holdersProblem,
     requestsProblem,
     mailProblem,
@@ -193,6 +197,12 @@ function storageProblem({ storageFault }: NodeStatus): Problem | undefined {
       : `A file of "${part}" has disappeared from the data directory, so the node will lose what it writes there.`;
   const text = `${what} Check that the disk is mounted and writable, then restart the node. It fetches what it lacks from the other members.`;
   return { part: 'storage', state: 'failed', text };
+}
+
+function slowDiskProblem({ disk }: NodeStatus): Problem | undefined {
+  if (disk?.syncMs === undefined || disk.syncMs <= SYNC_MS_MAX) return undefined;
+  const text = `The disk is slow: it takes ${(disk.syncMs / 1000).toFixed(1)} s to sync a small write, so saving is slower at every member. Check the disk, and what else is using it.`;
+  return { part: 'disk', state: 'warning', text };
 }
 
 function holdersProblem(status: NodeStatus): Problem | undefined {

@@ -18,6 +18,8 @@ const INTERVAL_MS = 5_000;
 /** A probe that runs longer than this counts as failed until it finishes. */
 const PROBE_MS_MAX = 30_000;
 const PROBE_BYTES = 64;
+/** A busy process also delays a sync's answer, so only the fastest of this many probes counts. */
+const SYNC_SAMPLES = 3;
 
 type StorageFault = NonNullable<NodeStatus['storageFault']>;
 
@@ -37,6 +39,7 @@ export class WriteProbe {
   #blocksError: string | undefined;
   /** Set when a real write fails. Only another real write can then show that the store works again. */
   #isStoreSuspect = false;
+  #syncsMs: number[] = [];
 
   constructor(init: WriteProbeInit) {
     const { ledger, journal, accounts } = dataLayout(init.dataDir);
@@ -52,6 +55,11 @@ export class WriteProbe {
   get fault(): StorageFault | undefined {
     if (this.#blocksError !== undefined) return { part: 'blocks', code: this.#blocksError };
     return this.#missing === undefined ? undefined : { part: this.#missing, code: 'ENOENT' };
+  }
+
+  /** How long the disk takes to sync a small write; undefined until there are enough probes. */
+  get syncMs(): number | undefined {
+    return this.#syncsMs.length < SYNC_SAMPLES ? undefined : Math.round(Math.min(...this.#syncsMs));
   }
 
   /** Called for every failed write to the block store. */
@@ -85,7 +93,8 @@ export class WriteProbe {
     }
     const cancel = this.#init.clock.setTimeout(() => (this.#blocksError = 'ETIMEDOUT'), PROBE_MS_MAX);
     try {
-      await writeScratchFile(join(dataLayout(this.#init.dataDir).blocks, 'packs'));
+      const syncMs = await writeScratchFile(join(dataLayout(this.#init.dataDir).blocks, 'packs'));
+      this.#syncsMs = [syncMs, ...this.#syncsMs].slice(0, SYNC_SAMPLES);
       if (this.#isStoreSuspect) await this.#writeBlock();
       this.#blocksError = undefined;
     } catch (error) {
@@ -108,14 +117,19 @@ export class WriteProbe {
   }
 }
 
-/** The file is unlinked at once, so that neither a crash nor a copy of the directory keeps it. */
-async function writeScratchFile(directory: string): Promise<void> {
+/**
+ * Returns the duration of the sync in milliseconds. The file is unlinked at once, so that neither a crash nor a copy of
+ * the directory keeps it.
+ */
+async function writeScratchFile(directory: string): Promise<number> {
   const file = join(directory, 'write-probe');
   const fd = openSync(file, 'w', 0o600);
   try {
     unlinkSync(file);
     await promisify(write)(fd, Buffer.alloc(PROBE_BYTES));
+    const startMs = performance.now();
     await promisify(fdatasync)(fd);
+    return performance.now() - startMs;
   } finally {
     closeSync(fd);
   }

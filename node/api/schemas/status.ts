@@ -195,7 +195,15 @@ export const statusSchema = z.object({
   /** The records checked and found so far, until `copies` is present. */
   counting: z.optional(z.object({ done: integer, all: integer })),
   /** Free space, the files found damaged in the last week, and how many of those the node has not replaced. */
-  disk: z.optional(z.object({ space: z.enum(['ok', 'low', 'full']), damaged: integer, unrepaired: integer })),
+  disk: z.optional(
+    z.object({
+      space: z.enum(['ok', 'low', 'full']),
+      damaged: integer,
+      unrepaired: integer,
+      /** How long the disk takes to sync a small write: the fastest of the last three probes. */
+      syncMs: z.optional(integer),
+    }),
+  ),
   /** Packs in the bucket, packs `waiting` to move there or back, `orphans` that await deletion, and the code of a current failure. */
   bucket: z.optional(
     z.object({

@@ -490,11 +490,13 @@ describe('phr doctor', () => {
   });
 
   it('finds the storage problems that only the running node knows', async () => {
-    const disk = { space: 'low', damaged: 0, unrepaired: 0 } as const;
+    const disk = { space: 'low', damaged: 0, unrepaired: 0, syncMs: 2_000 } as const;
     await answering({ ...soundStatus(), disk, isFetchingAccounts: true, lost: ['blocks'] });
     const { code, points } = await doctor();
     expect(code).toBe(3);
-    expect(JSON.stringify(points)).toMatch(/nearly full.*still fetching its accounts.*records are gone/);
+    expect(JSON.stringify(points)).toMatch(
+      /slow.*2\.0 s.*nearly full.*still fetching its accounts.*records are gone/,
+    );
   });
 
   it('finds ports and members in their own address family', async () => {

@@ -17,7 +17,7 @@ beforeEach(async () => {
     pages: {},
     certificateExpiresAtMs: 1_900_000_000_000,
     othersAheadMs: 0,
-    disk: { space: 'ok', damaged: 0, unrepaired: 0 },
+    disk: { space: 'ok', damaged: 0, unrepaired: 0, syncMs: 2 },
     urgentMail: { undelivered: 0, bounced: 0 },
     mailServer: {},
     staffSignIn: { unchecked: 0 },
