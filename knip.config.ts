@@ -16,6 +16,7 @@ export default {
     'scripts/mutation/{main,line-coverage,test-interface}.ts',
     'tests/bench/**/*.ts',
     'tests/vectors/**/generate.ts',
+    'tests/sim/nodes/{player-main,platform/install}.ts',
     'tests/unit/devnet/fake-node.ts',
     'tests/e2e/support/other-machine.cjs',
     'examples/**/*.ts',
@@ -26,6 +27,6 @@ export default {
   ignoreDependencies: Object.keys(manifest.overrides).filter((name) => name in manifest.devDependencies),
   treatConfigHintsAsErrors: true,
   ignore: ['tests/gates/planted/**'],
-  ignoreBinaries: ['weed', 'etcd', 'ipfs', 'openssl', 'phr', 'promtool', 'unshare'],
+  ignoreBinaries: ['cc', 'weed', 'etcd', 'ipfs', 'openssl', 'phr', 'promtool', 'unshare'],
   ignoreExportsUsedInFile: true,
 } satisfies KnipConfig;

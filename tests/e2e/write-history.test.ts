@@ -2,32 +2,14 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  decodeRecordHeader,
-  nobleBackend as backend,
-  recordIdOf,
-  sha256,
-  utf8,
-  type CID,
-  type PersonKeys,
-} from '#crypto';
+import { decodeRecordHeader, recordIdOf, sha256, utf8, type CID, type PersonKeys } from '#crypto';
 import { ClientError, isLedgerRefusal, type PhrClient } from '#client/sdk';
-import { createBackup } from '../../cli/commands/backup/create.ts';
-import { restoreBackup } from '../../cli/commands/backup/verify-and-restore.ts';
 import { FourNodes, LONG_RETRY, NODE_NAMES, pollUntilDefined, type NodeName } from './support/four-nodes.ts';
 import { HistoryChecker } from './support/history-checker.ts';
-import { NetworkPartition } from './support/network-partition.ts';
 import { damageBlock, holdsBlock } from '../support/packs.ts';
 
-/** Minutes of additional random faults, in an order determined by `HISTORY_SEED`. */
-const MINUTES = Number(process.env['HISTORY_MINUTES'] ?? 0);
-const SEED = process.env['HISTORY_SEED'] ?? 'history';
 const PATIENTS = ['maria', 'omar'];
-/**
- * The pause between one person's writes. It limits each person to 3,000 records, because every check reads
- * all records from every node.
- */
-const PAUSE_MS = Math.max(1_500, MINUTES * 100);
+const PAUSE_MS = 1_500;
 /**
  * Records are sent in batches, as a device sends them. Some turns also include a document, or a record that
  * is erased later.
@@ -36,13 +18,11 @@ const TOGETHER = 5;
 const LARGE_EACH = 7;
 const ERASED_EACH = 5;
 const PATIENCE_MS = 180_000;
-const TEST_MS = 600_000 + MINUTES * 60_000;
+const TEST_MS = 600_000;
 
 const history = new HistoryChecker();
 let nodes: FourNodes;
-let cuts: NetworkPartition;
 let isOver = false;
-let backups = 0;
 /** The last error that caused a retry. */
 let trouble = '';
 
@@ -157,8 +137,6 @@ async function repaired(): Promise<void> {
   }
 }
 
-const backupOf = (name: NodeName): string => join(nodes.dataDir, `backup-${name}-${backups}`);
-
 /** The faults that can hit one node while the others keep running. */
 const FAULTS = {
   async disk(name: NodeName) {
@@ -166,41 +144,8 @@ const FAULTS = {
     rmSync(dataOf(name), { recursive: true });
     await nodes.start(name);
   },
-  async blocks(name: NodeName) {
-    await nodes.stop(name);
-    rmSync(join(dataOf(name), 'blocks'), { recursive: true });
-    await nodes.start(name);
-  },
-  async restore(name: NodeName) {
-    backups += 1;
-    const { genesis } = nodes;
-    const directory = backupOf(name);
-    const list = await createBackup({ dataDir: dataOf(name), directory, name, genesis, nowMs: Date.now() });
-    await progress(10);
-    await nodes.stop(name);
-    rmSync(dataOf(name), { recursive: true });
-    const { findings } = await restoreBackup({ directory, list, genesis, backend }, dataOf(name));
-    expect(findings.filter(({ state }) => state !== 'ok')).toEqual([]);
-    rmSync(directory, { recursive: true });
-    await nodes.start(name);
-  },
-  async partition(name: NodeName) {
-    cuts.isolate(name, new Map(nodes.plan.nodes.map((node) => [node.peerPort, node.name])));
-    await pollUntilDefined(
-      () => nodes.status(name)?.reachable === 1 || undefined,
-      `${name} is alone`,
-      PATIENCE_MS,
-    );
-    await progress(10);
-    cuts.heal();
-  },
   async kill(name: NodeName) {
     await nodes.kill(name, () => progress(20));
-    await progress(10);
-    await nodes.start(name);
-  },
-  async restart(name: NodeName) {
-    await nodes.stop(name);
     await progress(10);
     await nodes.start(name);
   },
@@ -215,16 +160,10 @@ async function progress(records: number): Promise<void> {
   });
 }
 
-/** Chooses deterministically from the seed, so that a failure is reproducible. */
-function drawnFrom<T>(list: readonly T[], turn: number, what: string): T {
-  const [byte = 0] = sha256(utf8(`${SEED} ${what} ${turn}`));
-  return list[byte % list.length] as T;
-}
-
 /**
  * Three disk losses in sequence, each after the copies are restored, and one node killed while it is busy.
  */
-const FIRST: readonly [Fault, NodeName][] = [
+const SCHEDULE: readonly [Fault, NodeName][] = [
   ['disk', 'west'],
   ['kill', 'south'],
   ['disk', 'east'],
@@ -236,14 +175,12 @@ describe('write durability', () => {
   let failed = true;
 
   beforeAll(async () => {
-    cuts = new NetworkPartition();
-    nodes = await FourNodes.open(SEED, 22_300);
+    nodes = await FourNodes.open('history', 22_300);
     for (const name of PATIENTS) await nodes.admit(name, 'patient', 'north');
     patients = PATIENTS.map((name) => new Patient(name));
   });
   afterAll(async () => {
     isOver = true;
-    cuts.end();
     await nodes.close(failed);
   });
 
@@ -258,13 +195,7 @@ describe('write durability', () => {
     async () => {
       const lives = patients.map((patient) => patient.live());
       await progress(20);
-      const endMs = Date.now() + MINUTES * 60_000;
-      for (let turn = 0; turn < FIRST.length || Date.now() < endMs; turn += 1) {
-        const drawn = [
-          drawnFrom(Object.keys(FAULTS) as Fault[], turn, 'fault'),
-          drawnFrom(NODE_NAMES, turn, 'node'),
-        ] as const;
-        const [fault, name] = FIRST[turn] ?? drawn;
+      for (const [turn, [fault, name]] of SCHEDULE.entries()) {
         await FAULTS[fault](name);
         await repaired();
         await check(`turn ${turn}: ${fault} of ${name}`);

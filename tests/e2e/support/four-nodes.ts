@@ -28,7 +28,6 @@ import { signalProcess, waitForExit } from '../../../scripts/devnet/processes/pr
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { seededNodeRoot, seededPersonRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import type { MailOptions } from '../../../dashboard/mail/smtp-client.ts';
-import { asNode } from './network-partition.ts';
 import { WAIT_MS } from '../../tier.ts';
 
 export const NODE_NAMES = ['north', 'east', 'south', 'west'] as const;
@@ -87,11 +86,7 @@ export class FourNodes {
     return nodes;
   }
 
-  start(name: NodeName): Promise<void> {
-    return asNode(name, () => this.#start(name));
-  }
-
-  async #start(name: NodeName): Promise<void> {
+  async start(name: NodeName): Promise<void> {
     const config = loadConfig(nodeFiles(this.dataDir, name).config);
     const { backend, clock } = this;
     const logger = createLogger({ level: 'silent', name });

@@ -1,0 +1,32 @@
+import type { Trace } from './trace.ts';
+
+/** The blocks that any node has committed. */
+export class Chain {
+  /** The height of the newest block. */
+  height = 0;
+  /** Called with the id of a member that has signed two conflicting votes. */
+  equivocated: (id: string) => void = () => undefined;
+  readonly #hashes = new Map<number, string>();
+  readonly #trace: Trace;
+
+  constructor(trace: Trace) {
+    this.#trace = trace;
+  }
+
+  committed(node: string, { height, hash, round }: { height: number; hash: string; round: number }): void {
+    if (!this.#hashes.has(height)) {
+      this.#hashes.set(height, hash);
+      this.#trace.note(node, `block ${height} in round ${round}: ${hash.slice(0, 8)}`);
+      this.#trace.count('work', 'blocks');
+    }
+    if (this.#hashes.get(height) !== hash)
+      this.#trace.fail('agreement', `${node} has another block ${height}`);
+    this.height = Math.max(this.height, height);
+  }
+
+  /** Gives up the blocks after a restart point. */
+  rewind(point: number): void {
+    for (const height of this.#hashes.keys()) if (height > point) this.#hashes.delete(height);
+    this.height = point;
+  }
+}

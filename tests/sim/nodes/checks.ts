@@ -1,0 +1,247 @@
+/** The checks at the end of a schedule, once every fault is over. Each returns its first failure. */
+import { join } from 'node:path';
+import { EXIT } from '#cli';
+import { connect, TRUST_NODE, type PhrClient } from '#client/sdk';
+import { CryptoError, toHex } from '#crypto';
+import { findProblems, type Problem } from '#node/monitoring/problems.ts';
+import { replicaCount } from '#node/replication/replication.ts';
+import { lastingProblem, type Cluster } from './cluster.ts';
+import { readStore } from './damage.ts';
+import type { Scene } from './faults.ts';
+import type { Passkey, SavedRecord } from './history.ts';
+import { backend, type Member } from './member.ts';
+import type { Failure, Property } from './outcome.ts';
+import type { Person } from './person.ts';
+import { describeError } from './trace.ts';
+import { CATEGORY } from './workload.ts';
+
+/** How long the network may take to save again, and to become healthy, with its operators' help. */
+export const SAVE_MS = 180_000;
+export const HEALTH_MS = 400_000;
+
+type Check = (scene: Scene) => Promise<Failure | undefined>;
+
+const failure = (property: Property, detail: string | undefined): Failure | undefined =>
+  detail === undefined ? undefined : { property, detail };
+
+/** Saves a record from a new device, through each of these nodes in turn until one succeeds. */
+export async function checkSaving(
+  { cluster, workload }: Scene,
+  members: readonly Member[],
+): ReturnType<Check> {
+  const writer = workload.patients[0]!.onNewDevice();
+  let record = workload.draft(workload.patients[0]!);
+  let turn = 0;
+  const error = await lastingProblem(SAVE_MS, () => {
+    if (record.state === 'excused') record = workload.draft(record.owner);
+    return workload
+      .save(record, members[turn++ % members.length]!, writer)
+      .then(() => undefined, describeError);
+  });
+  return failure('saves-again', error && `${error}; ${cluster.describe()}`);
+}
+
+const checkHealth: Check = async ({ cluster, operators }) => {
+  const findIllness = (): string | undefined =>
+    operators.isIdle
+      ? cluster.members.map((member) => illnessOf(cluster, member)).find(Boolean)
+      : 'an operator is still at work';
+  return failure('healthy-again', await lastingProblem(HEALTH_MS, findIllness));
+};
+
+function illnessOf(cluster: Cluster, member: Member): string | undefined {
+  const status = member.status();
+  const { length } = cluster.members;
+  if (status?.condition !== 'working' || status.reachable !== length || status.voting !== length)
+    return cluster.describe();
+  if (status.height < cluster.chain.height - 1) return cluster.describe();
+  const problem = findProblems(status).find((one) => !isExpected(cluster, member, one));
+  if (problem) return `${member.name}: ${problem.text}`;
+  const { copies, lost } = status;
+  if (copies === undefined || lost?.length)
+    return `${member.name} has not recovered ${lost?.join() ?? 'its count'}`;
+  const { short, away, assumed = 0, attachments = 0 } = copies;
+  const isComplete = cluster.hadDisaster ? assumed === 0 : short + away + assumed + attachments === 0;
+  return isComplete ? undefined : `${member.name} counts ${JSON.stringify(copies)}`;
+}
+
+function isExpected(cluster: Cluster, member: Member, { part, state, text }: Problem): boolean {
+  if (part === 'copies') return cluster.hadDisaster;
+  if (state === 'failed') return false;
+  // Warnings that outlast their cause, or that describe a pilot or the simulated machine.
+  if (part === 'damage') return member.isDamaged;
+  if (part === 'erasure') return member.isDamaged || cluster.hadDisaster;
+  if (part === 'network') return cluster.spare === 0;
+  if (part === 'backup') return text.includes('own disk') || cluster.hadDisaster;
+  return part === 'line' || part === 'pilot';
+}
+
+const checkSavingEverywhere: Check = async (scene) => {
+  for (const member of scene.cluster.members) {
+    const found = await checkSaving(scene, [member]);
+    if (found) return found;
+  }
+  return undefined;
+};
+
+/** Each node shows a new device every acknowledged record of one patient, once, and nothing that was erased. */
+const checkRecords: Check = async ({ cluster, workload: { patients } }) => {
+  for (const [i, member] of cluster.members.entries()) {
+    const patient = patients[(i + cluster.schedule.seed) % patients.length]!;
+    const expected = cluster.history.records.filter(({ owner }) => owner === patient);
+    const compare = (): Promise<Failure | undefined> =>
+      patient
+        .onNewDevice()
+        .at(member, (client) => compareRecords(client, expected, cluster.hadDisaster))
+        .catch((error: unknown) => failure('readable', describeError(error)));
+    // A read may be what finds damage, and the node then restarts to repair it.
+    const found = await lastingProblem(member.isDamaged ? SAVE_MS : 0, compare, 10_000);
+    if (found) return { ...found, detail: `${patient.name} at ${member.name}: ${found.detail}` };
+  }
+  return undefined;
+};
+
+async function compareRecords(
+  { records, keys }: PhrClient,
+  expected: readonly SavedRecord[],
+  mayLackBlocks: boolean,
+): ReturnType<Check> {
+  const query = { patient: keys.id, categories: [CATEGORY], keywords: '*', limit: 10_000 };
+  const { hits, complete } = await records.search(query);
+  if (!complete) return failure('readable', 'the search is incomplete');
+  const saved = new Set(expected.filter(({ state }) => state === 'saved').map(({ id }) => toHex(id)));
+  const opened = await records.openAll(
+    hits.filter(({ recordId }) => !mayLackBlocks || saved.has(toHex(recordId))),
+  );
+  const texts = opened.map(({ resource }) => Buffer.from(resource).toString());
+  for (const { name, id, state, text } of expected) {
+    const times = texts.filter((one) => one === text).length;
+    if (times > 1 || (state === 'saved' && times === 0))
+      return failure('records-stay', `${name} opens ${times} times`);
+    if (state === 'erased' && hits.some(({ recordId }) => toHex(recordId) === toHex(id)))
+      return failure('erased-stays-gone', `${name} is found`);
+  }
+  return undefined;
+}
+
+const checkRevocations: Check = async ({ cluster: { history, members } }) => {
+  for (const [i, { revokedHeight, opensAt, owner }] of history.shares.entries()) {
+    const member = members[i % members.length]!;
+    if (revokedHeight !== undefined && (await opensAt?.(member)))
+      return failure('revoked-stays-closed', `a share of ${owner.name} opens at ${member.name}`);
+  }
+  return undefined;
+};
+
+/** Reads at a person's own node, which may be restarting to repair itself. */
+async function readAtHome<T>(
+  person: Person,
+  read: (client: PhrClient) => Promise<T>,
+): Promise<T | undefined> {
+  let result: T | undefined;
+  const attempt = async (): Promise<undefined> => void (result = await person.at(person.home, read));
+  await lastingProblem(SAVE_MS, () => attempt().catch(describeError), 5_000);
+  return result;
+}
+
+const checkNotes: Check = async ({ cluster }) => {
+  for (const { share, text, reader, item } of cluster.history.notes) {
+    if (!item.isAtNode || share.isUndone) continue;
+    const notes = await readAtHome(reader, ({ advice }) => advice.read(share.id));
+    if (item.isAtNode && !notes?.some(({ said }) => said?.text === text))
+      return failure('notes-stay', `${reader.home.name} has lost ${reader.name}'s ${text}`);
+    cluster.trace.count('work', 'checked: consultation notes');
+  }
+  return undefined;
+};
+
+const checkRefusals: Check = async ({ cluster }) => {
+  for (const { share, access, member, item } of cluster.history.refusals) {
+    if (!item.isAtNode) continue;
+    const refusals = await readAtHome(share.owner, ({ audit }) => audit.refusals());
+    if (item.isAtNode && !refusals?.some((one) => one.access === access))
+      return failure('refusals-stay', `${member.name} has lost its refusal of ${access.slice(0, 8)}`);
+    cluster.trace.count('work', 'checked: refused requests');
+  }
+  return undefined;
+};
+
+const checkPasskeys: Check = async ({ cluster }) => {
+  for (const passkey of cluster.history.passkeys) {
+    const { state, item, label, owner } = passkey;
+    if (state === 'removing' || !item.isAtNode) continue;
+    const opens = await readAtHome(owner, () => opensAccount(cluster, passkey));
+    if (item.isAtNode && opens !== (state === 'added'))
+      return failure(opens ? 'removed-stays-gone' : 'credentials-stay', `${label} at ${owner.home.name}`);
+    cluster.trace.count('work', `checked: passkeys ${state}`);
+  }
+  return undefined;
+};
+
+async function opensAccount({ genesis }: Cluster, { owner, prf }: Passkey): Promise<boolean> {
+  const node = owner.home.machine.plan.apiUrl;
+  try {
+    await connect({
+      node,
+      genesis,
+      backend,
+      members: TRUST_NODE,
+      unlock: { kind: 'passkey', prf: prf.slice() },
+    });
+    return true;
+  } catch (error) {
+    if (error instanceof CryptoError && error.code === 'open-failed') return false;
+    throw error;
+  }
+}
+
+/** The disks themselves have enough copies of each record, and no part of an erased one. */
+const checkDisks: Check = ({ cluster: { members, history } }) => {
+  const look = (): Failure | undefined => {
+    const stores = members.map(({ name, machine }) => ({ name, ...readStore(machine.dataDir) }));
+    const backups = members
+      .filter(({ backupHeight }) => backupHeight !== undefined)
+      .map(({ name, machine }) => ({ name, ...readStore(join(machine.backupDir, 'continuous')) }));
+    for (const { name, state, header, body } of history.records) {
+      if (state === 'saved') {
+        const holders = stores.filter((store) => store.hasRecord(header!)).map((store) => store.name);
+        if (holders.length < replicaCount(members.length))
+          return failure('copies-restored', `${name} is only at ${holders.join(', ')}`);
+      }
+      if (state !== 'erased') continue;
+      const store = stores.find((one) => one.has(header!) || one.has(body!));
+      if (store) return failure('erased-stays-gone', `${store.name} stores a part of ${name}`);
+      // "So does its body, unless this node never held the record."
+      const backup = backups.find((one) => one.has(header!));
+      if (backup) return failure('erased-stays-gone', `the backup of ${backup.name} has ${name}`);
+    }
+    return undefined;
+  };
+  return lastingProblem(HEALTH_MS / 2, look, 5_000);
+};
+
+const checkBackups: Check = async ({ cluster, operators }) => {
+  for (const member of cluster.members.filter(({ backupHeight }) => backupHeight !== undefined)) {
+    const verify = async (): Promise<string | undefined> => {
+      const args = ['backup', 'verify', '--backup', join(member.machine.backupDir, 'continuous')];
+      const { code, output } = await operators.run(member, args);
+      return code === EXIT.ok ? undefined : `${member.name}: ${output}`;
+    };
+    // After a failed verification, "the next update of phr backup follow repairs this backup".
+    const problem = await lastingProblem(member.isBackupDamaged ? 60_000 : 0, verify, 25_000);
+    if (problem !== undefined) return failure('backup-verifies', problem);
+  }
+  return undefined;
+};
+
+export const FINAL_CHECKS: readonly Check[] = [
+  checkHealth,
+  checkSavingEverywhere,
+  checkRecords,
+  checkRevocations,
+  checkNotes,
+  checkRefusals,
+  checkPasskeys,
+  checkDisks,
+  checkBackups,
+];

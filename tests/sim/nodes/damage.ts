@@ -1,0 +1,132 @@
+/** Damages and destroys a member's files, and tells the models what the manual then allows to be lost. */
+import fs from 'node:fs';
+import { join, relative } from 'node:path';
+import { decode, decodeRecordHeader, isLink, toHex, type CID } from '#crypto';
+import { dataLayout } from '#node/config';
+import { PAGE_BYTES as DATABASE_PAGE_BYTES } from '../../../storage/ledger/ledger-schema.ts';
+import { storedBlocks } from '../../support/packs.ts';
+import type { Cluster } from './cluster.ts';
+import type { Member } from './member.ts';
+import { bypassingDisks } from './platform/disk.ts';
+import { overwrite, PAGE_BYTES, replaceContents } from './platform/unsynced.ts';
+import { Random } from './random.ts';
+import type { DamagedPart, Fault } from './schedule.ts';
+
+const FILES: Readonly<Record<DamagedPart, string>> = {
+  chain: 'ledger/chain-*.log',
+  database: 'ledger/ledger.sqlite{,-wal}',
+  state: 'ledger/state.pages',
+  blocks: 'blocks/**/*.{car,deleted,sqlite,sqlite-wal}',
+  accounts: 'accounts/accounts.sqlite',
+  journal: 'journal/journal.log',
+  backup: '../../backup/continuous/{ledger,blocks,accounts}/**/*.{car,log,pages,sqlite}',
+};
+
+/** The first byte of an SQLite page that holds whole rows of a table without row ids. */
+const LEAF_PAGE = 0x0a;
+
+type FileFault = Fault<'flipped-bit' | 'bad-sector' | 'cut-file' | 'lost-file'>;
+
+/** Returns a description of the damage; undefined if the member has no such file. */
+export function damageFile(member: Member, { kind, part, choice }: FileFault): string | undefined {
+  const { dataDir, disk } = member.machine;
+  const random = new Random(choice);
+  // The damage hits what is on the disk, so no power cut may undo it.
+  disk.writeBack();
+  return bypassingDisks(() => {
+    const names = fs.globSync(FILES[part], { cwd: dataDir }).toSorted();
+    const files = names.map((name) => join(dataDir, name)).filter((file) => fs.statSync(file).size > 0);
+    if (files.length === 0) return undefined;
+    const file = random.pick(files);
+    const bytes = fs.readFileSync(file);
+    const lastUsed = bytes.findLastIndex((byte) => byte !== 0);
+    const at = random.between(0, Math.max(0, lastUsed));
+    const sector = at - (at % PAGE_BYTES);
+    switch (kind) {
+      case 'flipped-bit':
+        allowLoss(member, file, at, at + 1);
+        overwrite(file, at, Buffer.of(bytes[at]! ^ (1 << random.between(0, 7))));
+        break;
+      case 'bad-sector':
+        allowLoss(member, file, sector, sector + PAGE_BYTES);
+        disk.addBadSector(file, at);
+        break;
+      case 'cut-file': {
+        const size = Math.max(sector, bytes.length - DATABASE_PAGE_BYTES * random.between(1, 4));
+        allowLoss(member, file, size, bytes.length);
+        replaceContents(file, bytes.subarray(0, size));
+        break;
+      }
+      case 'lost-file':
+        allowLoss(member, file, 0, bytes.length);
+        fs.rmSync(file);
+    }
+    return `${relative(dataDir, file)} at byte ${at} of ${bytes.length}`;
+  });
+}
+
+/** Tells the member's model that a range of a file is damaged. */
+export function allowLoss(member: Member, file: string, from: number, to: number): void {
+  const { localData, machine } = member;
+  const name = relative(machine.dataDir, file);
+  if (file.startsWith(machine.backupDir)) {
+    member.isBackupDamaged = true;
+    return localData.loseBackup();
+  }
+  member.isDamaged = true;
+  if (name.startsWith('journal/')) member.mayForgetVotes = true;
+  if (name.startsWith('accounts/')) localData.damageAccounts();
+  if (name === 'ledger/ledger.sqlite-wal') localData.damageLedger();
+  if (name !== 'ledger/ledger.sqlite') return;
+  const bytes = fs.readFileSync(file);
+  for (let at = from - (from % DATABASE_PAGE_BYTES); at < to; at += DATABASE_PAGE_BYTES) {
+    const page = bytes.subarray(at, at + DATABASE_PAGE_BYTES);
+    localData.damageLedger(page[0] === LEAF_PAGE ? page : undefined);
+  }
+}
+
+/** Deletes a folder of a machine's data directory, or all of it. The machine must be off. */
+export function destroy(member: Member, part: Fault<'lost-disk'>['part']): void {
+  bypassingDisks(() => fs.rmSync(join(member.machine.dataDir, part), { recursive: true, force: true }));
+  if (part === '' || part === 'accounts') member.localData.loseAccounts();
+  if (part !== '' && part !== 'ledger') return;
+  member.localData.loseLedger();
+  member.height = 0;
+}
+
+/** Reads the block store of a data directory or a backup. */
+export function readStore(folder: string): {
+  has: (cid: CID) => boolean;
+  hasRecord: (header: CID) => boolean;
+} {
+  const blocks = bypassingDisks(() => storedBlocks(dataLayout(folder).blocks));
+  const find = (cid: CID) => blocks.get(toHex(cid.multihash.digest));
+  const isWhole = (body: CID): boolean => {
+    const root = find(body);
+    if (root === undefined) return false;
+    return (
+      isLink(body, 'raw') || (decode(new Uint8Array(root.bytes), root.bytes.length) as CID[]).every(find)
+    );
+  };
+  return {
+    has: (cid) => find(cid) !== undefined,
+    hasRecord: (cid) => {
+      const header = find(cid);
+      return header !== undefined && isWhole(decodeRecordHeader(new Uint8Array(header.bytes)).bodyCid);
+    },
+  };
+}
+
+/** After a disaster, "records that are on the ledger but in no surviving disk or backup are counted under LOST". */
+export function excuseLostRecords({ members, history }: Cluster, lost: readonly Member[]): void {
+  const backedUp = Math.max(...lost.map(({ backupHeight = 0 }) => backupHeight));
+  const stores = members
+    .filter((one) => !lost.includes(one))
+    .map(({ machine }) => readStore(machine.dataDir));
+  for (const record of history.records) {
+    const { state, header, height } = record;
+    const isSafe =
+      header !== undefined && (height <= backedUp || stores.some((one) => one.hasRecord(header)));
+    if (state !== 'erased' && !isSafe) history.excuse(record, 'record on no surviving disk');
+  }
+}

@@ -1,0 +1,272 @@
+/** What each kind of fault and event does. Each resolves when it is over. */
+import fs from 'node:fs';
+import { DAY_MS } from '#base';
+import { findProblems } from '#node/monitoring/problems.ts';
+import type { Cluster } from './cluster.ts';
+import { damageFile, destroy, excuseLostRecords } from './damage.ts';
+import { admitMember, adoptRules, removeMember } from './governance.ts';
+import type { Member } from './member.ts';
+import type { Operators } from './operator.ts';
+import { bypassingDisks, ROOT, type Trigger } from './platform/disk.ts';
+import { after, loop, sleep } from './platform/event-loop.ts';
+import { network, Socket, type Link } from './platform/sockets.ts';
+import type { Fault, FaultKind } from './schedule.ts';
+import type { Workload } from './workload.ts';
+
+/** How long a power cut waits for its trigger. A continuous backup is updated within this time. */
+const TRIGGER_WAIT_MS = 12_000;
+/** A node must report syncs that have been this slow for this long. */
+const SLOW_DISK = { syncMs: 1_500, forMs: 40_000 };
+
+export interface Scene {
+  readonly cluster: Cluster;
+  readonly workload: Workload;
+  readonly operators: Operators;
+  /** Resolves when the lasting fault may end. */
+  readonly othersHaveSaved: Promise<void>;
+}
+
+interface Injection<Kind extends FaultKind> extends Scene {
+  readonly fault: Fault<Kind>;
+  readonly targets: readonly Member[];
+  readonly target: Member;
+  /** Waits for the fault's duration. */
+  readonly wait: () => Promise<void>;
+}
+
+/** Resolves with false if the fault found nothing to act on. */
+type Inject<Kind extends FaultKind> = (injection: Injection<Kind>) => Promise<void | false> | void | false;
+
+export async function inject<Kind extends FaultKind>(scene: Scene, fault: Fault<Kind>): Promise<void> {
+  const { cluster } = scene;
+  const { kind, forMs, nodes } = fault;
+  const targets = nodes.map((number) => cluster.institutions[number]!);
+  const wait = (): Promise<void> => (forMs === null ? scene.othersHaveSaved : sleep(forMs));
+  cluster.trace.note('FAULT', JSON.stringify(fault));
+  cluster.activeFaults += 1;
+  const result = await FAULTS[kind]({ ...scene, fault, targets, target: targets[0]!, wait });
+  cluster.activeFaults -= 1;
+  if (result !== false) cluster.trace.count('faults', kind);
+  cluster.trace.note('FAULT', `${kind} is over`);
+}
+
+const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
+  /** All targets lose their power at the moment that the first one's disk counts its trigger. */
+  async power(injection) {
+    const { fault, targets, wait } = injection;
+    const restores = await atTrigger(injection, fault, () =>
+      targets.map(({ machine }) => machine.cutPower(fault.survives)),
+    );
+    await wait();
+    for (const target of targets) target.cutAtStart = fault.atStart;
+    await oneByOne(restores);
+  },
+  async kill(injection) {
+    const { fault, targets, wait } = injection;
+    const stops = await atTrigger(injection, { trigger: 'operation', count: fault.count }, () =>
+      targets.map((target) => {
+        target.machine.killAll();
+        return target.stop();
+      }),
+    );
+    await wait();
+    await oneByOne(await Promise.all(stops));
+  },
+  async stop({ targets, wait }) {
+    const starts = await Promise.all(targets.map((target) => target.node.stop()));
+    await wait();
+    await oneByOne(starts);
+  },
+  async pause({ target, wait }) {
+    const process = target.node.running?.process;
+    if (process === undefined) return false;
+    process.pause();
+    await wait();
+    return process.resume();
+  },
+  partition({ cluster, fault: { way }, targets, wait }) {
+    const others = cluster.institutions.filter((one) => !targets.includes(one));
+    const links = [
+      ...(way === 'in' ? [] : linksOf(targets, others)),
+      ...(way === 'out' ? [] : linksOf(others, targets)),
+    ];
+    return raise(links, 'cuts', 1, wait);
+  },
+  line: ({ targets, wait }) => raise(linksOf(targets, targets), 'cuts', 1, wait),
+  /** Records are saved and erased while a line is down, so their copies arrive after the erasure. */
+  'late-copy': ({ fault, targets, target, workload }) =>
+    raise(linksOf(targets, targets), 'cuts', 1, () => workload.saveAndErase(target, [400, fault.bytes])),
+  delay: ({ cluster, fault, targets, wait }) =>
+    raise(linksOf(targets, cluster.institutions), 'delayMs', fault.byMs, wait),
+  reset({ targets }) {
+    for (const { node } of targets)
+      for (const resource of node.running?.process.cleanups.keys() ?? [])
+        if (resource instanceof Socket && loop.random.chance(0.6)) resource.interrupt();
+  },
+  /** Only one clock is wrong at a time: a quorum that agrees on a wrong time would certify a block with it. */
+  async clock({ cluster, fault, target: { machine }, wait }) {
+    if (cluster.institutions.some((one) => one.machine.clockOffsetMs !== 0)) return false;
+    machine.clockOffsetMs = fault.byMs;
+    await wait();
+    return void (machine.clockOffsetMs = 0);
+  },
+  async 'slow-disk'({ cluster, fault, targets, wait }) {
+    for (const target of targets) {
+      target.machine.syncMs += fault.syncMs;
+      if (fault.syncMs >= SLOW_DISK.syncMs) expectSlowDiskReport(cluster, target);
+    }
+    await wait();
+    for (const { machine } of targets) machine.syncMs -= fault.syncMs;
+  },
+  async 'full-disk'({ targets, wait }) {
+    const filled = targets.filter(({ machine }) => !machine.disk.isFull);
+    for (const member of filled) member.hasFailingDisk = member.machine.disk.isFull = true;
+    await wait();
+    for (const { machine } of filled) machine.disk.isFull = false;
+  },
+  'short-writes': failCalls,
+  'failed-write': failCalls,
+  'failed-sync': failCalls,
+  'failed-read': failCalls,
+  /** The loss shows only at the next power cut. */
+  async 'lossy-sync'(injection) {
+    await failCalls(injection);
+    await reboot(injection.target, () => undefined);
+  },
+  'flipped-bit': damage,
+  'bad-sector': damage,
+  /** A repair of the file system cuts or drops a file while the machine is down. */
+  'cut-file': (injection) => reboot(injection.target, () => damage(injection)),
+  'lost-file': (injection) => reboot(injection.target, () => damage(injection)),
+  async 'lost-disk'({ fault: { part, atStart }, target, operators, wait }) {
+    const restorePower = target.machine.cutPower('none');
+    destroy(target, part);
+    if (part === '' || part === 'ledger') operators.requestRestore(target);
+    await wait();
+    target.cutAtStart = atStart;
+    restorePower();
+  },
+  /** A virtual machine is reverted to a snapshot, with its vote journal. */
+  async rollback({ fault, target, wait }) {
+    const { dataDir } = target.machine;
+    const snapshot = `${ROOT}/snapshot-${fault.atMs}`;
+    if (!fs.existsSync(dataDir)) return false;
+    bypassingDisks(() => {
+      fs.rmSync(snapshot, { recursive: true, force: true });
+      fs.cpSync(dataDir, snapshot, { recursive: true, preserveTimestamps: true });
+    });
+    await wait();
+    return await reboot(target, () => {
+      destroy(target, '');
+      target.mayForgetVotes = true;
+      bypassingDisks(() => fs.renameSync(snapshot, dataDir));
+    });
+  },
+  /** The operator restores the backup over a node that may have lost nothing. */
+  restore: ({ target, operators }) => operators.requestRestore(target),
+  /** More disks are lost than the network can spare. */
+  async disaster({ cluster, targets, operators, wait }) {
+    const restores = targets.map(({ machine }) => machine.cutPower('none'));
+    cluster.hadDisaster = true;
+    for (const { localData } of cluster.members) localData.losePeers();
+    for (const target of targets) {
+      destroy(target, '');
+      operators.requestRestore(target);
+    }
+    excuseLostRecords(cluster, targets);
+    await wait();
+    await oneByOne(restores);
+  },
+  /** Days pass, while the machines are switched off or only suspended. */
+  async days({ cluster, fault }) {
+    const machines = fault.isSwitchedOff ? cluster.institutions.map(({ machine }) => machine) : [];
+    const restores = machines.map((machine) => machine.cutPower('prefix'));
+    loop.epochMs += fault.days * DAY_MS;
+    await oneByOne(restores);
+  },
+  join: ({ cluster }) => admitMember(cluster),
+  leave: ({ cluster, target }) => removeMember(cluster, target),
+  rules: ({ cluster }) => adoptRules(cluster),
+};
+
+/** Calls `strike` when the first target's disk has counted the triggers, or has been idle for too long. */
+function atTrigger<T>(
+  { target, workload }: Pick<Injection<FaultKind>, 'target' | 'workload'>,
+  { trigger, count }: { trigger: Trigger; count: number },
+  strike: () => T,
+): Promise<T> {
+  return new Promise((resolve) => {
+    const fire = (): void => {
+      cancel();
+      timeout.run = undefined;
+      resolve(strike());
+    };
+    const cancel = target.machine.disk.arm(trigger, count, fire);
+    const timeout = after(target.machine.isOn ? TRIGGER_WAIT_MS : 0, fire);
+    if (trigger === 'vote' || trigger === 'operation') workload.interject(target);
+    if (trigger === 'tombstone') void workload.saveAndErase(target, [400, 400]);
+  });
+}
+
+async function oneByOne(steps: readonly (() => void)[]): Promise<void> {
+  for (const step of steps) {
+    await sleep(loop.random.logUniform(1, 3_000));
+    step();
+  }
+}
+
+async function reboot<T>({ machine }: Member, meanwhile: () => T): Promise<T> {
+  const restorePower = machine.cutPower('prefix');
+  const result = meanwhile();
+  await sleep(2_000);
+  restorePower();
+  return result;
+}
+
+const linksOf = (from: readonly Member[], to: readonly Member[]): Link[] =>
+  from.flatMap((a) => to.filter((b) => b !== a).map((b) => network.link(a.machine, b.machine)));
+
+async function raise(
+  links: Link[],
+  key: 'cuts' | 'delayMs',
+  by: number,
+  wait: () => Promise<void>,
+): Promise<void> {
+  for (const link of links) link[key] += by;
+  await wait();
+  for (const link of links) link[key] -= by;
+}
+
+type CallFault = 'short-writes' | 'failed-write' | 'failed-sync' | 'failed-read' | 'lossy-sync';
+
+async function failCalls({ fault: { kind, count }, targets, wait }: Injection<CallFault>): Promise<void> {
+  for (const target of targets) {
+    target.hasFailingDisk ||= kind !== 'short-writes';
+    // A node cannot tell one failed read from a bad sector.
+    target.isDamaged ||= kind === 'failed-read';
+    target.machine.disk.countDown(kind, count);
+  }
+  await wait();
+  for (const { machine } of targets) machine.disk.countDown(kind, 0);
+}
+
+type FileFault = 'flipped-bit' | 'bad-sector' | 'cut-file' | 'lost-file';
+
+function damage({ cluster, fault, target }: Injection<FileFault>): void | false {
+  const place = damageFile(target, fault);
+  return place === undefined ? false : cluster.trace.note(target.name, `DAMAGE to ${place}`);
+}
+
+function expectSlowDiskReport({ trace }: Cluster, member: Member): void {
+  const { machine, node } = member;
+  const running = member.status() && node.running;
+  const slowMs = machine.syncMs;
+  after(SLOW_DISK.forMs, () => {
+    const status = member.status();
+    if (!status || node.running !== running || machine.syncMs !== slowMs || member.hasFailingDisk) return;
+    if (running?.process.wasPaused) return;
+    if (findProblems(status).some(({ part }) => part === 'disk'))
+      trace.count('recoveries', 'slow disk reported');
+    else trace.fail('true-advice', `${member.name} does not report its slow disk`);
+  });
+}

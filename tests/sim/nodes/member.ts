@@ -1,0 +1,218 @@
+/** An institution's node and backup service on their machine, with the checks that watch them as they run. */
+import { pathToFileURL } from 'node:url';
+import type { NodeStartInputs, RunningNode } from '#cli';
+import { deriveNodeKeys } from '#crypto';
+import { createNativeBackend } from '#crypto/native';
+import { createDashboard } from '#dashboard';
+import type { NodeStatus } from '#node/api';
+import { dataLayout } from '#node/config';
+import { createNode } from '#node/node.ts';
+import { systemClock } from '#node/runtime/clock.ts';
+import type { Logger } from '#node/runtime/logger.ts';
+import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
+import type { Chain } from './chain.ts';
+import { LocalData } from './local-data.ts';
+import type { Machine } from './machine.ts';
+import { currentProcess, loop, type Process } from './platform/event-loop.ts';
+import type { PowerCut } from './schedule.ts';
+import { Service } from './service.ts';
+import { describeError, type Trace } from './trace.ts';
+
+export const KEY_SEED = 'sim';
+export const backend = await createNativeBackend();
+
+const BACKUP_INTERVAL_SECONDS = 10;
+
+/** The events in a node's log that show a recovery. */
+const RECOVERIES: Readonly<Record<string, string>> = {
+  'accounts-restored': 'accounts fetched from a member',
+  'clock-accepted': 'votes resumed after a clock jump',
+  'copies-made': 'copies of records replaced',
+  'damage-repaired': 'damaged part rebuilt',
+  'journal-lost-not-voting': 'silence after a lost journal',
+  'own-vote-forgotten-not-voting': 'silence after forgotten votes',
+  'set-aside-deleted': 'set-aside data deleted',
+  'state-taken': 'snapshot installed',
+};
+
+const ROUTINE_EVENTS = new Set([
+  'dashboard-not-built',
+  'dashboard-started',
+  'dashboard-stopped',
+  'way-in-added',
+  'way-in-removed',
+  'network-started',
+  'signed-in',
+]);
+
+export class Member {
+  readonly name: string;
+  readonly id: Uint8Array;
+  readonly machine: Machine;
+  readonly node: Service;
+  readonly backup: Service;
+  readonly localData: LocalData;
+  /** The newest block that the node has committed, and must therefore still have. */
+  height = 0;
+  /** The height of the continuous backup when it last had every record; undefined without a backup. */
+  backupHeight: number | undefined;
+  /** Whether a call to its disk was made to fail, so that the node may exit. */
+  hasFailingDisk = false;
+  /** Whether its files were damaged, so that it may report damage. */
+  isDamaged = false;
+  isBackupDamaged = false;
+  /** Whether its journal was rolled back or damaged, so that it may vote twice. */
+  mayForgetVotes = false;
+  /** Whether anything in the schedule could make its clock look wrong. */
+  mayBlameClock = true;
+  /** The node's failures since it last committed a block. */
+  failures: string[] = [];
+  /** A power cut for the node's next start. */
+  cutAtStart: PowerCut | undefined;
+  readonly #trace: Trace;
+  readonly #chain: Chain;
+  #serving: { process: Process; status: () => NodeStatus } | undefined;
+
+  constructor(machine: Machine, chain: Chain, trace: Trace) {
+    this.name = machine.name;
+    this.id = deriveNodeKeys(backend, seededNodeRoot(KEY_SEED, machine.name)).id;
+    this.machine = machine;
+    this.localData = new LocalData(trace);
+    this.#chain = chain;
+    this.#trace = trace;
+    this.node = new Service(machine, () => {
+      if (this.cutAtStart) machine.armPowerCut(this.cutAtStart, 'a start');
+      this.cutAtStart = undefined;
+      return machine.phr(['start'], { startNode: (inputs) => this.#watch(() => this.#createNode(inputs)) });
+    });
+    const backupArgs = ['--backup', machine.backupDir, '--interval', String(BACKUP_INTERVAL_SECONDS)];
+    this.backup = new Service(machine, () =>
+      machine.phr(['backup', 'run', ...backupArgs], { onOutput: (text) => this.#readBackupOutput(text) }),
+    );
+    machine.onBoot = () => {
+      this.node.start();
+      this.backup.start();
+    };
+  }
+
+  /** Undefined unless the node is serving. */
+  status(): NodeStatus | undefined {
+    const serving = this.#serving;
+    return serving?.process.isAlive ? serving.process.run(serving.status) : undefined;
+  }
+
+  describe(): string {
+    const status = this.status();
+    if (status === undefined) return `${this.name} is down (${this.failures.at(-1) ?? 'no failure'})`;
+    const { condition, height, round, voting, reachable } = status;
+    return `${this.name} is ${condition} at ${height}/${round}, ${voting} of ${reachable} voting`;
+  }
+
+  /** Stops both services, and returns a function that lets them start again. */
+  async stop(): Promise<() => void> {
+    const releases = await Promise.all([this.node.stop(), this.backup.stop()]);
+    return () => releases.forEach((release) => release());
+  }
+
+  /** Composes a node as cli/main.ts does, but without the lenient clock guard of a development network. */
+  async #createNode(inputs: NodeStartInputs): Promise<RunningNode> {
+    const process = currentProcess()!;
+    const config = { ...inputs.config, devnet: false };
+    const logger = this.#loggerOf(process);
+    const onRestartNeeded = (): void => this.node.restartAtExit();
+    const node = await createNode({ ...inputs, config, backend, logger, onRestartNeeded });
+    const dashboard = createDashboard({
+      services: node.services,
+      backend,
+      host: config.api.host,
+      port: config.api.port,
+      name: config.name,
+      accountsFile: dataLayout(config.dataDir).accounts,
+      assets: pathToFileURL(`${this.machine.disk.folder}/no-pages/`),
+      clock: systemClock,
+      logger,
+    });
+    node.services.onEvent((event) => {
+      if (event.kind !== 'block' || !process.isAlive) return;
+      this.height = event.block.height;
+      this.failures = [];
+      this.#chain.committed(this.name, event.block);
+    });
+    void node.failure.then((cause) => this.#failed(process, cause));
+    return {
+      dashboardUrl: this.machine.plan.dashboardUrl,
+      failure: node.failure,
+      start: () =>
+        this.#watch(async () => {
+          await node.start();
+          await dashboard.start();
+          this.#serving = { process, status: () => dashboard.status() };
+        }),
+      stop: async () => {
+        this.#serving = undefined;
+        await dashboard.stop();
+        await node.stop();
+      },
+    };
+  }
+
+  async #watch<T>(step: () => Promise<T>): Promise<T> {
+    try {
+      return await step();
+    } catch (error) {
+      this.#failed(currentProcess()!, error);
+      throw error;
+    }
+  }
+
+  #failed(process: Process, cause: unknown): void {
+    if (!process.isAlive) return;
+    this.failures.push(describeError(cause));
+    this.#trace.note(this.name, `EXITS: ${describeError(cause)}`);
+    this.#trace.count('recoveries', 'restart after a failure');
+    if (!this.hasFailingDisk && !this.isDamaged)
+      this.#trace.fail('stays-up', `${this.name}: ${describeError(cause)}`);
+  }
+
+  #loggerOf(process: Process): Logger {
+    const log = (facts: Record<string, unknown>, event: string): void => {
+      if (!process.isAlive || ROUTINE_EVENTS.has(event) || facts['status'] === 401) return;
+      const line = `${event} ${JSON.stringify(facts)}`;
+      this.#trace.note(this.name, line);
+      if (event in RECOVERIES) this.#trace.count('recoveries', RECOVERIES[event]!);
+      this.#checkLogEvent(event, facts, `${this.name}: ${line}`);
+    };
+    return { debug: () => undefined, info: log, warn: log, error: log };
+  }
+
+  #checkLogEvent(event: string, facts: Record<string, unknown>, line: string): void {
+    const trace = this.#trace;
+    switch (event) {
+      case 'node-started':
+        if (Number(facts['height']) < this.height && !this.isDamaged)
+          trace.fail('blocks-stay', `${line} after block ${this.height}`);
+        this.localData.started();
+        break;
+      case 'damage-found':
+        if (!this.isDamaged) trace.fail('no-false-damage', line);
+        if (facts['part'] === 'accounts') this.localData.loseAccounts();
+        break;
+      case 'problem-found':
+        if (facts['part'] === 'clock' && !this.mayBlameClock) trace.fail('true-advice', line);
+        break;
+      case 'equivocation':
+        this.#chain.equivocated(String(facts['validator']));
+        break;
+      case 'ledger-forked':
+        trace.fail('agreement', line);
+    }
+  }
+
+  #readBackupOutput(text: string): void {
+    const [, height, coverage] = /backup at height (\d+), (\w+)/.exec(text) ?? [];
+    if (height === undefined) return;
+    this.#trace.count('work', 'backup updates');
+    this.backupHeight = coverage === 'complete' ? Number(height) : (this.backupHeight ?? 0);
+    this.localData.backedUp(loop.nowMs);
+  }
+}

@@ -1,0 +1,353 @@
+/** A schedule is plain data, so that it can be printed, shrunk and stored. Nodes are numbered from 0. */
+import { DAY_MS } from '#base';
+import type { Trigger } from './platform/disk.ts';
+import type { Survival } from './platform/unsynced.ts';
+import { Random } from './random.ts';
+
+/** The power fails after the disk has counted `count` triggers. */
+export interface PowerCut {
+  readonly trigger: Trigger;
+  readonly count: number;
+  readonly survives: Survival;
+}
+
+export type DamagedPart = (typeof DAMAGED_PARTS)[number];
+const DAMAGED_PARTS = ['chain', 'database', 'state', 'blocks', 'accounts', 'journal', 'backup'] as const;
+
+interface Damage {
+  readonly part: DamagedPart;
+  /** Seeds the choice of a file and a place in it. */
+  readonly choice: number;
+}
+
+/** The settings of each kind of fault or event. faults.ts says what they do. */
+export interface FaultSettings {
+  power: PowerCut & { readonly atStart?: PowerCut };
+  kill: { readonly count: number };
+  stop: object;
+  pause: object;
+  partition: { readonly way: 'both' | 'in' | 'out' };
+  line: object;
+  reset: object;
+  'late-copy': { readonly bytes: number };
+  delay: { readonly byMs: number };
+  clock: { readonly byMs: number };
+  'slow-disk': { readonly syncMs: number };
+  'full-disk': object;
+  'short-writes': { readonly count: number };
+  'failed-write': { readonly count: number };
+  'failed-sync': { readonly count: number };
+  'failed-read': { readonly count: number };
+  'lossy-sync': { readonly count: number };
+  'flipped-bit': Damage;
+  'bad-sector': Damage;
+  'cut-file': Damage;
+  'lost-file': Damage;
+  'lost-disk': {
+    readonly part: '' | 'blocks' | 'ledger' | 'journal' | 'accounts';
+    readonly atStart?: PowerCut;
+  };
+  rollback: object;
+  restore: object;
+  disaster: object;
+  days: { readonly days: number; readonly isSwitchedOff: boolean };
+  join: object;
+  leave: object;
+  rules: object;
+}
+
+export type FaultKind = keyof FaultSettings;
+
+export type Fault<Kind extends FaultKind = FaultKind> = {
+  [One in Kind]: FaultSettings[One] & {
+    readonly kind: One;
+    readonly atMs: number;
+    /** Null if the fault lasts until the other nodes have saved again, because its end could hide a stall. */
+    readonly forMs: number | null;
+    readonly nodes: readonly number[];
+  };
+}[Kind];
+
+export interface Schedule {
+  readonly seed: number;
+  readonly founders: number;
+  /** The average pause between a patient's acts. */
+  readonly pauseMs: number;
+  /** Whether each fault waits for a save after the last, whatever its `atMs`. A later restart can hide a stall. */
+  readonly isCalm?: boolean;
+  /** The nodes whose operators run the backup service. */
+  readonly backups?: readonly number[];
+  /** The power cuts during the operators' commands, in turn; null lets a command finish. */
+  readonly commandCuts?: readonly (PowerCut | null)[];
+  readonly faults: readonly Fault[];
+}
+
+/** Faults that lose nothing that was synced. They may hit any number of nodes. */
+const OUTAGES = [
+  'power',
+  'kill',
+  'stop',
+  'pause',
+  'partition',
+  'line',
+  'reset',
+  'late-copy',
+  'delay',
+  'clock',
+  'slow-disk',
+  'full-disk',
+  'short-writes',
+  'failed-write',
+  'failed-sync',
+] as const;
+
+/** Faults that destroy data. A network of four tolerates them at one node, the schedule's victim. */
+const LOSSES = [
+  'failed-read',
+  'lossy-sync',
+  'flipped-bit',
+  'bad-sector',
+  'cut-file',
+  'lost-file',
+  'lost-disk',
+  'rollback',
+] as const;
+
+const LASTING = ['power', 'power', 'power', 'partition', 'pause', 'clock', 'slow-disk'] as const;
+
+class Drawing {
+  readonly random: Random;
+  readonly founders: number;
+  readonly victim: number;
+
+  constructor(random: Random, founders: number) {
+    this.random = random;
+    this.founders = founders;
+    this.victim = random.between(0, Math.min(founders, 4) - 1);
+  }
+
+  nodes(count: number): number[] {
+    return this.random.shuffled([...Array(this.founders).keys()]).slice(0, count);
+  }
+
+  someNodes(): number[] {
+    return this.nodes(this.random.pick([1, 1, 1, 2, this.founders, this.founders]));
+  }
+
+  cut(triggers: readonly Trigger[], operationsMax: number): PowerCut {
+    const { random } = this;
+    const trigger = random.pick(triggers);
+    const count = random.between(1, trigger === 'operation' || trigger === 'backup' ? operationsMax : 3);
+    return { trigger, count, survives: random.pick(['none', 'prefix', 'sectors', 'sizes']) };
+  }
+
+  cutAtStart(probability: number, operationsMax: number): { atStart?: PowerCut } {
+    const triggers = ['operation', 'operation', 'operation', 'rename'] as const;
+    return this.random.chance(probability) ? { atStart: this.cut(triggers, operationsMax) } : {};
+  }
+
+  damage(): Damage & { nodes: number[] } {
+    return { nodes: [this.victim], part: this.random.pick(DAMAGED_PARTS), choice: this.random.uint32() };
+  }
+
+  fault(kind: FaultKind, atMs: number): Fault {
+    return { kind, atMs, forMs: this.random.logUniform(1_000, 50_000), ...DRAWS[kind](this) } as Fault;
+  }
+
+  /** Overlapping faults of only a few kinds, so that these meet often. */
+  faults(kinds: readonly FaultKind[], count: number): Fault[] {
+    const chosen = this.random.shuffled(kinds).slice(0, this.random.between(2, 4));
+    if (kinds.includes('power') && this.random.chance(0.4)) chosen.push('power');
+    let atMs = 2_000;
+    return Array.from({ length: count }, () =>
+      this.fault(this.random.pick(chosen), (atMs += this.random.logUniform(300, 20_000))),
+    );
+  }
+
+  lastingFault(atMs: number): Fault {
+    return { ...this.fault(this.random.pick(LASTING), atMs), forMs: null, nodes: [this.victim] };
+  }
+
+  commandCuts(): (PowerCut | null)[] {
+    return Array.from({ length: 6 }, () =>
+      this.random.chance(0.5) ? this.cut(['operation', 'rename', 'rename'], 200) : null,
+    );
+  }
+}
+
+const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & { nodes: number[] } } = {
+  power: (d) => ({
+    nodes: d.someNodes(),
+    ...d.cut(['operation', 'operation', 'vote', 'vote', 'rename', 'tombstone'], 60),
+    ...d.cutAtStart(0.3, 150),
+  }),
+  kill: (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 60) }),
+  stop: (d) => ({ nodes: d.someNodes() }),
+  pause: (d) => ({ nodes: d.nodes(1) }),
+  partition: (d) => ({
+    nodes: d.nodes(d.random.between(1, d.founders >> 1)),
+    way: d.random.pick(['both', 'both', 'in', 'out']),
+  }),
+  line: (d) => ({ nodes: d.nodes(2) }),
+  reset: (d) => ({ nodes: d.someNodes() }),
+  'late-copy': (d) => ({ nodes: d.nodes(2), bytes: d.random.pick([400, 400, 2_500_000]) }),
+  delay: (d) => ({ nodes: d.nodes(1), byMs: d.random.logUniform(50, 4_000) }),
+  clock: (d) => {
+    const [min, max] = d.random.pick([
+      [400, 29_000],
+      [31_000, DAY_MS],
+      [DAY_MS, 4_000 * DAY_MS],
+      [700 * DAY_MS, 4_000 * DAY_MS],
+    ]);
+    return { nodes: d.nodes(1), byMs: d.random.pick([-1, 1]) * d.random.logUniform(min, max) };
+  },
+  'slow-disk': (d) => ({ nodes: d.someNodes(), syncMs: d.random.logUniform(20, 3_000) }),
+  'full-disk': (d) => ({ nodes: d.someNodes() }),
+  'short-writes': (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 300) }),
+  'failed-write': (d) => ({ nodes: d.nodes(1), count: d.random.logUniform(1, 100) }),
+  'failed-sync': (d) => ({ nodes: d.nodes(1), count: d.random.logUniform(1, 20) }),
+  'failed-read': (d) => ({ nodes: [d.victim], count: d.random.logUniform(1, 100) }),
+  'lossy-sync': (d) => ({ nodes: [d.victim], count: d.random.logUniform(1, 20) }),
+  'flipped-bit': (d) => d.damage(),
+  'bad-sector': (d) => d.damage(),
+  'cut-file': (d) => d.damage(),
+  'lost-file': (d) => d.damage(),
+  'lost-disk': (d) => ({
+    nodes: [d.victim],
+    part: d.random.pick(['', '', 'blocks', 'ledger', 'journal', 'accounts']),
+    ...d.cutAtStart(0.5, 500),
+  }),
+  rollback: (d) => ({ nodes: [d.victim] }),
+  restore: (d) => ({ nodes: [d.victim] }),
+  disaster: (d) => ({ nodes: d.nodes(d.random.between(d.founders < 4 ? 1 : 2, d.founders)) }),
+  days: (d) => ({ nodes: [], days: d.random.logUniform(1, 40), isSwitchedOff: d.random.chance(0.5) }),
+  join: () => ({ nodes: [] }),
+  leave: (d) => ({ nodes: [d.founders - 1] }),
+  rules: () => ({ nodes: [] }),
+};
+
+type Draw = (random: Random) => Omit<Schedule, 'seed' | 'pauseMs'> & { pauseMs?: number };
+
+/** The families of schedules. Each stays within what the manual promises to survive. */
+const PROFILES = {
+  /** Any faults, and usually one node that stays faulty. */
+  mixed: (random) => {
+    const d = new Drawing(random, 4);
+    const faults = d.faults([...OUTAGES, ...LOSSES], random.between(5, 11));
+    if (random.chance(0.7))
+      faults.push(d.lastingFault(random.pick(faults).atMs + random.logUniform(1, 20_000)));
+    return { founders: 4, commandCuts: d.commandCuts(), faults };
+  },
+  /** One node keeps losing data, and its operator repairs and restores it. */
+  operator: (random) => {
+    const d = new Drawing(random, 4);
+    const losses = d.faults([...LOSSES, 'lost-disk', 'restore'], random.between(2, 4));
+    const faults = [
+      ...losses.map((fault, i) => ({ ...fault, atMs: fault.atMs + 15_000 * (i + 1) })),
+      ...d.faults([...OUTAGES, 'days'], random.between(1, 4)).map((fault) => delayed(fault, random)),
+    ];
+    const cut = { ...d.fault('power', random.between(5_000, 40_000)), ...d.cut(['backup'], 80) };
+    if (random.chance(0.5)) faults.push({ ...cut, nodes: [d.victim] } as Fault);
+    return { founders: 4, backups: [d.victim], commandCuts: d.commandCuts(), faults };
+  },
+  /** A node is restored or repaired and then restarted while it is cut off, and later loses its accounts. */
+  isolated: (random) => {
+    const d = new Drawing(random, 4);
+    const nodes = [d.victim];
+    const fromMs = random.between(15_000, 30_000);
+    const forMs = random.between(25_000, 50_000);
+    const loss = {
+      ...d.fault(random.pick(['restore', 'flipped-bit', 'cut-file']), fromMs + 1_000),
+      part: 'accounts',
+    };
+    const restart = d.fault(
+      random.pick(['stop', 'kill', 'power']),
+      fromMs + forMs - random.between(0, 8_000),
+    );
+    const faults = [
+      { kind: 'partition', atMs: fromMs, forMs, nodes, way: 'both' },
+      loss,
+      { ...restart, forMs: 1_000, nodes },
+      { kind: 'lost-disk', atMs: fromMs + forMs + 45_000, forMs: 1_000, nodes, part: 'accounts' },
+    ];
+    return {
+      founders: 4,
+      pauseMs: 12_000,
+      backups: nodes,
+      commandCuts: d.commandCuts(),
+      faults: faults as Fault[],
+    };
+  },
+  /** More disks are lost than the network can spare, also in pilots. */
+  disaster: (random) => {
+    const d = new Drawing(random, random.pick([2, 3, 4, 4, 4]));
+    const disaster = d.fault('disaster', random.between(15_000, 45_000));
+    const faults = [...d.faults(OUTAGES, random.between(0, 3)).map((one) => delayed(one, random)), disaster];
+    const backups = disaster.nodes.slice(0, random.between(1, 2));
+    return { founders: d.founders, backups, commandCuts: d.commandCuts(), faults };
+  },
+  /** A member joins or leaves, or the members vote on the rules, also in pilots. */
+  members: (random) => {
+    const [founders, kind] = random.pick([
+      [2, 'join'],
+      [3, 'join'],
+      [4, 'join'],
+      [5, 'leave'],
+      [2, 'rules'],
+      [4, 'rules'],
+    ]);
+    const d = new Drawing(random, founders);
+    const faults = d.faults([...OUTAGES, 'days'], random.between(2, 6));
+    return { founders, faults: [...faults, d.fault(kind, random.between(2_000, 15_000))] };
+  },
+  /** The power fails everywhere between two votes, again and again. */
+  calm: (random) => {
+    const d = new Drawing(random, 4);
+    const faults = Array.from({ length: 5 }, () => ({
+      ...d.fault('power', 0),
+      ...d.cut(['vote'], 0),
+      nodes: d.nodes(4),
+      forMs: random.between(12_000, 40_000),
+    }));
+    return { founders: 4, isCalm: true, faults: faults as Fault[] };
+  },
+  /** Short power cuts under steady writing, to reach many points in the stores. */
+  storm: (random) => {
+    const d = new Drawing(random, 4);
+    const faults = Array.from({ length: 10 }, (_, i) => ({
+      ...d.fault('power', 4_000 * (i + 1)),
+      ...d.cut(['operation'], 120),
+      nodes: i % 5 === 4 ? d.nodes(4) : [i % 4],
+      forMs: 100,
+    }));
+    return { founders: 4, pauseMs: 700, faults: faults as Fault[] };
+  },
+} satisfies Record<string, Draw>;
+
+const delayed = (fault: Fault, random: Random): Fault => ({
+  ...fault,
+  atMs: fault.atMs + random.between(0, 45_000),
+});
+
+export type Profile = keyof typeof PROFILES;
+export const PROFILE_NAMES = Object.keys(PROFILES) as Profile[];
+
+const WEIGHTS: Record<Profile, number> = {
+  mixed: 6,
+  operator: 7,
+  isolated: 1,
+  disaster: 3,
+  members: 2,
+  calm: 1,
+  storm: 1,
+};
+
+export function profileOf(seed: number): Profile {
+  const lots = PROFILE_NAMES.flatMap((name) => Array<Profile>(WEIGHTS[name]).fill(name));
+  return new Random(`profile ${seed}`).pick(lots);
+}
+
+export function drawSchedule(seed: number): Schedule {
+  const random = new Random(`schedule ${seed}`);
+  return { seed, pauseMs: random.pick([2_000, 5_000, 8_000]), ...PROFILES[profileOf(seed)](random) };
+}
