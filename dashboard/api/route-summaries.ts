@@ -54,6 +54,7 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'POST /reports': 'Submit up to 32 signed access reports; answers when all are committed.',
   'POST /state': 'Read entries of the ledger’s state, with proof.',
   'POST /directory': 'List registrations and decisions about people, newest first, with proof.',
+  'POST /duplicates': 'List the records that are merged into a patient’s.',
   'POST /log': 'Get a patient’s record log, to search it on the device.',
   'POST /log/batch': 'Get the record logs of up to 32 patients.',
   'POST /log/tags': 'Look up search tags in a record log that is too large for the client.',

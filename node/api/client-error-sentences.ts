@@ -1,7 +1,7 @@
 /** The English messages of a `ClientError`. The pages have their own, so their build omits this file (dashboard/build.ts). */
 import type { ClientErrorCode } from './client-error.ts';
 import { CLIENT_ERROR_TEXTS } from './client-texts.ts';
-import { ERROR_TEXTS } from './error-texts.ts';
+import { ERROR_TEXTS, OUTSIDE_SCOPE, OUTSIDE_SCOPE_MESSAGE } from './error-texts.ts';
 import { LEDGER_REFUSAL_TEXTS } from './ledger-texts.ts';
 import type { ApiErrorBody } from './schemas/error.ts';
 
@@ -15,8 +15,10 @@ export function messageOf(
 }
 
 /** Uses this release's sentences, so that a node cannot write into an application's log. */
-function describeRefusal({ code }: ApiErrorBody, reason: string | undefined): string {
+function describeRefusal({ code, facts }: ApiErrorBody, reason: string | undefined): string {
   if (reason === undefined) return UNKNOWN;
+  if (reason === 'forbidden' && facts?.['reason'] === OUTSIDE_SCOPE)
+    return `${code}: ${OUTSIDE_SCOPE_MESSAGE}`;
   return reason === code
     ? `${code}: ${lookUp(ERROR_TEXTS, code)?.message ?? UNKNOWN}`
     : `${code} (${reason}): ${lookUp(LEDGER_REFUSAL_TEXTS, reason)?.[0] ?? UNKNOWN}`;

@@ -2,6 +2,7 @@ import { CodedError } from '#base';
 import type { ApiErrorBody } from './schemas/error.ts';
 import { CLIENT_ERROR_REASONS, type ClientErrorReason, type SdkReason } from './client-error-reasons.ts';
 import { messageOf } from './client-error-sentences.ts';
+import { OUTSIDE_SCOPE } from './error-texts.ts';
 
 /** Every `code` of a `ClientError`. docs/ERRORS.md explains each. */
 export const CLIENT_ERROR_CODES = [
@@ -95,6 +96,12 @@ export function errorFor(
   const [code, what = reason]: readonly [ClientErrorCode, string?] = CLIENT_ERROR_REASONS[reason];
   return new ClientError(code, { what, ...facts }, { ...options, reason });
 }
+
+/** Whether a node refused to show a part of the ledger that is about other people. */
+export const isOutsideScope = (error: unknown): boolean =>
+  error instanceof ClientError &&
+  error.api?.code === 'forbidden' &&
+  error.api.facts?.['reason'] === OUTSIDE_SCOPE;
 
 /** Whether the SDK itself found this reason. A node cannot make it true by answering with the same word. */
 export const hasReason = (error: unknown, reason: SdkReason): boolean =>

@@ -83,7 +83,7 @@ const SERVICE_TEXTS: Record<ServiceErrorCode, ErrorText> = {
     message: 'This account does not have permission to do this.',
     safe: UNCHANGED,
     action:
-      'If the facts name a state of the account (pending, refused, suspended, revoked), ask the administrator of your institution. A transaction must be sent from the session of the account that signed it.',
+      'If the facts name a state of the account (pending, refused, suspended, revoked), ask the administrator of your institution. If they give the reason `outside-scope`, the request asked about other people, which only active professionals may do. A transaction must be sent from the session of the account that signed it.',
   },
   'not-found': {
     status: 404,
@@ -252,3 +252,8 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
 
 /** The text for every code. A test checks that docs/ERRORS.md lists exactly the same codes. */
 export const ERROR_TEXTS: Readonly<Record<ApiErrorCode, ErrorText>> = { ...SERVICE_TEXTS, ...HTTP_TEXTS };
+
+/** The `facts.reason` of a `forbidden` read of the ledger, and its text. */
+export const OUTSIDE_SCOPE = 'outside-scope';
+export const OUTSIDE_SCOPE_MESSAGE =
+  'This part of the ledger is about other people. An applicant can read only her own status. Patients, devices and suspended accounts can read only what concerns them.';

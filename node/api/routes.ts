@@ -224,6 +224,14 @@ export const ROUTES = [
     request: 'tagsRequestSchema',
     response: 'tagsFoundSchema',
   },
+  /** The records that are merged into a patient's, on a network whose state does not link them all to her. */
+  {
+    method: 'POST',
+    path: '/duplicates',
+    access: 'session',
+    request: 'duplicatesRequestSchema',
+    response: 'duplicatesSchema',
+  },
   /** A long poll that tells a device whether somebody is viewing its patient's record. */
   { method: 'GET', path: '/watched', access: 'session', response: 'watchedSchema' },
   { method: 'GET', path: '/ledger/:height', access: 'any-session', response: 'ledgerBlockSchema' },

@@ -13,7 +13,9 @@ import { listWorkInParts } from './worklist-parts.ts';
 
 /** A professional's pending tasks, by page. A part has the counts so far, while older records are being searched. */
 export async function countProfessionalTasks(context: WorkerContext): Promise<Record<string, number>> {
-  switch (context.signedIn().person.role) {
+  const { role, state } = context.signedIn().person;
+  if (state === 'pending' || state === 'suspended') return {};
+  switch (role) {
     case 'doctor':
       return await forDoctor(context);
     case 'staff':

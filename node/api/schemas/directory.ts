@@ -33,3 +33,9 @@ export const directorySchema = z.object({
     .array(z.object({ before: hex32, lines: z.array(base64Url).check(z.maxLength(DIRECTORY_LINES_MAX)) }))
     .check(z.maxLength(DIRECTORY_LISTS_MAX)),
 });
+
+export const duplicatesRequestSchema = z.strictObject({ patient: hex32 });
+/** The state proves that each of them is a duplicate, but not that the list is complete. */
+export const duplicatesSchema = z.object({
+  duplicates: z.array(hex32).check(z.maxLength(DIRECTORY_LINES_MAX)),
+});

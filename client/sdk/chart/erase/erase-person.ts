@@ -1,6 +1,6 @@
 /** Erases a patient's account together with the duplicate records that were merged into it. */
 import { MINUTE_MS } from '#base';
-import { equalBytes, personIdOf, toHex } from '#crypto';
+import { equalBytes, fromHex, personIdOf, toHex } from '#crypto';
 import {
   duplicatesErasedWith,
   duplicatesLinkedTo,
@@ -16,7 +16,7 @@ import {
   type Get,
   type Moment,
 } from '#consensus/ledger';
-import { errorFor } from '#node/api';
+import { ClientError, duplicatesSchema, errorFor } from '#node/api';
 import { erasureWindowMs } from './rights.ts';
 import { uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
@@ -151,12 +151,17 @@ async function findClosedRecords(
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<Uint8Array[]> {
-  const linked = await followState(
+  const { role, linked } = await followState(
     connection.state,
-    (get, { height }) => (rulesAt(get, height + 1) < RULES.careTeams ? [] : linkedRecords(get, patient)),
+    (get, { height }) => ({
+      role: readPerson(get, connection.keys.id)?.role,
+      linked: rulesAt(get, height + 1) < RULES.careTeams ? [] : linkedRecords(get, patient),
+    }),
     options,
   );
-  if (linked !== undefined) return linked;
+  const found =
+    linked ?? (role === 'patient' ? await askForDuplicates(connection, patient, options) : undefined);
+  if (found !== undefined) return found;
   const directory = new Directory(connection);
   const roster = await readRoster(connection, options);
   const homes = roster.map(({ id }) => id);
@@ -173,6 +178,26 @@ async function findClosedRecords(
   return uniqueIds(closed.flat());
 }
 
+/** A patient may not read the administrators' actions, so her node searches. Undefined if it is too old to do so. */
+async function askForDuplicates(
+  { api }: Connection,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<Uint8Array[] | undefined> {
+  try {
+    const { duplicates } = await api.post(
+      '/duplicates',
+      { patient: toHex(patient) },
+      duplicatesSchema,
+      options,
+    );
+    return duplicates.map((id) => fromHex(id));
+  } catch (error) {
+    if (error instanceof ClientError && error.api?.code === 'not-found') return undefined;
+    throw error;
+  }
+}
+
 /** Returns the duplicates in merge order: each comes before the records that were merged into it. */
 async function readDuplicates(
   { keys, state }: Connection,
@@ -183,6 +208,8 @@ async function readDuplicates(
   return await followState(
     state,
     (get, { timeMs, height }) => {
+      // The node recognises an unlinked duplicate by its account, so that must come with the first request about it.
+      for (const id of closed) readPerson(get, id);
       const bySurvivor = Map.groupBy(closed, (id) =>
         toHex(readCare(get, id).closure?.survivor ?? new Uint8Array()),
       );

@@ -1,6 +1,7 @@
 /** The proven check: compares a person's state entries with the last check. If none changed, it takes one request. */
 import { equalBytes, toHex } from '#crypto';
 import { readAudit, readAuditCount, READINGS, stateKeys, type AuditLine } from '#consensus/ledger';
+import { isOutsideScope } from '#node/api';
 import type { PhrClient } from '../phr-client.ts';
 import { uniqueIds } from '../../network/collections.ts';
 import { listsChanges, type ChangeCursor } from '../../network/ledger/changes.ts';
@@ -28,18 +29,17 @@ interface CheckInit {
 
 /** A check has no side effects, so the changes of one that fails are found by the next. */
 export async function runCheck(client: PhrClient, init: CheckInit, options: CallOptions): Promise<Check> {
-  const { last, watched } = init;
+  const { last } = init;
   const once = { ...options, known: new Map() };
-  const first = last && (await client.read(keysOf(last.scope, watched), once));
-  const isAccountChanged =
-    first !== undefined && last?.scope.accountKeys.some(differs(last.proven, first)) === true;
+  const isAccountChanged = last !== undefined && (await hasAccountChanged(client, last, init.watched, once));
   const found = last && !isAccountChanged ? last.scope : await readScope(client, last?.scope, once);
   const timeMs = (await client.read([stateKeys.person(client.keys.id)], once)).header?.time ?? 0;
   const scope = { ...found, shares: found.shares.filter(({ expiresAtMs }) => timeMs < expiresAtMs) };
+  const watched = readable(scope, init.watched);
   const proven = await client.read(keysOf(scope, watched), once);
   const term = client.vault.term ?? 0;
   // A restart of the network undoes blocks, so nothing can be compared across it.
-  if (last && last.term !== term) return await runCheck(client, { last: undefined, watched }, options);
+  if (last && last.term !== term) return await runCheck(client, { ...init, last: undefined }, options);
 
   const { patients: listed, cursor } = await listedPatients(client, last, { scope, proven }, options);
   if (last === undefined)
@@ -70,6 +70,26 @@ export async function runCheck(client: PhrClient, init: CheckInit, options: Call
   const shares = scope.shares.filter(({ id }) => !includes(revoked, id));
   return { term, scope: { ...scope, shares }, proven, cursor, events };
 }
+
+/** Proves the last check's entries again. After a suspension, the node refuses most of them. */
+async function hasAccountChanged(
+  client: PhrClient,
+  { scope, proven }: Check,
+  watched: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<boolean> {
+  try {
+    const now = await client.read(keysOf(scope, readable(scope, watched)), options);
+    return scope.accountKeys.some(differs(proven, now));
+  } catch (error) {
+    if (isOutsideScope(error)) return true;
+    throw error;
+  }
+}
+
+/** An account that is not active can open no chart. */
+const readable = ({ person }: Scope, watched: readonly Uint8Array[]): readonly Uint8Array[] =>
+  person?.status === 'active' ? watched : [];
 
 const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
   ids.some((one) => equalBytes(one, id));

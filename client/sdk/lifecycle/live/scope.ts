@@ -47,7 +47,8 @@ export async function readScope(
   const known = last ?? (await readKnownShares(client, options));
   const scope = await followState(client, (get) => scopeOf(get, client.keys.id, known), options);
   const { person } = scope;
-  if (person?.role !== 'doctor' && person?.role !== 'administrator') return scope;
+  if (person?.status !== 'active' || (person.role !== 'doctor' && person.role !== 'administrator'))
+    return scope;
   const lists = [person.home, CONSORTIUM];
   const acts = await Promise.all(lists.map((owner) => client.teams.pending(owner, options)));
   const accountKeys = [
@@ -63,9 +64,13 @@ type KnownShares = Pick<Scope, 'shares' | 'grantCount'>;
 /** The shares with which a first check starts, so that it reads no ended one. */
 async function readKnownShares(client: PhrClient, options: CallOptions): Promise<KnownShares> {
   const { id } = client.keys;
-  const { get } = await client.read([stateKeys.person(id), listCountKey('grants-to', id)], options);
-  if (readPerson(get, id)?.role !== 'doctor') return { shares: [], grantCount: 0 };
-  const grants = await client.sharing.currentReceived(options);
+  // An applicant may read nothing else about herself.
+  const person = readPerson((await client.read([stateKeys.person(id)], options)).get, id);
+  if (person?.status !== 'active' || person.role !== 'doctor') return { shares: [], grantCount: 0 };
+  const [{ get }, grants] = await Promise.all([
+    client.read([listCountKey('grants-to', id)], options),
+    client.sharing.currentReceived(options),
+  ]);
   return {
     shares: grants.filter(({ revokedHeight }) => revokedHeight === null),
     grantCount: readCount(get, 'grants-to', id),
@@ -82,7 +87,10 @@ function scopeOf(get: Get, id: Uint8Array, last: KnownShares): Scope {
     shares: [],
     grantCount: 0,
   });
-  switch (person?.role) {
+  if (person?.status !== 'active' && person?.status !== 'suspended')
+    return { ...scopeWith([]), accountKeys: [stateKeys.rules(), stateKeys.person(id)] };
+  if (person.status === 'suspended' && person.role !== 'patient') return scopeWith([]);
+  switch (person.role) {
     case 'patient':
       return { ...scopeWith([listCountKey('wards-of', id)]), family: [id, ...itemsOf(get, 'wards-of', id)] };
     case 'staff': {

@@ -7,6 +7,7 @@ import {
   decodePersonEvent,
   DIRECTORY_LINES_MAX,
   directoryListKeys,
+  isOutsideScope,
   toProofError,
   type DirectoryTopic,
   type ListHead,
@@ -29,7 +30,7 @@ export interface ListedPerson {
 /**
  * Lists of registrations and of decisions about people, which the ledger's state does not contain. Nodes
  * build the lists from the blocks, and a quorum signs them, so a single node cannot omit anybody. If no
- * signed lists are available, the client builds them itself from all blocks, except on the pages.
+ * signed lists are available, a professional's client builds them itself from all blocks, except on the pages.
  */
 export class Directory {
   readonly #connection: Connection;
@@ -120,7 +121,10 @@ export class Directory {
       return await readNewestEntries(this.#remoteLists, lists, decodeLine, options);
     } catch (error) {
       if (options.withoutChain || !isDirectoryUnavailable(error)) throw error;
-      return await readNewestEntries(this.#localLists, lists, decodeLine, options);
+      return await readNewestEntries(this.#localLists, lists, decodeLine, options).catch((cause: unknown) => {
+        // A patient may not read the chain, so for her the outage is the cause.
+        throw isOutsideScope(cause) ? error : cause;
+      });
     }
   }
 }

@@ -5,6 +5,7 @@ import {
   decodeCertificate,
   encodeHeader,
   hashHeader,
+  quorum,
   signersOf,
   type Header,
 } from '#consensus';
@@ -14,7 +15,7 @@ import {
   type DecodedTransaction,
   type UnknownTransaction,
 } from '#consensus/ledger';
-import { ClientError, ledgerBlockSchema, ledgerBlocksSchema } from '#node/api';
+import { ClientError, isOutsideScope, ledgerBlockSchema, ledgerBlocksSchema } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
@@ -54,12 +55,21 @@ export class CertifiedBlocks {
     return await this.#verified(answer, height, options);
   }
 
-  /** Returns the number of validators that signed a block. @throws ClientError as `block` */
+  /**
+   * Returns the number of validators that signed a block. For a block that the caller may not read, it returns the
+   * quorum, which every block has at least.
+   * @throws ClientError as `block`
+   */
   async signers(height: number, options: CallOptions = {}): Promise<number> {
     // Callers usually ask about a head that was just verified, whose certificate is still cached.
     const certificate = this.#connection.state.certificateAt(height);
     if (certificate !== undefined) return decodeCertificate(certificate).signatures.length;
-    return (await this.block(height, options)).signers.length;
+    try {
+      return (await this.block(height, options)).signers.length;
+    } catch (error) {
+      if (isOutsideScope(error)) return quorum(this.#connection.state.validatorsAt(height).length);
+      throw error;
+    }
   }
 
   /** Fetches one page of blocks from `first`, dropping any above `last`. @throws ClientError as `block` */
@@ -96,7 +106,7 @@ export class CertifiedBlocks {
 
   /**
    * Yields the blocks `from` to `to` (default: the newest) in order, and verifies that each follows the previous one. Start
-   * at 1 to read the chain's whole history.
+   * at 1 to read the chain's whole history. Only an active professional may do this.
    * @throws ClientError as `block`
    */
   async *blocks(

@@ -38,7 +38,8 @@ export interface ReplayReport {
 /**
  * Re-executes the ledger from the genesis. It checks every certificate, parent link, signature and rule, and
  * compares each block's state root with the one that the quorum signed. It trusts only the genesis. It cannot
- * detect transactions that a quorum of more than 2/3 agreed to leave out.
+ * detect transactions that a quorum of more than 2/3 agreed to leave out. Only an active professional may read the
+ * whole chain.
  */
 export class ChainReplay {
   readonly #client: Pick<NetworkClient, 'backend' | 'chain' | 'chainId' | 'genesis'>;

@@ -1,6 +1,15 @@
 /** Finds the patients about whom a doctor may have a security alert, without reading every patient. */
 import { equalBytes, fromHex, toHex } from '#crypto';
-import { readCount, readFormerDoctors, readItem, readRecovery, stateKeys, type Get } from '#consensus/ledger';
+import {
+  findMember,
+  readCount,
+  readFormerDoctors,
+  readItem,
+  readRecovery,
+  stateKeys,
+  type Get,
+  type ListName,
+} from '#consensus/ledger';
 import {
   followState,
   listGuardianships,
@@ -16,6 +25,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { unconfirmed } from '../people/lists.ts';
 
 export async function doctorAlerts(context: WorkerContext): Promise<Alert[]> {
+  if (context.signedIn().person.state === 'suspended') return await alertsWhileSuspended(context);
   const index = await careIndex(context);
   // The index can take up to a week to notice that a guardian has lost the keys.
   const listed = index.patients.filter(({ facts }) => facts.hasSecurityNotice ?? facts.expiresMs);
@@ -28,7 +38,8 @@ export async function doctorAlerts(context: WorkerContext): Promise<Alert[]> {
  * acceptable because objections stay open for at least a week.
  */
 export async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[]> {
-  const { client } = context.signedIn();
+  const { client, person } = context.signedIn();
+  if (person.state === 'suspended') return await alertsWhileSuspended(context);
   const { id: me } = client.keys;
   const [index, own] = await Promise.all([careIndex(context), stateMark(client, [stateKeys.recovery(me)])]);
   const flagged = index.patients.filter(({ facts }) => facts.hasSecurityNotice);
@@ -46,6 +57,30 @@ export async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[
     alertsAmong(context, [...flagged.map(({ id }) => fromHex(id)), ...unlisted]),
   );
 }
+
+/** The care index needs sealed blocks, which a suspended account cannot fetch, so this reads the ledger's lists. */
+async function alertsWhileSuspended(context: WorkerContext): Promise<Alert[]> {
+  const { client } = context.signedIn();
+  const { id: me } = client.keys;
+  const patients = await followState(
+    client,
+    (get, { timeMs }) => [
+      ...itemsOf(get, 'patients-of', me),
+      ...itemsOf(get, 'covered-by', me),
+      ...itemsOf(get, 'teams-of', me)
+        .filter((team) => findMember(get, team, me) ?? isFormerDoctor(get, team, me, timeMs))
+        .flatMap((team) => itemsOf(get, 'team-patients', team)),
+    ],
+    { signal: context.signal },
+  );
+  return await alertsAmong(context, patients);
+}
+
+const itemsOf = (get: Get, list: Exclude<ListName, 'audit'>, owner: Uint8Array): Uint8Array[] =>
+  Array.from({ length: readCount(get, list, owner) }, (_, i) => readItem(get, list, owner, i) ?? []).flat();
+
+const isFormerDoctor = (get: Get, team: Uint8Array, id: Uint8Array, timeMs: number): boolean =>
+  readFormerDoctors(get, team, timeMs).some(({ doctor }) => equalBytes(doctor, id));
 
 /**
  * The patients who are not on the doctor's change lists, but on whose behalf the doctor can still object:
@@ -76,13 +111,11 @@ async function unlistedPatients(
  */
 async function formerTeamPatients(client: PhrClient, signal: AbortSignal): Promise<Uint8Array[]> {
   const { id: me } = client.keys;
-  const itemsOf = (get: Get, list: 'teams-of' | 'team-patients', owner: Uint8Array): Uint8Array[] =>
-    Array.from({ length: readCount(get, list, owner) }, (_, i) => readItem(get, list, owner, i) ?? []).flat();
   const patients = await followState(
     client,
     (get, { timeMs }) =>
       itemsOf(get, 'teams-of', me)
-        .filter((team) => readFormerDoctors(get, team, timeMs).some(({ doctor }) => equalBytes(doctor, me)))
+        .filter((team) => isFormerDoctor(get, team, me, timeMs))
         .flatMap((team) => itemsOf(get, 'team-patients', team)),
     { signal },
   );
