@@ -14,7 +14,7 @@ const LONG = 'tests/{unit,property}/**/*.long.test.ts';
 /** Tests that only Vite can load: they use JSX, the worker's address or a mocked module. */
 const VITE = 'tests/unit/**/*.vite{,.slow}.test.ts';
 /** End-to-end tests that run their nodes in the test's own process, and use neither the package nor the pages. */
-const WITHOUT_BUILD = 'tests/e2e/{care-teams,emergency,erasure,recovery}.test.ts';
+const WITHOUT_BUILD = 'tests/e2e/{access-matrix,care-teams,emergency,erasure,recovery}.test.ts';
 /** The files of one worker share their modules, because loading them costs more than most tests do. */
 const SHARED = { isolate: false, setupFiles: ['tests/reset-globals.ts'] };
 /** Files with real sockets run one at a time. Vitest needs a separate group for that when a command also selects others. */

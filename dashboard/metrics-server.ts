@@ -236,6 +236,11 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
     help: 'requests that failed through no fault of the caller',
     registers: [registry],
   });
+  const outsideScope = new Counter({
+    name: 'phr_http_outside_scope_total',
+    help: 'requests for a part of the ledger that is about other people',
+    registers: [registry],
+  });
 
   const answer = async ({ method, url }: IncomingMessage): Promise<readonly [number, string, string]> => {
     if (method !== 'GET' && method !== 'HEAD') return [405, 'text/plain', 'GET only\n'];
@@ -268,12 +273,13 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
   const limits = { ...DEFAULT_LIMITS, connectionsMax: SERVED_MAX };
   const server = createHttpServer((request, response) => void handle(request, response), limits, {});
   return {
-    answered: ({ route, code, isFailure, durationMs }) => {
+    answered: ({ route, code, isFailure, isOutsideScope, durationMs }) => {
       // Long polls are slow by design, and clients abandon them all the time.
       if (LONG_POLLS.has(route) && (code === undefined || code === 'unavailable')) return;
       if (route !== '') seconds.observe({ route }, durationMs / 1000);
       if (code !== undefined) refusals.inc({ code });
       if (isFailure) failures.inc();
+      if (isOutsideScope) outsideScope.inc();
     },
     start: async () => ({ port: await startListening(server, host, port) }),
     stop: async () => await closeGracefully(server, clock),

@@ -57,6 +57,8 @@ export interface ResponseMetric {
   readonly code?: string;
   /** Whether the node, not the caller, is the reason for the refusal. */
   readonly isFailure?: boolean;
+  /** Whether the caller asked for a part of the ledger that is about other people. */
+  readonly isOutsideScope?: boolean;
   readonly durationMs: number;
 }
 

@@ -4,7 +4,14 @@ import Koa from 'koa';
 import type { Context, Middleware, Next } from 'koa';
 import { fromHex } from '#crypto';
 import { API_PREFIX, ROUTES, type NodeStatus } from '#node/api';
-import { GatewayRelay, ServiceError, throttle, type NodeServices, type Logger } from '#node/services';
+import {
+  GatewayRelay,
+  OUTSIDE_SCOPE,
+  ServiceError,
+  throttle,
+  type NodeServices,
+  type Logger,
+} from '#node/services';
 import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';
 import { WrapStore } from './accounts/wrap-store.ts';
@@ -34,6 +41,7 @@ import {
   type Dashboard,
   type DashboardLimits,
   type DashboardOptions,
+  type ResponseMetric,
 } from './options.ts';
 import { isCurrentSessionKey } from './security/authorize.ts';
 import { Challenges } from './security/challenges.ts';
@@ -355,7 +363,7 @@ class RequestRouter {
     ctx.res.setHeaders(this.#dataHeaders);
     const { request } = this.#stateOf(ctx.req).caller;
     const startedAtMs = this.#options.clock.now();
-    let refusal: { code?: string; isFailure?: boolean } = {};
+    let refusal: Pick<ResponseMetric, 'code' | 'isFailure' | 'isOutsideScope'> = {};
     try {
       await next();
     } catch (error) {
@@ -366,8 +374,11 @@ class RequestRouter {
       const { code, facts } = answer.body.error;
       const isCancelled =
         facts?.['why'] === 'client-gone' && this.#options.clock.now() - startedAtMs < CANCELLED_WITHIN_MS;
-      refusal = { code, isFailure: answer.status >= 500 && code !== 'quota-reached' && !isCancelled };
-      this.#log.refused({ route, status: answer.status, code }, logSubject(caller));
+      const isFailure = answer.status >= 500 && code !== 'quota-reached' && !isCancelled;
+      const isOutsideScope = facts?.['reason'] === OUTSIDE_SCOPE;
+      refusal = { code, isFailure, ...(isOutsideScope && { isOutsideScope }) };
+      const logged = { route, status: answer.status, code, ...(isOutsideScope && { reason: OUTSIDE_SCOPE }) };
+      this.#log.refused(logged, logSubject(caller));
       ctx.set(this.headersOf('data'));
       ctx.set(answer.headers);
       this.#readOn(ctx.req);

@@ -60,6 +60,7 @@ import { TagIndex } from '#node/indexes/tag-index.ts';
 import { systemClock } from '#node/runtime/clock.ts';
 import { StateWatches } from '#node/services/state-watches.ts';
 import { ArrivalRelay } from '#node/services';
+import { FakeAccess } from './fake-access.ts';
 import { arrivalsAnswer } from './fake-arrivals.ts';
 import { FakeGatewayRoutes } from './fake-gateway.ts';
 import { FakeCredentials } from './fake-credentials.ts';
@@ -102,8 +103,8 @@ export interface Founding {
 }
 
 /**
- * A whole network in one process, with the real ledger, certificates, proxies and retention. Its routes and
- * sessions are fakes.
+ * A whole network in one process, with the real ledger, certificates, proxies, retention and read scopes. Its
+ * routes and sessions are fakes.
  */
 export class FakeNetwork {
   readonly backend: Backend;
@@ -121,6 +122,8 @@ export class FakeNetwork {
   readonly requests: { method: string; path: string; bytes: number; keys: number }[] = [];
   /** The codes with which the ledger refused transactions. */
   readonly refusals: string[] = [];
+  /** The routes of the reads that were refused as outside their sender's scope. Honest programs cause none. */
+  readonly outsideScope: string[] = [];
   /** Transactions of later rules, which are put at the start of the next block without validation. */
   readonly foreign: Uint8Array[] = [];
   tampering: Tampering = {};
@@ -137,6 +140,7 @@ export class FakeNetwork {
   alarm: NodeStatus['fork'];
   readonly #proxies: FakeProxies;
   readonly #link = new FakeLink(this);
+  #access = new FakeAccess(this);
   #retention = this.#startRetention();
   /** Blocks without their `foreign` transactions, which retention cannot decode, by height. */
   readonly #withoutForeign = new Map<number, Uint8Array>();
@@ -323,6 +327,7 @@ export class FakeNetwork {
     this.recordLog = createRecordLog(this);
     this.tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
     this.directory = new FakeDirectory(this);
+    this.#access = new FakeAccess(this);
     this.#retention = this.#startRetention();
   }
 
@@ -458,6 +463,13 @@ export class FakeNetwork {
     if (path === '/genesis') return jsonResponse({ genesis: toBase64Url(this.genesisBytes) });
     if (path === '/unlock') return this.#credentials.unlock(node.id, json);
     if (!person) return refusalResponse(401, 'unauthorized');
+    const refusal = await this.#access.refusal(
+      person,
+      { method: init.method ?? 'GET', path, json },
+      init.signal,
+    );
+    if (refusal) return refusal;
+    if (path === '/duplicates') return await this.#access.duplicates(json);
     if (path.startsWith('/wraps')) return this.#credentials.serve(node.id, person, path, json, this.timeMs);
     if (path === '/state') return this.#state(json.keys ?? []);
     if (path === '/watch') return await this.#watch(json, token, init.signal ?? new AbortController().signal);

@@ -2,6 +2,8 @@ import { CodedError } from '#base';
 import type { ApiErrorBody } from '#node/api';
 import {
   ERROR_TEXTS,
+  OUTSIDE_SCOPE,
+  OUTSIDE_SCOPE_MESSAGE,
   SERVICE_ERROR_CODES,
   ServiceError,
   type ApiErrorCode,
@@ -55,6 +57,7 @@ function buildErrorResponse(
 ): ErrorResponse {
   const { status, message, safe, action } = ERROR_TEXTS[code];
   const error: ApiErrorBody = { code, message, safe, action };
+  if (facts['reason'] === OUTSIDE_SCOPE) error.message = OUTSIDE_SCOPE_MESSAGE;
   if (Object.keys(facts).length > 0) error.facts = facts;
   return { status, headers, body: { error } };
 }

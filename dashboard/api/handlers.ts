@@ -245,6 +245,8 @@ function ledgerHandlers({ services }: HandlerDeps) {
         lists: lists.map(({ before, lines }) => ({ before: toHex(before), lines: lines.map(toBase64Url) })),
       });
     },
+    'POST /duplicates': async ({ body, signal }) =>
+      replyJson({ duplicates: (await services.duplicates(fromHex(body.patient), { signal })).map(toHex) }),
     'POST /log': ({ body }) => ({ kind: 'bytes', bytes: encode(readLog(services, body)) }),
     'POST /log/batch': ({ body }) => ({ kind: 'bytes', bytes: encode(readLogs(services, body.queries)) }),
     'POST /log/tags': async ({ body, signal }) => {

@@ -1,7 +1,7 @@
 import type { Context } from 'koa';
 import { toHex } from '#crypto';
 import { firstFault, IN_PROGRESS_STATUS, PROGRESS_MEDIA_TYPE } from '#node/api';
-import { ServiceError, type NodeServices, type Clock } from '#node/services';
+import { ledgerReadOf, ServiceError, type NodeServices, type Clock } from '#node/services';
 import type { SseHub, Subscriber } from '../server-sent-events.ts';
 import type { DashboardLimits } from '../options.ts';
 import { authorize, type RequestedAction, type Requester } from '../security/authorize.ts';
@@ -9,7 +9,7 @@ import type { ClientKind } from '../security/allowed-hosts.ts';
 import type { AddressRateLimiter } from '../security/rate-limits.ts';
 import type { LogSubject, SecurityLog } from '../security/security-log.ts';
 import type { BodyReader } from './body-reader.ts';
-import { decodeBase64Field, type HandlerRequest, type HandlerResponse } from './handler-types.ts';
+import { accountOf, decodeBase64Field, type HandlerRequest, type HandlerResponse } from './handler-types.ts';
 import { bodyKindOf, requestSchemaOf, responseSchemaOf, type ApiRoute } from './schemas.ts';
 
 /** The sender of a request, determined once before routing. */
@@ -62,8 +62,8 @@ const PROGRESS_BYTES_MIN = 16 * 1024;
 export type AnyHandler = (call: HandlerRequest<never>) => HandlerResponse | Promise<HandlerResponse>;
 
 /**
- * The pipeline of every API request: authorise, read the body within its limit, validate it, run the handler
- * with a deadline, and validate the response. Routes differ only in their entry in ROUTES and their handler.
+ * The pipeline of every API request: authorise, read the body within its limit, validate it, check its read
+ * scope, run the handler with a deadline, and validate the response. Routes differ only in their entry in ROUTES and their handler.
  */
 export async function handleApiRequest(
   ctx: Context,
@@ -79,12 +79,14 @@ export async function handleApiRequest(
   try {
     const body = checked(route, received.value);
     if (route.access === 'register-or-session') enforceTransaction(body, caller, deps);
-    const parameters: unknown = ctx['params'];
-    const answer = await withDeadline(ctx, route, deps, (signal, onProgress) => {
+    const parameters = ctx['params'] as Record<string, string>;
+    const read = ledgerReadOf(route, body, parameters);
+    const answer = await withDeadline(ctx, route, deps, async (signal, onProgress) => {
+      if (read) await deps.services.requireReadScope(accountOf(caller.actor).id, read, { signal });
       const call: HandlerRequest<unknown> = {
         actor: caller.actor,
         body,
-        parameters: parameters as Record<string, string>,
+        parameters,
         token: caller.token,
         session: typeof caller.session === 'object' ? caller.session.id : undefined,
         agent: caller.agent,
@@ -97,7 +99,9 @@ export async function handleApiRequest(
         signal,
         onProgress,
       };
-      return (handler as (call: HandlerRequest<unknown>) => HandlerResponse | Promise<HandlerResponse>)(call);
+      return await (handler as (call: HandlerRequest<unknown>) => HandlerResponse | Promise<HandlerResponse>)(
+        call,
+      );
     });
     if ('event' in answer && answer.event !== undefined) deps.log.note(answer.event, logSubject(caller));
     send(ctx, route, answer, caller, deps.hub);

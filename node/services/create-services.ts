@@ -49,8 +49,10 @@ import type { DirectoryService } from './directory-service.ts';
 import { collectHardenings } from './passphrase-hardening.ts';
 import { collectIdentities } from './identity-collector.ts';
 import type { IdentityOracle } from './identity-oracle.ts';
+import { ReadScopes } from './read-scope/read-scopes.ts';
 import { StateWatches } from './state-watches.ts';
 import { ViewerPresence } from './viewer-presence.ts';
+import { ClosedRecords } from '../indexes/closed-records.ts';
 import { RecoveredAccounts } from '../indexes/recovered-accounts.ts';
 import {
   ServiceError,
@@ -152,6 +154,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     log: (patient, lanes) => readLaneAnchors(init.recordLog, patient, lanes),
     tags: (patient, tags, { signal }) => tagsIn(tagIndex, { patient, tags }, signal),
     directory: (question) => init.directory.read(question),
+    ...scopedCalls(init),
     ledgerBlock: (height) => store.blockAt(height),
     notificationTargets: (height, sinceMs) => {
       const found = store.blockAt(height);
@@ -198,6 +201,30 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     conversions: (args, { signal }) => collectConversions(holders, args, signal),
     keyAnswers: (args, { signal }) => collectKeyAnswers(holders, args, signal),
     releases: (args, { signal }) => collectReleases(holders, args, signal),
+  };
+}
+
+function scopedCalls(init: NodeServicesInit): Pick<NodeServices, 'requireReadScope' | 'duplicates'> {
+  const { application, store } = init;
+  const ledger = {
+    // These reads bypass `readsOf`, whose cache serves the rules.
+    get: (key: Uint8Array) => application.state.get(key),
+    head: () => {
+      const { height, time } = application.head();
+      return { height, timeMs: time };
+    },
+    blockAt: (height: number) => store.blockAt(height),
+    clock: init,
+  };
+  const scopes = new ReadScopes(ledger);
+  const closed = new ClosedRecords(ledger);
+  return {
+    requireReadScope: (account, read, { signal }) => scopes.require(account, read, signal),
+    duplicates: async (patient, { signal }) => {
+      const found = await closed.duplicatesOf(patient, signal);
+      if (found === undefined) throw new ServiceError('unavailable', { reason: 'blocks-not-here-yet' });
+      return found;
+    },
   };
 }
 

@@ -16,6 +16,8 @@ export {
 export { ArrivalRelay } from './arrival-relay.ts';
 export { ConsultRelay } from './consult-relay.ts';
 export { GatewayRelay } from './gateway-relay.ts';
+export { ReadScopes } from './read-scope/read-scopes.ts';
+export { ledgerReadOf } from './read-scope/route-classes.ts';
 export { ServedCertificate } from './served-certificate.ts';
 export {
   CERTIFICATE_ERROR_CODES,
@@ -58,6 +60,8 @@ export {
 export {
   API_ERROR_CODES,
   ERROR_TEXTS,
+  OUTSIDE_SCOPE,
+  OUTSIDE_SCOPE_MESSAGE,
   SERVICE_ERROR_CODES,
   type ApiErrorCode,
   type HttpErrorCode,

@@ -22,6 +22,7 @@ import type { OpenAlert } from './open-alerts.ts';
 import type { BackupLogEntry } from '../backup/backup-log.ts';
 import type { SelfSealer } from '../backup/self-sealed-box.ts';
 import type { ReplicaReceipt } from '../replication/receipt-collection.ts';
+import type { LedgerRead } from './read-scope/route-classes.ts';
 import type { StateWatch } from './state-watches.ts';
 
 /** The options of a call that may wait for a transfer between members. Repeating the call joins that transfer. */
@@ -79,6 +80,10 @@ export interface NodeServices {
    * @throws ServiceError `unavailable` while the lists are being built, or if too few nodes confirm them
    */
   directory(question: DirectoryQuery): Promise<DirectoryResult>;
+  /** See `ClosedRecords`. @throws ServiceError `unavailable` while this node lacks a block */
+  duplicates(patient: Uint8Array, options: { signal: AbortSignal }): Promise<Uint8Array[]>;
+  /** @throws ServiceError `forbidden` unless the account may read that part of the ledger; see `ReadScopes` */
+  requireReadScope(account: Uint8Array, read: LedgerRead, options: { signal: AbortSignal }): Promise<void>;
   ledgerBlock(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
   /**
    * The notifications that a committed block causes; undefined if this node lacks the block. A block from

@@ -188,6 +188,16 @@ export class FakeServices implements NodeServices {
     return Promise.resolve({ lists: question.lists.map(() => lines) });
   }
 
+  duplicates(patient: Uint8Array): Promise<Uint8Array[]> {
+    this.#note('duplicates', patient);
+    return Promise.resolve([]);
+  }
+
+  /** tests/e2e/access-matrix.test.ts tries the real rule. */
+  requireReadScope(): Promise<void> {
+    return Promise.resolve();
+  }
+
   ledgerBlock(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined {
     this.#note('ledgerBlock', height);
     return height <= 128 ? { block: utf8('block'), certificate: utf8('certificate') } : undefined;

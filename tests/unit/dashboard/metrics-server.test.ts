@@ -141,9 +141,11 @@ describe('metrics', () => {
     monitor.answered({ route: 'GET /head', durationMs: 7 });
     monitor.answered({ route: '', code: 'not-found', durationMs: 1 });
     monitor.answered({ route: 'POST /store', code: 'internal', isFailure: true, durationMs: 1 });
+    monitor.answered({ route: 'POST /state', code: 'forbidden', isOutsideScope: true, durationMs: 1 });
     expect(await linesAt('/metrics')).toEqual(
       expect.arrayContaining([
         'phr_http_failures_total 1',
+        'phr_http_outside_scope_total 1',
         'phr_http_request_seconds_bucket{le="0.01",route="GET /head"} 1',
         'phr_http_refusals_total{code="not-found"} 1',
         'phr_disk_free_bytes 7000000000',

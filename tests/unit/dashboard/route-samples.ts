@@ -18,6 +18,7 @@ const BODIES: Record<string, unknown> = {
   '/state': { keys: [hexOf('key')] },
   '/watch': { keys: [hexOf('key')], digest: hexOf('values') },
   '/directory': { lists: [{ list: hexOf('list') }], lines: 50 },
+  '/duplicates': { patient: hexOf('maria') },
   '/log': { patient: hexOf('maria'), lanes: [{ writer: hexOf('alice'), from: 0, to: 7 }] },
   '/log/batch': {
     queries: [{ patient: hexOf('maria'), lanes: [{ writer: hexOf('alice'), from: 0, to: 7 }] }],

@@ -269,3 +269,31 @@ it('alerts home doctors immediately to erasure requests and suspensions', async 
   expect(await alertsOf(looking)).toMatchObject([{ kind: 'suspension', person: toHex(patient) }]);
   expect(await kinds(counting)).toEqual(['suspension']);
 });
+
+it.each(['in charge', 'of the home team'])(
+  'a suspended doctor %s sees a recovery and objects',
+  async (kind) => {
+    using world = await World.open();
+    const { patient } = await world.enrol();
+    await world.claim();
+    const name = kind === 'in charge' ? 'alice' : 'gp';
+    if (name === 'alice') await world.assign(name);
+    await world.suspend(name);
+    const { backend, chainId } = world.network;
+    const keys = derivePersonKeys(backend, backend.random(32));
+    const signature = signKeyChange(backend, chainId, patient, keys.publicKeys, keys.sign.secretKey);
+    await world
+      .administratorOf('pat')
+      .recoveries.start({ person: patient, keys: keys.publicKeys, signature });
+    const context = benchWorkerContext(world.clientOf(world.person(name).keys, 0));
+    const { client, person } = context.signedIn();
+    const doctor = { ...context, signedIn: () => ({ client, person: { ...person, state: 'suspended' } }) };
+    expect(await alertsOf(doctor)).toMatchObject([
+      { kind: 'recovery', person: toHex(patient), objection: 'hold' },
+    ]);
+    expect(await kinds(doctor)).toEqual(['recovery']);
+    await decide(doctor, { act: 'hold-recovery', person: toHex(patient) });
+    expect(await alertsOf(doctor)).toMatchObject([{ state: 'disputed' }]);
+    expect(world.network.outsideScope).toEqual([]);
+  },
+);

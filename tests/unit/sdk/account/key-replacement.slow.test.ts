@@ -248,7 +248,9 @@ describe('replacing keys', () => {
     expect((await openVault(backend, { sealed, passphrase: NEW.passphrase })).keys.id).toEqual(maria.keys.id);
 
     await client.people.move({ home: network.nodes[1]!.id, profile: PROFILE });
-    const [move] = await client.people.moving(network.nodes[1]!.id);
+    const [move] = await network
+      .client(network.administrators[1]![0], { node: 1 })
+      .people.moving(network.nodes[1]!.id);
     expect(await client.profiles.of(move!.patient)).toEqual(PROFILE);
 
     const rows = new Map<string, Uint8Array>();

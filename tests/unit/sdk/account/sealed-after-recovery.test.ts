@@ -123,7 +123,7 @@ describe('a record that is sealed to lost keys', () => {
     await again.records.upload({ patient, records: [another!] });
     expect(await opened(again, patient)).toEqual(resourceTexts([another!]));
     expect(await failureCode(maria.records.search({ ...selectAllRecords(patient), keywords: '*' }))).toBe(
-      'no-access',
+      'forbidden',
     );
   });
 
