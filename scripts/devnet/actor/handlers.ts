@@ -74,6 +74,14 @@ const people = {
   async statusOf(session, person: string) {
     return (await session.client().people.find(fromHex(person)))?.status ?? 'unknown';
   },
+  async readBlock(session, height: number) {
+    return (await session.client().chain.block(height)).transactions.length;
+  },
+  /** Starts to read the whole chain. @returns whether a block came */
+  async readChain(session) {
+    const { done } = await session.client().chain.blocks({ from: 1 }).next();
+    return !done;
+  },
   async waiting(session, home: string) {
     return (await session.client().people.waiting(fromHex(home))).map(({ id }) => toHex(id));
   },

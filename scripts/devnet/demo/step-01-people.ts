@@ -49,6 +49,7 @@ export const peopleStep: DemoStep = {
     );
     await waitForAgreement(demo);
     await assertNoAccessBeforeApproval(demo);
+    await assertApplicantReadsNothing(demo);
     await Promise.all([
       approvePatients(demo),
       approveDoctor(demo, 'bob', 'east'),
@@ -59,12 +60,18 @@ export const peopleStep: DemoStep = {
     for (const name of ['ove', 'tom', 'alice', 'bob', 'rita']) {
       assertEqual(await demo.actor(name).call('ownStatus'), 'active', name);
     }
+    await assertOutsideScope(
+      demo.actor('tom').call('whoHasSeen', demo.actor('ove').person),
+      'Ove’s audit log, by Tom',
+    );
     return {
       evidence: [
         `All ${demo.plan.nodes.length} nodes are on chain ${demo.chainId.slice(0, 12)}.`,
         'Five of six applicants were approved. Each doctor needed two administrators.',
         'Acting before approval, approving twice and approving for another hospital were refused.',
-        'Mallory could neither read the ledger nor request access.',
+        'While she waited, Mallory asked for Ove’s account, his audit log, a block and the chain. The node refused all four.',
+        'Once turned away, she could neither sign in nor request access.',
+        'Tom is approved, and still cannot read Ove’s audit log.',
       ],
     };
   },
@@ -99,6 +106,20 @@ async function assertNoAccessBeforeApproval(demo: DemoContext): Promise<void> {
     'approval by a foreign administrator',
   );
 }
+
+async function assertApplicantReadsNothing(demo: DemoContext): Promise<void> {
+  const mallory = demo.actor('mallory');
+  const { person } = demo.actor('ove');
+  assertEqual(await mallory.call('ownStatus'), 'pending', 'mallory’s own status');
+  await assertOutsideScope(mallory.call('statusOf', person), 'Ove’s account, by an applicant');
+  await assertOutsideScope(mallory.call('whoHasSeen', person), 'Ove’s audit log, by an applicant');
+  await assertOutsideScope(mallory.call('readBlock', 1), 'a block, by an applicant');
+  await assertOutsideScope(mallory.call('readChain'), 'the chain, by an applicant');
+  assertEqual(await demo.actor('north-admin-1').call('readChain'), true, 'the chain, by an administrator');
+}
+
+const assertOutsideScope = (call: Promise<unknown>, what: string): Promise<unknown> =>
+  assertRefused(call, ['forbidden'], what);
 
 async function approvePatients(demo: DemoContext): Promise<void> {
   for (const name of ['ove', 'tom']) {
