@@ -1,18 +1,10 @@
-import {
-  Button,
-  CopyCode,
-  ErrorMessage,
-  Link,
-  Literal,
-  Notice,
-  PageLayout,
-  SummaryList,
-} from '../../design/index.ts';
+import { Button, ErrorMessage, Link, Literal, Notice, PageLayout, SummaryList } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useReloadUntilDecided } from '../../state/use-decision.ts';
 import { t } from '../../i18n/translate.ts';
+import { AccountNumber } from './account-number.tsx';
 import { AccountStatusTag } from './overview.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { homePath } from '../../state/session.ts';
@@ -56,7 +48,7 @@ export function Page() {
                 label: t('account.application.approvals'),
                 value: t('account.application.of', { approvals, needed: approvalsNeeded }),
               },
-              { label: t('account.number'), value: <CopyCode code={person} label={t('account.number')} /> },
+              { label: t('account.number'), value: <AccountNumber id={person} role={role} /> },
             ]}
           />
         )}

@@ -1,9 +1,10 @@
-import { CopyCode, Link, Literal, PageLayout, Panel, SummaryList, Tag } from '../../design/index.ts';
+import { Link, Literal, PageLayout, Panel, SummaryList, Tag } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { LanguageSwitcher } from '../../shell/language-switcher.tsx';
 import { t } from '../../i18n/translate.ts';
 import { LinkedNotice } from '../openid/linked-notice.tsx';
 import { LinkCards } from '../common/link-cards.tsx';
+import { AccountNumber } from './account-number.tsx';
 import { useCredentials } from './use-credentials.ts';
 import { AlertEmailsPanel } from '../alerts/alert-emails.tsx';
 import { EmailNotificationsPanel } from './email-notifications.tsx';
@@ -55,7 +56,7 @@ export function Page() {
                 },
                 {
                   label: t('account.number'),
-                  value: <CopyCode code={person.id} label={t('account.number')} />,
+                  value: <AccountNumber id={person.id} role={person.role} />,
                 },
                 { label: t('shell.language'), value: <LanguageSwitcher /> },
               ]}
