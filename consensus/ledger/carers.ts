@@ -8,6 +8,7 @@ import { ENROLMENT_WINDOW_MS } from './bounds.ts';
 import { emergencyPhase } from './emergency-phase.ts';
 import {
   EMERGENCY_READER,
+  readAssignment,
   readCare,
   readEmergency,
   readEmergencyFor,
@@ -218,3 +219,9 @@ export const cardConsentBytes = (
   { chainId, sender, kind, body }: { chainId: Uint8Array; sender: Uint8Array; kind: string; body: object },
   consentCount: number,
 ): Uint8Array => encode([chainId, sender, consentCount, kind, { ...body, consent: null }]);
+
+/** Whether an assignment, running or ended, was ever more than the doctor's own request. */
+export function wasAssigned(get: Get, patient: Uint8Array, doctor: Uint8Array): boolean {
+  const createdBy = readAssignment(get, patient, doctor)?.createdBy;
+  return createdBy !== undefined && !equalBytes(createdBy, doctor);
+}

@@ -3,7 +3,7 @@
  * executes no transactions, so an index of owners would have gaps. The scope recognises entries by their values, and
  * derives the other keys only after a miss, at most once for each block.
  */
-import { BoundedSet } from '#base';
+import { BoundedSet, MINUTE_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import {
   readCount,
@@ -25,8 +25,9 @@ type Id = Uint8Array;
 
 /** A scope forgets what it has derived when it reaches this size. A patient's has a few hundred keys. */
 export const SCOPE_KEYS_MAX = 250_000;
-/** A circle up to this size is read again after each block, so that a link ends at once. A larger one waits for a miss. */
+/** A circle up to this size is read again after each block, so that a link ends at once. A larger one waits for a miss or for this age. */
 const SMALL_CIRCLE_MAX = 64;
+const CIRCLE_AGE_MS_MAX = MINUTE_MS;
 /** Audit lines are read in order, so finding one admits this many on each side. */
 const AUDIT_WINDOW = 128;
 /** The bytes of a block that cost as much to search as one lookup. */
@@ -54,6 +55,7 @@ export class AccountScope {
   /** The records into which those of the circle are merged. */
   #survivors = new Map<string, Id>();
   #circleAt = -1;
+  #circleAtMs = 0;
   #subjects = new Map<string, Subject>();
   /** The derived keys that are present, in hex. Absent keys need no permission. */
   #keys = new Set<string>();
@@ -127,7 +129,8 @@ export class AccountScope {
 
   async #begin(signal: AbortSignal): Promise<void> {
     await this.#meter.pace(signal);
-    if (this.#circle.size <= SMALL_CIRCLE_MAX) await this.#readCircle(signal);
+    const isOld = this.#ledger.head().timeMs - this.#circleAtMs >= CIRCLE_AGE_MS_MAX;
+    if (isOld || this.#circle.size <= SMALL_CIRCLE_MAX) await this.#readCircle(signal);
   }
 
   async #withCurrentCircle(signal: AbortSignal, test: () => boolean | Promise<boolean>): Promise<boolean> {
@@ -160,6 +163,7 @@ export class AccountScope {
     this.#circle = circle;
     this.#survivors = survivors;
     this.#circleAt = height;
+    this.#circleAtMs = timeMs;
     if (hasLostLink) this.#forget();
     else this.#relateCircle();
   }

@@ -8,6 +8,7 @@ import {
   readTeam,
   STATE,
   survivorsOf,
+  wasAssigned,
   type Get,
   type ListName,
   type Person,
@@ -37,9 +38,15 @@ export function teamsOf(get: Get, person: Id, timeMs: number): Id[] {
   );
 }
 
+function* assignedPatientsOf(get: Get, doctor: Id): Generator<Id> {
+  for (const patient of itemsOf(get, 'patients-of', doctor))
+    if (wasAssigned(get, patient, doctor)) yield patient;
+}
+
 /**
- * Yields the account, a device's owner, a guardian's wards, a clinician's patients, and their merged duplicates. A ward
- * counts from an administrator's proposal on. A request for access makes no link, because its sender chooses the patient.
+ * Yields the account, a device's owner, a guardian's wards, a clinician's patients, and their merged duplicates. A ward or
+ * a patient counts from an administrator's proposal on. The account's own request makes no link, because its sender chooses
+ * the patient.
  */
 export function* circleOf(get: Get, account: Person, timeMs: number): Generator<Id> {
   const seen = new Set<string>();
@@ -52,7 +59,7 @@ export function* circleOf(get: Get, account: Person, timeMs: number): Generator<
   const lists = [
     [account.id, account.owner ?? account.id],
     itemsOf(get, 'wards-of', account.id),
-    itemsOf(get, 'patients-of', account.id),
+    assignedPatientsOf(get, account.id),
     itemsOf(get, 'covered-by', account.id),
     ...teamsOf(get, account.id, timeMs).map((team) => itemsOf(get, 'team-patients', team)),
   ];

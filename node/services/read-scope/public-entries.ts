@@ -1,5 +1,14 @@
 import { toHex } from '#crypto';
-import { CONSORTIUM, LIST, PERSON_ROLES, readCount, STATE, type Get, type ListName } from '#consensus/ledger';
+import {
+  CONSORTIUM,
+  LIST,
+  PERSON_ROLES,
+  readCount,
+  readRecentUpdates,
+  STATE,
+  type Get,
+  type ListName,
+} from '#consensus/ledger';
 import { directoryListKeys } from '../../api/index.ts';
 import { keysOfClass, listsOfClass } from './entry-classes.ts';
 
@@ -46,6 +55,7 @@ export class PublicEntries {
       add(keysOfClass('numbered', number));
     for (const id of this.#walk('proposals', CONSORTIUM, this.#network).added)
       add(keysOfClass('proposal', id));
+    for (const id of readRecentUpdates(get)) add(keysOfClass('proposal', id));
     const institutions = this.#walk('institutions', CONSORTIUM, this.#network);
     for (const id of institutions.added) {
       add(keysOfClass('institution', id));

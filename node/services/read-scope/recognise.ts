@@ -57,6 +57,10 @@ export function recognise(get: Get, key: Uint8Array, value: Uint8Array): Recogni
     const id = value.slice(3, 3 + ID_BYTES);
     const name = SELF_NAMING_ENTRIES.find((one) => equalBytes(STATE[one].key(id), key));
     if (name !== undefined) return SELF_NAMING[name](value, get);
+    // A doctor reads his own request for a patient, although it links nothing.
+    const assignment = tryDecode(STATE.assignment, value);
+    if (assignment && equalBytes(STATE.assignment.key(id, assignment.doctor), key))
+      return patients(id, assignment.doctor);
   }
   const line = tryDecode(STATE.audit, value);
   if (line !== undefined) return { kind: 'audit', height: line.height };

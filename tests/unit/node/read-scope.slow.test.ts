@@ -5,6 +5,9 @@ import { decodeBlock } from '#consensus';
 import { LIST, listCountKey, readAuditCount, STATE, stateKeys, type LedgerState } from '#consensus/ledger';
 import { ClientError, type PhrClient } from '#client/sdk';
 import { ReadScopes, ServiceError } from '#node/services';
+import { restartCalls } from '../../../dashboard/app/worker/account/restart-calls.ts';
+import { lookUpPeople } from '../../../dashboard/app/worker/directory.ts';
+import { benchWorkerContext } from '../../bench/dashboard/worker-context.ts';
 import { SCOPE_KEYS_MAX } from '../../../node/services/read-scope/account-scope.ts';
 import { entriesOfClass, keysOfClass } from '../../../node/services/read-scope/entry-classes.ts';
 import { CACHED_KEYS_MAX } from '../../../node/services/read-scope/read-scopes.ts';
@@ -93,8 +96,9 @@ describe('a patient with a full history', () => {
     await world.read('bob', { grant: await world.share('alice', 'bob') });
     await world.refer('gp', 'ward');
     await world.readEmergency('erik', await world.emergency('erik'));
-    // Asking for access makes no link.
+    // His own requests make no link.
     await suspended.sharing.requestAccess({ patient, to: await world.id('alice'), message: 'please' });
+    await suspended.submit('assignment.request', { patient, doctor: suspended.keys.id });
     await world.administrator(0).people.suspend(suspended.keys.id);
     expect(network.outsideScope).toEqual([]);
 
@@ -170,6 +174,23 @@ describe('a merge', () => {
     expect(await failureCode(her.read([stateKeys.writers(twin)]))).toBe('forbidden');
   });
 
+  it('leaves the duplicate’s own history readable after it is undone', async () => {
+    using world = await World.open();
+    const { patient } = await world.enrol();
+    const her = await world.claim();
+    const { patient: survivor } = await world.enrol('twin');
+    await world.close('gp', { reason: 'duplicate', survivor });
+    expect(await failureCode(her.audit.whoHasSeen(survivor))).toBe('forbidden');
+    await world.close('gp', null);
+    const { lines } = await her.audit.whoHasSeen(patient);
+    const people = await lookUpPeople(
+      her,
+      lines.flatMap(({ actor, subject }) => [actor, subject]),
+      {},
+    );
+    expect([people(survivor).role, people(await world.id('gp')).role]).toEqual(['', 'doctor']);
+  });
+
   it.each([4, 5])('under rules %i is found by the patient, before and after the vote', async (rules) => {
     using scene = await openMerge(rules);
     const { world, patient, twin } = scene;
@@ -219,6 +240,49 @@ describe('honest programs', () => {
     expect((await alice.people.listed(homes, ['doctor'])).entries).toHaveLength(1);
   });
 
+  it('let a suspended administrator see an update of his institution, so that he can object', async () => {
+    const { network, administrators } = await openClinic();
+    const [suspended, other] = administrators;
+    const change = { kind: 'addresses', addresses: ['/ip4/127.0.0.1/tcp/1'] } as const;
+    await other.consortium.update({ institution: network.nodes[0].id, change });
+    await other.people.suspend(suspended.keys.id);
+    expect(await suspended.consortium.openProposals()).toHaveLength(1);
+  });
+
+  it('report what a restart has undone, although the link or the approval went with it', async () => {
+    using world = await World.open();
+    await world.enrol();
+    const her = await world.claim();
+    await world.as('dad');
+    const applicant = world.network.client(world.network.person('newcomer'));
+    await applicant.people.register({ role: 'patient', home: world.network.nodes[0].id });
+    const restore = world.network.backUp();
+    await world.appoint('dad');
+    await world.write('dad', 'allergy', 'zqlatex');
+    await world.administrator(0).people.approve(applicant.keys.id);
+    await world.write(applicant, 'allergy', 'zqnuts', { patient: applicant.keys.id });
+    restore();
+    for (const client of [await world.as('dad'), applicant]) {
+      const report = await restartCalls['restart.getReport'](benchWorkerContext(client, 'patient'), {
+        all: false,
+      });
+      expect(report.lostRecords).toMatchObject([{ reason: 'undone' }]);
+      await client.restarts.dismiss(report);
+      expect(await client.restarts.check()).toBeUndefined();
+    }
+    const report = await restartCalls['restart.getReport'](benchWorkerContext(her, 'patient'), {
+      all: false,
+    });
+    expect(report.toRedo.length).toBeGreaterThan(0);
+  });
+
+  it('do not fail for a forbidden key of another call that shares their request', async () => {
+    const { network, maria } = await openClinic();
+    const tom = await registerAndApprove(network, 'tom', 'patient');
+    const reads = [tom, maria].map(({ keys }) => failureCode(tom.read([stateKeys.person(keys.id)])));
+    expect(await Promise.all(reads)).toEqual(['nothing thrown', 'forbidden']);
+  });
+
   it('are told why a read is refused', async () => {
     const { network, maria } = await openClinic();
     const tom = await registerAndApprove(network, 'tom', 'patient');
@@ -242,11 +306,12 @@ describe('the cost of the rule', () => {
     await administrators[0].people.suspend(alice.keys.id);
     const doctor = alice.keys.id;
     const model = STATE.person.read((key) => network.state.get(key), maria.keys.id);
+    const assignment = STATE.assignment.read((key) => network.state.get(key), maria.keys.id, doctor);
     const patients = Array.from({ length: size }, (_, at) => sha256(utf8(`patient ${at}`)));
     const copies = patients.flatMap((id, at) => [
       [LIST['patients-of'].item.key(doctor, at), id],
       [stateKeys.person(id), STATE.person.encode({ ...model, id })],
-      [stateKeys.assignment(id, doctor), network.state.get(stateKeys.assignment(maria.keys.id, doctor))],
+      [stateKeys.assignment(id, doctor), STATE.assignment.encode({ ...assignment, patient: id })],
       ...entriesOfClass('own').flatMap((name) => {
         const value = name === 'auditCount' ? undefined : network.state.get(STATE[name].key(maria.keys.id));
         return value ? [[STATE[name].key(id), value]] : [];
@@ -274,8 +339,18 @@ describe('the cost of the rule', () => {
     expect(scopes.cachedKeys).toBeLessThan(SCOPE_KEYS_MAX / 10);
   });
 
+  it('ends a link in a large circle within a minute, even if the account causes no miss', async () => {
+    const { ledger, doctor, patients, mayRead } = await openPractice(70);
+    const key = stateKeys.custodians(patients.at(-1));
+    expect(await mayRead(doctor, key)).toBe(true);
+    const shorter = LIST['patients-of'].count.encode({ count: 69 });
+    ledger.state = ledger.state.with([[listCountKey('patients-of', doctor), shorter]]);
+    Object.assign(ledger, { height: ledger.height + 1, timeMs: ledger.timeMs + 60_000 });
+    expect(await mayRead(doctor, key)).toBe(false);
+  });
+
   it('slows down a client that sends only misses, and nobody else', async () => {
-    const { ledger, doctor, stranger, mayRead, cost } = await openPractice(500);
+    const { ledger, doctor, stranger, mayRead, cost } = await openPractice(200);
     const miss = () => mayRead(doctor, stateKeys.nonce(stranger));
     expect(await miss()).toBe(false);
     const first = cost.lookups;

@@ -7,6 +7,7 @@ import {
   readItem,
   readRecovery,
   stateKeys,
+  wasAssigned,
   type Get,
   type ListName,
 } from '#consensus/ledger';
@@ -65,7 +66,7 @@ async function alertsWhileSuspended(context: WorkerContext): Promise<Alert[]> {
   const patients = await followState(
     client,
     (get, { timeMs }) => [
-      ...itemsOf(get, 'patients-of', me),
+      ...itemsOf(get, 'patients-of', me).filter((patient) => wasAssigned(get, patient, me)),
       ...itemsOf(get, 'covered-by', me),
       ...itemsOf(get, 'teams-of', me)
         .filter((team) => findMember(get, team, me) ?? isFormerDoctor(get, team, me, timeMs))
