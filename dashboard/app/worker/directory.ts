@@ -1,11 +1,12 @@
 /** Looks up people, devices and institutions by id, with the names that the signed-in person may read. */
 
 import { fromHex, toHex } from '#crypto';
-import { readPerson, stateKeys, type Person } from '#consensus/ledger';
+import type { Person } from '#consensus/ledger';
 import {
   ClientError,
   listedName,
   readableProfile,
+  readVisiblePeople,
   type CallOptions,
   type PhrClient,
   type Profile,
@@ -30,7 +31,7 @@ export interface DirectoryPerson {
   /** The hex id. */
   id: string;
   name: string;
-  /** Empty, like the other fields, for an unknown id. */
+  /** Empty, like the other fields, for an id that is unknown or not the user's to read. */
   role: string;
   home: string;
 }
@@ -50,14 +51,16 @@ export async function lookUpPeople(
   options: CallOptions,
 ): Promise<Directory> {
   const distinct = [...new Set(ids.filter((id) => id !== null).map(hexOf))].map((id) => fromHex(id));
-  const { get } = await client.read(distinct.map(stateKeys.person), options);
+  const people = await readVisiblePeople(client, distinct, options);
   const known = new Map<string, Omit<DirectoryPerson, 'id'>>();
   await Promise.all(
-    distinct.map(async (id) => {
-      const person = readPerson(get, id);
-      if (person === undefined) return;
+    people.map(async (person) => {
       const name = await displayName(client, person, options);
-      known.set(toHex(id), { name, role: person.role, home: institutionDisplayName(client, person.home) });
+      known.set(toHex(person.id), {
+        name,
+        role: person.role,
+        home: institutionDisplayName(client, person.home),
+      });
     }),
   );
   return (id) => ({ id: hexOf(id), name: '', role: '', home: '', ...known.get(hexOf(id)) });

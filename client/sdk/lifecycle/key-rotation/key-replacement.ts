@@ -75,6 +75,8 @@ export async function findReplacementObstacle(
   options: CallOptions,
 ): Promise<ReplacementObstacle | undefined> {
   const { id } = client.keys;
+  // An applicant may read nothing but her status.
+  if ((await client.people.myself(options))?.status !== 'active') return 'not-active';
   const { get } = await client.read(
     [
       stateKeys.person(id),
@@ -85,7 +87,6 @@ export async function findReplacementObstacle(
     ],
     options,
   );
-  if (readPerson(get, id)?.status !== 'active') return 'not-active';
   if (readFormerKeys(get, id).length >= KEY_CHANGES_MAX) return 'too-many-changes';
   return awaitsOwnKeys(get, id) && client.keys.former === undefined ? 'record-sealed' : undefined;
 }

@@ -1,13 +1,14 @@
 /** Reports the changes that a restart by agreement has undone (docs/RECOVERY.md). */
 import { toHex } from '#crypto';
 import { STATE, type NetworkRestart, type TransactionKind } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { ClientError, isOutsideScope } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { CertifiedBlocks } from '../../network/ledger/certified-blocks.ts';
 import { uniqueBy, uniqueIds } from '../../network/collections.ts';
 import { readCountedList } from '../../network/ledger/counted-list.ts';
 import { isAbandoned, isLater, type Position } from '../../network/ledger/position.ts';
 import { patientLogCacheFor } from '../../records/search/record-log.ts';
+import { readVisiblePeople } from '../../network/ledger/visible-people.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import { PERSON_FIELDS, type JournalEntry, type JournalRecord } from '../../network/journal/journal-entry.ts';
@@ -100,17 +101,20 @@ export class Restarts {
     if (newest === undefined) return undefined;
     const dismissed = options.all === true ? 0 : (await journal.mark('dismissed')).term;
     if (dismissed >= newest.term) return undefined;
-    await repeater?.run(newest.term, options);
-
     const isUndone = (position: Position): boolean =>
       position.term < newest.term && isAbandoned(position, restarts);
+    const self = await state.entry(STATE.person, keys.id, options);
+    if (self?.status === 'pending') {
+      // An applicant may not check anything on the ledger. If her approval was undone, so was all that followed.
+      const undone = opened((await allRows(journal)).filter(isUndone));
+      return undone.length === 0 ? undefined : journalReport(newest.term, undone, false);
+    }
+    await repeater?.run(newest.term, options);
+
     const { erased, ...changes } = await this.#undoneChanges(isUndone, options);
     const lost = await this.#lostRecords(newest, isUndone, options);
-    const patients = await state.entries(
-      STATE.person,
-      uniqueIds(lost.map(({ patient }) => patient)),
-      options,
-    );
+    const ids = uniqueIds(lost.map(({ patient }) => patient));
+    const patients = ids.length === 0 ? [] : await readVisiblePeople(state, ids, options);
     for (const { id, status } of patients) if (status === 'revoked') erased.add(toHex(id));
     const lostRecords = lost.filter(
       ({ recordId, patient }) => !erased.has(toHex(recordId)) && !erased.has(toHex(patient)),
@@ -118,7 +122,6 @@ export class Restarts {
     if (options.all === true) lostRecords.push(...(await this.#scan(lostRecords, options)));
     const isAffected =
       changes.isTruncated || lostRecords.length + changes.repeated.length + changes.toRedo.length > 0;
-    const self = await state.entry(STATE.person, keys.id, options);
     const isRelevant = ({ height, timeMs }: NetworkRestart): boolean =>
       clock.now() - timeMs < JOURNAL_AGE_MS_MAX && (self?.registeredHeight ?? 0) <= height;
     const shown = restarts.filter(
@@ -230,7 +233,11 @@ export class Restarts {
         entries.filter((one) => !isScopedMark(one)).toSorted((a, b) => a.timeMs - b.timeMs),
         async (entry) => {
           const id = idIn(entry.body['grant']);
-          const grant = id && (await state.entry(STATE.grant, id, options));
+          const grant =
+            id &&
+            (await state.entry(STATE.grant, id, options).catch((error: unknown) => {
+              if (!isOutsideScope(error)) throw error;
+            }));
           return undoneChange({ ...entry, body: { ...grant, ...entry.body } });
         },
       );
@@ -259,22 +266,28 @@ export class Restarts {
     const from = all.findLastIndex(({ kind }) => kind === 'person.register' || kind === 'person.rotate-keys');
     if (from < 0 || all.some(({ term }) => term >= state.term)) return undefined;
     if ((await journal.mark('checked')).term >= state.term) return undefined;
-    const entries = all.slice(from);
-    return {
-      term: state.term,
-      restarts: [],
-      lostRecords: entries.flatMap((entry) =>
-        (entry.records ?? [])
-          .filter(({ isFilePart }) => !isFilePart)
-          .map((one) => lostRecord(entry, one, 'undone')),
-      ),
-      repeated: [],
-      toRedo: entries.filter(({ records }) => records === undefined).map(undoneChange),
-      // Writes from just before the keys changed may be undone too.
-      isTruncated: from > 0,
-    };
+    // Writes from just before the keys changed may be undone too.
+    return journalReport(state.term, all.slice(from), from > 0);
   }
 }
+
+/** The report for journal entries that are all known to be undone. */
+const journalReport = (
+  term: number,
+  entries: readonly JournalEntry[],
+  isTruncated: boolean,
+): RestartReport => ({
+  term,
+  restarts: [],
+  lostRecords: entries.flatMap((entry) =>
+    (entry.records ?? [])
+      .filter(({ isFilePart }) => !isFilePart)
+      .map((one) => lostRecord(entry, one, 'undone')),
+  ),
+  repeated: [],
+  toRedo: entries.filter(({ records }) => records === undefined).map(undoneChange),
+  isTruncated,
+});
 
 const opened = (rows: readonly JournalRow[]): JournalEntry[] => rows.flatMap((row) => row.open() ?? []);
 

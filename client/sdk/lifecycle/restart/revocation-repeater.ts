@@ -1,7 +1,7 @@
 import { SerialQueue } from '#base';
 import { equalBytes } from '#crypto';
 import { STATE, WITHHOLD_RECORDS_MAX, type Bodies } from '#consensus/ledger';
-import { ClientError, ledgerRefusalOf } from '#node/api';
+import { ClientError, isOutsideScope, ledgerRefusalOf } from '#node/api';
 import { chunks, uniqueIds } from '../../network/collections.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { isOutage } from '../../network/transport/retry.ts';
@@ -109,8 +109,11 @@ export class RevocationRepeater {
       if (changes.some((change) => isLater(change, entry) && isOpposite(entry, change))) continue;
       const keptHeight = keptHeightOf(entry);
       const inspect = () => inspectRevocation(entry, { connection, keptHeight, options });
-      const verdict = await inspect();
-      if (verdict === 'superseded') continue;
+      // If the restart has also undone the sender's right to see the patient, the report lists the entry as still to do.
+      const verdict = await inspect().catch((error: unknown) => {
+        if (!isOutsideScope(error)) throw error;
+      });
+      if (verdict === undefined || verdict === 'superseded') continue;
       if (verdict !== 'in-force') {
         patients.push(...(await patientsOf(core, entry, options)));
         if (isJobChange(entry)) teams.push(entry.body['team'] as Uint8Array);

@@ -1,5 +1,5 @@
 import { sleep } from '#base';
-import { ClientError } from '#node/api';
+import { ClientError, isOutsideScope } from '#node/api';
 import { throwIfAborted, type CallOptions } from './call-options.ts';
 
 /**
@@ -40,7 +40,13 @@ export class ReadBatcher<T> {
     for (const name of wanted) batch.names.add(name);
     const answer = batch.callers.get(options.signal) ?? answerUnlessAborted(batch, options.signal);
     batch.callers.set(options.signal, answer);
-    return await answer;
+    try {
+      return await answer;
+    } catch (error) {
+      // A node refuses the whole request for one forbidden name, which may be another caller's.
+      if (!isOutsideScope(error) || batch.names.size === new Set(wanted).size) throw error;
+      return await this.#ask(new Set(wanted), options);
+    }
   }
 
   #begin(options: CallOptions): PendingBatch<T> {

@@ -68,7 +68,7 @@ export function Page() {
               </div>
             ) : null}
           </Panel>
-          {person.role === 'patient' ? (
+          {person.role === 'patient' && person.state !== 'pending' ? (
             <Panel title={t('account.card')}>
               <p>{t('account.card.text')}</p>
               <div class="actions">
