@@ -115,7 +115,11 @@ async function assertApplicantReadsNothing(demo: DemoContext): Promise<void> {
   await assertOutsideScope(mallory.call('whoHasSeen', person), 'Ove’s audit log, by an applicant');
   await assertOutsideScope(mallory.call('readBlock', 1), 'a block, by an applicant');
   await assertOutsideScope(mallory.call('readChain'), 'the chain, by an applicant');
-  assertEqual(await demo.actor('north-admin-1').call('readChain'), true, 'the chain, by an administrator');
+  assertThat(
+    await demo.actor('north-admin-1').call('readChain'),
+    'an administrator reads the chain',
+    'no block came',
+  );
 }
 
 const assertOutsideScope = (call: Promise<unknown>, what: string): Promise<unknown> =>

@@ -15,7 +15,7 @@ import {
   type Backend,
   type PersonKeys,
 } from '#crypto';
-import { KEY_CHANGES_MAX, readerKeys, readFormerKeys, readPerson, stateKeys } from '#consensus/ledger';
+import { KEY_CHANGES_MAX, readerKeys, readFormerKeys, stateKeys } from '#consensus/ledger';
 import type { PhrClient } from '../phr-client.ts';
 import { ClientError, errorFor } from '#node/api';
 import type { CallOptions } from '../../network/transport/call-options.ts';
