@@ -5,7 +5,8 @@ import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import { normalizeHeading } from './column-heading.ts';
 import { isMonthName } from './parse-time.ts';
 import { kindOfName, TablePeople } from './table-people.ts';
-import { isPlanned, TableReader, type TableImportOptions } from './table-reader.ts';
+import { isPlanned } from './row-kinds.ts';
+import { TableReader, type TableImportOptions } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
 
 export interface TablePart {

@@ -1,0 +1,72 @@
+/** Reads the lines that stand above and between tables, such as "Patient: Maria" or "Collected: 2026-03-13". */
+import { isBlankCell } from '../../datatypes/parse-value.ts';
+import { normalizeHeading } from './column-heading.ts';
+import { columnRoleFor, isEntryTime } from './column-names.ts';
+import { parseHeaderRow } from './header-row.ts';
+import { parseTimeCell, type TimeCell } from './parse-time.ts';
+import { namesPeople } from './table-people.ts';
+import { plainText, type SourceRow } from './table-row.ts';
+
+export const filledCells = ({ fields }: SourceRow): string[] =>
+  (fields ?? []).map(plainText).filter((cell) => !isBlankCell(cell));
+
+/** The text of a row that has only one cell; otherwise ''. */
+export function captionIn(row: SourceRow | undefined): string {
+  const [text = '', other] = row ? filledCells(row) : [];
+  return other === undefined ? text : '';
+}
+
+export const isCollection = (label: string): boolean =>
+  /collect|draw|sample|specimen|nahme|prelev|toma/.test(label);
+
+interface LabelledDate {
+  readonly label: string;
+  readonly day: TimeCell;
+}
+
+export const titleParts = (row: SourceRow): string[] =>
+  filledCells(row)
+    .flatMap((cell) => cell.split(/(?<=\p{L}):\s*/u))
+    .filter(Boolean);
+
+/** The pairs of a line such as "Specimen: Urine", with normalised labels. */
+export function labelsIn(row: SourceRow): { readonly label: string; readonly text: string }[] {
+  const cells = filledCells(row);
+  return cells.flatMap((cell, i) => {
+    const [, label, own] = /^([^:]*\p{L}) ?:\s*(.*)$/u.exec(cell) ?? [];
+    return label === undefined ? [] : [{ label: normalizeHeading(label), text: own || (cells[i + 1] ?? '') }];
+  });
+}
+
+/**
+ * The people in a title line, which begins with a label. A laboratory's "Profile" is a panel. A label without a colon
+ * is kept apart, and so is one before a number, since "Patient,14" may be a clotting time.
+ */
+export function peopleInTitle(row: SourceRow): ReturnType<typeof labelsIn> {
+  const [first = '', second = '', third] = row.fields?.filter(Boolean) ?? [];
+  const isPair =
+    third === undefined && /^\D+$/.test(first) && columnRoleFor(normalizeHeading(second)) === undefined;
+  const mark = /^\s*\d/.test(second) ? ';' : ',';
+  const pair = isPair ? [{ label: normalizeHeading(first) + mark, text: plainText(second) }] : [];
+  return (/^[^:\d]+:/.test(first) ? labelsIn(row) : pair).filter(
+    ({ label, text }) =>
+      text !== '' && !label.startsWith('profile') && namesPeople(parseHeaderRow([label], {})),
+  );
+}
+
+/** The date after a label such as "Collected:" in the rows above a table; undefined if they disagree. */
+export function dateInTitles(rows: readonly SourceRow[]): LabelledDate | undefined {
+  const found = rows.map(titleParts).flatMap((parts) =>
+    parts.flatMap((text, i): LabelledDate[] => {
+      const label = normalizeHeading(text);
+      const time = columnRoleFor(label) === 'time' ? parseTimeCell(parts[i + 1] ?? '') : undefined;
+      return time?.date === undefined
+        ? []
+        : [{ label, day: { date: time.date, isOpen: time.isOpen === true } }];
+    }),
+  );
+  const measured = found.filter(({ label }) => !isEntryTime(label));
+  const collected = measured.filter(({ label }) => isCollection(label));
+  const [first, ...others] = [collected, measured].find((dates) => dates.length > 0) ?? found;
+  return others.every(({ day }) => String(day.date) === String(first?.day.date)) ? first : undefined;
+}
