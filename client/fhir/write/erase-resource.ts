@@ -16,6 +16,8 @@ const COPY_NAMES: Record<EntryCopy['kind'], string> = {
   readings: 'another record of the same readings',
   summary: 'an emergency summary',
   duplicate: 'the record of a closed duplicate',
+  part: 'a result, image, specimen or Medication of the resource',
+  drug: 'a Medication, which is now withheld from shares',
 };
 
 const describeCopy = ({ kind, id }: EntryCopy): string => `${COPY_NAMES[kind]} (${toHex(id)})`;

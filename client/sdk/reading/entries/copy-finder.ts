@@ -18,10 +18,11 @@ import {
   mayCollide,
   originOf,
   parseReference,
-  partReferencesOf,
+  partLinksOf,
   PERIOD_ALL,
   rowKeywordOf,
   textOf,
+  userTypesOf,
   type Resource,
 } from '#client/clinical';
 import { ClientError } from '#node/api';
@@ -29,6 +30,7 @@ import { uniqueBy } from '../../network/collections.ts';
 import { fileInUrl, manifestKeyword, partKeyword } from '../../records/files/manifest.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { LINKED_PART_KEYWORD, linkKeywords } from '../../records/store/placement.ts';
+import { typeKeywords } from '../../records/store/version-keywords.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
@@ -36,16 +38,6 @@ import { recordGaps, searchGaps, type ChartGap } from './gaps.ts';
 import type { RecordQuery } from './source.ts';
 import { correctionChains, oldestFirst, parseRecordResource } from '../../records/store/versions.ts';
 import { copiesOf, findExtractCopies, findReadable, type FoundCopy } from './entry-copies.ts';
-
-/** The resource types that are searched for other references to a file. */
-const ATTACHING_TYPES = [
-  'DocumentReference',
-  'DiagnosticReport',
-  'Media',
-  'Communication',
-  'Consent',
-  'Patient',
-].map((type) => `type:${type}`);
 
 /** Maximum time between the months of an isolate and its susceptibilities. Mycobacteria take many weeks. */
 const PANEL_DELAY_MS_MAX = 92 * DAY_MS;
@@ -101,7 +93,9 @@ export class CopyFinder {
         [url, hit.compartment.category, hit.compartment.period, origin?.fileId].join(),
     );
     if (attachments.length === 0) return [];
-    const others = (await this.#openOthers(ATTACHING_TYPES, versions)).flatMap(attachmentsOf);
+    const others = (await this.#openOthers(typeKeywords(userTypesOf('Binary')), versions)).flatMap(
+      attachmentsOf,
+    );
     const copies: FoundCopy[] = [];
     for (const [url, own] of Map.groupBy(attachments, (one) => one.url)) {
       const file = fileInUrl(url);
@@ -295,9 +289,11 @@ export function attachmentsOf(record: OpenedRecord): Attachment[] {
     if (isObject(value) && typeof value['url'] === 'string') urls.push(value['url']);
     for (const inner of Object.values(value)) if (typeof inner === 'object') pending.push(inner);
   }
-  const parts = new Set(partReferencesOf(resource ?? {}));
-  return urls
-    .map((url) => (parts.has(attachmentReferenceOf(url)) ? attachmentReferenceOf(url) : url))
+  const linked = new Set(
+    partLinksOf(resource ?? {}).flatMap(({ type, reference }) => (type === 'Binary' ? reference : [])),
+  );
+  // An address outside an attachment, as in an extension, can name a file too.
+  return [...linked, ...urls.filter((url) => !linked.has(attachmentReferenceOf(url)))]
     .filter((url) => fileInUrl(url) ?? (url.startsWith('urn:uuid:') || parseReference(url).type === 'Binary'))
     .map((url) => ({ url, record }));
 }

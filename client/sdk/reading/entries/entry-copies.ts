@@ -26,8 +26,20 @@ export interface EntryCopy {
    * - `readings`: another record of a device that holds one of the entry's readings.
    * - `summary`: an emergency summary that may quote the entry.
    * - `duplicate`: a closed duplicate from which the entry was copied. `id` is that patient's.
+   * - `part`: a result, image, study or specimen of the entry, or a Medication that stays in shares. It is never erased
+   *   with the entry.
+   * - `drug`: a Medication that no shared entry uses. It is withheld instead of erased.
    */
-  readonly kind: 'version' | 'file' | 'original' | 'extract' | 'readings' | 'summary' | 'duplicate';
+  readonly kind:
+    | 'version'
+    | 'file'
+    | 'original'
+    | 'extract'
+    | 'readings'
+    | 'summary'
+    | 'duplicate'
+    | 'part'
+    | 'drug';
 }
 
 /**

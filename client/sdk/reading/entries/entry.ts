@@ -142,7 +142,10 @@ export async function entriesOf(
   options: CallOptions,
 ): Promise<Map<Resource, ChartEntry>> {
   const hits = records.map(({ hit }) => hit);
-  const withEvidence = records.some((record) => withholdingOf(parseRecordResource(record)) === 'evidence');
+  // The drug of an erased prescription has the same mark as evidence.
+  const withEvidence = records
+    .map(parseRecordResource)
+    .some((one) => withholdingOf(one) === 'evidence' || one?.resourceType === 'Medication');
   const [authorOf, marks] = await Promise.all([
     readAuthors(context, [...hits, ...records.map(authoredHit)], options),
     hits[0] && context.client.records.marks({ patient: hits[0].patient, withEvidence }, options),

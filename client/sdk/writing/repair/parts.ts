@@ -3,11 +3,13 @@ import { equalBytes } from '#crypto';
 import {
   isGloballyUnique,
   mayCollide,
+  OWNER_TYPES,
   parseReference,
   partFinder,
   partIdsOf,
   partReferencesOf,
   PERIOD_ALL,
+  userTypesOf,
   type Resource,
 } from '#client/clinical';
 import { isReplaced, oldestFirst, parseRecordResource } from '../../records/store/versions.ts';
@@ -15,20 +17,13 @@ import { idOf } from '../../reading/checkpoint/key-sources.ts';
 import { chunks, uniqueBy } from '../../network/collections.ts';
 import { distinct, LINKED_PART_KEYWORD, linkKeywords } from '../../records/store/placement.ts';
 import { entryIdOf, originalOf } from '../../records/store/refiled.ts';
+import { typeKeywords } from '../../records/store/version-keywords.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { RepairedShare, RepairRun } from './repair-run.ts';
 
-/** The types whose records are opened to look for references to each kind of part. */
-const REFERRING_TYPES = {
-  Binary:
-    'DocumentReference DiagnosticReport Media Consent Composition DocumentManifest QuestionnaireResponse BodyStructure Patient RelatedPerson Communication',
-  Medication:
-    'MedicationRequest MedicationOrder MedicationStatement MedicationAdministration MedicationDispense AdverseEvent CarePlan Procedure Composition List SupplyRequest SupplyDelivery',
-} as const;
-type PartType = keyof typeof REFERRING_TYPES;
-
 /** How many parts of each type are in memory at a time. */
 const OPENED_MAX = { Binary: 8, Medication: 512 } as const;
+type PartType = keyof typeof OPENED_MAX;
 
 interface Entry {
   /** Names a compartment of the share. */
@@ -55,9 +50,7 @@ export class StoredParts {
     if (parts.length === 0) return;
     const [inside, visible] = [await run.inside(share), await run.visible(share)];
     const movable = await this.#movable(parts);
-    const referring = await run.find({
-      anyOf: REFERRING_TYPES[this.#type].split(' ').map((type) => `type:${type}`),
-    });
+    const referring = await run.find({ anyOf: typeKeywords(OWNER_TYPES[this.#type]) });
     const { shown = [], hidden = [] } = Object.groupBy(referring, (hit) =>
       visible.has(entryIdOf(hit)) ? 'shown' : 'hidden',
     );
@@ -103,6 +96,18 @@ export class StoredParts {
       owed,
       share,
     );
+  }
+
+  /** Lets a drug that was left over from an erasure back into shares, once a shared entry needs its name. */
+  async liftLeftovers(): Promise<void> {
+    const run = this.#run;
+    const parts = await run.find({ keywords: [`type:${this.#type}`] });
+    const leftovers = parts.filter((hit) => run.isKeptOutSilently(hit));
+    if (leftovers.length === 0) return;
+    const users = await run.find({ anyOf: typeKeywords(userTypesOf(this.#type)) });
+    const entries = await this.#entriesOf(users.filter((hit) => !run.isKeptOut(hit) && !isReplaced(hit)));
+    const needed = await this.#referredBy(entries, parts, new Map());
+    await run.lift(leftovers.filter((hit) => needed.has(entryIdOf(hit))));
   }
 
   async #entriesOf(hits: readonly Hit[]): Promise<Entry[]> {

@@ -197,6 +197,20 @@ export class RepairRun {
     return isWithheld(this.#marks, recordId);
   }
 
+  /** Whether a record is withheld from all shares without making any list incomplete. */
+  isKeptOutSilently(hit: Hit): boolean {
+    return this.#marks.all.get(idOf(hit)) === 'evidence';
+  }
+
+  /** Stops withholding records from all shares, if this person may. */
+  async lift(hits: readonly Hit[]): Promise<void> {
+    if (hits.length === 0 || !(await this.canMark())) return;
+    const records = hits.map(({ recordId }) => recordId);
+    await setMarks(this.context.client, { patient: this.patient, records, mark: 'lifted' }, this.options);
+    const lifted = hits.map((hit) => [idOf(hit), 'lifted'] as const);
+    this.#marks = { ...this.#marks, all: new Map([...this.#marks.all, ...lifted]) };
+  }
+
   /** Whether a share leaves months out. An earlier release's share of all months has every earlier record, and no empty month but the last two. */
   async isLimited(share: RepairedShare): Promise<boolean> {
     if (share.isLimited !== undefined) return share.isLimited;

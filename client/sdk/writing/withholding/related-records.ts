@@ -2,7 +2,6 @@
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import {
-  at,
   categoryOf,
   createRecordContext,
   findEnded,
@@ -13,12 +12,13 @@ import {
   isListEntry,
   mayCollide,
   mayEnd,
-  objectsOf,
-  partReferencesOf,
-  textOf,
+  OWNER_TYPES,
+  partLinksOf,
   topicOf,
+  userTypesOf,
   versionKeyOf,
   withholdingOf,
+  type PartType,
   type RecordContext,
   type Resource,
 } from '#client/clinical';
@@ -66,25 +66,31 @@ export function areVersions(a: OpenedRecord, b: OpenedRecord): boolean {
   return related.size + corrections.size > 0 || (clashing.size > 0 && isAlike);
 }
 
-const referencesAt = (record: OpenedRecord, ...members: string[]): string[] =>
-  [resourceOf(record), ...objectsOf(resourceOf(record)['contained'])]
-    .flatMap((resource) => members.flatMap((member) => objectsOf(resource[member])))
-    .flatMap(({ reference }) => textOf(reference) ?? [])
-    .filter((url) => !url.startsWith('#'));
-const resultsOf = (record: OpenedRecord): string[] => referencesAt(record, 'result', 'hasMember');
-const imagesOf = (record: OpenedRecord): string[] =>
-  objectsOf(resourceOf(record)['media']).flatMap((one) => textOf(at(one, 'link', 'reference')) ?? []);
-const drugsOf = (record: OpenedRecord): string[] =>
-  resourceOf(record).resourceType === 'Medication'
-    ? partReferencesOf(resourceOf(record))
-    : referencesAt(record, 'medicationReference');
+const links = new WeakMap<OpenedRecord, ReturnType<typeof partLinksOf>>();
+
+/** The references from a record to its parts of one type. */
+function linksOf(record: OpenedRecord, type: PartType): string[] {
+  const all = links.get(record) ?? partLinksOf(resourceOf(record));
+  links.set(record, all);
+  return all.flatMap((link) => (link.type === type ? link.reference : []));
+}
+
+const hasLinks = (records: readonly OpenedRecord[], type: PartType): boolean =>
+  records.some((one) => linksOf(one, type).length > 0);
+
+/** The parts that are not files. */
+const RECORD_PARTS = (Object.keys(OWNER_TYPES) as PartType[]).filter((type) => type !== 'Binary');
+/** The parts that several entries use. They go with an entry only if no shared entry needs them. */
+type CommonPart = Extract<PartType, 'Medication' | 'Specimen'>;
+
+const resultsOf = (record: OpenedRecord): string[] => linksOf(record, 'Observation');
 const filesOf = (record: OpenedRecord): string[] => attachmentsOf(record).map(({ url }) => url);
 
-/** Returns a function that finds an entry's files, results, susceptibilities and Medication among these records. */
+/** Returns a function that finds an entry's parts and susceptibilities among these records. */
 export function partFinder(among: readonly OpenedRecord[]): (entry: OpenedRecord) => OpenedRecord[] {
   const [targetsOf, byIsolate] = [targetFinder(among), Map.groupBy(among, isolateOf)];
   return (entry) =>
-    [...filesOf(entry), ...resultsOf(entry), ...imagesOf(entry), ...drugsOf(entry)]
+    [...filesOf(entry), ...RECORD_PARTS.flatMap((type) => linksOf(entry, type))]
       .flatMap((url) => targetsOf(url, entry))
       .concat(byIsolate.get(versionKeyOf(resourceOf(entry)) ?? '') ?? []);
 }
@@ -129,7 +135,7 @@ export interface Related {
 export interface Reach {
   /** More records that go with these, such as `RelatedRecords.ended`. */
   readonly also: (records: readonly OpenedRecord[]) => Promise<readonly OpenedRecord[]>;
-  /** Includes a Medication that shared entries use too. */
+  /** Includes a Medication or a Specimen that shared entries use too. */
   readonly isLifting?: boolean;
   /** Whether a part goes with its entry. Default: all do. */
   readonly takesPart?: (entry: OpenedRecord, part: OpenedRecord, all: readonly OpenedRecord[]) => boolean;
@@ -157,7 +163,7 @@ export class RelatedRecords {
     this.#options = options;
   }
 
-  /** Collects all versions of these entries, a report's results, their files and their Medications. */
+  /** Collects all versions of these entries and of their parts. */
   async collect(
     entries: readonly OpenedRecord[],
     { also, isLifting = false, takesPart }: Reach,
@@ -173,8 +179,13 @@ export class RelatedRecords {
         ...(await this.parts(next, takesPart)),
         ...(await also(next)),
       ].filter(isNew);
-      // Whether a Medication has other users is known only when all entries are.
-      if (next.length === 0) next = (await this.#drugs([...found.values()], isShared)).filter(isNew);
+      if (next.length > 0) continue;
+      // Whether a drug or a specimen has other users is known only when all entries are.
+      const all = [...found.values()];
+      next = [
+        ...(await this.unneeded('Medication', all, isShared)),
+        ...(await this.unneeded('Specimen', all, isShared)),
+      ].filter(isNew);
     }
     const records = [...found.values()];
     const uploadedFilesOf = partFinder(ofType('Binary', this.#unstored));
@@ -292,7 +303,7 @@ export class RelatedRecords {
     return candidates;
   }
 
-  /** The results and images of reports, the results of isolates, and the files that are being uploaded. */
+  /** The results, images and studies of reports, the results of isolates, and the files that are being uploaded. */
   async parts(
     entries: readonly OpenedRecord[],
     takesPart: Reach['takesPart'] = () => true,
@@ -300,7 +311,9 @@ export class RelatedRecords {
     const reports = entries.filter((one) => resultsOf(one).length > 0);
     const results = reports.length === 0 ? [] : await this.#possibleResults(reports);
     const tested = [...(await this.finder.susceptibilities(entries)), ...this.#unstored.filter(isolateOf)];
-    const images = entries.flatMap(imagesOf).length === 0 ? [] : await this.#candidates('Media', []);
+    const images: OpenedRecord[] = [];
+    for (const type of ['Media', 'ImagingStudy'] as const)
+      if (hasLinks(entries, type)) images.push(...(await this.#candidates(type, [])));
     const partsOf = partFinder(
       uniqueBy([...results, ...images, ...tested, ...ofType('Binary', this.#unstored)], idOf),
     );
@@ -309,9 +322,7 @@ export class RelatedRecords {
 
   /** While a result is missing, the search widens to the adjacent months and then to all, but not to their many vital signs. */
   async #possibleResults(reports: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
-    const months = [...new Set(reports.map(({ hit }) => Date.parse(hit.compartment.period)))];
-    const isAdjacent = ({ compartment }: Hit): boolean =>
-      months.some((ms) => Math.abs(Date.parse(compartment.period) - ms) <= 31 * DAY_MS);
+    const isAdjacent = adjacentTo(reports);
     let results = await this.#candidates('Observation', reports);
     for (const isWanted of [isAdjacent, ({ compartment }: Hit) => compartment.category !== 'vital-signs']) {
       const targetsOf = targetFinder(results);
@@ -322,17 +333,32 @@ export class RelatedRecords {
     return results;
   }
 
-  async #drugs(
+  /** The drugs or specimens of these entries that no shared record needs. */
+  async unneeded(
+    type: CommonPart,
     entries: readonly OpenedRecord[],
-    isShared: (entry: OpenedRecord) => boolean,
+    isShared: (record: OpenedRecord) => boolean,
   ): Promise<OpenedRecord[]> {
-    if (entries.every((one) => drugsOf(one).length === 0)) return [];
-    const stored = await this.finder.open(
-      await this.finder.find({ categories: ['medication'], isByPeople: true }),
+    const owners = entries.filter((one) => linksOf(one, type).length > 0);
+    if (owners.length === 0) return [];
+    const { finder } = this;
+    const stored = await finder.open(await finder.find({ keywords: [`type:${type}`], isByPeople: true }));
+    const partsIn = partFinder([...stored, ...ofType(type, this.#unstored)]);
+    const own = owners.flatMap(partsIn);
+    if (own.length === 0) return [];
+    const hits = await finder.find({ anyOf: typeKeywords(userTypesOf(type)), isByPeople: true });
+    // A chart has too many results to open, and those of one specimen are close in time.
+    const users = await finder.open(
+      type === 'Specimen' ? hits.filter(adjacentTo([...owners, ...own])) : hits,
     );
-    const all = [...stored, ...this.#unstored];
-    const drugsIn = partFinder(ofType('Medication', all));
-    const needed = new Set(all.filter(isShared).flatMap(drugsIn));
-    return entries.flatMap(drugsIn).filter((drug) => !needed.has(drug));
+    const needed = new Set([...users, ...stored, ...this.#unstored].filter(isShared).flatMap(partsIn));
+    return own.filter((part) => !needed.has(part));
   }
+}
+
+/** Returns a test for the hits in the months of these records, or next to them. */
+function adjacentTo(records: readonly OpenedRecord[]): (hit: Hit) => boolean {
+  const periods = [...new Set(records.map(({ hit }) => hit.compartment.period))];
+  return ({ compartment: { period } }) =>
+    periods.some((one) => one === period || Math.abs(Date.parse(period) - Date.parse(one)) <= 31 * DAY_MS);
 }

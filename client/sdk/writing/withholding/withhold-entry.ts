@@ -26,7 +26,7 @@ import { ProvenView } from '../../network/ledger/proven-view.ts';
  * The options of `chart.withhold` and `chart.stopWithholding`.
  *
  * Both calls return the `entries` that they apply to. These include later corrections and imports, a report's
- * results, a Medication that no shared entry uses, and the HL7 reports, extracts and emergency summaries that
+ * results and images, a Medication or a Specimen that no shared entry uses, and the HL7 reports, extracts and emergency summaries that
  * repeat the entry. Every write withholds two kinds of record by itself: an entry that is labelled `R` or
  * `V`, or comes from a Bundle, document or message that is; and an HL7 original or a table's unread columns.
  * The second kind makes a delegate's search incomplete only if it has an allergy that could not be converted.

@@ -8,6 +8,7 @@ import type { CopyKind, ErasureView } from '../../worker/patient/erase.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { EntryLinks } from '../sharing/entry-links.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { OtherReadings } from './other-readings.tsx';
 
@@ -48,9 +49,9 @@ export function EraseRecord({
           onDone={onDone}
         >
           <Copies lead={t('ties.erase.now')} kinds={plan.erased} />
-          <Remainder view={plan} />
+          <Remainder base={chart.base} view={plan} />
           <OtherReadings count={plan.otherReadings} />
-          {plan.kept.some((kind) => kind !== 'duplicate') ? (
+          {plan.kept.some((kind) => kind === 'file' || kind === 'original') ? (
             <CheckboxesField
               name="shared"
               label={t('ties.erase.shared')}
@@ -76,7 +77,7 @@ export function ErasureOutcome({ chart, result }: { chart: ChartLocation; result
   return (
     <FocusOnMount>
       <Notice tone="good" title={t(isRequest ? 'ties.erase.guardian.done' : 'ties.erase.patient.done')} />
-      <Remainder view={result} />
+      <Remainder base={chart.base} view={result} />
       {result.waiting.length > 0 ? <Link to={ALERTS_PATH}>{t('ties.guardian.ward.erasure')}</Link> : null}
       {result.keptSummary === undefined ? null : (
         <Link to={`${chart.base}/records/${result.keptSummary}`}>{t('ties.erase.view-summary')}</Link>
@@ -86,7 +87,8 @@ export function ErasureOutcome({ chart, result }: { chart: ChartLocation; result
 }
 
 /** Lists the copies that are awaiting deletion, are retained, or may not have been found. */
-function Remainder({ view: { waiting, fromMs, kept, isComplete } }: { view: ErasureView }) {
+function Remainder({ base, view }: { base: string; view: ErasureView }) {
+  const { waiting, fromMs, kept, keptRows, isComplete } = view;
   return (
     <>
       <Copies lead={t('ties.erase.waiting')} kinds={waiting} />
@@ -97,7 +99,9 @@ function Remainder({ view: { waiting, fromMs, kept, isComplete } }: { view: Eras
       )}
       {kept.map((kind) =>
         kind === 'version' || kind === 'readings' ? null : (
-          <Notice key={kind} tone="wait" text={t(`ties.erase.kept.${kind}`)} />
+          <Notice key={kind} tone="wait" text={t(`ties.erase.kept.${kind}`)}>
+            {kind === 'part' || kind === 'drug' ? <EntryLinks base={base} rows={keptRows[kind]} /> : null}
+          </Notice>
         ),
       )}
       {isComplete ? null : <Notice tone="wait" text={t('ties.erase.incomplete')} />}
@@ -112,7 +116,9 @@ function Copies({ lead, kinds }: { lead: string; kinds: readonly CopyKind[] }) {
       <p>{lead}</p>
       <ul class="bullets">
         {kinds.map((kind) =>
-          kind === 'duplicate' ? null : <li key={kind}>{t(`ties.erase.copy.${kind}`)}</li>,
+          kind === 'duplicate' || kind === 'part' || kind === 'drug' ? null : (
+            <li key={kind}>{t(`ties.erase.copy.${kind}`)}</li>
+          ),
         )}
       </ul>
     </>

@@ -1,10 +1,11 @@
 /** Erasing one entry, as the patient or a guardian. */
 import { toHex } from '#crypto';
-import type { EntryCopy } from '#client/sdk';
+import { isReplaced, type EntryCopy } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
-import { chartOf } from '../record/chart-access.ts';
+import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
+import { entryRows, type EntryRow } from '../sharing/late-entries.ts';
 
 interface EraseInput extends RecordLocator {
   /** The hex id of the entry that the page shows this record to correct. */
@@ -24,6 +25,8 @@ export interface ErasureView {
   /** The time from which all pending copies can be erased. */
   fromMs: number;
   kept: CopyKind[];
+  /** The entries behind the kinds `part` and `drug`, without their files and earlier versions. */
+  keptRows: Record<'part' | 'drug', EntryRow[]>;
   /** The hex id of the newest emergency summary that is not erased. */
   keptSummary: string | undefined;
   isComplete: boolean;
@@ -46,11 +49,27 @@ export async function eraseEntry(
     waiting: kindsOf(result.waiting),
     fromMs: Math.max(0, ...result.waiting.map(({ fromMs }) => fromMs)),
     kept: kindsOf(result.kept),
+    keptRows: {
+      part: await keptRows(access, result.kept, 'part'),
+      drug: await keptRows(access, result.kept, 'drug'),
+    },
     keptSummary: summary && toHex(summary.id),
     isComplete: result.complete,
     leavesTrace: result.leavesTrace === true,
     otherReadings: result.otherReadings ?? 0,
   };
+}
+
+/** The erasure has happened by now, so a failure must cost only the names. */
+async function keptRows(
+  access: ChartAccess,
+  kept: readonly EntryCopy[],
+  wanted: CopyKind,
+): Promise<EntryRow[]> {
+  const ids = new Set(kept.flatMap(({ id, kind }) => (kind === wanted ? toHex(id) : [])));
+  const hits = [...chartOf(access).records.opened.values()].map(({ hit }) => ({ hit }));
+  const current = hits.filter(({ hit }) => ids.has(toHex(hit.recordId)) && !isReplaced(hit));
+  return await entryRows(access, current).catch(() => []);
 }
 
 /** The entry itself comes first. */

@@ -46,7 +46,10 @@ export async function listLateEntries(
   return { shares, pregnancies: await entryRows(chart, found.pregnancies) };
 }
 
-export async function entryRows(chart: ChartAccess, entries: readonly ChartEntry[]): Promise<EntryRow[]> {
+export async function entryRows(
+  chart: ChartAccess,
+  entries: readonly Pick<ChartEntry, 'hit'>[],
+): Promise<EntryRow[]> {
   if (entries.length === 0) return [];
   const records = await openHits(
     chart,
