@@ -3,6 +3,7 @@ import { isDocument, xmlOriginalsOf } from '../display/summary/document-sections
 import { countFindings, type FindingCounts } from '../display/summary/patient-summary.ts';
 import { isUnclassifiedFinding, keyInformationSectionFor } from '../meaning/sections.ts';
 import { createRecordContext, ENGLISH_DISPLAY_MESSAGES, patientSummarySections } from '../display/index.ts';
+import { containedKeyResults } from '../meaning/contained-results.ts';
 import { resourceSubject } from '../meaning/record-context.ts';
 import { originOf } from '../identity/origin.ts';
 import { at, isObject, objectsOf, textOf, type Resource } from '../resource.ts';
@@ -59,6 +60,7 @@ export class SummaryCollector<Name> {
         isDocument(resource) ||
         isLimitsResource(resource) ||
         isUnclassifiedFinding(resource) ||
+        containedKeyResults(resource).length > 0 ||
         keyInformationSectionFor(resource)
       )
         this.#always.push(place);

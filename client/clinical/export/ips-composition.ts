@@ -1,3 +1,4 @@
+import { sha256, toHex, utf8 } from '#crypto';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import {
   createRecordContext,
@@ -9,6 +10,8 @@ import {
 } from '../display/index.ts';
 import { CODED_ENTRIES, SUMMARY_NOTE_CLASSES } from '../display/summary/document-sections.ts';
 import type { FindingCounts } from '../display/summary/patient-summary.ts';
+import { containedKeyResults } from '../meaning/contained-results.ts';
+import { isEnteredInError } from '../meaning/record-context.ts';
 import { parentsOf } from '../meaning/result-parents.ts';
 import { keyInformationSectionFor } from '../meaning/sections.ts';
 import { specimenDetails } from '../meaning/specimen.ts';
@@ -146,6 +149,26 @@ function surroundingsOf(result: Resource, context: RecordContext): Resource[] {
   return around.filter((one) => !context.isSuperseded(one)) as Resource[];
 }
 
+/** The key results inside a report, each under a version 8 UUID (RFC 9562) that derives from the report's URL. */
+const containedEntries = ({ fullUrl, resource }: SummaryEntry): SummaryEntry[] =>
+  containedKeyResults(resource).map((result, i) => {
+    const hex = toHex(sha256(utf8(`${fullUrl}#${i}`)));
+    return {
+      fullUrl: hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, 'urn:uuid:$1-$2-8$3-8$4-$5'),
+      resource: result,
+    };
+  });
+
+/** Replaces a report by its key results. Its other results do not belong in an emergency summary. */
+export function withoutReportAround(entry: SummaryEntry): SummaryEntry[] {
+  const resource = toR4(entry.resource);
+  const results =
+    isEnteredInError(resource) || keyInformationSectionFor(resource)
+      ? []
+      : containedEntries({ ...entry, resource });
+  return results.length > 0 ? results : [entry];
+}
+
 export interface SummaryInit extends Pick<RecordContext, 'share'> {
   /** `urn:uuid:` of the document itself, and of its Composition. */
   readonly documentId: string;
@@ -172,7 +195,7 @@ export function composeSummary(init: SummaryInit): {
 } {
   const all = [init.patient, ...init.entries].map((entry) => ({ ...entry, resource: toR4(entry.resource) }));
   const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
-  const entryOf = new Map(all.map((entry) => [entry.resource, entry]));
+  const entryOf = new Map([...all, ...all.flatMap(containedEntries)].map((entry) => [entry.resource, entry]));
   const context = createRecordContext([...urls.values()], {
     nowMs: init.timeMs,
     calendar: 'everywhere',

@@ -3,8 +3,17 @@ import { normaliseKeyword } from '#crypto';
 import { numericBucketKeywords } from './numeric-buckets.ts';
 import { createRecordContext, displayResource, type Phrase, type ResourceDisplay } from '../display/index.ts';
 import { FINDING_KEYWORD, needsFindingKeyword } from '../meaning/sections.ts';
+import { containedKeyResults } from '../meaning/contained-results.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
-import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
+import {
+  isObject,
+  lookupOwn,
+  objectsOf,
+  resourceTypeOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '../resource.ts';
 import { wordsOf } from '../wording/tokenizer.ts';
 import { isUnreadColumns, rowKeywordOf } from '../fhir/unread-columns.ts';
 import { addresseeKeywords } from './addressees.ts';
@@ -162,7 +171,10 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     // document, would open the thousands of originals that a feed stores.
     ...(type === '' || isConvertedOriginal(resource) ? [] : [`type:${type}`]),
     ...(context.author === undefined ? [] : [`author:${context.author}`]),
-    ...(isObject(resource) && needsFindingKeyword(resource) ? [FINDING_KEYWORD] : []),
+    ...(isObject(resource) &&
+    (needsFindingKeyword(resource) || containedKeyResults(toR4(resource as Resource)).length > 0)
+      ? [FINDING_KEYWORD]
+      : []),
     ...objectsOf(resource)
       .filter(isUnreadColumns)
       .flatMap((one) => rowKeywordOf(one) ?? []),

@@ -6,6 +6,7 @@ import {
   readerMessages,
   renderPhraseInline,
   sectionLines,
+  storedResourceOf,
   type KeyInformationGroup,
   type KeyInformationSectionId,
 } from '#client/clinical';
@@ -92,8 +93,13 @@ export async function readKeyInformation(
       ...(urls && { urls }),
     }),
   );
-  const entriesIn = (items: KeyInformationGroup['items']): ChartEntry[] =>
-    items.flatMap((item) => item.entries.flatMap(({ resource }) => entries.get(resource) ?? []));
+  const entriesIn = (items: KeyInformationGroup['items']): ChartEntry[] => [
+    ...new Set(
+      items.flatMap((item) =>
+        item.entries.flatMap(({ resource }) => entries.get(storedResourceOf(resource)) ?? []),
+      ),
+    ),
+  ];
   const words = readerMessages();
   const sections = groups.map((group) => ({
     id: group.section,

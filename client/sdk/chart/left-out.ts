@@ -11,6 +11,7 @@ import {
   quotePhrase,
   renderPhraseInline,
   sharingCategoryOf,
+  storedResourceOf,
   withholdingOf,
   type KeyInformationGroup,
   type KeyInformationSectionId,
@@ -135,7 +136,9 @@ export async function findLeftOut(
   const lines = buildKeyInformation(display).flatMap((group) =>
     statedLines(group).flatMap(({ phrase, sources }): LeftOutLine[] => {
       const { section } = group;
-      const lacking = sources.map((one) => needOf(one, section)).filter((need) => need !== undefined);
+      const lacking = sources
+        .map((one) => needOf(storedResourceOf(one), section))
+        .filter((need) => need !== undefined);
       const text = (): string => renderPhraseInline(phrase, ENGLISH_DISPLAY_MESSAGES);
       return lacking.length === 0 ? [] : [{ section, text: text(), phrase, needs: lacking.flat() }];
     }),

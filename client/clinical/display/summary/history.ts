@@ -11,6 +11,7 @@ import { versionKeyOf } from '../../identity/versions.ts';
 import { textOf, type Resource } from '../../resource.ts';
 import { displayResource } from '../display-resource.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
+import { storedResourceOf } from '../../meaning/contained-results.ts';
 import { xmlOriginalsOf } from './document-sections.ts';
 import { buildGroups, sourcesToOpen, type KeyInformationGroup } from './key-information.ts';
 import { findRepeatedStops, isFinishedCourse } from './medication-list.ts';
@@ -149,12 +150,13 @@ function canonicalName(key: string): string {
   return isGloballyUnique(id) ? id : key;
 }
 
-const resourcesIn = ({ items, quotes, absence, omitted }: KeyInformationGroup): Resource[] => [
-  ...items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
-  ...quotes.map(({ resource }) => resource),
-  ...(absence?.resources ?? []),
-  ...omitted.flatMap(({ resource }) => resource ?? []),
-];
+const resourcesIn = ({ items, quotes, absence, omitted }: KeyInformationGroup): Resource[] =>
+  [
+    ...items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
+    ...quotes.map(({ resource }) => resource),
+    ...(absence?.resources ?? []),
+    ...omitted.flatMap(({ resource }) => resource ?? []),
+  ].map(storedResourceOf);
 
 function isHistory({ section, reason, resource }: Candidate, context: RecordContext): boolean {
   if (!HISTORY_REASONS[section]?.includes(reason)) return false;

@@ -70,6 +70,7 @@ import {
   type KeyInformationSectionId,
 } from '../../meaning/sections.ts';
 import { notesPhrase } from '../../datatypes/value.ts';
+import { containedKeyResults } from '../../meaning/contained-results.ts';
 import { isNarrowTitle } from '../../meaning/section-title.ts';
 import { mayBeOtherPatient } from '../../identity/undone-merge.ts';
 
@@ -244,8 +245,10 @@ function collect(context: RecordContext, left: ReadonlySet<Resource>): Materials
   ) as Materials;
   const unread: Entry[] = [];
   const withoutAllergySection: Entry[] = [];
-  for (const resource of context.resources) {
-    if (left.has(resource) || context.isSuperseded(resource) || isEnteredInError(resource)) continue;
+  const current = context.resources
+    .filter((one) => !left.has(one) && !context.isSuperseded(one) && !isEnteredInError(one))
+    .flatMap((one) => [one, ...containedKeyResults(one).filter((result) => !isEnteredInError(result))]);
+  for (const resource of current) {
     const section = keyInformationSectionFor(resource);
     if (section === undefined && isUnclassifiedFinding(resource))
       materials.conditions.omitted.push({ reason: 'finding', resource });

@@ -10,6 +10,7 @@ import {
   type KeyInformationGroup,
   type KeyInformationLine,
 } from './key-information.ts';
+import { storedResourceOf } from '../../meaning/contained-results.ts';
 import {
   keyInformationSectionFor,
   MEDICATION_SECTIONS,
@@ -99,7 +100,9 @@ export function patientSummarySections(
   const vitals = newestResults(context, isVital);
   const shown = countFindings([
     ...new Set([
-      ...[...held, ...blood].flatMap(({ resources }) => resources),
+      ...[...held, ...blood]
+        .flatMap(({ resources }) => resources)
+        .filter((one) => storedResourceOf(one) === one),
       ...[...results, ...vitals].map((one) => one.resource),
     ]),
   ]);

@@ -1,3 +1,4 @@
+import { containedKeyResults } from '../../meaning/contained-results.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { keyInformationSectionFor, mentionsAllergy } from '../../meaning/sections.ts';
 import type { Resource } from '../../resource.ts';
@@ -14,6 +15,7 @@ export const SAFETY_SECTIONS: ReadonlySet<string | undefined> = new Set([
 export function isSafetyRelevant(resource: Resource | undefined, context: RecordContext): boolean {
   if (resource === undefined) return false;
   if (SAFETY_SECTIONS.has(keyInformationSectionFor(resource)) || mentionsAllergy(resource)) return true;
+  if (containedKeyResults(resource).some((result) => isSafetyRelevant(result, context))) return true;
   const sections = isDocument(resource) ? documentSections(resource, context) : undefined;
   return sections?.some(({ section }) => SAFETY_SECTIONS.has(section)) ?? false;
 }

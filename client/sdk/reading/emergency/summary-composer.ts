@@ -8,6 +8,7 @@ import {
   textOf,
   withAuthorship,
   withOrigin,
+  withoutReportAround,
   type HistoryCount,
   type Resource,
   type SummaryEntry,
@@ -137,7 +138,7 @@ function compose({ patient, sources, history, before, timeMs }: SummaryInit): Ui
     author: owner.fullUrl,
     timeMs,
     history,
-    entries: entries.filter((entry) => entry !== owner),
+    entries: entries.filter((entry) => entry !== owner).flatMap(withoutReportAround),
   });
 }
 

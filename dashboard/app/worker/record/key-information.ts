@@ -25,6 +25,7 @@ import {
   LIST_OF_SECTION,
   sectionLines,
   sourcesToOpen,
+  storedResourceOf,
   textOf,
   type KeyInformationGroup,
   type KeyInformationLine,
@@ -254,7 +255,7 @@ function linksTo(
   records: readonly OpenedRecord[],
 ): SourceLink[] | undefined {
   const links = entries.flatMap((entry) => {
-    const source = records.find((one) => parseRecordResource(one) === entry.resource);
+    const source = records.find((one) => parseRecordResource(one) === storedResourceOf(entry.resource));
     return source ? { record: toHex(source.hit.recordId), title: linkPhrase(entry) } : [];
   });
   return links.length === 0 ? undefined : links;
@@ -350,7 +351,7 @@ export function buildKeyInformationView(
             item.entries.length > 1 && {
               merged: item.entries.flatMap((one) => ids.get(one.resource) ?? []),
             }),
-          record: (resource && ids.get(resource)) ?? '',
+          record: (resource && ids.get(storedResourceOf(resource))) ?? '',
           isItem: line.kind === 'entry' || line.kind === 'quote',
         };
       });

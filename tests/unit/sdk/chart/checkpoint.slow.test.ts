@@ -366,3 +366,30 @@ it('gives each row of the ward list the same banner as the chart page', async ()
   expect(JSON.stringify(await row())).toMatch(/Penicillin.*peanuts|peanuts.*Penicillin/);
   expect((await holds({ isWhole: true })).banner).toMatchObject(await row());
 });
+
+it('lists a report that contains a blood group', async () => {
+  const group = {
+    resourceType: 'Observation',
+    id: 'g',
+    status: 'final',
+    code: { text: 'Blood type' },
+    valueString: 'O negative',
+  };
+  const report = {
+    resourceType: 'DiagnosticReport',
+    status: 'final',
+    subject,
+    code: { text: 'Booking tests' },
+  };
+  await writePlainly(fresh(gp), [
+    { ...report, effectiveDateTime: '2019-03-01', contained: [group], result: [{ reference: '#g' }] },
+    ...Array.from({ length: 20 }, (_, i) => condition(`Cough ${i}`, 'resolved')),
+  ]);
+  const before = onLedger();
+  await fresh(gp).emergencies.refresh(patient);
+  expect(onLedger()).not.toEqual(before);
+  expect(await readOnNewDevice()).toMatchObject({
+    isShort: true,
+    text: expect.stringContaining('O negative'),
+  });
+});
