@@ -33,12 +33,14 @@ import {
 import { accountPatient } from '../../records/patient/patient-lookup.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { readKeyPart, type KeyRecords } from '../../reading/checkpoint/key-records.ts';
 import type { ChartContext } from '../../reading/entries/context.ts';
 import { completenessOf, type ChartGap, type Completeness } from '../../reading/entries/gaps.ts';
 import { openChartFile } from '../../reading/entries/open-file.ts';
 import { oldestFirst, recordAuthorship, type RecordContent } from '../../records/store/versions.ts';
 import { readAuthorNames, readRestrictions } from './ledger-facts.ts';
 import { allowAbort, type ExportScope, type Selection } from './select.ts';
+import { isNarrowed, narrowedLists, quotesIn } from './summary-sources.ts';
 
 const RECORDS_BETWEEN_ABORT_CHECKS = 512;
 
@@ -152,8 +154,19 @@ export class ChartExport implements Completeness {
       await records.open(lacking, options);
       throw new ClientError('contended', { what: 'export' });
     }
-    const collector = new SummaryCollector<Hit>((hit) => resourcesOf(this.#selection.load(hit)), timeMs);
-    for await (const record of this.records()) collector.add(record.hit, resourcesOf(record));
+    const isNarrow = isNarrowed(this.#scope);
+    const reading = await this.#readKeyInformation();
+    const collector = new SummaryCollector<Hit | RecordContent>(
+      (one) => resourcesOf('hit' in one ? one : this.#selection.load(one)),
+      timeMs,
+    );
+    const exported = new Set<string>();
+    for await (const record of this.records()) {
+      collector.add(record.hit, resourcesOf(record));
+      if (isNarrow) exported.add(recordAuthorship(record)?.record ?? '');
+    }
+    for (const quote of reading && !isNarrow ? quotesIn(reading) : [])
+      collector.add(quote, resourcesOf(quote));
     const patient = await records.source.patient(options);
     const known = records.share ? undefined : await accountPatient(client, patient, options);
     const unknown = {
@@ -167,13 +180,21 @@ export class ChartExport implements Completeness {
     });
     const ids = { documentId: freshUrl(), compositionId: freshUrl(), author: content.patient.fullUrl };
     const unshared = await records.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options);
-    const lists = await (records.share?.lists(this.missing, options) ?? this.#keyHolderLists());
-    const narrowed = narrowedLists(this.#scope, lists);
-    const share = narrowed ?? lists;
+    const gaps = [...this.missing, ...(reading?.missing ?? [])];
+    const lists = await (records.share?.lists(gaps, options) ?? this.#keyHolderLists());
+    const share = isNarrow ? narrowedLists(this.#scope, lists, reading, exported, timeMs) : lists;
     return {
       bytes: encodeSummary({ ...ids, timeMs, share, ...content }, await this.#describe()),
-      ...completenessOf(this.missing, unshared ?? [], narrowed ? [{ reason: 'partial', records: [] }] : []),
+      ...completenessOf(gaps, unshared ?? [], isNarrow ? [{ reason: 'partial', records: [] }] : []),
     };
+  }
+
+  /** Undefined if the export has all its sources anyway, or is too narrow to vouch for any list. */
+  async #readKeyInformation(): Promise<KeyRecords | undefined> {
+    const { records, emergency } = this.#context;
+    const isWhole = this.complete && !records.share && !isNarrowed(this.#scope);
+    if (emergency || isWhole || this.#scope.months) return undefined;
+    return await readKeyPart(records, { part: 'key' }, this.#options);
   }
 
   /** The lists that a key holder can vouch for, or undefined if the reader's keys reach all their entries. */
@@ -260,22 +281,6 @@ export class ChartExport implements Completeness {
   #survey(): Promise<References> {
     return (this.#surveyed ??= survey(this.records()));
   }
-}
-
-/**
- * The lists that a narrowed summary can vouch for, or undefined if the scope leaves out no key information. A current
- * allergy can be filed under any month.
- */
-function narrowedLists(
-  { months, categories: chosen }: ExportScope,
-  share: RecordContext['share'],
-): RecordContext['share'] {
-  const categories: readonly string[] = chosen ?? KEY_INFORMATION_CATEGORIES;
-  if (months === undefined && KEY_INFORMATION_CATEGORIES.every((name) => categories.includes(name)))
-    return undefined;
-  const shared = (share?.shared ?? LIST_CATEGORIES).filter((name) => categories.includes(name));
-  const incomplete = months === undefined ? (share?.incomplete ?? []) : shared;
-  return { ...share, shared, incomplete, hasGaps: months !== undefined || share?.hasGaps === true };
 }
 
 async function survey(records: AsyncIterable<RecordContent>): Promise<References> {

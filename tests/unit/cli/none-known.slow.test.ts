@@ -1,0 +1,169 @@
+/** Every output says "none known" only if the same reader's key information does. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { DAY_MS } from '#base';
+import { toHex } from '#crypto';
+import { CATEGORIES } from '#client/clinical';
+import type { Chart } from '#client/sdk';
+import { EXPORT_FORMATS, runExport, type ExportFormat } from '../../../cli/commands/export/run.ts';
+import { FileSpool } from '../../../cli/commands/export/spool.ts';
+import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
+import { IS_LONG } from '../../tier.ts';
+import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
+import { createRouterCaller, createTestRouter } from '../fhir/router-fixture.ts';
+import { letter } from '../sdk/withholding/letters.ts';
+import { allergy, openScene } from '../sdk/withholding/scene.ts';
+
+const NO_ALLERGY = allergy('No known allergy', {
+  code: { coding: [{ system: 'http://snomed.info/sct', code: '716186003', display: 'No known allergy' }] },
+  recordedDate: '2019-01-01',
+});
+const LETTER = letter(2024, { Allergies: 'Penicillin: anaphylaxis' });
+
+/** What a doctor adds to a chart that says "no known allergy". */
+const LATER: Record<string, (chart: Chart) => Promise<unknown>> = {
+  nothing: async () => {},
+  'a letter': (chart) => chart.import(LETTER),
+  'a problem': (chart) => chart.create({ resourceType: 'Condition', code: { text: 'Penicillin allergy' } }),
+  ...(IS_LONG && {
+    'a withheld letter': async (chart) => {
+      await chart.import(LETTER);
+      await chart.withhold((await chart.search({ type: 'DocumentReference' })).entries[0].id);
+    },
+  }),
+};
+
+/** Whether a format of `phr export` makes a statement of its own about allergies, or only copies records. */
+const STATES_ABSENCE: Record<ExportFormat, boolean> = {
+  ips: true,
+  bundle: false,
+  ndjson: false,
+  bulk: false,
+  everything: false,
+  archive: false,
+  research: false,
+};
+
+const NONE_KNOWN = /none.known|nilknown/;
+const allergiesIn = (summary): string =>
+  JSON.stringify(
+    summary.entry?.[0].resource.section.find(({ code }) => code.coding?.[0].code === '48765-2') ?? '',
+  );
+const parse = (bytes: Uint8Array) => JSON.parse(new TextDecoder().decode(bytes));
+const summaryOf = async (chart: Chart, scope = {}) =>
+  allergiesIn(parse((await (await chart.export(scope)).summary()).bytes));
+
+async function exportedBy({ client, patient, init: { grant } }, format: string): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), 'phr-none-known-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const bulk = join(folder, 'bulk');
+  mkdirSync(bulk);
+  const spool = new FileSpool(join(folder, 'spool'), client.keys, undefined);
+  const pieces: Uint8Array[] = [];
+  const write = (bytes: Uint8Array) => void pieces.push(bytes.slice());
+  await runExport({
+    client,
+    patient,
+    grant,
+    format,
+    spool,
+    write,
+    folder: bulk,
+    timeMs: Date.now(),
+    options: {},
+  });
+  spool.close({ isKept: false });
+  return Buffer.concat([
+    ...pieces,
+    ...readdirSync(bulk).map((name) => readFileSync(join(bulk, name))),
+  ]).toString();
+}
+
+/** What each output says about allergies; undefined if this reader has no such output. */
+const OUTPUTS = {
+  'the summary': ({ chart }) => summaryOf(chart),
+  'a summary of allergies': ({ chart }) => summaryOf(chart, { categories: ['allergy'] }),
+  'a summary of allergies and documents': ({ chart }) =>
+    summaryOf(chart, { categories: ['allergy', 'document'] }),
+  'phr export': async (reader) =>
+    reader.init.emergency ? undefined : allergiesIn(JSON.parse(await exportedBy(reader, 'ips'))),
+  'the page, which is also printed': async ({ client, patient, init: { grant, emergency }, role }) => {
+    if (emergency) return undefined;
+    const chart = {
+      patient: role === 'patient' ? '' : toHex(patient),
+      ...(grant && { grant: toHex(grant) }),
+    };
+    const { banner, sections } = await recordCalls['record.getKeyInformation'](
+      fakeWorkerContext(client, role),
+      chart,
+    );
+    return JSON.stringify([banner.allergies, sections.find(({ section }) => section === 'allergies').lines]);
+  },
+  $summary: async ({ client, patient, init: { emergency, grant } }) => {
+    if (emergency ?? grant) return undefined;
+    const answer = createRouterCaller(createTestRouter(client))('GET', `Patient/${toHex(patient)}/$summary`);
+    return await answer.then(
+      ({ body }) => allergiesIn(body),
+      (error) => `refused: ${error.message}`,
+    );
+  },
+};
+
+async function readersOf({ world, patient, own, pat, bob }) {
+  const share = async (delegate, categories) =>
+    (await own.share({ delegate: delegate.keys.id, categories, expiresAtMs: world.now + DAY_MS })).grant;
+  await world.refer('alice', 'ward', 'summary');
+  await pat.emergencies.allow(patient);
+  const erik = await world.as('erik');
+  const readers = {
+    'the patient': [pat, { patient }, 'patient'],
+    'a colleague without documents': [
+      bob,
+      { grant: await share(bob, ['allergy', 'medication', 'condition']) },
+    ],
+    ...(IS_LONG && { 'a colleague with everything': [erik, { grant: await share(erik, CATEGORIES) }] }),
+    'a team with the summary scope': [await world.as('chief'), { patient }],
+    'an emergency doctor': [erik, { emergency: await world.emergency('erik') }],
+  };
+  return Object.entries(readers).map(([name, [client, init, role = 'doctor']]) => ({
+    name,
+    client,
+    init,
+    role,
+    patient,
+    chart: client.chart(init),
+  }));
+}
+
+it.each(Object.keys(LATER))('agrees with the key information after %s', async (later) => {
+  using scene = await openScene();
+  await scene.doctors.create(NO_ALLERGY);
+  await LATER[later](scene.doctors);
+  for (const reader of await readersOf(scene)) {
+    const shown = (await reader.chart.keyInformation()).sections
+      .find(({ id }) => id === 'allergies')
+      .lines.join();
+    expect.soft(NONE_KNOWN.test(shown), `${reader.name}: ${shown}`).toBe(later === 'nothing');
+    for (const [name, output] of Object.entries(OUTPUTS)) {
+      const text = await output(reader);
+      if (text === undefined) continue;
+      const about = `${name} of ${reader.name}: ${text}`;
+      const isWhole = !/^a summary of|\$summary/.test(name);
+      // The control: a narrowed or refused summary may say less, but the patient's own does not.
+      if (later !== 'nothing' || isWhole || reader.role === 'patient')
+        expect.soft(NONE_KNOWN.test(text), about).toBe(later === 'nothing');
+      if (isWhole) expect.soft(text.includes('Penicillin'), about).toBe(shown.includes('Penicillin'));
+    }
+  }
+});
+
+it('has no other format of export that says "none known"', async () => {
+  expect(Object.keys(STATES_ABSENCE).toSorted()).toEqual(EXPORT_FORMATS.toSorted());
+  using scene = await openScene();
+  await scene.doctors.create(NO_ALLERGY, { summary: 'later' });
+  const reader = { client: scene.pat, patient: scene.patient, init: {} };
+  for (const format of EXPORT_FORMATS)
+    expect.soft(NONE_KNOWN.test(await exportedBy(reader, format)), format).toBe(STATES_ABSENCE[format]);
+});
