@@ -269,8 +269,8 @@ async function resolveFileOptions(
   // Import a file about a single person even if the name does not match, because existing scripts rely on
   // that.
   const isOnlyPerson = !isAsked && answered.people === undefined && people.length === 1;
-  // Always check the patient of an HL7 message, since no existing script can depend on HL7 v2 imports.
-  const taken = isOnlyPerson && !people.some(isFromHl7) ? people : own;
+  // That never applied to an HL7 message, nor to a table or a device's export that names a stranger.
+  const taken = isOnlyPerson && !people.some((one) => isFromHl7(one) || one.isStated) ? people : own;
   if (isOnlyPerson && taken[0]?.isOther === true)
     io.err(
       `Warning: the person in ${file.name} does not match the patient of this record. The file is imported anyway; --undo reverses the import.\n`,

@@ -74,6 +74,8 @@ export const mayBeEmpty = (
   (ownership !== undefined &&
     skipped.some(({ code }) => code === 'other-person' || code === 'owner-unknown'));
 
+const LIKELY_MEANINGS = { dates: 'time', numbers: '...', words: 'test name' } as const;
+
 /** Suggests the option that fixes a rejection, if there is one. */
 export function suggestedFix({ code, about = {} }: SkippedImportItem): string | undefined {
   const { column = '', choices = [] } = about;
@@ -85,6 +87,8 @@ export function suggestedFix({ code, about = {} }: SkippedImportItem): string | 
       return `--unit "${column}=..." to give its unit`;
     case 'column-qualified':
       return `--column "${column}=..." if the column is a measurement`;
+    case 'column-unknown':
+      return about.holds && `--column "${column}=${LIKELY_MEANINGS[about.holds]}"`;
     case 'zone-missing':
       return '--zone Europe/Berlin, or the zone in which it was written';
     case 'person-missing':
@@ -255,7 +259,7 @@ function failureText({ code, line, limit }: NonNullable<ImportOverview['failure'
 }
 
 export const formatFilePerson = ({ id, name, born }: FilePerson): string =>
-  `about ${name ?? `Patient/${id}`}${born === undefined ? '' : `, born ${born}`}`;
+  `about ${name ?? (id === born ? 'somebody' : `Patient/${id}`)}${born === undefined ? '' : `, born ${born}`}`;
 
 /** Describes one person in the file, and whether that person's records were imported. */
 export function formatPersonOutcome(person: FilePerson): string {

@@ -22,7 +22,8 @@ export const CONFLICT_TEXTS = {
   'result-missing': 'it makes a result final that has not been received',
   'text-unclear': 'it changes part of a report’s text, and does not say whether the rest still holds',
   'isolate-unclear': 'it has susceptibilities, and it is unclear which organism they belong to',
-  'not-from-patient': 'its specimen is marked as a control, or as something other than the patient’s own',
+  'not-from-patient':
+    'its specimen’s role, in OBR-15.7 or SPM-11, marks it as a control or as something other than the patient’s own',
   'specimen-rejected': 'it has values from a specimen that the laboratory rejected',
   'death-contradicted': 'it says that the patient is alive, but a death is recorded',
 } as const;

@@ -10,6 +10,7 @@ import { mayFollowDocument, sectionEntries } from '../identity/subjects.ts';
 import { at, objectsOf, SUBJECT_MEMBERS, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { ImportItem } from './import-item.ts';
 import { matchPatient, matchPatients } from './patient-match.ts';
+import { compareStated, statedPersonId, type StatedPerson } from './stated-person.ts';
 
 type ImportRecord = Extract<ImportItem, { kind: 'record' }>;
 
@@ -28,6 +29,8 @@ export interface FilePerson {
   readonly isUnsure?: true;
   /** Whether this person's records are imported without confirmation. */
   readonly isTaken: boolean;
+  /** Set for a stranger in a table or a device's export. `born` is then written as in the file. @internal */
+  readonly isStated?: true;
 }
 
 /** The identity given by a Patient resource or a reference. */
@@ -173,6 +176,8 @@ export class FilePeople {
    * with the patient.
    */
   readonly #called = new Map<string, number>();
+  /** The people whose details a table or a device's export states, by id. */
+  readonly #stated = new Map<string, { readonly details: StatedPerson; readonly records: number }>();
   /** Names from tables about several people, among which the user has yet to choose. */
   readonly #choices = new Set<string>();
   /** Counts the records that name their patient only by a number. */
@@ -193,8 +198,12 @@ export class FilePeople {
   #isExport = false;
 
   /** Adds a record, using its context in the file to determine its subject. */
-  add(item: Pick<ImportRecord, 'resource' | 'url' | 'person' | 'origin' | 'copyOf'>): void {
-    const { resource, url, person: called } = item;
+  add(item: Pick<ImportRecord, 'resource' | 'url' | 'person' | 'origin' | 'copyOf' | 'stated'>): void {
+    const { resource, url, person: called, stated } = item;
+    if (stated !== undefined) {
+      const id = statedPersonId(stated, called);
+      this.#stated.set(id, { details: stated, records: (this.#stated.get(id)?.records ?? 0) + 1 });
+    }
     if (called !== undefined) {
       this.#called.set(called, (this.#called.get(called) ?? 0) + 1);
       return;
@@ -259,7 +268,10 @@ export class FilePeople {
       all.map(({ patient }) => patient),
       known,
     );
-    const called = [...this.#called].map(([id, records]) => ({ id, name: id, records, isTaken: true }));
+    const stated = this.#withStrangers(known);
+    const called = [...this.#called]
+      .filter(([id]) => !stated.some((one) => one.id === id))
+      .map(([id, records]) => ({ id, name: id, records, isTaken: true }));
     const named = all.map(({ id, patient, records, otherIds = [] }, i): FilePerson => {
       const { match = 'unknown', isTaken = false } = matches[i] ?? {};
       const [name, born] = [nameOf(patient), textOf(patient['birthDate'])];
@@ -274,7 +286,31 @@ export class FilePeople {
         isTaken,
       };
     });
-    return [...named, ...called];
+    return [...named, ...stated, ...called];
+  }
+
+  /** Whether `list` depends on who the patient is. */
+  namesAnybody(own: string): boolean {
+    return this.#stated.size > 0 || this.list([], own).length > 0;
+  }
+
+  /** The people with stated details, if one of them is a stranger. Otherwise there is nobody to choose. */
+  #withStrangers(known: readonly JsonObject[]): FilePerson[] {
+    const people = [...this.#stated].map(([id, { details, records }]): FilePerson => {
+      const { name = id, born } = details;
+      const person = { id, ...(name !== born && { name }), ...(born && { born }), records };
+      const match = compareStated(details, known);
+      if (match === 'same' || match === 'unknown')
+        return { ...person, ...(match === 'same' && { isOther: false }), isTaken: true };
+      return {
+        ...person,
+        isOther: true,
+        ...(match === 'unsure' && { isUnsure: true }),
+        isTaken: false,
+        isStated: true,
+      };
+    });
+    return people.some(({ isOther }) => isOther) ? people : [];
   }
 
   /** The numbers that none of the file's Patients has, although the file has another number of the same system. */

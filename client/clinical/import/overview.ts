@@ -181,8 +181,10 @@ export async function buildImportOverview(
     if (!(error instanceof RecordsError)) throw error;
     failure = importFailure(error);
   }
-  const { people } = count.view(format);
-  const view = count.view(format, people.length === 0 ? [] : await knownOf());
+  const view = count.view(
+    format,
+    count.people.namesAnybody(subject.replace(/^.*\//, '')) ? await knownOf() : [],
+  );
   return {
     ...view,
     records: view.records + documents.length,

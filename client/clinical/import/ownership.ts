@@ -15,6 +15,7 @@ import {
 import { partReferencesOf } from '../parts.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { numberOf, sourceOf, subjectIdsOf, subjectNumberOf } from './file-people.ts';
+import { statedPersonId } from './stated-person.ts';
 import type { ParsedItem } from './import-item.ts';
 import { LinkList, nameIn, type Digest, type Links, type Name } from './link-list.ts';
 
@@ -140,6 +141,7 @@ export class Ownership {
   }
 
   #statedOwner(item: RecordItem): Owner | undefined {
+    if (item.stated && this.#others.has(statedPersonId(item.stated, item.person))) return 'other';
     const number = subjectNumberOf(item.resource) ?? '';
     // A person's full URL decides before the bare id, which may also be the name of a table's user.
     const [url = '', id] = subjectIdsOf(item);

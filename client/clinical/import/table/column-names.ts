@@ -139,7 +139,7 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
     godzina, czas, tid, klockslag, datum tid, datum och tid, дата, время, дата и время, tarih, saat, 날짜, 시간, 측정일시, التاريخ, الوقت, التاريخ والوقت, timestamp unix ms, unix time, unix timestamp, epoch, 日時, 日付, 時刻, 測定日時, 測定日, 測定時刻, 测量时间, 测量日期, 时间, 日期,
     采集时间, event date time, display time, cycle start time, sello de tiempo del dispositivo, marca de hora del dispositivo,
     marca temporal, marca de tiempo, tijdstempel, tijdstempel apparaat, timestamp del dispositivo, collected, collected at,
-    collected on, collection date, collection time, date collected, sample date, specimen date, draw date, date drawn,
+    collected on, tested at, tested on, collection date, collection time, date collected, sample date, specimen date, draw date, date drawn,
     entnahme, entnahmedatum, abnahmedatum, date de prelevement, fecha de toma, result date, report date, befunddatum, created at, created, creation date, creationdate, date created,
     createtime, create time, csv date, updated at`,
   ],
@@ -224,6 +224,20 @@ for (const [role, words] of HEADINGS)
     RANKS.set(heading, RANKS.size);
   }
 
+const ADDED_TIMES = new Set(['tested at', 'tested on']);
+// "Collected Date" is "Date Collected".
+for (const [heading, rank] of RANKS) {
+  const reversed = heading.split(' ').toReversed().join(' ');
+  if (!/^(?:date \w+|\w+ date)$/.test(heading) || columnRoleFor(reversed) !== undefined) continue;
+  ROLES.set(reversed, 'time');
+  RANKS.set(reversed, rank);
+  ADDED_TIMES.add(reversed);
+}
+
+/** Whether a heading is a time's that releases up to 0.7.0 did not know. */
+export const isAddedTimeHeading = (words: string): boolean =>
+  ADDED_TIMES.has(ROLES.has(words) ? words : withoutFillers(words));
+
 export const isFillerWord = (word: string): boolean => FILLERS.has(word);
 
 /** The role of an exact phrase. */
@@ -231,8 +245,14 @@ export const phraseRole = (words: string): ColumnRole | undefined => ROLES.get(w
 
 /** The role of a heading that has no qualifier. */
 export function columnRoleFor(words: string): ColumnRole | undefined {
-  const core = words.split(' ').filter((word) => !FILLERS.has(word));
-  return ROLES.get(words) ?? ROLES.get(core.join(' '));
+  return ROLES.get(words) ?? ROLES.get(withoutFillers(words));
+}
+
+function withoutFillers(words: string): string {
+  return words
+    .split(' ')
+    .filter((word) => !FILLERS.has(word))
+    .join(' ');
 }
 
 const OFFERED = new Set<ColumnRole>(['pressure', 'time', 'laboratory', 'test', 'value']);

@@ -11,6 +11,7 @@ import {
   type VitalSign,
 } from '../../codes/vital-sign-codes.ts';
 import { lookupOwn } from '../../resource.ts';
+import { earlierHeading } from '../earlier-conversions/unknown-times.ts';
 import type { ImportAnswers } from '../import-item.ts';
 import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
 import { columnRoleFor, isVitalRole, type ColumnRole } from './column-names.ts';
@@ -37,7 +38,12 @@ export interface ImportColumn extends ColumnHeading {
 }
 
 /** Hints for reading a table: the user's answers, and the names of its file and of its sheet or list. */
-export type TableHints = ImportAnswers & { readonly name?: string; readonly part?: string };
+export type TableHints = ImportAnswers & {
+  readonly name?: string;
+  readonly part?: string;
+  /** Reads names and headings as releases up to 0.7.0 did; see `WithFoldedText`. @internal */
+  readonly isEarlierReading?: boolean;
+};
 
 /** Whether this is a valid answer for a column's meaning. */
 export const isColumnMeaning = (text: string): boolean => columnRoleFor(normalizeHeading(text)) !== undefined;
@@ -74,7 +80,9 @@ export function parseHeaderRow(
   hints: TableHints,
   areDatesUnits = false,
 ): ImportColumn[] {
-  const headings = row.map((text, index): ImportColumn => ({ ...parseHeading(text), index }));
+  const headings = row
+    .map(parseHeading)
+    .map((one, index): ImportColumn => ({ ...(hints.isEarlierReading ? earlierHeading(one) : one), index }));
   const context = tableContext(headings, hints);
   const columns = withLaboratoryColumns(
     withDateColumns(withPeople(withNamedValues(headings, hints)), areDatesUnits),

@@ -80,7 +80,11 @@ export interface TableLayout {
 export function inferTableLayout(
   headings: readonly ImportColumn[],
   rows: SampleRows,
-  hints: TableHints & { readonly source?: 'workbook' | 'json' },
+  hints: TableHints & {
+    readonly source?: 'workbook' | 'json';
+    /** The order of day and month that a column shows beyond these rows. */
+    readonly orderOf?: (index: number) => DateOrder | undefined;
+  },
   isOtherEvent = namesOtherEvent,
 ): TableLayout {
   const format = deviceFormatOf(headings, hints);
@@ -121,9 +125,11 @@ export function inferTableLayout(
   const fallbacks = described.filter(({ column }) =>
     groups.some(({ fallback }) => fallback?.date === column),
   );
-  const order = hints.dateOrder ?? dateOrderOf(dates);
-  const person = find('person');
   const dateColumn = groups[0]?.date;
+  const isOnlyDate = dateColumn !== undefined && groups.every(({ date }) => date === dateColumn);
+  const order =
+    hints.dateOrder ?? dateOrderOf(dates) ?? (isOnlyDate ? hints.orderOf?.(dateColumn.index) : undefined);
+  const person = find('person');
   const filled = rows.filter((row) => measured.some(({ index }) => !isBlankCell(row[index] ?? '')));
   const undated = filled.length - sampleCells(filled, dateColumn?.index ?? -1).length;
   return {

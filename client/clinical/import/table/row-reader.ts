@@ -1,10 +1,11 @@
 import { GLUCOSE } from '../../codes/vital-sign-codes.ts';
 import { WarningCounter, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
-import { namesOtherEvent } from './column-names.ts';
+import { isEntryTime, namesOtherEvent } from './column-names.ts';
 import { hasTime, type ImportColumn } from './header-row.ts';
 import { isUsualResult } from './laboratory-result.ts';
 import { inferTableLayout, withPanel, type TableLayout, type ValueColumn } from './layout.ts';
+import { likelyContent } from './likely-columns.ts';
 import { MisdatedRows } from '../earlier-conversions/misdated-rows.ts';
 import { MisreadContext } from '../earlier-conversions/misread-context.ts';
 import type { TimeCell } from './parse-time.ts';
@@ -21,7 +22,7 @@ import {
   type SpreadsheetEpoch,
 } from './serial-date.ts';
 import { shiftedRowTest, splitNumberSearch } from './shifted-row.ts';
-import { personColumns, personIn, TablePeople } from './table-people.ts';
+import { personColumns, personIn, statedPersonReader, TablePeople } from './table-people.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import { plainText, TableRow, type SourceRow } from './table-row.ts';
 import type { TimeGroup } from './time-columns.ts';
@@ -73,6 +74,9 @@ export class RowReader {
   readonly #layout: TableLayout;
   readonly #personColumns: readonly ImportColumn[];
   readonly #people: TablePeople;
+  readonly #statedIn: ReturnType<typeof statedPersonReader>;
+  /** The unknown columns that may date the values better than the date of their entry or report. */
+  readonly #likelyDates: readonly ImportColumn[];
   readonly #timeIndexes: readonly number[];
   readonly #daysSince: SpreadsheetEpoch | undefined;
   readonly #times: readonly RowTimeReader[];
@@ -109,7 +113,8 @@ export class RowReader {
     const days = this.#timeIndexes.flatMap((index) => sample.map(({ fields }) => fields?.[index] ?? ''));
     this.#daysSince = options.daysSince ?? inferSpreadsheetEpoch(days, nowMs);
     const rows = sample.map(({ fields }) => this.#cellsOf(fields ?? []));
-    const inferred = inferTableLayout(columns, rows, options);
+    const orderOf = (index: number) => options.survey?.orderOf(line, index);
+    const inferred = inferTableLayout(columns, rows, { ...options, orderOf });
     const withoutPanel = {
       ...inferred,
       isLaboratory: inferred.isLaboratory || report?.isLaboratory === true,
@@ -119,6 +124,10 @@ export class RowReader {
     this.#layout = layout;
     this.#people = options.tablePeople ?? new TablePeople();
     this.#people.addDetails(layout.columns, rows);
+    this.#statedIn = statedPersonReader(layout.columns);
+    this.#likelyDates = layout.groups.some(({ date }) => isEntryTime(date?.words ?? ''))
+      ? layout.columns.filter((one) => one.role === undefined && likelyContent(one, rows) === 'dates')
+      : [];
     const isChosenSheet = options.people?.includes(options.part ?? '') === true;
     const mayVary = hasMoreRows || (!isChosenSheet && this.#people.hasVaryingDetails);
     this.#personColumns = personColumns(layout.columns, rows, mayVary);
@@ -227,8 +236,7 @@ export class RowReader {
     for (const group of this.#groups) {
       const measured = group.columns.filter((column) => !cancelled.includes(column));
       if (measured.some((column) => hasValue(row, column, this.#layout)))
-        isWhole =
-          (yield* this.#readGroup(row, { ...group, columns: measured }, times, source.person)) && isWhole;
+        isWhole = (yield* this.#readGroup(row, { ...group, columns: measured }, times, source)) && isWhole;
     }
     const qualifier = isWhole ? this.#splitNumberIn?.(row.cells) : undefined;
     if (qualifier !== undefined) this.#warnings.add('comma-unclear', line, { qualifier });
@@ -242,7 +250,7 @@ export class RowReader {
     row: TableRow,
     group: ValueGroup,
     times: readonly RowTime[],
-    titled = '',
+    source: SourceRow,
   ): Generator<ParsedItem, boolean> {
     const { at, format } = this.#layout;
     const [time, reader] = [times[group.time], this.#times[group.time]];
@@ -251,7 +259,8 @@ export class RowReader {
     row.take(at.person);
     const { people, part = '' } = this.#options;
     const isByTitle = this.#people.varyingLabel !== undefined && people?.includes(part) !== true;
-    const person = group.person ?? (personIn(row.cells, this.#personColumns) || (isByTitle ? titled : ''));
+    const person =
+      group.person ?? (personIn(row.cells, this.#personColumns) || (isByTitle ? (source.person ?? '') : ''));
     const isWanted = this.#isWanted(
       row.line,
       person,
@@ -269,10 +278,11 @@ export class RowReader {
       person,
     });
     const misdated = this.#misdated[group.time];
+    const stated = this.#statedIn(row.cells, source);
     for (const item of misdated?.withEarlierForms(items, row, group.columns, person) ?? items)
       if (item.kind !== 'record') yield item;
       else if (format?.days) this.#sum(item, time.iso, row);
-      else yield person === '' ? item : { ...item, person };
+      else yield { ...item, ...(person !== '' && { person }), ...(stated && { stated }) };
     return true;
   }
 
@@ -327,7 +337,9 @@ export class RowReader {
       row.take({ index });
       const [code, about] = unreadColumn(column, index);
       const isTime = groups.some(({ date, clock }) => date?.index === index || clock?.index === index);
-      this.#warnings.add(isTime ? 'no-value' : code, isTime ? row.line : this.#line, about);
+      const details =
+        column && this.#likelyDates.includes(column) ? { ...about, holds: 'dates' as const } : about;
+      this.#warnings.add(isTime ? 'no-value' : code, isTime ? row.line : this.#line, details);
     }
     return isAny;
   }

@@ -8,10 +8,12 @@ import { kindOfName, TablePeople } from './table-people.ts';
 import { isPlanned } from './row-kinds.ts';
 import { TableReader, type TableImportOptions } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
+import type { TableSurvey } from './table-survey.ts';
 
 export interface TablePart {
   readonly name: string;
   readonly rows: () => AsyncIterable<SourceRow> | Iterable<SourceRow>;
+  readonly survey?: TableSurvey;
 }
 
 /** The number of rows sampled from each part to detect whether the parts are about different people. */
@@ -22,7 +24,7 @@ async function* readPart(
   options: TableImportOptions,
   rowsMax = Infinity,
 ): AsyncGenerator<ParsedItem> {
-  const table = new TableReader({ ...options, part: part.name });
+  const table = TableReader.open({ ...options, part: part.name, survey: part.survey });
   let count = 0;
   for await (const row of part.rows()) {
     yield* table.push(row);
@@ -37,12 +39,18 @@ export const isUnreadable = (error: unknown): error is RecordsError =>
 
 /** @throws RecordsError as `TableReader`, when no part is a table of readings */
 export async function* readParts(
-  parts: readonly TablePart[],
+  all: readonly TablePart[],
   given: TableImportOptions,
 ): AsyncGenerator<ParsedItem> {
   const options = { ...given, tablePeople: new TablePeople() };
-  const measured = parts.filter(({ name }) => parts.length === 1 || !isPlanned(name));
-  for (const { name, rows } of measured) await TableReader.surveyPeople(rows, { ...options, part: name });
+  const parts: TablePart[] = [];
+  for (const part of all)
+    parts.push(
+      all.length > 1 && isPlanned(part.name)
+        ? part
+        : { ...part, survey: await TableReader.survey(part.rows, { ...options, part: part.name }) },
+    );
+  const measured = parts.filter(({ survey }) => survey);
   const [only] = parts;
   if (only && parts.length === 1) return yield* readPart(only, options);
   const people = await peopleAmong(measured, options);
@@ -108,7 +116,7 @@ async function peopleAmong(parts: readonly TablePart[], options: TableImportOpti
   for (const part of parts) {
     const { name } = part;
     const isGeneric = kindOfName(name, hasMonths) === 'generic';
-    for await (const { measure, time, value } of survey(part, options)) {
+    for await (const { measure, time, value } of sample(part, options)) {
       namesByMeasure.set(measure, (namesByMeasure.get(measure) ?? new Set<string>()).add(name));
       if (!isGeneric) continue;
       const first = firstValues.get(`${measure} ${time}`) ?? { name, values: [value] };
@@ -130,7 +138,7 @@ async function peopleAmong(parts: readonly TablePart[], options: TableImportOpti
  * Samples the measures in the first rows of a part. Open questions get arbitrary answers, since the results
  * are not stored.
  */
-async function* survey(part: TablePart, options: TableImportOptions) {
+async function* sample(part: TablePart, options: TableImportOptions) {
   const { stepDays: _, people: __, ...answers } = options;
   const units = [...(answers.units ?? []), ...['kg', 'cm', 'mg/dL'].map((unit) => ({ unit }))];
   const attempts: TableImportOptions[] = [{ zone: 'UTC', ...answers, units }];

@@ -1,22 +1,58 @@
 /** Tells apart the people in the tables of one file. */
 import { isBlankCell } from '../../datatypes/parse-value.ts';
+import { statedPerson, type StatedPerson } from '../stated-person.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
 import { isFillerWord } from './column-names.ts';
 import { isMonthName, isWeekday } from './parse-time.ts';
 import { isNeutralWord } from './qualifiers.ts';
 import type { ImportColumn } from './header-row.ts';
+import type { SourceRow } from './table-row.ts';
 import { sampleCells, subdivides, type SampleRows } from './time-columns.ts';
 
 const PEOPLE_MAX = 2_000;
 const MENTIONS_MAX = 10;
-const PERSONAL_DETAIL =
-  /^(?:(?:pat|patient|patienten|person|subject|participant|member|resident|user|nhs|medical record) ?(?:id|no|nr|number|nummer|name)|(?:first|given|last|family|full) ?name|surname|forename|mrn|user|patient|participant|vorname|nachname|prenom|paciente|paziente|apellidos?|cognome)$/;
+const WHO =
+  'pat|patient|patienten|person|subject|participant|member|resident|user|child|baby|client|nhs|medical record';
+const LABEL = 'id|no|nr|number|nummer|name';
+const GIVEN_NAME = /^(?:(?:first|given) ?name|forename|vorname|prenom)$/;
+const FAMILY_NAME = /^(?:(?:last|family) ?name|surname|nachname|apellidos?|cognome)$/;
+const PERSONAL_DETAIL = new RegExp(
+  `^(?:(?:${WHO}) ?(?:${LABEL})|(?:${LABEL}) ?(?:${WHO})|full ?name|mrn|user|patient|participant|child|baby|paciente|paziente)$|${GIVEN_NAME.source}|${FAMILY_NAME.source}`,
+);
+/** The whole label must match, because "Baby's date of birth" in a mother's table is not hers. */
+const BIRTH_DATE =
+  /^(?:(?:pat|patient)(?: s)? )?(?:(?:date|year) (?:of )?birth|birth ?(?:date|day|year)|d ?o ?b|born|geburtsdatum|geb datum|geburtstag|date de naissance|fecha de nacimiento|data di nascita|data de nascimento|geboortedatum|تاريخ الميلاد)$/;
+
+export const isBirthLabel = (text: string): boolean => BIRTH_DATE.test(normalizeHeading(text));
+
+/** The words leave out a format in brackets, and the text has the remark of "Date (birth)". */
+const isBirthColumn = ({ text, words }: ImportColumn): boolean =>
+  BIRTH_DATE.test(words) || isBirthLabel(text);
 
 const isDetail = ({ role = 'person', words }: ImportColumn): boolean =>
   role === 'person' && PERSONAL_DETAIL.test(words);
 
 export const namesPeople = (columns: readonly ImportColumn[]): boolean =>
   columns.some((column) => column.role === 'person' || isDetail(column));
+
+export const tellsPeopleApart = (columns: readonly ImportColumn[]): boolean =>
+  namesPeople(columns) || columns.some(isBirthColumn);
+
+/** Returns a function that reads the details in a row, or else in its titles, that can be compared with the patient's. */
+export function statedPersonReader(
+  columns: readonly ImportColumn[],
+): (cells: readonly string[], titled: Pick<SourceRow, 'person' | 'born'>) => StatedPerson | undefined {
+  const births = columns.filter(isBirthColumn).slice(0, 1);
+  const parts = [GIVEN_NAME, FAMILY_NAME].flatMap(
+    (part) => columns.find(({ words }) => part.test(words)) ?? [],
+  );
+  const labels = columns.filter((column) => column.role === 'person' || isDetail(column)).slice(0, 1);
+  return (cells, { person, born }) => {
+    const isFullName = parts.filter((part) => personIn(cells, [part]) !== '').length === 2;
+    const name = personIn(cells, isFullName ? parts : labels) || person;
+    return statedPerson({ name, isFullName, born: personIn(cells, births) || born });
+  };
+}
 
 /**
  * The columns that together name a row's person: the person column, and each number or part of a name that tells more
@@ -30,8 +66,10 @@ export function personColumns(
 ): ImportColumn[] {
   const found = columns.filter(({ role }) => role === 'person').slice(0, 1);
   const details = columns.filter(isDetail);
-  for (const detail of details) if (subdivides(detail, found, rows)) found.push(detail);
-  return found.length === 0 && mayVary ? details : found;
+  const births = columns.filter(isBirthColumn);
+  for (const detail of [...details, ...births]) if (subdivides(detail, found, rows)) found.push(detail);
+  if (found.length > 0 || !mayVary) return found;
+  return details.length > 0 ? details : births;
 }
 
 export const personIn = (cells: readonly string[], columns: readonly ImportColumn[]): string =>
@@ -109,7 +147,7 @@ export class TablePeople {
 
   /** Compares the first name or number in a table with those of the file's other tables. */
   addDetails(columns: readonly ImportColumn[], rows: SampleRows): void {
-    for (const { words, index } of columns.filter(isDetail)) {
+    for (const { words, index } of columns.filter((one) => isDetail(one) || isBirthColumn(one))) {
       const [value] = sampleCells(rows, index);
       if (value === undefined) continue;
       if (!this.#details.has(words)) this.#details.set(words, value);

@@ -5,6 +5,7 @@
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { RecordsError } from '../../records-error.ts';
+import { WithFoldedText, type RowSink } from '../earlier-conversions/misread-text.ts';
 import { WarningCounter, type ImportAnswers, type ImportOptions, type ParsedItem } from '../import-item.ts';
 import { isVitalRole } from './column-names.ts';
 import {
@@ -17,6 +18,7 @@ import {
   parseHeaderRow,
   type ImportColumn,
 } from './header-row.ts';
+import { likelyContent } from './likely-columns.ts';
 import { parseTimeCell } from './parse-time.ts';
 import {
   innerHeadingKind,
@@ -30,8 +32,9 @@ import {
 import { unreadColumn, type TableHeader } from './row-reader.ts';
 import { isUnitRow, TableSection } from './section.ts';
 import type { StepSourceByDay } from './step-deduplication.ts';
-import { namesPeople, TablePeople } from './table-people.ts';
-import type { SourceRow } from './table-row.ts';
+import { TablePeople, tellsPeopleApart } from './table-people.ts';
+import { plainText, type SourceRow } from './table-row.ts';
+import { TableSurvey } from './table-survey.ts';
 import { captionIn, dateInTitles, filledCells, labelsIn, titleParts } from './title-lines.ts';
 import { TitledDay } from './titled-day.ts';
 import { TitledPerson } from './titled-person.ts';
@@ -53,6 +56,10 @@ export type TableImportOptions = ImportOptions &
     readonly stepDays?: StepSourceByDay;
     /** Shared by the tables of one file. @internal */
     readonly tablePeople?: TablePeople;
+    /** The findings of the first pass over this table. @internal */
+    readonly survey?: TableSurvey | undefined;
+    /** See `TableHints`. @internal */
+    readonly isEarlierReading?: boolean;
   };
 
 /** The first heading row must be among this many rows. */
@@ -104,23 +111,32 @@ export class TableReader {
     this.#person = new TitledPerson(this.#options);
   }
 
+  /** Returns a reader that also supplies the forms in which earlier releases stored the table. */
+  static open(options: TableImportOptions): RowSink {
+    const table = new TableReader(options);
+    if (options.survey?.wasMisread === false) return table;
+    return new WithFoldedText(table, new TableReader({ ...options, isEarlierReading: true }));
+  }
+
   /**
-   * Adds everybody in a table to `options.tablePeople`, so that no row is stored before a second person is noticed.
-   * Skips dated rows if neither their heading nor their title names people.
+   * Makes the first pass. It adds everybody in a table to `options.tablePeople`, so that no row is stored before a second
+   * person is noticed. Dated rows are not converted if neither their heading nor their title names people.
    */
-  static async surveyPeople(
+  static async survey(
     rowsOf: (table: TableReader) => AsyncIterable<SourceRow> | Iterable<SourceRow>,
     options: TableImportOptions,
-  ): Promise<void> {
+  ): Promise<TableSurvey> {
+    const survey = new TableSurvey();
     const table = new TableReader({ ...options, people: [] });
     try {
       for await (const row of rowsOf(table)) {
         options.signal?.throwIfAborted();
         const section = table.#section;
+        survey.add(row, section?.header);
         const isNameless =
-          section && table.#person.current === undefined && !namesPeople(section.header.columns);
+          section && table.#person.current === undefined && !tellsPeopleApart(section.header.columns);
         // A JSON list has no further heading.
-        if (isNameless && options.source === 'json') return;
+        if (isNameless && options.source === 'json') continue;
         if (isNameless && !section.isEmpty && section.isData(row))
           [table.#previous, table.#lastFilled] = [row, undefined];
         else Array.from(table.push(row));
@@ -130,6 +146,7 @@ export class TableReader {
       // The import itself reports what is wrong with the table.
       if (!(error instanceof RecordsError)) throw error;
     }
+    return survey;
   }
 
   /** The number of columns under the current heading. */
@@ -180,6 +197,7 @@ export class TableReader {
     if (this.#section?.hasRowsOfWords && isUndatedResult(columns, isAfterGap)) return yield* this.#add(row);
     if ((yield* this.#readDatedColumns(undated)) || (yield* this.#readHeading(undated))) return;
     this.#noteSpecimen(row);
+    this.#person.noteBirth(row);
     if (this.#titles) {
       this.#person.noteFirstTitle(row);
       if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
@@ -306,7 +324,12 @@ export class TableReader {
     const rows = [this.#caption, row];
     this.#caption = undefined;
     const day = this.#day.current;
-    const context = { ...(day && { day }), subheading: this.#subheading, person: this.#person.current };
+    const context = {
+      ...(day && { day }),
+      subheading: this.#subheading,
+      person: this.#person.current,
+      born: this.#person.born,
+    };
     for (const one of rows)
       if (one && this.#section) yield* this.#section.push({ ...one, ...context });
       else if (one && this.#unrelated) this.#passOver(one, this.#unrelated);
@@ -376,11 +399,17 @@ export class TableReader {
     if (columns.some(({ text }) => parseTimeCell(text) !== undefined))
       throw new RecordsError('no-table', { line });
     const isMeasured = hasMeasure(columns);
+    const below = rows.flatMap((row) => (row.line > line && row.fields ? [row.fields.map(plainText)] : []));
+    const hasValues = columns.some(({ role }) => role === 'value');
+    const lacking = hasTime(columns) ? (hasValues ? 'words' : 'numbers') : 'dates';
     for (const column of columns) {
       const [code, about] = unreadColumn(column, column.index);
       const isKnown =
         column.role === 'time' || isVitalRole(column.role) || (isMeasured && column.role !== undefined);
-      if (!isKnown) yield { kind: 'reject', line, code, about };
+      const isLikely =
+        code === 'column-unknown' && column.role === undefined && likelyContent(column, below) === lacking;
+      if (!isKnown)
+        yield { kind: 'reject', line, code, about: isLikely ? { ...about, holds: lacking } : about };
     }
     const code = columns.length < 2 ? 'no-table' : hasTime(columns) ? 'no-measure-column' : 'no-time-column';
     throw new RecordsError(code, { line });

@@ -13,6 +13,8 @@ export interface SourceRow {
   readonly endsCaption?: boolean;
   /** The person in the title above the row. */
   readonly person?: string | undefined;
+  /** The date of birth in the titles above the row. */
+  readonly born?: string | undefined;
   /** Workbooks: the text of merged cells that begin in a row above, by column. */
   readonly covered?: ReadonlyMap<number, string>;
   /** Workbooks: the columns of formulas that were saved without their result. */
@@ -20,6 +22,8 @@ export interface SourceRow {
 }
 
 const ARABIC_MARKS: Readonly<Record<string, string>> = { '٫': '.', '٬': "'", '٪': '%' };
+/** What NFKC would turn into another number: 10⁹ into 109, 2½ into 21⁄2, and a 6 with the footnote ② into 62. */
+const KEPT = /([⁰¹²³⁴-⁹µ¼-¾⅐-⅟↉]+|(?<=\p{Nd})\p{No}+|(?<!\p{L})\p{No}(?=\p{Nd}))/u;
 
 /**
  * Normalises purely visual differences: Arabic and Persian digits, full-width characters and surrounding
@@ -27,17 +31,23 @@ const ARABIC_MARKS: Readonly<Record<string, string>> = { '٫': '.', '٬': "'", '
  */
 export function plainText(field: string): string {
   if (!/[^\u0020-\u007E]/.test(field)) return field.trim();
-  return (
-    field
-      .replaceAll(
-        /[\u0660-\u066C\u06F0-\u06F9]/g,
-        (mark) => ARABIC_MARKS[mark] ?? String(mark.charCodeAt(0) % 16),
-      )
-      // Keep superscripts, so that 10⁹ does not become 109.
-      .replaceAll(/[^⁰¹²³⁴-⁹µ]+/g, (run) => run.normalize('NFKC'))
-      .trim()
-  );
+  return field
+    .replaceAll(
+      /[\u0660-\u066C\u06F0-\u06F9]/g,
+      (mark) => ARABIC_MARKS[mark] ?? String(mark.charCodeAt(0) % 16),
+    )
+    .split(KEPT)
+    .map((run, i) => (i % 2 === 0 ? run.normalize('NFKC') : run))
+    .join('')
+    .trim();
 }
+
+/** Restores the powers and fractions of a text in a part of it that has been through NFKC. */
+export const withNumbersAsWritten = (part: string, text: string): string =>
+  (text.match(/\d+[⁻\p{No}]+|[¼-¾⅐-⅟↉]/gu) ?? []).reduce(
+    (restored, number) => restored.replace(number.normalize('NFKC'), number),
+    part,
+  );
 
 /**
  * The cells of a row, and which of them have been consumed. Code that stores or reports a cell takes it, and

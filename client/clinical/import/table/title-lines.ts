@@ -39,7 +39,7 @@ export function labelsIn(row: SourceRow): { readonly label: string; readonly tex
 }
 
 /**
- * The people in a title line, which begins with a label. A laboratory's "Profile" is a panel. A label without a colon
+ * The people in a title line, which begins with a label. A laboratory's "Profile" is a panel, and its "Client" a practice. A label without a colon
  * is kept apart, and so is one before a number, since "Patient,14" may be a clotting time.
  */
 export function peopleInTitle(row: SourceRow): ReturnType<typeof labelsIn> {
@@ -50,7 +50,7 @@ export function peopleInTitle(row: SourceRow): ReturnType<typeof labelsIn> {
   const pair = isPair ? [{ label: normalizeHeading(first) + mark, text: plainText(second) }] : [];
   return (/^[^:\d]+:/.test(first) ? labelsIn(row) : pair).filter(
     ({ label, text }) =>
-      text !== '' && !label.startsWith('profile') && namesPeople(parseHeaderRow([label], {})),
+      text !== '' && !/^profile|client/.test(label) && namesPeople(parseHeaderRow([label], {})),
   );
 }
 

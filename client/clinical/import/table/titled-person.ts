@@ -7,10 +7,10 @@ import { parseTimeCell } from './parse-time.ts';
 import { isNeutralWord } from './qualifiers.ts';
 import { isPlanned } from './row-kinds.ts';
 import type { TableHeader } from './row-reader.ts';
-import { kindOfName, namesPeople, type TablePeople } from './table-people.ts';
+import { isBirthLabel, kindOfName, namesPeople, type TablePeople } from './table-people.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import { plainText, type SourceRow } from './table-row.ts';
-import { peopleInTitle } from './title-lines.ts';
+import { peopleInTitle, titleParts } from './title-lines.ts';
 
 const USER = /user|nutzer|anwender|utilisateur|usuario/;
 /** Labels that mean the patient only if no other label does. */
@@ -30,6 +30,7 @@ export class TitledPerson {
   readonly #firstNames = new Set<string>();
   /** The line of the last name that may be a person's. */
   #mentionLine: number | undefined;
+  #born: string | undefined;
 
   constructor({ tablePeople, part = '', source, people }: TableImportOptions) {
     this.#people = tablePeople;
@@ -40,6 +41,18 @@ export class TitledPerson {
   get current(): string | undefined {
     const [first = this.#caption?.name] = this.#byLabel.values();
     return this.#byLabel.get(this.#people?.varyingLabel ?? '') ?? first;
+  }
+
+  /** The last date of birth in a title, as it is written. */
+  get born(): string | undefined {
+    return this.#born;
+  }
+
+  /** Notes a line such as "DOB: 12/04/1961". */
+  noteBirth(row: SourceRow): void {
+    const parts = titleParts(row);
+    this.#born =
+      parts.find((text, i) => i > 0 && /\d/.test(text) && isBirthLabel(parts[i - 1] ?? '')) ?? this.#born;
   }
 
   /** Notes a line above the first heading, such as "Patient: Maria". */

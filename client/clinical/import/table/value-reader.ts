@@ -55,7 +55,7 @@ import {
   type RowContext,
 } from './row-context.ts';
 import type { TableImportOptions } from './table-reader.ts';
-import { LIST_CELL, TableRow } from './table-row.ts';
+import { LIST_CELL, TableRow, withNumbersAsWritten } from './table-row.ts';
 
 const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
 const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
@@ -293,7 +293,8 @@ export class ValueReader {
         isConcentration(unit) ||
         unit === '%'
       : isUsualResult(name.name, unit);
-    if (name.text !== '' && isResult && !isPlanned && !isLookalike) return yield this.#laboratory(cell, name);
+    if (name.text !== '' && isResult && !isPlanned && (isLaboratory || !isLookalike))
+      return yield this.#laboratory(cell, name);
     row.take(column);
     row.take(unitColumn);
     this.#warnings.add('measure-unknown', row.line, { column: name.text || column.text });
@@ -352,8 +353,10 @@ export class ValueReader {
         !this.#rules.isForeignUnit(heading.name, row.peek(this.#companion(column, 'unit')), this.#layout));
     const rowUnit = hasUnitCell ? said('unit') : '';
     // If the row has its own unit, a unit-like suffix is part of the name: "Neutrophils (%)".
-    const name = rowUnit === '' && analyteByName(heading.text) === undefined ? heading.name : heading.text;
-    const unit = rowUnit || (heading.writtenUnit ?? column.writtenUnit ?? '');
+    const isWhole = rowUnit !== '' || analyteByName(heading.text) !== undefined;
+    const name = isWhole ? heading.text : this.#asWritten(heading, heading.name);
+    const unitSource = heading.writtenUnit === undefined ? column : heading;
+    const unit = rowUnit || this.#asWritten(unitSource, unitSource.writtenUnit);
     const placed = this.#companion(column, 'specimen');
     const context = this.#rowContext(cell, [placed]);
     const specimen = said('specimen') || context.specimen;
@@ -367,6 +370,10 @@ export class ValueReader {
     const codedName = mayGuess ? name : '';
     const asText = laboratoryResult(cells, mark, codedName, WITHOUT_EXPONENTS);
     return this.#result(cell, laboratoryResult(cells, mark, codedName), context.notes, earlier, asText);
+  }
+
+  #asWritten({ text }: ColumnHeading, part = ''): string {
+    return this.#options.isEarlierReading ? part : withNumbersAsWritten(part, text);
   }
 
   /** Whether a column follows several values, of which only the last takes it. */

@@ -1,10 +1,12 @@
 /** Identifies the people in files, before anything is stored. */
 import {
+  compareStated,
   FilePeople,
   filePersonIds,
   Ownership,
   RecordsError,
   selectPeople,
+  statedPersonId,
   subjectIdsOf,
   subjectNumberOf,
   type FilePerson,
@@ -13,13 +15,27 @@ import {
   type OpenedFile,
   type OpenRecordsOptions,
   type Resource,
+  type StatedPerson,
 } from '#client/clinical';
 
 /**
- * Export formats of devices and apps. These files name no patient and are assumed to be about the chart's
- * owner.
+ * How each format says whom it is about: by Patients and subjects, or only by details beside its readings, without which
+ * it is taken to be the patient's. FHIR with sorted keys can pass for an app's JSON.
  */
-const OWNER_ONLY_FORMATS: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'apple-health', 'ecg']);
+const NAMED_BY: Readonly<Record<ImportFormat, 'subjects' | 'details' | 'either'>> = {
+  bundle: 'subjects',
+  ndjson: 'subjects',
+  'fhir-xml': 'subjects',
+  cda: 'subjects',
+  hl7: 'subjects',
+  zip: 'subjects',
+  folder: 'subjects',
+  json: 'either',
+  csv: 'details',
+  xlsx: 'details',
+  'apple-health': 'details',
+  ecg: 'details',
+};
 const ACCOUNT_ID = /^[0-9a-f]{64}$/;
 
 /** Opens a file for one pass. */
@@ -37,20 +53,24 @@ export async function findPeopleInFiles(
   knownOf: () => Promise<readonly Resource[]>,
 ): Promise<{ everybody: FilePerson[]; byFile: FilePerson[][] }> {
   const all = new FilePeople();
+  let loading: ReturnType<typeof knownOf> | undefined;
+  const known = () => (loading ??= knownOf());
+  const isStranger = async (person: StatedPerson) => compareStated(person, await known()) === 'different';
   const counts: Map<string | undefined, number>[] = [];
   for (const open of files) {
     const inFile = new Map<string | undefined, number>();
     counts.push(inFile);
-    for await (const item of itemsIn(() => open({}))) {
+    for await (const item of itemsIn(() => open({}), isStranger)) {
       if (item.kind === 'reject') all.addSkipped(item);
       if (item.kind !== 'record') continue;
       all.add(item);
-      for (const id of [item.person, subjectNumberOf(item.resource), ...subjectIdsOf(item)])
+      const label = item.stated ? statedPersonId(item.stated, item.person) : item.person;
+      for (const id of [label, subjectNumberOf(item.resource), ...subjectIdsOf(item)])
         inFile.set(id, (inFile.get(id) ?? 0) + 1);
     }
   }
   const own = idIn(subject);
-  const everybody = all.list(all.list([], own).length === 0 ? [] : await knownOf(), own);
+  const everybody = all.list(all.namesAnybody(own) ? await known() : [], own);
   const places = Map.groupBy(
     everybody.flatMap((person, place) => filePersonIds([person]).map((id) => ({ id, person, place }))),
     ({ id }): string | undefined => id,
@@ -98,16 +118,31 @@ export function choosePeople(
 
 const idIn = (reference: string): string => reference.replace(/^.*\//, '');
 
-/** The items of a file that may name people. */
-async function* itemsIn(open: () => Promise<OpenedFile>): AsyncGenerator<ImportItem> {
+/**
+ * The items of a file that may name people.
+ * @param isStranger decides whether the rest of a phone's export, which can be huge and has one owner, must be counted
+ */
+async function* itemsIn(
+  open: () => Promise<OpenedFile>,
+  isStranger?: (person: StatedPerson) => Promise<boolean>,
+): AsyncGenerator<ImportItem> {
   try {
     const { format, items } = await open();
     for await (const item of items) {
-      if (OWNER_ONLY_FORMATS.has(format)) break;
-      // FHIR with sorted keys can pass for an app's JSON. Only its records have an origin.
-      if (format === 'json' && item.kind !== 'record') continue;
-      if (format === 'json' && item.kind === 'record' && item.origin === undefined) break;
-      yield item;
+      const namedBy = NAMED_BY[format];
+      if (namedBy === 'subjects') yield item;
+      else if (item.kind !== 'record') continue;
+      // Only FHIR records have an origin.
+      else if (item.stated || (namedBy === 'either' && item.origin)) yield item;
+      // The first reading shows that a file has no such details, but each sheet has its own.
+      else if (format !== 'xlsx') break;
+      if (
+        format === 'apple-health' &&
+        item.kind === 'record' &&
+        item.stated &&
+        !(await isStranger?.(item.stated))
+      )
+        break;
     }
   } catch (error) {
     // The import itself will report what is wrong with the file.

@@ -447,8 +447,8 @@ describe('misleading tables', () => {
     ['one date for several results', `Date,Test,Result,Unit\n${D},Sodium,140,mmol/L\n,Potassium,7.1,mmol/L\n,Calcium,clotted,mmol/L\n${D},Urea,5,mmol/L`, ['Sodium 140', 'Potassium 7.1', 'Calcium clotted mmol/L', 'Urea 5']],
     ['tests that sound like summaries', `Test,Date,Result,Unit\nSodium,${D},140,mmol/L\nTotal bilirubin,,20,mg/dL\neGFR,,12,mL/min\nAverage,,4,`, ['Sodium 140', 'Total bilirubin 20', 'eGFR 12', 'bad-time']],
     ['hours after a meal', `Date,1 hr after breakfast,Lunch 2 Hr,Reading 1 HR\n${D},165,140,70`, ['Heart rate 70', 'column-qualified', 'column-qualified']],
-    ['an iron saturation', `Date,Test,Result,Unit\n${D},Iron,180,ug/dL\n${D},% Saturation,62,%\n${D},SpO2,88,%`, ['Iron 180', 'Oxygen saturation 88', 'measure-unknown']],
-    ['a venous saturation', `Date,Test,Result,Unit,Specimen\n${D},O2 Sat,65,%,Venous blood\n${D},O2 Sat,85,%,Arterial`, ['Oxygen saturation 85', 'measure-unknown']],
+    ['an iron saturation', `Date,Test,Result,Unit\n${D},Iron,180,ug/dL\n${D},% Saturation,62,%\n${D},SpO2,88,%`, ['Iron 180', '% Saturation 62', 'Oxygen saturation 88']],
+    ['a venous saturation', `Date,Test,Result,Unit,Specimen\n${D},O2 Sat,65,%,Venous blood\n${D},O2 Sat,85,%,Arterial`, ['O2 Sat 65', 'Oxygen saturation 85']],
     ['a PR interval in a row', `Date,Parameter,Value\n${D},PR,180\n${D},QRS,90`, ['measure-unknown', 'measure-unknown']],
     ['weeks without a year', 'Date,Pulse\nMar 1-7,60\nMar 8 - Mar 14,61\n15-21 March,62\nMar-13-24,63', ['bad-time', 'bad-time', 'bad-time', 'Heart rate 63']],
     ['a German evening', `Datum,Uhrzeit am Abend,Puls\n${D},19:30,60`, ['Heart rate 60 2024-03-13T19:30:00Z']],
@@ -466,7 +466,7 @@ describe('misleading tables', () => {
     ['oxygen that was given', `Date,O2 (%),SpO2\n${D},40,95`, ['Oxygen saturation 95', 'column-qualified']],
     ['changes and thresholds', `Date,Weight (kg),Weight +/- (kg),SpO2 <90%,SpO2 (>94%)\n${D},80,1.5,55,96`, ['Body weight 80', 'Oxygen saturation 96', 'column-qualified', 'column-qualified']],
     ['the limits of a test', `Date,Test,Result,Unit,Lower value,Upper value\n${D},Glucose,100,mg/dL,70,110`, ['Glucose 100', 'column-qualified', 'column-qualified']],
-    ['the weight of a specimen', `Date,Test,Result,Unit,Specimen\n${D},Weight,1200,g,Stool\n${D},Temperature,33,C,Urine\n${D},Body weight,80,kg,Urine`, ['Body weight 80', 'measure-unknown', 'measure-unknown']],
+    ['the weight of a specimen', `Date,Test,Result,Unit,Specimen\n${D},Weight,1200,g,Stool\n${D},Temperature,33,C,Urine\n${D},Body weight,80,kg,Urine`, ['Weight (Stool) 1200', 'Temperature (Urine) 33', 'Body weight 80']],
     ['irregular stones and pounds', `Date;Weight (st);Weight (lb)\n${D};12;4,5\n${D};away;\n${D};12;6\n${D};12;172`, ['Body weight 78.244683825', 'bad-value', 'Body weight 78.92507238', 'bad-value']],
     ['withdrawn rows', `Date,Pulse,isDeleted,Status\n${D},60,true,\n${D},61,false,\n${D},62,,In Error\n${D},63,,Rejected`, ['not-a-reading', 'Heart rate 61', 'not-a-reading', 'not-a-reading']],
     ['a row of averages', `Date,Type,Pulse\n${D},Weekly average,60\n${D},Average,61`, ['not-a-reading', 'Heart rate 61']],
@@ -516,4 +516,18 @@ it('reads numbered ECG samples whose last line is cut', async () => {
   const file = utf8('Date,2024-04-12 10:15:00 +0000\nSample Rate,512 hertz\n\n0,58\n1,70\n2');
   const { items } = await openRecords([file], { name: 'ecg.csv', subject });
   expect(JSON.stringify(await all(items))).toContain('"data":"58 70');
+});
+
+it('reports a Bundle entry that lacks its wrapper, but not one that has only a request', async () => {
+  const entry = [
+    { resource: { resourceType: 'Basic' } },
+    { resourceType: 'Basic' },
+    { request: { method: 'GET' } },
+  ];
+  const text = JSON.stringify({ resourceType: 'Bundle', type: 'batch', entry });
+  const { items } = await openRecords([utf8(text)], { name: 'a.json', subject: 'Patient/1' });
+  expect(said(await all(items))).toEqual([
+    [1, 'record'],
+    [1, 'not-a-resource'],
+  ]);
 });

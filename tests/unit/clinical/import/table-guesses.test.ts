@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { formatSkippedItem } from '../../../../cli/commands/import/preview.ts';
 import { parseCsv } from '../../../../client/clinical/import/table/csv-parser.ts';
 import { StepSourceByDay } from '../../../../client/clinical/import/table/step-deduplication.ts';
 import { parseXlsx } from '../../../../client/clinical/import/table/xlsx-parser.ts';
@@ -343,4 +344,56 @@ it.each<[string, string, string[]]>([
       .filter(Boolean)
       .join(' ');
   expect(results.map(described)).toEqual(expected);
+});
+
+const itemsOf = async (content: string) => {
+  const items: object[] = [];
+  try {
+    for await (const item of parse(content)) items.push(item);
+  } catch (error) {
+    items.push({ failure: error.code });
+  }
+  return items;
+};
+
+it.each([
+  ['dates', `When,DOB,Pulse|${DAY},1961-04-12,60`, 'When', '--column "When=time"'],
+  ['values', `Date,Beats,Mood|${DAY},60,calm`, 'Beats', '--column "Beats=..."'],
+  ['tests', `Date,What,Result|${DAY},Sodium,140`, 'What', '--column "What=test name"'],
+  [
+    'dates beside those of a report',
+    `Test,Result,Taken,Result date|Sodium,140,${DAY},${NEXT}`,
+    'Taken',
+    '--column "Taken=time"',
+  ],
+])('names the likely column of %s, and the option that settles it', async (_, table, column, option) => {
+  const likely = (await itemsOf(table)).filter(({ about }) => about?.holds);
+  expect(likely.map((item) => [item.about.column, formatSkippedItem(item)])).toEqual([
+    [column, expect.stringContaining(option)],
+  ]);
+});
+
+it.each(['Collected Date', 'Date of collection', 'Drawn Date', 'tested_at'])(
+  'dates a result by "%s"',
+  async (heading) => {
+    const [item] = await itemsOf(`Test,Result,Result Date,${heading}|Sodium,140,${NEXT},${DAY}`);
+    expect(show(item.resource)).toBe('140');
+  },
+);
+
+it('takes the order of day and month from beyond the first rows', async () => {
+  const early = `${'01-02-2025,|'.repeat(2_000)}03-02-2025,60`;
+  const [settled, open] = [
+    await itemsOf(`Date,Pulse|${early}|13-02-2025,61`),
+    await itemsOf(`Date,Pulse|${early}`),
+  ];
+  expect(settled.flatMap(({ resource }) => (resource ? show(resource) : []))).toEqual([
+    '60 2025-02-03',
+    '61 2025-02-13',
+  ]);
+  expect(open.map(({ code }) => code)).toContain('date-order-missing');
+});
+
+it('reads no footnote as a digit', async () => {
+  expect(await itemsOf(`Date,Pulse|${DAY},6②`)).toMatchObject([{ kind: 'reject' }]);
 });

@@ -38,6 +38,40 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: [61],
   },
   {
+    name: 'a table with a fraction in a comment',
+    file: 'results.csv',
+    content: `Date,Test,Result,Unit,Comment\n${TIME},INR,3.9,,Reduce warfarin to 2½ mg\n`,
+    show: ({ valueQuantity, note }) => valueQuantity && note[0].text,
+    shown: ['Reduce warfarin to 2½ mg'],
+  },
+  {
+    name: 'a table with powers and fractions in its names',
+    file: 'results.csv',
+    content: `Date,Test,Result\n${TIME},WBC (10⁹/L),5\n${TIME},Glucose 1½ h (mmol/L),7\n${TIME},Colonies (10⁵ CFU/mL),2\n`,
+    show: ({ code, valueQuantity }) => valueQuantity && [code.text, valueQuantity.unit].join(),
+    shown: ['WBC,10⁹/L', 'Glucose 1½ h,mmol/L', 'Colonies (10⁵ CFU/mL),'],
+  },
+  {
+    name: 'a table with dates of collection and of the result',
+    file: 'results.csv',
+    content: `Test,Value,Unit,Collected Date,Result Date\nPotassium,6.9,mmol/L,04/17/2024 11:18 AM,04/23/2024\nPotassium,4.2,mmol/L,04/20/2024 09:00 AM,04/20/2024\n`,
+    show: ({ valueQuantity, effectiveDateTime }) =>
+      valueQuantity && [valueQuantity.value, effectiveDateTime].join(' '),
+    shown: ['6.9 2024-04-17T11:18:00Z', '4.2 2024-04-20T09:00:00Z'],
+  },
+  {
+    name: 'two reports with dates of collection and of issue',
+    file: 'results.csv',
+    content: ['03', '04']
+      .map(
+        (month) =>
+          `Collected Date: 2024-${month}-13\nReport Date: 2024-${month}-15\nTest,Result\nSodium,1${month}\n`,
+      )
+      .join(''),
+    show: ({ effectiveDateTime }) => effectiveDateTime,
+    shown: ['2024-03-13', '2024-04-13'],
+  },
+  {
     name: 'a table with a symptom beside a glucose',
     file: 'diary.csv',
     content: `Date,Blood glucose (mmol/L),Symptoms\n${TIME},2.1,cold sweat\n`,

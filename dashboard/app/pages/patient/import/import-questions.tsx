@@ -18,6 +18,7 @@ import {
   type DateOrder,
   type ImportAnswers,
   type ImportOverview,
+  type RejectDetails,
   type SpreadsheetEpoch,
 } from '#client/clinical';
 import { measurementName } from '../../../i18n/clinical-names.ts';
@@ -33,8 +34,8 @@ interface OpenQuestions {
   readonly units: readonly { readonly column: string; readonly choices: readonly string[] }[];
   /** Whether the columns are in an archive or a folder, whose tables share each answer. */
   readonly hasParts: boolean;
-  /** The columns of a table in which no time or measure was recognised. */
-  readonly columns: readonly string[];
+  /** The columns of a table in which no time or measure was recognised, or that may date it better. */
+  readonly columns: readonly { readonly column: string; readonly holds: RejectDetails['holds'] }[];
   readonly people: readonly { readonly value: string; readonly label: string }[];
   /** The preselected people: the record's owner, if known. */
   readonly chosen: readonly string[];
@@ -66,11 +67,12 @@ function openQuestions(overview: ImportOverview, answers: ImportAnswers): OpenQu
       )
       .filter(({ column }, i, all) => all.findIndex((one) => one.column === column) === i),
     hasParts: leftOut.some(({ part }) => part !== undefined),
-    columns: isStrange
-      ? leftOut.flatMap(({ code, about }) =>
-          code === 'column-unknown' || code === 'column-qualified' ? (about?.column ?? []) : [],
-        )
-      : [],
+    columns: leftOut.flatMap(({ code, about: { column, holds } = {} }) =>
+      column !== undefined &&
+      (holds || (isStrange && (code === 'column-unknown' || code === 'column-qualified')))
+        ? { column, holds }
+        : [],
+    ),
     chosen: selectPeople(people).map(({ id }) => id),
     people: [
       ...undecided.map((one) => ({
@@ -264,11 +266,12 @@ function ColumnQuestions({
           choices={choices.map((value) => ({ value, label: currentLocale().unit(unitName(value)) }))}
         />
       ))}
-      {open.columns.map((column, i) => (
+      {open.columns.map(({ column, holds }, i) => (
         <SelectField
           key={column}
           name={`import-column-${i}`}
           label={t('patient.import.ask.column', { column })}
+          {...(holds && { hint: t(`patient.import.ask.holds.${holds}`) })}
           value={values.columns[column] ?? ''}
           onChange={(meaning) => onSay({ ...values, columns: { ...values.columns, [column]: meaning } })}
           options={['', ...COLUMN_MEANINGS].map((value) => ({ value, label: meaningName(value) }))}

@@ -1,0 +1,65 @@
+/**
+ * The person whom a table or a device's export names. Only a date of birth is compared with the patient's, or else a
+ * name that has columns of its own for its parts. Any other name may be a nickname, such as "Papa" or "Default User".
+ */
+import { lacksNameOf, shareBirthDate } from '../identity/people.ts';
+import { textOf, type JsonObject } from '../resource.ts';
+import { parseTimeCell } from './table/parse-time.ts';
+
+export interface StatedPerson {
+  readonly name?: string | undefined;
+  /** Set if `name` is a given name with a family name. */
+  readonly isFullName?: boolean;
+  /** The date of birth, as it is written. */
+  readonly born?: string | undefined;
+}
+
+/** Programs write this year, or an earlier one, for a date of birth that nobody entered. */
+const PLACEHOLDER_YEAR = 1900;
+
+/** The ISO dates that a written date of birth may mean, since its order and century may be open. None if it is no date. */
+export function birthDatesOf(text = ''): string[] {
+  if (/^(?:19|20)\d\d$/.test(text)) return Number(text) > PLACEHOLDER_YEAR ? [text] : [];
+  const { date, isOpen } = parseTimeCell(text) ?? {};
+  if (date === undefined) return [];
+  const [a, b, c] = date;
+  // A two-figure year beside a month's name has been given a century that suits a measurement.
+  const written = isOpen
+    ? [[c, b, a], [c, a, b], ...(c < 100 ? [date] : [])]
+    : [[/\d{4}/.test(text) ? a : a % 100, b, c]];
+  return written
+    .filter(([, month = 0, day = 0]) => month >= 1 && month <= 12 && day >= 1 && day <= 31)
+    .flatMap(([year = 0, ...rest]) =>
+      (year < 100 ? [1900 + year, 2000 + year] : [year]).map((one) => [one, ...rest]),
+    )
+    .filter(([year = 0]) => year > PLACEHOLDER_YEAR)
+    .map((parts) => parts.map((part) => String(part).padStart(2, '0')).join('-'));
+}
+
+/** Undefined unless the details can be compared with a patient's. */
+export function statedPerson({ name, isFullName = false, born }: StatedPerson): StatedPerson | undefined {
+  const isDated = birthDatesOf(born).length > 0;
+  return isDated || isFullName
+    ? { ...(name && { name }), ...(isFullName && { isFullName }), ...(isDated && { born }) }
+    : undefined;
+}
+
+/** The id by which a user chooses this person. @param label the person's label in a table, if it has one */
+export const statedPersonId = ({ name, born = '' }: StatedPerson, label?: string): string =>
+  label ?? name ?? born;
+
+/** @param known the Patients that identify the record's owner */
+export function compareStated(
+  { name = '', isFullName, born }: StatedPerson,
+  known: readonly JsonObject[],
+): 'same' | 'different' | 'unsure' | 'unknown' {
+  const dated = known.filter(({ birthDate }) => textOf(birthDate) !== undefined);
+  const dates = birthDatesOf(born);
+  if (dates.length > 0 && dated.length > 0)
+    return dated.some((one) => dates.some((birthDate) => shareBirthDate({ birthDate }, one)))
+      ? 'same'
+      : 'different';
+  return isFullName && known.length > 0 && known.every((one) => lacksNameOf(name, one))
+    ? 'unsure'
+    : 'unknown';
+}
