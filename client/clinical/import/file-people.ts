@@ -201,7 +201,7 @@ export class FilePeople {
   add(item: Pick<ImportRecord, 'resource' | 'url' | 'person' | 'origin' | 'copyOf' | 'stated'>): void {
     const { resource, url, person: called, stated } = item;
     if (stated !== undefined) {
-      const id = statedPersonId(stated, called);
+      const id = statedPersonId(stated);
       this.#stated.set(id, { details: stated, records: (this.#stated.get(id)?.records ?? 0) + 1 });
     }
     if (called !== undefined) {

@@ -141,7 +141,7 @@ export class Ownership {
   }
 
   #statedOwner(item: RecordItem): Owner | undefined {
-    if (item.stated && this.#others.has(statedPersonId(item.stated, item.person))) return 'other';
+    if (item.stated && this.#others.has(statedPersonId(item.stated))) return 'other';
     const number = subjectNumberOf(item.resource) ?? '';
     // A person's full URL decides before the bare id, which may also be the name of a table's user.
     const [url = '', id] = subjectIdsOf(item);

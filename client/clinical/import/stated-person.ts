@@ -7,6 +7,8 @@ import { textOf, type JsonObject } from '../resource.ts';
 import { parseTimeCell } from './table/parse-time.ts';
 
 export interface StatedPerson {
+  /** What the table calls the person, if it has a column or titles for people. */
+  readonly label?: string;
   readonly name?: string | undefined;
   /** Set if `name` is a given name with a family name. */
   readonly isFullName?: boolean;
@@ -44,9 +46,8 @@ export function statedPerson({ name, isFullName = false, born }: StatedPerson): 
     : undefined;
 }
 
-/** The id by which a user chooses this person. @param label the person's label in a table, if it has one */
-export const statedPersonId = ({ name, born = '' }: StatedPerson, label?: string): string =>
-  label ?? name ?? born;
+/** The id by which a user chooses this person. */
+export const statedPersonId = ({ label, name, born = '' }: StatedPerson): string => label ?? name ?? born;
 
 /** @param known the Patients that identify the record's owner */
 export function compareStated(

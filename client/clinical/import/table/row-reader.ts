@@ -278,7 +278,8 @@ export class RowReader {
       person,
     });
     const misdated = this.#misdated[group.time];
-    const stated = this.#statedIn(row.cells, source);
+    const details = this.#statedIn(row.cells, source);
+    const stated = details && person !== '' ? { ...details, label: person } : details;
     for (const item of misdated?.withEarlierForms(items, row, group.columns, person) ?? items)
       if (item.kind !== 'record') yield item;
       else if (format?.days) this.#sum(item, time.iso, row);

@@ -22,7 +22,7 @@ import {
  * How each format says whom it is about: by Patients and subjects, or only by details beside its readings, without which
  * it is taken to be the patient's. FHIR with sorted keys can pass for an app's JSON.
  */
-const NAMED_BY: Readonly<Record<ImportFormat, 'subjects' | 'details' | 'either'>> = {
+const NAMED_BY: Readonly<Record<ImportFormat, 'subjects' | 'details'>> = {
   bundle: 'subjects',
   ndjson: 'subjects',
   'fhir-xml': 'subjects',
@@ -30,7 +30,7 @@ const NAMED_BY: Readonly<Record<ImportFormat, 'subjects' | 'details' | 'either'>
   hl7: 'subjects',
   zip: 'subjects',
   folder: 'subjects',
-  json: 'either',
+  json: 'details',
   csv: 'details',
   xlsx: 'details',
   'apple-health': 'details',
@@ -64,7 +64,7 @@ export async function findPeopleInFiles(
       if (item.kind === 'reject') all.addSkipped(item);
       if (item.kind !== 'record') continue;
       all.add(item);
-      const label = item.stated ? statedPersonId(item.stated, item.person) : item.person;
+      const label = item.stated ? statedPersonId(item.stated) : item.person;
       for (const id of [label, subjectNumberOf(item.resource), ...subjectIdsOf(item)])
         inFile.set(id, (inFile.get(id) ?? 0) + 1);
     }
@@ -129,20 +129,18 @@ async function* itemsIn(
   try {
     const { format, items } = await open();
     for await (const item of items) {
-      const namedBy = NAMED_BY[format];
-      if (namedBy === 'subjects') yield item;
+      if (NAMED_BY[format] === 'subjects') yield item;
       else if (item.kind !== 'record') continue;
       // Only FHIR records have an origin.
-      else if (item.stated || (namedBy === 'either' && item.origin)) yield item;
+      else if (item.origin) yield item;
+      else if (item.stated) {
+        // A label alone gives nobody to choose.
+        const { person: _, ...unlabelled } = item;
+        yield unlabelled;
+        if (format === 'apple-health' && !(await isStranger?.(item.stated))) break;
+      }
       // The first reading shows that a file has no such details, but each sheet has its own.
       else if (format !== 'xlsx') break;
-      if (
-        format === 'apple-health' &&
-        item.kind === 'record' &&
-        item.stated &&
-        !(await isStranger?.(item.stated))
-      )
-        break;
     }
   } catch (error) {
     // The import itself will report what is wrong with the file.
