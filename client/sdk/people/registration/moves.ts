@@ -63,7 +63,10 @@ export interface AcceptOptions extends CallOptions {
 export interface AcceptedMove extends Pick<IdentitySearch, 'matches' | 'unchecked'> {
   /** The block in which she was received, or null if `matches` prevented it. */
   readonly height: number | null;
-  /** False if a search by name finds another patient of this institution instead, or if she is a closed duplicate. */
+  /**
+   * False if a search by name finds another patient of this institution instead, if she is a closed duplicate, or if her
+   * identity checks are used up. `people.correct` can give her tags afterwards.
+   */
   readonly isFindable: boolean;
 }
 
@@ -204,7 +207,13 @@ async function checkIdentity(
 ): Promise<IdentityCheck> {
   const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
   await client.identities.ensureKey(options);
-  const { identifiers, matches, unchecked } = await client.identities.check(patient, identity, options);
+  const { identifiers, matches, unchecked } = await client.identities
+    .check(patient, identity, options)
+    .catch((error: unknown): IdentityCheck => {
+      // This allowance is never renewed, so a refusal would strand her.
+      if (!(error instanceof ClientError) || error.facts['limit'] !== 'application') throw error;
+      return { identifiers: [], matches: [], unchecked: [{ institution: home, code: 'limit-reached' }] };
+    });
   return await followState(
     client,
     (get) => ({
