@@ -8,6 +8,7 @@ import {
   readPerson,
   readRecovery,
   readTeam,
+  STATE,
   type Get,
 } from '#consensus/ledger';
 import { followState, type CallOptions, type PhrClient } from '#client/sdk';
@@ -20,7 +21,7 @@ export interface LeftBehind {
   readonly patients: number;
   /** Those of them who could not ask to move afterwards. */
   readonly unableToMove: number;
-  /** Its closed records whose home team is still there, and would take their keys with it. Absent if there are none. */
+  /** Its closed records whose home team or dormant team is still there, and would take their keys with it. Absent if there are none. */
   readonly closedRecords?: number;
 }
 
@@ -61,7 +62,7 @@ export function describeLeftBehind({ patients, unableToMove, closedRecords = 0 }
     unableToMove > 0 &&
       `${unableToMove} of them could not ask to move afterwards, because they have only a card, are suspended or are being recovered.`,
     closedRecords > 0 &&
-      `${plural(closedRecords, 'closed record')} would lose the home team, and may never be opened again.`,
+      `${plural(closedRecords, 'closed record')} would lose the team that has their keys, and may never be opened again.`,
   ].filter(Boolean);
   return sentences.length > 0
     ? `Warning: ${sentences.join(' ')} See "phr team hand-over" and docs/MOVING.md.\n`
@@ -70,8 +71,9 @@ export function describeLeftBehind({ patients, unableToMove, closedRecords = 0 }
 
 function isClosedAt(get: Get, id: Uint8Array, member: Uint8Array): boolean {
   const { closure, periods } = readCare(get, id);
-  const home = closure && periods.find(({ untilMs }) => untilMs === null);
-  return isSameId(home ? readTeam(get, home.team)?.home : undefined, member);
+  if (closure === null) return false;
+  const team = periods.find(({ untilMs }) => untilMs === null)?.team ?? STATE.dormantTeam.read(get, id);
+  return isSameId(team && readTeam(get, team)?.home, member);
 }
 
 function belongsTo(get: Get, id: Uint8Array, member: Uint8Array): boolean {
