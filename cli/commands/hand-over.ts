@@ -1,6 +1,13 @@
 import { MINUTE_MS, sleep } from '#base';
 import { equalBytes, toHex } from '#crypto';
-import type { HandOver, HandOverStep, HandOverTask, HandOverWait, PhrClient } from '#client/sdk';
+import {
+  readableProfile,
+  type HandOver,
+  type HandOverStep,
+  type HandOverTask,
+  type HandOverWait,
+  type PhrClient,
+} from '#client/sdk';
 import {
   EXIT,
   JSON_OPTION,
@@ -19,7 +26,7 @@ const STEP_TEXTS: Record<HandOverStep, { title: string; done: string; next: stri
   'hand-over': {
     title: 'Step 1 of 4: hand the patients to the successor',
     done: 'Handed over',
-    next: 'If the successor is at another institution, an administrator of yours runs this command next. Otherwise a doctor of the successor does.',
+    next: 'An administrator of your institution runs this command next.',
   },
   ask: {
     title: "Step 2 of 4: ask for the patients' moves",
@@ -77,62 +84,104 @@ Exit codes: 0 your step is complete; 3 some patients are waiting or need manual 
   options: {
     '--team <id>': 'the closing team; needed if you take part in several handovers',
     '--wait': 'when receiving, keep running through the three days and the limit of 120 patients an hour',
+    '--yes': 'hand the patients over without asking',
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
   },
   run: asPerson(handOver),
 };
 
+type Succession = Awaited<ReturnType<PhrClient['teams']['successions']>>[number];
+
 export async function handOver(client: PhrClient, args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
-  const team = await closingTeam(client, args);
+  const succession = await chooseSuccession(client, args);
+  if (!(await confirm(client, succession, args))) return EXIT.error;
+  const { team, successor } = succession;
+  // No later run finds these again, so they are printed before a wait and after a failure.
+  const unshown: HandOver['manual'] = [];
+  const showDuplicates = (): void => io.err(manualText(unshown.splice(0)));
   const run = (): Promise<HandOver> =>
     withProgress(io, options.flag('json'), ({ show }) =>
-      client.teams.handOver(team, {
+      client.teams.handOver(team.id, {
         signal: io.signal,
         onProgress: ({ step, done, total }) => show?.(() => `${STEP_TEXTS[step].title}  ${done} of ${total}`),
+        onDuplicate: (row) => void unshown.push(row),
       }),
-    );
-  let result = await run();
-  const done = [...result.done];
-  const duplicates: HandOver['manual'] = [];
-  for (
-    let nextMs = nextTimeOf(result);
-    options.flag('wait') && nextMs !== undefined;
-    nextMs = nextTimeOf(result)
-  ) {
-    // Only this pass knows them, and the command may be interrupted while it waits.
-    const found = result.manual.filter(({ reason }) => reason === 'possible-duplicate');
-    io.err(manualText(found));
-    duplicates.push(...found);
+    ).catch((error: unknown) => {
+      showDuplicates();
+      throw error;
+    });
+  let all = await run();
+  for (let nextMs = nextTimeOf(all); options.flag('wait') && nextMs !== undefined; nextMs = nextTimeOf(all)) {
+    showDuplicates();
     io.err(
-      `Received ${done.length}, and ${result.waiting.length} are waiting. Continuing at ${minuteText(nextMs)}.\n`,
+      `Received ${all.done.length}, and ${all.waiting.length} are waiting. Continuing at ${minuteText(nextMs)}.\n`,
     );
     // This machine's clock may be ahead of the ledger's.
     await sleep(Math.max(MINUTE_MS, nextMs - Date.now()), io.signal);
-    result = await run();
-    done.push(...result.done);
+    all = combine(all, await run());
   }
-  const all = { ...result, done, manual: [...duplicates, ...result.manual] };
-  printResult(args, jsonOf(team, all), textOf(all));
+  for (const id of new Set(all.unchecked.map((one) => toHex(one))))
+    io.err(`Warning: institution ${id.slice(0, 16)} could not be searched for second registrations.\n`);
+  printResult(args, jsonOf(succession, all), textOf(all, equalBytes(team.home, successor.home)));
   return all.waiting.length + all.manual.length > 0 ? EXIT.degraded : EXIT.ok;
 }
 
-async function closingTeam(client: PhrClient, { options, io }: CommandArgs): Promise<Uint8Array> {
+const combine = (earlier: HandOver, later: HandOver): HandOver => ({
+  ...later,
+  done: [...earlier.done, ...later.done],
+  manual: [...earlier.manual.filter(({ reason }) => reason === 'possible-duplicate'), ...later.manual],
+  unchecked: [...earlier.unchecked, ...later.unchecked],
+});
+
+/** Administrators name the successor, but a doctor gives it the keys, and cannot take them back. */
+async function confirm(
+  client: PhrClient,
+  { team, successor, step }: Succession,
+  { options, io }: CommandArgs,
+): Promise<boolean> {
+  if (step !== 'hand-over' || options.flag('json')) return true;
+  const call = { signal: io.signal };
+  const [from, to, members, leads] = await Promise.all([
+    client.teams.nameOf(team, call),
+    client.teams.nameOf(successor, call),
+    client.consortium.members(call),
+    Promise.all(
+      successor.members
+        .filter(({ isLead }) => isLead)
+        .map(async ({ person }) => {
+          const found = await client.people.find(person, call);
+          const profile = found && (await readableProfile(client, found, call));
+          return profile ? `${profile.given} ${profile.family}` : toHex(person);
+        }),
+    ),
+  ]);
+  const place = members.find(({ id }) => equalBytes(id, successor.home))?.name ?? 'a former member';
+  io.err(`${oneLine(`Handing over from "${from}" to "${to}" at ${place}, led by ${leads.join(', ')}.`)}\n`);
+  if (io.ask === undefined || options.flag('yes')) return true;
+  const answer = await io.ask(
+    "That team gets your patients' whole records, and yours loses them. Continue? [y/N] ",
+  );
+  if (/^y(?:es)?$/i.test(answer.trim())) return true;
+  io.err('Nobody was handed over.\n');
+  return false;
+}
+
+async function chooseSuccession(client: PhrClient, { options, io }: CommandArgs): Promise<Succession> {
   const call = { signal: io.signal };
   const named = options.id('team');
   const all = await client.teams.successions(call);
-  if (named && all.some(({ team }) => equalBytes(team.id, named))) return named;
+  const exact = named && all.find(({ team }) => equalBytes(team.id, named));
+  if (exact) return exact;
   // The successor's people know their own team's id best.
   const found = all.filter(({ successor }) => named === undefined || equalBytes(successor.id, named));
   const [only, ...others] = found;
-  if (only && others.length === 0) return only.team.id;
-  if (only === undefined) {
-    if (named) return named;
+  if (only && others.length === 0) return only;
+  if (only === undefined)
     throw new UsageError(
-      'you have no step in any handover: two administrators first name the successor under People → Care teams',
+      `you have no step in ${named ? 'a handover of that team' : 'any handover'}: two administrators first name the successor under People → Care teams`,
     );
-  }
   const names = await Promise.all(
     found.map(async ({ team }) => `${toHex(team.id)} (${oneLine(await client.teams.nameOf(team, call))})`),
   );
@@ -144,8 +193,9 @@ function nextTimeOf({ waiting }: Pick<HandOver, 'waiting'>): number | undefined 
   return earliestMs < Infinity ? Math.ceil(earliestMs / MINUTE_MS) * MINUTE_MS : undefined;
 }
 
-const jsonOf = (team: Uint8Array, { step, done, waiting, manual }: HandOver): object => ({
-  team: toHex(team),
+const jsonOf = ({ team, successor }: Succession, { step, done, waiting, manual }: HandOver): object => ({
+  team: toHex(team.id),
+  successor: toHex(successor.id),
   step,
   done: done.map((patient) => toHex(patient)),
   waiting: waiting.map(({ patient, reason, untilMs }) => ({
@@ -161,8 +211,10 @@ const jsonOf = (team: Uint8Array, { step, done, waiting, manual }: HandOver): ob
   })),
 });
 
-function textOf({ step, done, waiting, manual }: HandOver): string {
+function textOf({ step, done, waiting, manual }: HandOver, isWithinInstitution: boolean): string {
   const texts = STEP_TEXTS[step];
+  const next =
+    step === 'ask' && isWithinInstitution ? `Nobody has to move. ${STEP_TEXTS.receive.next}` : texts.next;
   const waits = [...Map.groupBy(waiting, ({ reason }) => reason)].map(([reason, rows]) => {
     const fromMs = nextTimeOf({ waiting: rows });
     const again = fromMs === undefined ? '' : ` Run this again from ${minuteText(fromMs)}, or add --wait.`;
@@ -175,7 +227,7 @@ function textOf({ step, done, waiting, manual }: HandOver): string {
     ...waits,
     isComplete ? 'Nothing is left to do in this step.\n' : '',
     manualText(manual),
-    texts.next && (isComplete || done.length > 0) ? `\n${texts.next}\n` : '',
+    next && (isComplete || done.length > 0) ? `\n${next}\n` : '',
   ].join('');
 }
 

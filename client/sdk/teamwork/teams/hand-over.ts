@@ -70,17 +70,26 @@ export interface HandOver {
     error?: ClientError;
     matches?: Uint8Array[];
   }[];
+  /** The institutions that could not be searched for the namesakes of some who were received. */
+  readonly unchecked: Uint8Array[];
 }
 
 export interface HandOverOptions extends Omit<CallOptions, 'onProgress'> {
   /** Reports how many of the patients who are ready for the step have been handled. */
   readonly onProgress?: (progress: { step: HandOverStep; done: number; total: number }) => void;
+  /** Reports each `possible-duplicate` at once. If the call fails, no later one finds those whom it received. */
+  readonly onDuplicate?: (row: HandOver['manual'][number]) => void;
 }
 
 /** A team with a named successor. */
 export interface Succession {
   readonly team: Team;
   readonly successor: Team;
+}
+
+export interface OwnSuccession extends Succession {
+  /** The signer's first step. */
+  readonly step: HandOverStep;
 }
 
 interface Job extends Succession {
@@ -91,6 +100,7 @@ interface Job extends Succession {
   readonly options: CallOptions;
   readonly result: HandOver;
   readonly report: (done: number, total: number) => void;
+  readonly onDuplicate: HandOverOptions['onDuplicate'];
 }
 
 /** What a step does with one patient. Undefined if there is nothing to do. */
@@ -103,9 +113,9 @@ export async function handOver(
   client: TeamworkClient,
   connection: Connection,
   team: Uint8Array,
-  { onProgress, ...options }: HandOverOptions,
+  { onProgress, onDuplicate, ...options }: HandOverOptions,
 ): Promise<HandOver> {
-  const { succession, step, office } = await followState(
+  const { succession, step, office, isInSuccessor } = await followState(
     client,
     (get, block) => {
       const found = readSuccession(get, team);
@@ -114,20 +124,30 @@ export async function handOver(
         succession: found,
         step: found && stepOf(get, found, signer, block),
         office: readPerson(get, signer)?.home,
+        isInSuccessor: found !== undefined && findMember(get, found.successor.id, signer) !== undefined,
       };
     },
     options,
   );
   if (succession === undefined) throw errorFor('no-successor');
   if (step === undefined || office === undefined) throw errorFor('no-hand-over-step');
-  const result: HandOver = { step, done: [], waiting: [], manual: [] };
-  const report = (done: number, total: number): void => onProgress?.({ step, done, total });
-  await STEPS[step]({ ...succession, client, connection, office, options, result, report });
-  return result;
+  const run = async (name: HandOverStep): Promise<HandOver> => {
+    const result: HandOver = { step: name, done: [], waiting: [], manual: [], unchecked: [] };
+    const report = (done: number, total: number): void => onProgress?.({ step: name, done, total });
+    await STEPS[name]({ ...succession, client, connection, office, options, result, report, onDuplicate });
+    return result;
+  };
+  const result = await run(step);
+  // A doctor of both teams has two steps.
+  const isFinished = step === 'hand-over' && result.done.length + result.manual.length === 0;
+  return isFinished && isInSuccessor ? await run('fill') : result;
 }
 
 /** Lists the successions in which the signer has a step. */
-export async function findSuccessions(connection: Connection, options: CallOptions): Promise<Succession[]> {
+export async function findSuccessions(
+  connection: Connection,
+  options: CallOptions,
+): Promise<OwnSuccession[]> {
   const institutions = await readCountedList(connection, 'institutions', CONSORTIUM, options);
   const teams = await Promise.all(
     institutions.map((id) => readCountedList(connection, 'teams-at', id, options)),
@@ -137,7 +157,10 @@ export async function findSuccessions(connection: Connection, options: CallOptio
     (get, block) =>
       uniqueIds(teams.flat())
         .flatMap((id) => readSuccession(get, id) ?? [])
-        .filter((one) => stepOf(get, one, connection.keys.id, block) !== undefined),
+        .flatMap((one) => {
+          const step = stepOf(get, one, connection.keys.id, block);
+          return step ? { ...one, step } : [];
+        }),
     options,
   );
 }
@@ -183,8 +206,8 @@ async function handPatients(job: Job): Promise<void> {
 
 async function askForMoves(job: Job): Promise<void> {
   const { client, team, successor, office, options, result } = job;
-  if (equalBytes(team.home, successor.home)) return;
-  await requireVote(job);
+  const isMove = !equalBytes(team.home, successor.home);
+  if (isMove) await requireVote(job);
   // The institution's list also has those who were enrolled for one stay, whom no team lists.
   const { entries } = await client.people.listedIds([team.home], ['patient'], {
     ...options,
@@ -199,7 +222,7 @@ async function askForMoves(job: Job): Promise<void> {
     if (isSameId(STATE.dormantTeam.read(get, patient), team.id)) return { task: 'one-stay' };
     const homeTeam = homeTeamOf(get, patient);
     if (isSameId(homeTeam, team.id)) return hasLeft ? { task: 'left-behind' } : { wait: 'not-handed-over' };
-    if (!isSameId(homeTeam, successor.id)) return undefined;
+    if (!isMove || !isSameId(homeTeam, successor.id)) return undefined;
     if (obstacle !== null) return { task: obstacle };
     if (move === undefined || !equalBytes(move.home, successor.home)) return 'ready';
     return move.profile === null ? { task: 'details-needed' } : undefined;
@@ -227,14 +250,15 @@ async function receivePatients(job: Job): Promise<void> {
     allowed -= 1;
     try {
       // She is the successor's patient already, so a namesake is a reason to compare the charts, not to strand her.
-      const { matches } = await client.people.accept(patient, { ...options, allowMatches: true });
+      const { matches, unchecked } = await client.people.accept(patient, { ...options, allowMatches: true });
       result.done.push(patient);
-      if (matches.length > 0)
-        result.manual.push({
-          patient,
-          reason: 'possible-duplicate',
-          matches: uniqueIds(matches.map(({ person }) => person)),
-        });
+      for (const { institution } of unchecked)
+        if (!result.unchecked.some((id) => equalBytes(id, institution))) result.unchecked.push(institution);
+      if (matches.length === 0) return;
+      const people = uniqueIds(matches.map(({ person }) => person));
+      const row = { patient, reason: 'possible-duplicate', matches: people } as const;
+      result.manual.push(row);
+      job.onDuplicate?.(row);
     } catch (error) {
       if (hasReason(error, 'move-details-needed')) {
         allowed += 1;
@@ -247,6 +271,9 @@ async function receivePatients(job: Job): Promise<void> {
       postpone();
     }
   });
+  await sort(job, result.done, (get, patient) =>
+    isMovedWithoutTags(get, patient, successor.home) ? { task: 'not-findable' } : undefined,
+  );
 }
 
 function judgeReceipt(

@@ -35,7 +35,7 @@ import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type { TeamworkClient } from '../teamwork-client.ts';
-import type { HandOver, HandOverOptions, Succession } from './hand-over.ts';
+import type { HandOver, HandOverOptions, OwnSuccession } from './hand-over.ts';
 import { submitCard } from './card-replacement.ts';
 import { jobOf, presentReceptionists } from '../../keys/team-keys/jobs.ts';
 import type { TeamKeyKeeper, TeamKeyStatus } from '../../keys/team-keys/team-key-keeper.ts';
@@ -235,7 +235,7 @@ export class Teams {
   }
 
   /** The closing teams in whose handover the caller has a step. @internal */
-  async successions(options: CallOptions = {}): Promise<Succession[]> {
+  async successions(options: CallOptions = {}): Promise<OwnSuccession[]> {
     const { findSuccessions } = await import('./hand-over.ts').catch(throwUnreachable);
     return await findSuccessions(this.#connection, options);
   }

@@ -3,14 +3,15 @@ import { expect, it } from 'vitest';
 import { Options } from '#cli';
 import { toHex } from '#crypto';
 import { handOver } from '../../../../cli/commands/hand-over.ts';
+import { countLeftBehind } from '../../../../cli/commands/member/left-behind.ts';
 import { runMoveReceive, runMoveRequest } from '../../../../cli/commands/move.ts';
-import { approvePending } from '../support/region.ts';
+import { approvePending, createTeam } from '../support/region.ts';
 import { DEATH, refused, Scene } from './scene.ts';
 
-async function run(command, client, values = {}) {
+async function run(command, client, values = {}, ask?) {
   let text = '';
   const print = (part: string) => void (text += part);
-  const io = { out: print, err: print, signal: new AbortController().signal };
+  const io = { out: print, err: print, ask, signal: new AbortController().signal };
   const code = await command(client, { options: new Options(values, tmpdir()), positionals: [], io });
   return { code, text };
 }
@@ -155,4 +156,67 @@ it('resumes after a lost connection, and lets another member ask once the instit
   const { family, given, birthDate } = ulf.profile;
   await run(runMoveReceive, east.admin, { person, family, given, 'birth-date': birthDate });
   for (const one of [rut, ulf]) expect(await scene.findByName(one)).toEqual([one.patient]);
+});
+
+it('asks before giving keys away, and reports whatever a receipt could not settle', async () => {
+  const scene = await Scene.open();
+  const { north, east, south } = scene;
+  const patients = {};
+  for (const name of ['twin', 'a', 'b', 'c', 'merged', 'retried']) patients[name] = await scene.enrol(name);
+  const { twin, merged, retried } = patients;
+  const namesake = await scene.enrol('twin', { profile: twin.profile }, south);
+  await scene.enrol('retried', { profile: retried.profile }, south);
+  const duplicate = await scene.enrol('merged', { profile: merged.profile }, east);
+  await scene.nameSuccessor();
+
+  const declined = await run(handOver, north.doctor, {}, async () => '');
+  expect(declined).toMatchObject({ code: 1, text: expect.stringMatching(/"Team 0" to "Team 1" at \w/) });
+  expect(await north.doctor.carePeriods.patients(north.team)).toHaveLength(6);
+  expect((await run(handOver, north.doctor, {}, async () => 'y')).text).toContain('Handed over 6');
+  await scene.close(east.doctor, east.admin, duplicate.patient, {
+    reason: 'duplicate',
+    survivor: merged.patient,
+  });
+  await north.admin.teams.handOver(north.team);
+  scene.days(3);
+
+  // Each refusal uses one of her six identity checks.
+  const person = toHex(retried.patient);
+  for (let i = 0; i < 6; i++)
+    await expect(run(runMoveReceive, east.admin, { person })).rejects.toThrow('already registered');
+  expect((await run(runMoveReceive, east.admin, { person, yes: true })).text).toMatch(
+    /could not be searched.*nobody can find.*registered here/s,
+  );
+
+  // The run is interrupted after the first four receipts, and no later run would know the namesake.
+  const interrupted = { ...east.admin, teams: { ...east.admin.teams } };
+  const stop = new AbortController();
+  interrupted.teams.handOver = (team, options) =>
+    east.admin.teams.handOver(team, { ...options, onProgress: ({ done }) => done > 0 && stop.abort() });
+  let text = '';
+  const io = { err: (part) => void (text += part), signal: stop.signal };
+  await expect(handOver(interrupted, { options: new Options({}, tmpdir()), io })).rejects.toMatchObject({
+    code: 'aborted',
+  });
+  expect(text).toContain(`${toHex(twin.patient)}  matches ${toHex(namesake.patient)}`);
+
+  expect(await step(east.admin, patients)).toMatchObject({
+    code: 3,
+    done: ['merged'],
+    manual: { merged: 'not-findable', retried: 'not-findable' },
+  });
+});
+
+it('finishes a handover within one institution, and forgets no patient of one stay', async () => {
+  const scene = await Scene.open();
+  const { network, north } = scene;
+  const patients = { rut: await scene.enrol('rut'), stay: await scene.enrol('stay', { stay: true }) };
+  await scene.close(north.doctor, north.admin, patients.stay.patient, DEATH);
+  await north.doctor.carePeriods.end(patients.stay.patient, north.team, { allowKeyLoss: true });
+  expect(await countLeftBehind(north.admin, north.id, {})).toMatchObject({ closedRecords: 1 });
+
+  await scene.nameSuccessor(await createTeam(network, 'Next', 0, [north.doctor, north.partner]));
+  expect(await step(north.doctor, patients)).toMatchObject({ step: 'hand-over', done: ['rut'] });
+  expect(await step(north.admin, patients)).toMatchObject({ done: [], manual: { stay: 'one-stay' } });
+  expect(await step(north.doctor, patients)).toMatchObject({ step: 'fill', code: 0 });
 });
