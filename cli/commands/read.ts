@@ -16,11 +16,14 @@ import {
   renderPhrase,
   resourceListLines,
   TABLE_DOUBTS,
+  toR4,
   trendLines,
+  unshownElements,
   withLocalCodes,
   type DisplayMessages,
   type RecordContext,
   type RejectCode,
+  type Resource,
 } from '#client/clinical';
 import { alsoSent } from '#client/clinical/hl7';
 import {
@@ -38,7 +41,7 @@ import { stripControlCharacters } from '../terminal/text.ts';
 import { IMPORT_OPTIONS, parseImportOptions } from './import/options.ts';
 import { joinRecords, readRecords, type LeftOutLine, type ReadRecords } from './import/read-records.ts';
 
-type Print = (context: RecordContext, words: DisplayMessages) => string[];
+type Print = (context: RecordContext, words: DisplayMessages, stored: readonly Resource[]) => string[];
 
 /** The views of a record, by name. */
 const VIEWS: Readonly<Record<string, { readonly title: string; readonly print: Print }>> = {
@@ -93,7 +96,7 @@ async function readFiles({ options, positionals, io }: CommandArgs): Promise<Exi
     if (files.some((file) => !isEmpty(file))) {
       const context = createRecordContext(resources, { nowMs, calendar: 'reader', isOneSource: true });
       const lines = views
-        .map((view) => [view, VIEWS[view]?.print(context, readerMessages()) ?? []] as const)
+        .map((view) => [view, VIEWS[view]?.print(context, readerMessages(), resources) ?? []] as const)
         .filter(([view, texts]) => view !== 'sent' || views !== NAMES || texts.length > 0);
       io.out(
         isJson
@@ -115,16 +118,20 @@ async function readFiles({ options, positionals, io }: CommandArgs): Promise<Exi
   return isWhole ? EXIT.ok : EXIT.error;
 }
 
-/** The fields of HL7 messages that were not converted, under their reports. */
-function alsoSentLines(context: RecordContext, words: DisplayMessages): string[] {
-  const reports = context.resources.filter(
-    (one) => one.resourceType === 'DiagnosticReport' && isFromMessage(one),
-  );
-  return reports.flatMap((report) => {
-    const lines = alsoSent(report, context).map(({ label, about, text }) =>
-      stripControlCharacters(`  ${label}${about && `, ${about}`}: ${text}`.replaceAll('\n', ' ')),
+/** The HL7 fields and FHIR elements that no line shows, under their entries. */
+function alsoSentLines(
+  context: RecordContext,
+  words: DisplayMessages,
+  stored: readonly Resource[],
+): string[] {
+  return stored.flatMap((one) => {
+    const entry = toR4(one);
+    const isReport = entry.resourceType === 'DiagnosticReport' && isFromMessage(entry);
+    const lines = (isReport ? alsoSent(entry, context) : unshownElements(one, entry, context)).map(
+      ({ label, about, text }) =>
+        stripControlCharacters(`  ${label}${about && `, ${about}`}: ${text}`.replaceAll('\n', ' ')),
     );
-    return lines.length === 0 ? [] : [renderDisplayLine(displayResource(report, context), words), ...lines];
+    return lines.length === 0 ? [] : [renderDisplayLine(displayResource(entry, context), words), ...lines];
   });
 }
 

@@ -237,10 +237,15 @@ const extensionText = (extension: JsonObject, language: string): Phrase =>
 
 function firstName(codings: readonly JsonObject[]): Phrase {
   const names = codings.map(codeName).filter((name) => name !== '');
+  const standard = codings.find(
+    ({ system, code }) => code && SYSTEMS.some(([url]) => url.test(textOf(system) ?? '')),
+  );
   const named = codings.map(({ system, code }) => commonCodeName(textOf(system) ?? '', textOf(code) ?? ''));
   return (
     names.find((name) => typeof name !== 'string') ??
     named.find((name) => name !== undefined) ??
+    // A standard code can be looked up, unlike a local one. A code that is a word needs no lookup.
+    (typeof names[0] === 'string' && /\d/.test(names[0]) && standard ? codeName(standard) : undefined) ??
     names[0] ??
     ''
   );

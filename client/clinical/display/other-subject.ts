@@ -3,20 +3,23 @@ import { parseReference } from '../identity/reference.ts';
 import { referenceText } from '../meaning/element.ts';
 import { isSameReference, resourceSubject, type RecordContext } from '../meaning/record-context.ts';
 import { objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
-import { isEmptyPhrase, keyedPhrase, type Phrase } from '../wording/phrase.ts';
+import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 
 const FOCUS_CODE = 'http://hl7.org/fhir/StructureDefinition/observation-focusCode';
 
-/** A focus may also be a tumour, an implant or an order, which is not another person. */
-function isThing(focus: JsonObject, resource: JsonObject, context: RecordContext): boolean {
+function focusType(focus: JsonObject, resource: JsonObject, context: RecordContext): string {
   const [path = ''] = textOf(focus['reference'])?.split('?') ?? [];
-  const type =
+  return (
     context.resolve(focus, resource)?.resourceType ??
     textOf(focus['type'])?.split('/').at(-1) ??
     parseReference(path).type ??
-    path;
-  return /^(?!Patient|RelatedPerson|Person|Practitioner|Group)[A-Z][a-z]/.test(type);
+    path
+  );
 }
+
+/** A focus may also be a tumour, an implant or an order, which is not another person. */
+const isThing = (focus: JsonObject, resource: JsonObject, context: RecordContext): boolean =>
+  /^(?!Patient|RelatedPerson|Person|Practitioner|Group)[A-Z][a-z]/.test(focusType(focus, resource, context));
 
 /** The subject of a resource, if it is not the patient who owns the record. */
 export function otherSubject(resource: JsonObject, context: RecordContext): Phrase | null {
@@ -26,9 +29,17 @@ export function otherSubject(resource: JsonObject, context: RecordContext): Phra
   // In FHIR R4, `focus` names the subject of an observation that is not the patient, such as a fetus or a
   // donor.
   const focuses = resourceTypeOf(resource) === 'Observation' ? objectsOf(resource['focus']) : [];
-  const focus = focuses.find((one) => !isThing(one, resource, context));
-  const other = focus !== undefined && !isSameReference(focus, subject) ? focus : subject;
-  if (other === undefined || (other === subject && !context.isSomebodyElse(subject, resource))) return null;
-  const name = referenceText(other, resource, context);
-  return isEmptyPhrase(name) ? keyedPhrase('somebody-else') : name;
+  const people = focuses.filter((one) => !isThing(one, resource, context) && !isSameReference(one, subject));
+  const others =
+    people.length > 0 || subject === undefined || !context.isSomebodyElse(subject, resource)
+      ? people
+      : [subject];
+  const names = others.map((one) => referenceText(one, resource, context) || keyedPhrase('somebody-else'));
+  return others.length === 0 ? null : joinPhrases(uniquePhrases(names));
 }
+
+/** The tumours, implants and diseases that an observation is about. */
+export const focusNames = (observation: JsonObject, context: RecordContext): Phrase[] =>
+  objectsOf(observation['focus'])
+    .filter((one) => ['BodyStructure', 'Condition', 'Device'].includes(focusType(one, observation, context)))
+    .map((one) => referenceText(one, observation, context));

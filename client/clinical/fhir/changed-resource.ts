@@ -13,12 +13,22 @@ import {
   type ClinicalChange,
 } from '../identity/clinical-change.ts';
 import { CERTAINTY_URL } from '../meaning/standing.ts';
+import { lastingInstructions } from './dose-change.ts';
 import { BEFORE_CHANGE, withoutNarrative } from './outdated-narrative.ts';
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem/';
 
-/** The next version of an entry. `now` is the time of writing, with its zone. */
-export function changedResource(before: Resource, change: ClinicalChange, now: string): Resource {
+/**
+ * The next version of an entry.
+ * @param now the time of writing, with its zone
+ * @param dropsInstructions whether a new dose also replaces the route and the instructions
+ */
+export function changedResource(
+  before: Resource,
+  change: ClinicalChange,
+  now: string,
+  dropsInstructions = false,
+): Resource {
   const isOutdated = (extension: JsonObject): boolean =>
     extension['url'] === CHANGE_URL || (change.action === 'dose' && isRenderedDosage(extension));
   const parts = Object.entries(change).flatMap(([url, valueString]) =>
@@ -31,12 +41,16 @@ export function changedResource(before: Resource, change: ClinicalChange, now: s
       ...objectsOf(before['extension']).filter((one) => !isOutdated(one)),
       { url: CHANGE_URL, extension: parts },
     ],
-    ...changedMembers(before, change),
+    ...changedMembers(before, change, dropsInstructions),
   });
   return Object.fromEntries(members.filter(([, value]) => value !== undefined)) as Resource;
 }
 
-function changedMembers(before: Resource, { action, date, reason, dose }: ClinicalChange): JsonObject {
+function changedMembers(
+  before: Resource,
+  { action, date, reason, dose }: ClinicalChange,
+  dropsInstructions: boolean,
+): JsonObject {
   const isAllergy = before.resourceType === 'AllergyIntolerance';
   const coded = (system: string, code: string): JsonObject => ({ coding: [{ system: HL7 + system, code }] });
   const clinical = isAllergy ? 'allergyintolerance-clinical' : 'condition-clinical';
@@ -45,7 +59,13 @@ function changedMembers(before: Resource, { action, date, reason, dose }: Clinic
   // Clear the requester, because the previous prescriber did not order the new dose.
   if (action === 'dose')
     return {
-      [dosageMember(before)]: [{ text: dose, ...remainingCourse(before, date) }],
+      [dosageMember(before)]: [
+        {
+          text: dose,
+          ...(!dropsInstructions && lastingInstructions(before)),
+          ...remainingCourse(before, date),
+        },
+      ],
       requester: undefined,
       informationSource: undefined,
     };

@@ -274,7 +274,7 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
 }
 
 /** All that an instruction says except its dates, because a corrected text replaces all of that. */
-function formDosage(dosage: JsonObject = {}): string {
+export function formDosage(dosage: JsonObject = {}): string {
   const wordsOf = (one: JsonObject): string =>
     renderPhraseInline(dosageText(one, 'en'), ENGLISH_DISPLAY_MESSAGES);
   const [text, all] = [textOf(dosage['text']) ?? '', wordsOf(withBounds(dosage, {}))];

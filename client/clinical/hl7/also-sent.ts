@@ -2,6 +2,7 @@
  * Lists the fields of a report's messages that its entries do not hold. They are read from the originals each time and
  * never stored, so only a reader who may open an original sees them.
  */
+import type { AlsoSent } from '../display/unshown-elements.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
 import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { isFile } from './attachments.ts';
@@ -27,14 +28,6 @@ const WORDED_MEMBERS = [
   'valueCodeableConcept',
   'interpretation',
 ];
-
-export interface AlsoSent {
-  /** The field's name and place, such as "Method (OBX-17)". */
-  readonly label: string;
-  /** The results that the field came with; empty if it applies to all. */
-  readonly about: string;
-  readonly text: string;
-}
 
 /** @param entry a report or one of its results */
 export function alsoSent(entry: Resource, context: RecordContext): AlsoSent[] {

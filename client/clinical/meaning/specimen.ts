@@ -1,12 +1,17 @@
 /** Reads what a result was measured in: the specimen, its site and its condition. */
-import { bodySitePhrase, conceptName, conceptNames } from '../datatypes/codeable-concept.ts';
+import {
+  bodySitePhrase,
+  conceptName,
+  conceptNames,
+  firstConceptCode,
+} from '../datatypes/codeable-concept.ts';
 import { referenceText } from './element.ts';
 import { notSaidIn } from '../datatypes/repetition.ts';
-import { notesPhrase } from '../datatypes/value.ts';
+import { notesPhrase, quantityText } from '../datatypes/value.ts';
 import { isFromMessage } from '../codes/hl7-names.ts';
 import { analyteIn, namesBlood } from '../laboratory/analytes.ts';
 import { OTHER_SPECIMEN } from '../laboratory/specimen-names.ts';
-import { at, objectsOf, type JsonObject } from '../resource.ts';
+import { at, lookupOwn, objectsOf, type JsonObject } from '../resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import type { RecordContext } from './record-context.ts';
 import { parentsOf } from './result-parents.ts';
@@ -15,6 +20,8 @@ const BLOOD =
   /^(?:(?:whole|venous|peripheral|blood|serum|plasma|specimen|sample|or|edta|blut|vollblut)\b\W*)+$/i;
 /** With the code of HL7 table 0487. */
 export const VENOUS = /\b(venous|venös\w*|bldv)\b/gi;
+
+const FASTING = { F: 'fasting', NF: 'not-fasting', NG: 'fasting-not-asked' } as const;
 
 export const wordsIn = (name: Phrase, pattern: RegExp): string[] =>
   typeof name === 'string' ? (name.toLowerCase().match(pattern) ?? []) : [];
@@ -64,6 +71,17 @@ export function siteOf(result: JsonObject, context: RecordContext): Phrase {
   return joinPhrases([own, ...notSaidIn(own, collected)]);
 }
 
+/** Whether the patient had fasted, by HL7 table 0916, a text or a duration. */
+export function fastingPhrase(specimen: JsonObject | undefined, language: string): Phrase {
+  const length = quantityText(at(specimen, 'collection', 'fastingStatusDuration'));
+  if (!isEmptyPhrase(length)) return keyedPhrase('fasting-for', { length });
+  const status = at(specimen, 'collection', 'fastingStatusCodeableConcept');
+  const word = lookupOwn(FASTING, firstConceptCode(status));
+  return word === undefined || at(status, 'text') !== undefined
+    ? conceptName(status, language)
+    : keyedPhrase(word);
+}
+
 const isRejected = ({ resource }: Specimen): boolean => resource?.['status'] === 'unsatisfactory';
 
 export const hasRejectedSpecimen = (result: JsonObject, context: RecordContext): boolean =>
@@ -83,6 +101,7 @@ export function specimenDetails(result: JsonObject, context: RecordContext): Phr
     site,
     isRejected(one) ? keyedPhrase('specimen-rejected') : '',
     ...conceptNames(one.resource?.['condition'], context.language),
+    fastingPhrase(one.resource, context.language),
     notesPhrase(one.resource?.['note']),
   ];
   const specimens = specimensOf(result, context);

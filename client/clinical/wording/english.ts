@@ -182,6 +182,11 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'unchecked.answer': 'answer not recognised',
   'unchecked.implausible': 'value not believed',
   'active-despite-end': 'coded as active, with the end given as “{end}”',
+  'changes-only': 'changes only',
+  fasting: 'fasting',
+  'fasting-for': 'fasting for {length}',
+  'not-fasting': 'not fasting',
+  'fasting-not-asked': 'not asked about fasting',
   'reported-as': 'reported as {value}',
   'extreme-value': 'extreme value, check the source',
   'results-missing': {

@@ -62,6 +62,7 @@ export interface ChangeInit extends SubmissionKey {
 export interface ChangeRequest extends ChangeInit {
   readonly action: ChangeAction;
   readonly dose?: string;
+  readonly dropsInstructions?: boolean | undefined;
 }
 
 const TEXT_LENGTH_MAX = 1_000;
@@ -90,6 +91,7 @@ export async function changeEntry(
   const { key, action, date, reason, dose } = request;
   const patient = await patientToTreat(context, options);
   const content = [action, typeof target === 'string' ? { name: target } : target.id, date, reason, dose];
+  if (request.dropsInstructions) content.push('without instructions');
   const plan = async (): Promise<Revision[]> => {
     const opened =
       typeof target === 'string'
@@ -129,7 +131,10 @@ async function planChange(
   const revise = (resource: Resource, before?: OpenedRecord): Revision => {
     const formerDose =
       change.action === 'dose' ? english(displayResource(resource, display).value) : undefined;
-    return { resource: changedResource(resource, { ...change, formerDose }, now), before };
+    return {
+      resource: changedResource(resource, { ...change, formerDose }, now, request.dropsInstructions),
+      before,
+    };
   };
 
   const name = typeof target === 'string' ? checkText('the name', target) : undefined;

@@ -1,6 +1,8 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import {
   changedResource,
+  dosageToChange,
+  renderPhrase,
   correctHistoryEntry,
   createRecordContext,
   ENGLISH_DISPLAY_MESSAGES,
@@ -102,6 +104,44 @@ it('keeps the coming start and end of a prescription whose dose changes', () => 
   expect(changed({ start: past, end: start }, { start, end })).toEqual(bounded({ end }));
   expect(changed({ end }, { start: end })).toEqual([{ text: '5 mg' }]);
   expect(changed({ end: past })).toEqual([{ text: '5 mg' }]);
+});
+
+describe('a change of dose', () => {
+  const [route, additionalInstruction] = [{ text: 'oral' }, [{ text: 'With food' }]];
+  const request = (...dosageInstruction: object[]) => ({
+    ...drug,
+    resourceType: 'MedicationRequest',
+    dosageInstruction,
+  });
+  const change = { action: 'dose', date: now, dose: '5 mg' } as const;
+  const doseAndRate = [{ doseQuantity: { value: 2, unit: 'tablets' } }];
+  const lasting = { route, additionalInstruction, asNeededBoolean: true, patientInstruction: 'Do not drive' };
+
+  it.each<[string, object[], object]>([
+    ['the route and the instructions', [{ text: '10 mg', ...lasting }], lasting],
+    ['no advice that repeats the old dose', [{ doseAndRate, patientInstruction: 'Take two tablets' }], {}],
+    ['no advice that is the only dose', [{ patientInstruction: 'One at night' }], {}],
+    [
+      'what several steps agree on',
+      [{ route, asNeededBoolean: true }, { additionalInstruction }],
+      { route, additionalInstruction },
+    ],
+    ['neither of two routes', [{ route }, { route: { text: 'rectal' } }], {}],
+  ])('keeps %s', (_, dosages, kept) => {
+    expect(changedResource(request(...dosages), change, now)['dosageInstruction']).toEqual([
+      { text: '5 mg', ...kept },
+    ]);
+  });
+
+  it('offers the old dose apart from the instructions, which can be dropped', () => {
+    const before = request({ doseAndRate, ...lasting });
+    const { dose, instructions } = dosageToChange(before);
+    expect([dose, renderPhrase(instructions, ENGLISH_DISPLAY_MESSAGES)]).toEqual([
+      '2 tablets',
+      'Do not drive, oral, as needed, With food',
+    ]);
+    expect(changedResource(before, change, now, true)['dosageInstruction']).toEqual([{ text: '5 mg' }]);
+  });
 });
 
 it('offers the label of a referenced medicine as its name', () => {

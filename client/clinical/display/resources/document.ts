@@ -1,3 +1,4 @@
+import { isXml, readCda } from '../../cda/attached-cda.ts';
 import { hasDocumentTag } from '../../fhir/document-index.ts';
 import { extractSectionOf } from '../../fhir/extract.ts';
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
@@ -17,18 +18,34 @@ import { notSaidIn } from '../../datatypes/repetition.ts';
 /** Maximum length of inline text. It fits a letter of a few pages; anything longer is opened as a file. */
 const FILE_TEXT_LENGTH_MAX = 4_000;
 
+const shortened = (text: string): string =>
+  text.length > FILE_TEXT_LENGTH_MAX ? `${text.slice(0, FILE_TEXT_LENGTH_MAX)}…` : text;
+
+/** The sections of a CDA document, each after its title; '' for any other file. */
+const letterText = (file: JsonObject): string =>
+  shortened(
+    (readCda(file)?.sections ?? [])
+      .flatMap(({ title, text }) =>
+        text === '' ? [] : (nonEmptyText(title === '' ? text : `${title}: ${text}`) ?? []),
+      )
+      .join('; '),
+  );
+
 /** The titles of all attachments, and the content of those that are text files. */
 function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
   const files = attachments.filter(isObject);
   const titles = files
     .flatMap(({ title }) => nonEmptyText(title) ?? [])
     .filter((title) => title !== ownTitle);
-  const texts = files.map(({ contentType, data }) => {
+  const texts = files.map((file) => {
+    const { contentType, data } = file;
+    // The markup of a CDA document begins with a header of names and addresses.
+    const letter = isXml(file) ? letterText(file) : '';
+    if (letter !== '') return letter;
     // A CDA document may hold a whole file in base64.
     const text = attachedText(contentType, data).replaceAll(/JVBERi0[A-Za-z\d+/=\s]+/g, '');
     if (/html|xml/i.test(textOf(contentType) ?? '')) return narrativeText(text);
-    const lines = normalizeLines(text);
-    return lines.length > FILE_TEXT_LENGTH_MAX ? `${lines.slice(0, FILE_TEXT_LENGTH_MAX)}…` : lines;
+    return shortened(normalizeLines(text));
   });
   return joinTexts([
     files.length > 1 ? keyedPhrase('files', { count: files.length }) : '',
@@ -143,7 +160,15 @@ export const reportRule: DisplayRule = (report, context) => {
     ...(isEarly ? { standing: 'current' } : status),
     statement: isEmptyPhrase(statement) ? joinPhrases(conceptNames(report['category'], language)) : statement,
     qualifiers: [isEarly ? keyedPhrase('preliminary') : '', ...notSaidIn(statement, details)],
-    value: joinTexts([said, forms, isSilent && !isRetracted ? narrativeText(report['text']) : ''], '; '),
+    value: joinTexts(
+      [
+        said,
+        forms,
+        isSilent && !isRetracted ? narrativeText(report['text']) : '',
+        ...notSaidIn(said, phrasesAt(report, 'media.comment', context)),
+      ],
+      '; ',
+    ),
     parts: results.filter(({ value }) => !isEmptyPhrase(value)),
     time: displayTimeAt(report, OBSERVATION_TIME_MEMBERS, language),
   };

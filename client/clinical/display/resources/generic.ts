@@ -4,6 +4,7 @@ import { INTENT_LABELS } from '../../meaning/status.ts';
 import { bodySitePhrase, firstConceptCode } from '../../datatypes/codeable-concept.ts';
 import {
   endIfExpired,
+  priorityPhrase,
   rowsAt,
   statusFields,
   statusReasonPhrase,
@@ -41,7 +42,7 @@ interface Members {
 const GENERAL: Members = {
   kind: 'other',
   names: 'code title description name type category',
-  details: 'description outcome value[x] reasonCode',
+  details: 'description outcome value[x] reasonCode reasonReference',
   times: 'effective performed occurrence period authoredOn dateTime date created issued recorded',
 };
 
@@ -49,14 +50,15 @@ const TYPES: Readonly<Record<string, Members>> = {
   Appointment: {
     kind: 'plan',
     names: 'description serviceType appointmentType specialty reasonCode',
-    details: 'reasonCode participant.actor comment patientInstruction',
+    details: 'reasonCode reasonReference participant.actor comment patientInstruction',
     times: 'period start requestedPeriod',
     recorded: 'created',
   },
   Encounter: {
     kind: 'act',
     names: 'type serviceType class',
-    details: 'class reasonCode hospitalization.dischargeDisposition location.location serviceProvider',
+    details:
+      'class reasonCode reasonReference diagnosis.condition hospitalization.dischargeDisposition location.location serviceProvider',
     times: 'period',
   },
   EpisodeOfCare: {
@@ -98,7 +100,7 @@ const TYPES: Readonly<Record<string, Members>> = {
   DeviceUseStatement: {
     kind: 'device',
     names: 'device',
-    details: 'bodySite reasonCode',
+    details: 'bodySite reasonCode reasonReference',
     times: 'timing',
     recorded: 'recordedOn',
   },
@@ -216,7 +218,7 @@ const TYPES: Readonly<Record<string, Members>> = {
     kind: 'order',
     label: 'task',
     names: 'description code',
-    details: 'focus reasonCode',
+    details: 'focus reasonCode reasonReference businessStatus',
     times: 'executionPeriod authoredOn',
   },
   SupplyDelivery: {
@@ -279,6 +281,7 @@ export const genericRule: DisplayRule = (resource, context) => {
     qualifiers: [
       bodySitePhrase(type === 'DeviceUseStatement' ? undefined : resource['bodySite'], language),
       statusReasonPhrase(resource, language),
+      type === 'Task' || type === 'Communication' ? priorityPhrase(resource, language) : '',
       members.label === 'claim' && firstConceptCode(resource['use']).startsWith('pre')
         ? firstConceptCode(resource['use'])
         : '',

@@ -13,6 +13,7 @@ import {
 import { isAhead } from '../../datatypes/clock.ts';
 import { dosageText } from '../../datatypes/dosage.ts';
 import {
+  priorityPhrase,
   reasonPhrases,
   statusFields,
   statusReasonPhrase,
@@ -236,7 +237,8 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
       isReported && !isStaffEntry(request) && !isCorrection ? keyedPhrase('reported') : '',
       at(request, 'substitution', 'allowedBoolean') === false ? keyedPhrase('no-substitution') : '',
       valid === undefined ? '' : keyedPhrase('valid-until', { end: { date: valid } }),
-      ...reasonPhrases(request, context.language),
+      priorityPhrase(request, context.language),
+      ...reasonPhrases(request, context),
     ],
   };
 };
@@ -246,7 +248,7 @@ export const medicationStatementRule: DisplayRule = (statement, context) => {
   const draft = drugDraft(statement, context, statement['dosage'], time);
   return {
     ...draft,
-    qualifiers: [...(draft.qualifiers ?? []), ...reasonPhrases(statement, context.language)],
+    qualifiers: [...(draft.qualifiers ?? []), ...reasonPhrases(statement, context)],
   };
 };
 
@@ -264,7 +266,8 @@ export const administrationRule: DisplayRule = (administration, context) => {
   const done = isNothing
     ? ({ standing: 'not-done', labels: [keyedPhrase('not-done')] } as const)
     : ({ standing: 'current', labels: [keyedPhrase('given')] } as const);
-  return { ...draft, kind: 'act', time, ...(isGiven ? done : {}) };
+  const qualifiers = [...(draft.qualifiers ?? []), ...reasonPhrases(administration, context)];
+  return { ...draft, kind: 'act', qualifiers, time, ...(isGiven ? done : {}) };
 };
 
 export const dispenseRule: DisplayRule = (dispense, context) => {

@@ -9,6 +9,7 @@ import {
 } from '../../datatypes/codeable-concept.ts';
 import {
   endIfExpired,
+  priorityPhrase,
   reasonPhrases,
   rowsAt,
   statusFields,
@@ -17,7 +18,7 @@ import {
   type DisplayRule,
 } from './rule.ts';
 import { displayTimeAt, firstPhraseAt, phrasesAt, referenceText } from '../../meaning/element.ts';
-import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../../wording/english.ts';
+import { ENGLISH_DISPLAY_MESSAGES } from '../../wording/english.ts';
 import { decimalText } from '../../datatypes/decimal.ts';
 import {
   isEmptyPhrase,
@@ -32,7 +33,7 @@ import { narrativeText } from '../../datatypes/narrative.ts';
 import { INTENT_LABELS, isDoNotPerform, statusRuleOf } from '../../meaning/status.ts';
 import { asNeededText } from '../../datatypes/dosage.ts';
 import { timingPhrases } from '../../datatypes/timing.ts';
-import { choiceText } from '../../datatypes/value.ts';
+import { choiceText, notesPhrase } from '../../datatypes/value.ts';
 
 /**
  * Matches a name that may already be negative, such as "Do not resuscitate". `doNotPerform` then reinforces
@@ -74,7 +75,6 @@ export const orderRule: DisplayRule = (order, context) => {
   const what = whatOf(order, context);
   const isForbidden = isDoNotPerform(order);
   const isNegative = NEGATIVE.test(renderPhrase(what, ENGLISH_DISPLAY_MESSAGES));
-  const priority = firstConceptCode(order['priority']);
   const timing = joinPhrases(timingPhrases(order['occurrenceTiming'], language));
   const label =
     statusRuleOf(order).word === 'on-hold'
@@ -92,14 +92,10 @@ export const orderRule: DisplayRule = (order, context) => {
     ],
     statement: isEmptyPhrase(what) ? narrativeText(order['text']) : what,
     qualifiers: [
-      /^(urgent|asap|stat)$/.test(priority)
-        ? keyedPhrase(`priority.${priority}` as DisplayMessageKey)
-        : priority === 'routine'
-          ? ''
-          : conceptName(order['priority'], language),
+      priorityPhrase(order, language),
       bodySitePhrase(order['bodySite'], language),
       lateralityPhrase(order['code'], language),
-      ...reasonPhrases(order, language),
+      ...reasonPhrases(order, context),
       statusReasonPhrase(order, language),
       asNeededText(order, language),
       isForbidden && isNegative ? keyedPhrase('do-not-perform') : '',
@@ -245,6 +241,7 @@ export const lensRule: DisplayRule = (prescription, context) => {
         joinPhrases(values(lens)),
         ...prisms(lens),
         ...phrasesAt(lens, 'duration', context),
+        notesPhrase(lens['note']),
       ]),
       flags: [],
     })),
@@ -270,7 +267,7 @@ export const procedureRule: DisplayRule = (procedure, context) => {
         ...conceptNames(procedure['complication'], language),
         ...targetNames(procedure['complicationDetail'], procedure, context),
       ]).map((one) => keyedPhrase('complication', { complication: one })),
-      ...reasonPhrases(procedure, language),
+      ...reasonPhrases(procedure, context),
     ],
     value: joinPhrases(conceptNames(procedure['followUp'], language)),
     time: displayTimeAt(procedure, ['performed'], language),

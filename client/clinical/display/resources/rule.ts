@@ -1,5 +1,6 @@
 import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
-import { conceptNames } from '../../datatypes/codeable-concept.ts';
+import { conceptName, conceptNames, firstConceptCode } from '../../datatypes/codeable-concept.ts';
+import { notSaidIn } from '../../datatypes/repetition.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import type { DisplayKind, ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
@@ -71,8 +72,18 @@ export const statusReasonPhrase = (resource: JsonObject, language: string): Phra
   ]);
 
 /** The reason for an order or a procedure, e.g. `for hypertension`. */
-export const reasonPhrases = (resource: JsonObject, language: string): Phrase[] =>
-  conceptNames(resource['reasonCode'], language).map((reason) => keyedPhrase('because', { reason }));
+export function reasonPhrases(resource: JsonObject, context: RecordContext): Phrase[] {
+  const coded = conceptNames(resource['reasonCode'], context.language);
+  const referred = notSaidIn(joinPhrases(coded), phrasesAt(resource, 'reasonReference', context));
+  return [...coded, ...referred].map((reason) => keyedPhrase('because', { reason }));
+}
+
+/** How soon a request is to be carried out; '' if it is routine. */
+export function priorityPhrase({ priority }: JsonObject, language: string): Phrase {
+  const code = firstConceptCode(priority);
+  if (code === 'urgent' || code === 'asap' || code === 'stat') return keyedPhrase(`priority.${code}`);
+  return code === 'routine' ? '' : conceptName(priority, language);
+}
 
 /** The phrases at these paths. Members of one repeated element form a row, so that each amount or side stays with its name. */
 export const rowsAt = (element: JsonObject, paths: readonly string[], context: RecordContext): Phrase[][] =>

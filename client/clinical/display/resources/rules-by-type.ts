@@ -11,7 +11,7 @@ import {
   questionnaireRule,
   reportRule,
 } from './document.ts';
-import { statusFields, type DisplayRule } from './rule.ts';
+import { statusFields, statusReasonPhrase, type DisplayRule } from './rule.ts';
 import {
   administrationRule,
   dispenseRule,
@@ -30,6 +30,7 @@ import { decimalText } from '../../datatypes/decimal.ts';
 import { notSaidIn } from '../../datatypes/repetition.ts';
 import { timingPhrases } from '../../datatypes/timing.ts';
 import { choiceText, notesPhrase } from '../../datatypes/value.ts';
+import { fastingPhrase } from '../../meaning/specimen.ts';
 import { isDoNotPerform } from '../../meaning/status.ts';
 import { NOTIFICATION } from '../../fhir/communication.ts';
 import { parseReference } from '../../identity/reference.ts';
@@ -113,6 +114,7 @@ const carePlanRule: DisplayRule = (plan, context) => {
       ...phrasesAt(detail, 'dailyAmount', context).map((amount) => [amount, ' ', keyedPhrase('per.d')]),
       ...timingPhrases(detail['scheduledTiming'], context.language),
       choiceText(detail, 'scheduled', context.language),
+      statusReasonPhrase(detail, context.language),
     ]);
     const what = joinPhrases([name, ...details]);
     return isEmptyPhrase(what) || standing === 'void'
@@ -197,7 +199,16 @@ const listRule: DisplayRule = (list, context) => {
   // The narrative is shown only in place of the entries.
   const draft = genericRule(kept.length > 0 ? { ...list, text: undefined } : list, context);
   const removals = removed.length === 0 ? '' : [keyedPhrase('removed'), ': ', joinPhrases(removed)];
-  return { ...draft, value: joinPhrases([joinPhrases([draft.value, ...kept]), removals], '; ') };
+  return {
+    ...draft,
+    qualifiers: [list['mode'] === 'changes' ? keyedPhrase('changes-only') : '', ...(draft.qualifiers ?? [])],
+    value: joinPhrases([joinPhrases([draft.value, ...kept]), removals], '; '),
+  };
+};
+
+const specimenRule: DisplayRule = (specimen, context) => {
+  const draft = genericRule(specimen, context);
+  return { ...draft, value: joinPhrases([draft.value, fastingPhrase(specimen, context.language)]) };
 };
 
 const patientRule: DisplayRule = (patient, context) => {
@@ -285,6 +296,7 @@ const RULES: Readonly<Record<string, DisplayRule>> = {
   RequestGroup: requestGroupRule,
   RiskAssessment: riskRule,
   ServiceRequest: orderRule,
+  Specimen: specimenRule,
   SupplyRequest: orderRule,
   CommunicationRequest: orderRule,
   VisionPrescription: lensRule,

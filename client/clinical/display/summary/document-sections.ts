@@ -315,12 +315,15 @@ export const cdasOf = (document: Resource, context: RecordContext): CdaNarrative
 function listSections(list: Resource, context: RecordContext): DocumentSection[] {
   const section = sectionOfPart(list);
   if (section === undefined || isMedicationConfirmation(list)) return [];
-  const title = headingOf(list);
+  const title = listTitleOf(list);
   // Quotes reach extracts, and a List's title can name a clinic. They keep it only if their meaning depends on it.
   const quote = (text: string, kind: 'text' | 'note' = 'text'): DocumentSection[] => {
     const isNeeded =
       hasStatus(title ?? '') || PLACEHOLDER.test(text) || writtenAbsence(text, section) !== undefined;
-    return quoted(section, text, { kind, title: isNeeded ? title : undefined });
+    return quoted(section, text, {
+      kind,
+      title: isNeeded ? title : isOfChanges(list) ? CHANGES_ONLY : undefined,
+    });
   };
   const noted = objectsOf(list['note']).flatMap(({ text }) => textOf(text) ?? []);
   const notes =
@@ -328,7 +331,8 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
   if (objectsOf(list['entry']).length === 0) {
     // A generated text only repeats the empty reason.
     const isRepeat = list['emptyReason'] !== undefined && at(list, 'text', 'status') === 'generated';
-    const parts = sectionContent(isRepeat ? { ...list, text: undefined } : list, section, list, context);
+    const shown = { ...list, ...(isRepeat && { text: undefined }), ...(isOfChanges(list) && { title }) };
+    const parts = sectionContent(shown, section, list, context);
     return [...parts, ...notes];
   }
   const absence = isNilKnown(list) ? noneKnownIn(section) : undefined;
@@ -353,6 +357,13 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
   ];
 }
 
+const CHANGES_ONLY = 'changes only';
+const isOfChanges = (list: Resource): boolean => list['mode'] === 'changes';
+
+/** A list of changes says nothing about the entries that it lacks, and its "none" only means that nothing changed. */
+const listTitleOf = (list: Resource): string | undefined =>
+  isOfChanges(list) ? [headingOf(list) ?? [], CHANGES_ONLY].flat().join(', ') : headingOf(list);
+
 function flagText(flag: unknown, { language }: RecordContext): string {
   const name = conceptName(flag, language);
   return typeof name === 'string' ? name : firstConceptCode(flag);
@@ -372,7 +383,7 @@ const listedEntries = (
     const resource = context.resolve(reference, holder);
     if (resource === undefined || resource.resourceType === 'List') return [];
     const isInside = textOf(at(reference, 'reference'))?.startsWith('#') === true;
-    const title = headingOf(holder);
+    const title = listTitleOf(holder);
     const flag = flagText(state, context);
     const isDisputed = hasStatus(flag) && displayResource(resource, context).standing === 'current';
     return isInside || isDisputed || keyInformationSectionFor(resource) === undefined

@@ -44,7 +44,8 @@ interface Part {
  * Plans an extract of each document that the key information quotes, and a notice for each section of which
  * documents say more. Problem lists only get the notice: an old letter's diagnoses are its history.
  */
-export function planExtracts(context: RecordContext, isWithheld: (resource: Resource) => boolean): Extract[] {
+export function planExtracts(whole: RecordContext, isWithheld: (resource: Resource) => boolean): Extract[] {
+  const context = withoutReasons(whole);
   const documents = context.resources.filter((one) => isDocument(one) && !isMedicationConfirmation(one));
   if (documents.length === 0) return [];
   const entries = documents
@@ -79,6 +80,15 @@ export function planExtracts(context: RecordContext, isWithheld: (resource: Reso
     return [...extracts, { section, sources: [noticed], parts: [], ...(isOfPictures && { isOfPictures }) }];
   });
 }
+
+/** The diagnosis behind a quoted medicine has a record of its own, which the extract's readers may not have. */
+const withoutReasons = (context: RecordContext): RecordContext => ({
+  ...context,
+  resolve: (reference, from) =>
+    objectsOf(from?.['reasonReference']).some((one) => one === reference)
+      ? undefined
+      : context.resolve(reference, from),
+});
 
 /**
  * Builds an extract's resource. It omits the document's title and authors, which can reveal its subject.

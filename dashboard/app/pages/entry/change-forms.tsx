@@ -1,9 +1,17 @@
 /** The forms that stop a medicine, change its dose, and resolve or rule out a condition or an allergy. */
-import { isClinicianKind, type ChangeAction } from '#client/clinical';
-import { fieldErrorIf, Link, Notice, TextField, WithheldWarning } from '../../design/index.ts';
+import { isClinicianKind, type ChangeAction, type Phrase } from '#client/clinical';
+import {
+  CheckboxesField,
+  fieldErrorIf,
+  Link,
+  Notice,
+  TextField,
+  WithheldWarning,
+} from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { useInitialCall } from '../../state/use-call.ts';
-import { useDraft } from '../../state/use-draft.ts';
+import { useDraft, type FormState } from '../../state/use-draft.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
@@ -42,12 +50,14 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
   const { patient } = chart.chartRef;
   const form = useDraft(`change:${patient}:${record}:${action}`, {
     name: '',
-    dose: '',
+    dose: action === 'dose' ? (entry?.dosage?.dose ?? '') : '',
+    dropsInstructions: false,
     reason: '',
     confirmedWarning: '',
     when: null as string | null,
   });
-  const { name, dose, reason, when } = form.values;
+  const { name, dose, dropsInstructions, reason, when } = form.values;
+  const isSameDose = dose.trim() === '' || (dose.trim() === entry?.dosage?.dose && !dropsInstructions);
   const isMedicine = action === 'stop' || action === 'dose';
   const isBeside = standsBeside(chart, entry);
   const confirmed = {
@@ -73,7 +83,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
       title={`${t(`entry.change.${action}.action`)}: ${subject}`}
       check={() => [
         ...fieldErrorIf(entry === undefined && name.trim() === '', 'name', t('entry.name.missing')),
-        ...fieldErrorIf(action === 'dose' && dose.trim() === '', 'dose', t('entry.change.dose.missing')),
+        ...fieldErrorIf(action === 'dose' && isSameDose, 'dose', t('entry.change.dose.missing')),
         ...fieldErrorIf(isMedicine && reason.trim() === '', 'reason', t('entry.change.reason.missing')),
         ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.change.date.wrong')),
         ...allergyCheck.problems,
@@ -85,6 +95,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         action,
         name,
         dose,
+        dropsInstructions,
         reason,
         date: changeDate(when, nowMs),
         submission,
@@ -114,14 +125,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
       {correction === undefined ? null : <Corrected to={`${chart.base}/records/${correction}`} />}
       <div aria-live="assertive">{allergyCheck.warning}</div>
       {isBeside ? <Notice tone="wait" text={t('entry.change.beside')} /> : null}
-      {action === 'dose' ? (
-        <TextField
-          {...form.bind('dose')}
-          label={t('entry.change.dose.new')}
-          hint={t('entry.drug.detail.hint')}
-          lengthMax={400}
-        />
-      ) : null}
+      {isDose ? <DoseFields form={form} instructions={entry?.dosage?.instructions ?? ''} /> : null}
       <TextField
         {...form.bind('reason')}
         label={t('entry.change.reason')}
@@ -142,6 +146,35 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
 /** A change dated today includes the time, so that restarting the medicine later today does not conflict with it. */
 const changeDate = (when: string | null, nowMs: number): string =>
   when === null || when === dateOrToday(null, nowMs) ? timeOrNow(null, nowMs) : when;
+
+interface DoseFieldsProps {
+  form: Pick<FormState<{ dose: string; dropsInstructions: boolean }>, 'values' | 'set' | 'bind'>;
+  /** The route and instructions that can stay beside the new dose. */
+  instructions: Phrase;
+}
+
+function DoseFields({ form, instructions }: DoseFieldsProps) {
+  const label = formatPhrase(instructions);
+  return (
+    <>
+      <TextField
+        {...form.bind('dose')}
+        label={t('entry.change.dose.new')}
+        hint={t('entry.drug.detail.hint')}
+        lengthMax={400}
+      />
+      {label === '' ? null : (
+        <CheckboxesField
+          name="instructions"
+          label={t('entry.change.dose.keep')}
+          choices={[{ value: 'kept', label }]}
+          values={form.values.dropsInstructions ? [] : ['kept']}
+          onChange={(values) => form.set({ dropsInstructions: values.length === 0 })}
+        />
+      )}
+    </>
+  );
+}
 
 function Corrected({ to }: { to: string }) {
   return (

@@ -13,12 +13,13 @@ export interface ChangeInput extends RecordLocator, FormInput {
   date: string;
   reason: string;
   dose: string;
+  dropsInstructions?: boolean;
   /** The form showed the entry without a patient's correction. If it has one now, the change is refused. */
   wasUncorrected?: boolean;
 }
 
 export async function changeEntry(context: WorkerContext, input: ChangeInput): Promise<WriteResult> {
-  const { action, record, name, date, reason, dose } = input;
+  const { action, record, name, date, reason, dose, dropsInstructions = false } = input;
   const access = await requireFormAccess(context, input);
   const [chart, { options }] = [chartOf(access), access];
   const change = { date, reason: reason.trim(), key: input.submission };
@@ -27,7 +28,7 @@ export async function changeEntry(context: WorkerContext, input: ChangeInput): P
   const [written] = await (action === 'stop'
     ? chart.stopMedication(medicine, change, options)
     : action === 'dose'
-      ? chart.changeDose(medicine, { ...change, dose }, options)
+      ? chart.changeDose(medicine, { ...change, dose, dropsInstructions }, options)
       : chart[action](seen(), change, options));
   return toWriteResult(written);
 }

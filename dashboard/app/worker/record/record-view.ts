@@ -22,6 +22,10 @@ import {
   type Resource,
   isGloballyUnique,
   isHl7Original,
+  isObject,
+  dosageToChange,
+  unshownElements,
+  type DosageToChange,
   PERIOD_ALL,
   statedRange,
   textOf,
@@ -85,8 +89,10 @@ export interface RecordView extends RecordFacts {
   file: FileView | null;
   /** The results, older versions and originals that are grouped under a report from an HL7 message. */
   behind: Omit<RecordFacts, 'writerName'>[];
-  /** The fields of its original messages that were not converted. */
+  /** The HL7 fields and FHIR elements that its line does not show. */
   alsoSent: AlsoSent[];
+  /** Set for a medicine that has not ended. */
+  dosage?: DosageToChange;
   proof: ProofView;
 }
 
@@ -164,7 +170,11 @@ export async function recordView(
     summary: patientSummaryView(opened) ?? null,
     attachments,
     behind: behind.map((one) => recordFacts(chart.client, one, displayContext)),
-    alsoSent: await loadAlsoSent(chart, opened, behind),
+    alsoSent: [
+      ...(await loadAlsoSent(chart, opened, behind)),
+      ...(parsed && isObject(json) ? unshownElements(json, parsed, displayContext) : []),
+    ],
+    ...(parsed && facts.read?.medicine && { dosage: dosageToChange(parsed) }),
     file: json === undefined ? null : referencedFile(opened, input.grant),
     proof: withUnavailable(proof, tolerant),
   };

@@ -8,7 +8,7 @@ import { SAMPLE_NOW } from './sample-resources.ts';
 /** A record, and what one of its views must and must not say. A `|` separates alternative phrases. */
 interface Case {
   shows: string;
-  view: 'banner' | 'list' | 'values' | 'curve' | 'emergency' | 'summary';
+  view: 'banner' | 'list' | 'values' | 'curve' | 'emergency' | 'summary' | 'sent';
   says: string[];
   never: string[];
   /** Only lines that contain this text are checked. */

@@ -135,6 +135,33 @@ it('renews the extracts of 0.6.0, and gives way if that keeps undoing them', asy
   await expectRenewed((await scene.share('medication')).shared);
 });
 
+it('says that a list has only changes, in extracts that do not alternate with those of 0.7.0', async () => {
+  using scene = await openScene();
+  const { own, world } = scene;
+  const { shared } = await scene.share('medication');
+  const old = (await releasedClient('0.7.0', world, 'pat')).chart();
+  const list = { resourceType: 'List', status: 'current', mode: 'changes', title: 'Medications' };
+  await old.create({ ...list, emptyReason: { coding: [{ code: 'nilknown' }] } });
+  await old.create({ ...list, entry: [{ item: { display: 'zqiron' } }] });
+  await own.repairShares();
+  const text = JSON.stringify(await linesOf(shared));
+  expect(text).toMatch(/changes only: “zqiron/);
+  for (const chart of [old, own, old]) await chart.repairShares();
+  const { length } = await findExtracts(own.records, {});
+  for (const chart of [own, old]) await chart.repairShares();
+  expect(await findExtracts(own.records, {})).toHaveLength(length);
+});
+
+it('keeps the diagnosis behind a quoted medicine out of its extract', async () => {
+  using scene = await openScene();
+  const reasonReference = [{ reference: 'Condition/d' }];
+  const contained = [medicine('zqtenofovir', { id: 'm', reasonReference })];
+  const list = composition('Medicines', 'Medicines', { contained }, [{ reference: '#m' }]);
+  await scene.own.import(bundle(list, { resourceType: 'Condition', id: 'd', code: { text: 'zqhiv' } }));
+  expect((await linesOf(scene.own))['drugs-quoted']?.join()).toContain('for zqhiv');
+  expect(await extracted((await scene.share('medication')).shared)).toBe('zqtenofovir');
+});
+
 it('leaves the emergency summary up to date', async () => {
   using scene = await openScene();
   await scene.pat.emergencies.allow(scene.patient);
