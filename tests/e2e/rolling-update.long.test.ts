@@ -123,6 +123,30 @@ describe.each([
     await expectProgramOutput(network);
   });
 
+  /** A patient who has no doctor, her administrator, and a doctor of each of two teams. */
+  async function signInAroundClosure() {
+    const [ward, practice] = [
+      await network.signIn('noor-jansen', 2, 'keys'),
+      await network.signIn('elena-petrova', 2, 'keys'),
+    ];
+    const admin = await network.signIn(network.plan.nodes[2]!.administrators[0]!, 2, 'keys');
+    const patient = await network.signIn('wrongly-closed', 2, 'keys');
+    return { ward, practice, admin, patient, id: patient.keys.id };
+  }
+
+  it.runIf(release === '0.7.0')('cannot reopen a wrongly closed record whose care has ended', async () => {
+    const { ward, admin, patient, id } = await signInAroundClosure();
+    const team = (await ward.teams.mine())[0]!.id;
+    await patient.people.register({ role: 'patient', home: admin.nodeId });
+    await admin.people.approve(id);
+    await patient.chart().create({ resourceType: 'AllergyIntolerance', code: { text: 'Penicillin' } });
+    await patient.carePeriods.open({ patient: id, team });
+    for (const one of [ward, admin]) await one.cards.close(id, { reason: 'death', survivor: null });
+    await ward.carePeriods.end(id, team);
+    const reopening = patient.submit('person.close', { patient: id, closure: null });
+    await expect(reopening).rejects.toMatchObject({ reason: 'role-not-allowed' });
+  });
+
   it('runs the newest rules once every node is updated, and keeps working', async () => {
     const other = await network.signIn('noor-jansen', 2, 'keys');
     await update(network, 'north', other, ['amal-haddad', 'luna-mccullough']);
@@ -130,5 +154,13 @@ describe.each([
     await network.adoptRules(RULES_KNOWN);
     await expectPatientCanWrite(network);
     expect(await releasedStatusOutput(oldPhr, network, 'east')).toContain('working');
+  });
+
+  it.runIf(release === '0.7.0')('reopens that record after the vote, and a new team reads it', async () => {
+    const { practice, admin, patient, id } = await signInAroundClosure();
+    for (const one of [patient, admin]) await one.cards.close(id, null);
+    await patient.carePeriods.open({ patient: id, team: (await practice.teams.mine())[0]!.id });
+    const { entries } = await practice.chart({ patient: id }).search({ type: 'AllergyIntolerance' });
+    expect(entries).toMatchObject([{ resource: { code: { text: 'Penicillin' } } }]);
   });
 });

@@ -69,19 +69,18 @@ export class FourNodes {
     this.genesis = decodeGenesis(this.genesisBytes);
   }
 
-  static async open(seed: string, basePort: number, mail?: MailOptions): Promise<FourNodes> {
+  /** @param size 5 adds the founder `n5`, so that a member can leave */
+  static async open(seed: string, basePort: number, mail?: MailOptions, size = 4): Promise<FourNodes> {
     const dataDir = join(mkdtempSync(join(tmpdir(), `phr-e2e-${seed}-`)), 'data');
-    const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, basePort) });
+    const plan = planDevnet({ seed, nodes: size, basePort: await findFreeBasePort(size, basePort) });
     await prepareDevnet(dataDir, plan);
     const nodes = new FourNodes(await createNativeBackend(), plan, dataDir);
     nodes.#mail = mail;
-    await Promise.all(NODE_NAMES.map((name) => nodes.start(name)));
-    for (const name of NODE_NAMES)
-      await pollUntilDefined(
-        () => nodes.status(name)?.reachable === NODE_NAMES.length || undefined,
-        'together',
-      );
-    for (const name of NODE_NAMES)
+    const names = plan.nodes.map(({ name }) => name as NodeName);
+    await Promise.all(names.map((name) => nodes.start(name)));
+    for (const name of names)
+      await pollUntilDefined(() => nodes.status(name)?.reachable === size || undefined, 'together');
+    for (const name of names)
       await pollUntilDefined(() => nodes.status(name)?.networkKey?.settled === 1 || undefined, 'network key');
     return nodes;
   }
@@ -150,7 +149,7 @@ export class FourNodes {
 
   /** Stops everything; `keep` leaves the data for debugging. */
   async close(keep: boolean): Promise<void> {
-    await Promise.all(NODE_NAMES.map((name) => this.stop(name)));
+    await Promise.all(this.plan.nodes.map(({ name }) => this.stop(name as NodeName)));
     if (!keep) rmSync(join(this.dataDir, '..'), { recursive: true, force: true });
   }
 
