@@ -39,3 +39,25 @@ it('lists a shared file before an erasure, and also erases the file if the user 
   expect((await chart.search({ type: 'Binary' })).entries).toEqual([]);
   expect((await chart.search({ type: 'DocumentReference' })).entries).toHaveLength(1);
 });
+
+it('names the drug that an erased prescription leaves', async () => {
+  const { page, maria } = all;
+  const chart = maria.chart();
+  const order = { resourceType: 'MedicationRequest', status: 'active', intent: 'order' };
+  const entry = [
+    { resource: { ...order, id: 'o', medicationReference: { reference: 'Medication/m' } } },
+    { resource: { resourceType: 'Medication', id: 'm', code: { text: 'Methadone' } } },
+  ];
+  await chart.import({ resourceType: 'Bundle', type: 'collection', entry });
+  const [{ id }] = (await chart.search({ type: 'MedicationRequest' })).entries;
+
+  await navigateInApp(page, `/patient/records/${toHex(id)}`);
+  await page.getByRole('button', { name: uiText('ties.erase.patient') }).click();
+  await page.getByRole('dialog').getByRole('link', { name: 'Methadone' }).waitFor();
+  expect(await page.getByLabel(uiText('ties.erase.shared.choice')).count()).toBe(0);
+  await page.getByRole('button', { name: uiText('alerts.complete-erasure.action') }).click();
+  await page.getByText(uiText('ties.erase.patient.done')).waitFor();
+  await page.getByText(uiText('ties.erase.kept.drug')).waitFor();
+  await page.getByRole('link', { name: 'Methadone' }).click();
+  await page.getByText(uiText('sharing.withheld')).first().waitFor();
+});
