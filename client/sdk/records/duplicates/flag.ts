@@ -42,9 +42,10 @@ async function findFlags(
   patient: Uint8Array,
   keywords: string,
   options: CallOptions,
+  isErased = false,
 ): Promise<readonly Hit[]> {
   // Earlier releases filed a Flag under another category.
-  const query = { patient, categories: CATEGORIES, keywords, isByPeople: true };
+  const query = { patient, categories: CATEGORIES, keywords, isByPeople: true, isErased };
   return (await records.search(query, { ...unlogged(options), isMerging: true })).hits;
 }
 
@@ -87,6 +88,19 @@ export async function raiseUndoneFlag(
   if (found.some(({ previous, amendedBy }) => previous === null && amendedBy === null)) return;
   const record = resourceRecord(flagOf(patient, UNDONE_TEXT, true), { keywords: [UNDONE_KEYWORD] });
   await records.upload({ patient, records: [record] }, options);
+}
+
+/** Raises that warning for copies that were made at `height`, unless one was raised since: somebody may have ended or erased it. */
+export async function raiseUndoneFlagOnce(
+  records: Pick<Records, 'search' | 'upload'>,
+  { patient, height }: { readonly patient: Uint8Array; readonly height: number },
+  options: CallOptions,
+): Promise<void> {
+  for (const isErased of [false, true]) {
+    const found = await findFlags(records, patient, UNDONE_KEYWORD, options, isErased);
+    if (found.some((hit) => hit.height >= height)) return;
+  }
+  await raiseUndoneFlag(records, patient, options);
 }
 
 /** The height at which an earlier release ended the alert, which it did after copying everything. */

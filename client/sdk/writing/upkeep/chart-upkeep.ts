@@ -128,7 +128,9 @@ export class ChartUpkeep {
         ? withView(quiet)
         : await beginWrite(this.#parts, patient, { ...quiet, summary: 'later' }, shareStateKeys(patient));
       const pass = { ...this.#passOf(patient, records, options), isCheckpointDue };
-      for (const step of STEPS.filter(({ name }) => name === (only ?? name))) {
+      for (const step of STEPS.filter(
+        ({ name, accompanies }) => !only || only === name || only === accompanies,
+      )) {
         try {
           if (!(await this.#runIfDue(step, pass))) isDone = false;
         } catch (error) {

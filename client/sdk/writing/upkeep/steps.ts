@@ -42,7 +42,7 @@ export interface Pass extends UpkeepParts, RepairContext {
 }
 
 export interface Step {
-  readonly name: 'keys' | 'shares' | 'summary' | 'checkpoint';
+  readonly name: 'keys' | 'merge' | 'shares' | 'summary' | 'checkpoint';
   /**
    * A digest of the proven state that the step depends on, or undefined if that state shows nothing to do. The step
    * is due until it has finished for this revision.
@@ -52,6 +52,8 @@ export interface Step {
   run(pass: Pass, revision: Uint8Array): Promise<boolean>;
   /** Set if the step can fall due while its revision stays the same, and checks for itself. */
   readonly isContinual?: boolean;
+  /** A pass that is limited to that step runs this one too. */
+  readonly accompanies?: Step['name'];
 }
 
 /** Renews the keys if somebody's access has ended, and gives them to the readers and shares that lack them. */
@@ -72,6 +74,45 @@ const keys: Step = {
     return true;
   },
 };
+
+/**
+ * Warns in a chart that a merge into it was undone. Whoever reopens the duplicate may be unable to write here, and releases up
+ * to 0.5.0 do not mark the copies.
+ */
+const merge: Step = {
+  name: 'merge',
+  accompanies: 'shares',
+  async revision(pass) {
+    const height = pass.isUnopened ? undefined : await undoneCopiesHeight(pass);
+    return height === undefined ? undefined : digest([height]);
+  },
+  async run(pass) {
+    const { client, patient, options } = pass;
+    const height = await undoneCopiesHeight(pass);
+    if (height === undefined || !(await client.care.standing(patient, options)).acts.has('read')) return true;
+    const { raiseUndoneFlagOnce } = await import('../../records/duplicates/flag.ts').catch(throwUnreachable);
+    await raiseUndoneFlagOnce(client.records, { patient, height }, withoutView(options));
+    return true;
+  },
+};
+
+/**
+ * The height of the newest opened copy from an undone merge. It is 0 if only the ledger's emptied list of duplicates, or a later
+ * version of a copy, shows that there was one.
+ */
+async function undoneCopiesHeight({
+  connection,
+  records,
+  patient,
+  options,
+}: Pass): Promise<number | undefined> {
+  const { get } = await connection.state.read(shareStateKeys(patient), options);
+  const copies = [...records.opened.values()].filter(({ isMergeUndone }) => isMergeUndone);
+  if (copies.length === 0 && STATE.merged.read(get, patient)?.duplicates.length !== 0) return undefined;
+  // A record that was merged in turn takes no entries.
+  if ((await connection.state.entry(STATE.care, patient, options))?.closure?.survivor) return undefined;
+  return copies.reduce((newest, { hit }) => Math.max(newest, hit.previous === null ? hit.height : 0), 0);
+}
 
 /** Raise this when the repair learns a case, or an updated device would trust its note of an earlier repair. */
 const REPAIR_VERSION = 1;
@@ -150,13 +191,14 @@ const checkpoint: Step = {
   },
 };
 
-export const STEPS: readonly Step[] = [keys, shares, summary, checkpoint];
+export const STEPS: readonly Step[] = [keys, merge, shares, summary, checkpoint];
 
 export const shareStateKeys = (patient: Uint8Array): Uint8Array[] => [
   listCountKey('grants-of', patient),
   ...markStateKeys(patient),
   stateKeys.recordCounts(patient),
   stateKeys.chartHead(patient),
+  stateKeys.merged(patient),
 ];
 
 /** See `Chart.updateCheckpoint`. */
