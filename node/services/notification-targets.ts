@@ -1,8 +1,9 @@
-import { cardIdOf, equalBytes, toHex } from '#crypto';
+import { cardIdOf, encode, equalBytes, toHex } from '#crypto';
 import { decodeBlock } from '#consensus';
 import {
   homeTeamDoctors,
   isSameId,
+  jointActId,
   objectorsOf,
   peopleWith,
   readCare,
@@ -14,6 +15,7 @@ import {
   readRecoveryDispute,
   readTeam,
   runningPeriods,
+  STATE,
   wasGivenKeys,
   worksFor,
   type Act,
@@ -29,7 +31,7 @@ import {
  * - `request`: something awaits the recipients' decision.
  * - `news`: there is something new to read.
  * - `alert`: an action that the recipients can object to, such as a step towards taking over or erasing an
- *   account, or the use of a card by a patient without an account.
+ *   account, the closure of a record, or the use of a card by a patient without an account.
  * - `gone`: their account at this institution has ended.
  * - `urgent-value`: this patient may have a new open notice.
  */
@@ -129,7 +131,7 @@ function circleOf({ nodeId, get }: NotificationTargetsInit, moment: Moment) {
 
 type Circle = ReturnType<typeof circleOf>;
 
-/** Notification targets for admissions, cards and bars. */
+/** Notification targets for admissions, cards, bars and closures. */
 function targetsForCare(
   { kind, sender, body }: DecodedTransaction['transaction'],
   hash: Uint8Array,
@@ -163,6 +165,8 @@ function targetsForCare(
     }
     case 'card.block':
       return { kind: 'news', people: concerned(body.patient) };
+    case 'person.close':
+      return closureTargets(body, person(sender)?.role === 'administrator', circle);
     default:
       return undefined;
   }
@@ -182,6 +186,19 @@ function extensionTargets(
   const isOutside =
     care.needsOutsideApproval || !runningPeriods(care, timeMs).some((one) => equalBytes(one.team, team));
   return { kind: 'request', people: [], isForOffice: isHere(readTeam(get, team)?.home) !== isOutside };
+}
+
+/** A request to close or reopen a record goes to administrators, and the decision to the patient and her guardians. */
+function closureTargets(
+  body: Bodies['person.close'],
+  isByOffice: boolean,
+  { get, withGuardians, isHere, person }: Circle,
+): NotificationTarget | undefined {
+  const home = person(body.patient)?.home;
+  if (home === undefined) return undefined;
+  if (STATE.jointAct.read(get, jointActId(home, 'person.close', encode(body))) !== undefined)
+    return { kind: 'request', people: [], isForOffice: isHere(home) && !isByOffice };
+  return { kind: body.closure === null ? 'news' : 'alert', people: withGuardians(body.patient) };
 }
 
 function targetsForTransaction(
