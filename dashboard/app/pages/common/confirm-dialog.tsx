@@ -1,4 +1,4 @@
-import type { ComponentChildren } from 'preact';
+import { Fragment, type ComponentChildren, type ComponentType } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import {
   Button,
@@ -47,10 +47,13 @@ export function ConfirmDialog<N extends CallName>(props: {
   hasSubmission?: boolean;
   /** A last check against the network, as the change is sent. Any error stops it. */
   recheck?: (() => Promise<FieldError[]>) | undefined;
+  /** Wraps the confirm button, and can withhold it. */
+  guard?: ComponentType<{ children: ComponentChildren }> | undefined;
   /** The consequences of the action. */
   children?: ComponentChildren;
 }) {
   const { title, onClose, reason, hasSubmission = false, closeLabel = t('design.cancel') } = props;
+  const Guard = props.guard ?? Fragment;
   const form = useDraft(
     reason === undefined && !hasSubmission ? null : `${props.call}:${JSON.stringify(props.input)}`,
     {
@@ -105,9 +108,11 @@ export function ConfirmDialog<N extends CallName>(props: {
         />
       )}
       <ActionStatus of={act} working={t('design.commit.waiting')} />
-      <Button kind={props.kind ?? 'danger'} isBusy={act.isRunning} onClick={() => void run()}>
-        {confirmation ? t('design.anyway') : props.action}
-      </Button>
+      <Guard>
+        <Button kind={props.kind ?? 'danger'} isBusy={act.isRunning} onClick={() => void run()}>
+          {confirmation ? t('design.anyway') : props.action}
+        </Button>
+      </Guard>
     </Dialog>
   );
 }

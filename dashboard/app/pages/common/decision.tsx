@@ -3,6 +3,7 @@ import type { ConfirmationState } from '../../state/use-confirmation.ts';
 import type { Decision } from '../../worker/account/alert-calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from './confirm-dialog.tsx';
+import { ErasureGuard } from './erasure-guard.tsx';
 
 /** A decision about a recovery, a guardianship or an erasure, with what its confirmation shows. */
 export interface Proposal {
@@ -20,6 +21,8 @@ const CONSENTS: ReadonlySet<Decision['act']> = new Set([
   'vouch-renewal',
   'endorse-recovery',
 ]);
+
+const ERASURES: ReadonlySet<Decision['act']> = new Set(['complete-erasure', 'erase-without-duplicates']);
 
 export function DecisionButton({ onAsk, ...proposal }: Proposal & { onAsk: (proposal: Proposal) => void }) {
   const { act } = proposal.decision;
@@ -52,6 +55,7 @@ export function DecisionQuestion({
       input={decision}
       action={t(`alerts.${act}.action`)}
       kind={CONSENTS.has(act) ? 'primary' : 'danger'}
+      guard={ERASURES.has(act) ? ErasureGuard : undefined}
       {...answer}
     >
       <p>{t(`alerts.${act}.text`, { name })}</p>

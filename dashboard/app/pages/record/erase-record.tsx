@@ -8,6 +8,7 @@ import type { CopyKind, ErasureView } from '../../worker/patient/erase.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { ErasureGuard } from '../common/erasure-guard.tsx';
 import { EntryLinks } from '../sharing/entry-links.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { OtherReadings } from './other-readings.tsx';
@@ -45,6 +46,7 @@ export function EraseRecord({
           call="patient.eraseEntry"
           input={{ ...entry, includeShared, ignoreUnavailable: !plan.isComplete }}
           action={t(isRequest ? 'alerts.request-erasure.action' : 'alerts.complete-erasure.action')}
+          guard={plan.isByClinician && !isRequest ? ErasureGuard : undefined}
           onClose={() => setPlan(undefined)}
           onDone={onDone}
         >

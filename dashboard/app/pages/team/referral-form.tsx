@@ -9,11 +9,13 @@ import {
   TextArea,
   type FieldError,
 } from '../../design/index.ts';
+import { dateText } from '../../i18n/format.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { usePageNavigate } from '../../router/use-page-navigate.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall, useInitialCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
+import type { OutputOf } from '../../worker/calls.ts';
 import type { ReferralKind } from '../../worker/team/care.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -21,6 +23,8 @@ import type { ChartFormProps } from '../entry/chart-forms.ts';
 import { CardField, TeamField } from './team-fields.tsx';
 import { useNetworkTeams } from './network-teams.tsx';
 import type { TeamChoices } from '../../worker/team/team-choices.ts';
+
+type Care = OutputOf<'team.getCare'>;
 
 /** Refers a patient to a team, or transfers the patient to a new home team. */
 export function ReferralForm({ chart, onSaved }: ChartFormProps) {
@@ -31,18 +35,10 @@ export function ReferralForm({ chart, onSaved }: ChartFormProps) {
   ];
   return (
     <CallResult state={care}>
-      {({ periods, isHomeDoctor, canRefer }) =>
-        canRefer ? (
+      {(view) =>
+        view.canRefer ? (
           <CallResult state={teams}>
-            {(all) => (
-              <Fields
-                patient={patient}
-                choices={all}
-                homeTeams={periods.flatMap(({ id, untilMs }) => (untilMs === null ? id : []))}
-                isHomeDoctor={isHomeDoctor}
-                onSaved={onSaved}
-              />
-            )}
+            {(all) => <Fields patient={patient} choices={all} care={view} onSaved={onSaved} />}
           </CallResult>
         ) : (
           <Notice tone="wait" title={t('entry.unavailable')} />
@@ -55,8 +51,7 @@ export function ReferralForm({ chart, onSaved }: ChartFormProps) {
 interface FieldsProps extends Pick<ChartFormProps, 'onSaved'> {
   patient: string;
   choices: TeamChoices;
-  homeTeams: readonly string[];
-  isHomeDoctor: boolean;
+  care: Care;
 }
 
 const EMPTY = {
@@ -66,7 +61,7 @@ const EMPTY = {
   letter: '',
 };
 
-function Fields({ patient, choices, homeTeams, isHomeDoctor, onSaved }: FieldsProps) {
+function Fields({ patient, choices, care, onSaved }: FieldsProps) {
   const navigate = usePageNavigate();
   const form = useDraft(`referral:${patient}`, EMPTY);
   const about = { title: t('team.refer.title'), draft: form.name };
@@ -76,10 +71,10 @@ function Fields({ patient, choices, homeTeams, isHomeDoctor, onSaved }: FieldsPr
   const [problems, setProblems] = useState<FieldError[]>([]);
   const { team, urgency, letter } = form.values;
   const { teams: all, field } = useNetworkTeams(choices, team);
-  const teams = all.filter(({ id }) => !homeTeams.includes(id));
+  const teams = all.filter(({ id }) => !care.periods.some((one) => one.id === id && one.untilMs === null));
   const chosen = teams.find(({ id }) => id === team);
   const kind = chosen?.scope === 'summary' ? 'summary' : form.values.kind;
-  const kinds: ReferralKind[] = isHomeDoctor ? ['full', 'summary', 'home'] : ['full', 'summary'];
+  const kinds: ReferralKind[] = care.isHomeDoctor ? ['full', 'summary', 'home'] : ['full', 'summary'];
   const submit = async (): Promise<void> => {
     setProblems(fieldErrorIf(chosen === undefined, 'team', t('team.refer.missing')));
     if (chosen === undefined) return;
@@ -121,6 +116,7 @@ function Fields({ patient, choices, homeTeams, isHomeDoctor, onSaved }: FieldsPr
           disabled: chosen?.scope === 'summary' && value !== 'summary',
         }))}
       />
+      <div role="status">{kind === 'full' ? <ShorterCare care={care} team={team} /> : null}</div>
       {kind === 'home' ? <CardField hint={t('team.refer.card')} value={card} onInput={setCard} /> : null}
       <TextArea
         {...form.bind('letter')}
@@ -136,4 +132,14 @@ function Fields({ patient, choices, homeTeams, isHomeDoctor, onSaved }: FieldsPr
       <SubmitRow label={t('team.refer.action')} isBusy={refer.isRunning} />
     </Form>
   );
+}
+
+/** A referral with the full record replaces the team's summary scope, and cannot outlast the referring team's own consent. */
+function ShorterCare({ care: { periods, referralUntilMs }, team }: { care: Care; team: string }) {
+  const present = periods.find(({ id, scope }) => id === team && scope === 'summary');
+  if (!present?.untilMs || referralUntilMs === null || present.untilMs <= referralUntilMs) return null;
+  const facts = { name: present.name, before: dateText(present.untilMs), after: dateText(referralUntilMs) };
+  // Within one day, the two dates would read the same.
+  if (facts.before === facts.after) return null;
+  return <Notice tone="wait" title={t('team.refer.shorter')} text={t('team.refer.shorter.text', facts)} />;
 }

@@ -1,6 +1,8 @@
 /** Erasing one entry, as the patient or a guardian. */
 import { toHex } from '#crypto';
-import { isReplaced, type EntryCopy } from '#client/sdk';
+import { readPerson, readRecord, type Get } from '#consensus/ledger';
+import { isClinicianKind } from '#client/clinical';
+import { followState, isRefiled, isReplaced, type EntryCopy } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
@@ -32,6 +34,8 @@ export interface ErasureView {
   isComplete: boolean;
   /** See `ErasureResult.leavesTrace`. */
   leavesTrace: boolean;
+  /** Set by a dry run if a clinician wrote any of what may be erased, including messages, files and appointments. */
+  isByClinician: boolean;
   /** See `ErasureResult.otherReadings`. */
   otherReadings: number;
 }
@@ -44,6 +48,12 @@ export async function eraseEntry(
   const seen = { id: parseHexId(record), corrects };
   const result = await chartOf(access).erase(seen, { ...choices, ...access.options });
   const summary = result.kept.findLast(({ kind }) => kind === 'summary');
+  const copies = choices.dryRun ? [...result.erased, ...result.kept] : [];
+  const byClinicians = await followState(
+    access.client,
+    (get) => copies.filter((copy) => isByClinician(get, copy)),
+    access.options,
+  );
   return {
     erased: kindsOf(result.erased),
     waiting: kindsOf(result.waiting),
@@ -56,6 +66,7 @@ export async function eraseEntry(
     keptSummary: summary && toHex(summary.id),
     isComplete: result.complete,
     leavesTrace: result.leavesTrace === true,
+    isByClinician: byClinicians.length > 0,
     otherReadings: result.otherReadings ?? 0,
   };
 }
@@ -70,6 +81,15 @@ async function keptRows(
   const hits = [...chartOf(access).records.opened.values()].map(({ hit }) => ({ hit }));
   const current = hits.filter(({ hit }) => ids.has(toHex(hit.recordId)) && !isReplaced(hit));
   return await entryRows(access, current).catch(() => []);
+}
+
+/** Copies that stay in any case, or that a doctor's client derives from anybody's entries, as it does refiled versions. */
+const UNAUTHORED = new Set<CopyKind>(['duplicate', 'part', 'drug', 'summary', 'extract']);
+
+function isByClinician(get: Get, { id, kind }: EntryCopy): boolean {
+  if (UNAUTHORED.has(kind)) return false;
+  const record = readRecord(get, id);
+  return record !== undefined && !isRefiled(record) && isClinicianKind(readPerson(get, record.writer)?.role);
 }
 
 /** The entry itself comes first. */

@@ -27,19 +27,23 @@ export async function getCare(context: WorkerContext, input: { patient: string }
     care.periods.map(({ team }) => team),
     options,
   );
+  const { closure } = care;
+  const canRefer = acts.includes('refer') && closure === null;
+  const narrow = canRefer ? care.periods.find(({ scope }) => scope === 'summary') : undefined;
   const periods = care.periods.flatMap((period) => {
     const team = teams.find(({ id }) => equalBytes(id, period.team));
     const { scope, untilMs } = period;
     return team ? { ...teamRow(client, team), scope, untilMs, isEnding: isEndingSoon(period) } : [];
   });
-  const { closure } = care;
   const ownTeams = emergency && isSummary ? await listOwnTeams(context) : [];
   return {
     patient: input.patient,
     periods,
     closure: closure && { reason: closure.reason, survivor: closure.survivor && toHex(closure.survivor) },
     isHomeDoctor: grounds.includes('home-doctor'),
-    canRefer: acts.includes('refer') && closure === null,
+    canRefer,
+    /** When a referral by this user would end. Null unless it could replace a team's summary scope. */
+    referralUntilMs: narrow ? await client.carePeriods.latestEnd(patient, narrow.team, options) : null,
     canConsent: acts.includes('consent'),
     canBar: acts.includes('end-access'),
     hasNotices: notices.isOn,

@@ -1,7 +1,7 @@
 /** A patient erases her own account. A guardian erases her ward's account, into which another person's record was merged by mistake. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ClockFixture } from '../support/clock-fixture.ts';
-import { inspect } from '../support/desk-steps.ts';
+import { givePassphrase, inspect } from '../support/desk-steps.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { axeViolations } from '../support/page-checks.ts';
 import { uiText } from '../support/ui-text.ts';
@@ -63,6 +63,7 @@ it('reports that a duplicate record cannot be erased yet, and erases only the ma
   await page.getByText(uiText('alerts.duplicates.unrequested')).waitFor();
   expect(await axeViolations(page)).toEqual([]);
   await page.getByRole('button', { name: uiText('alerts.complete-erasure') }).click();
+  await givePassphrase(page);
   await press(page.getByRole('dialog'), uiText('alerts.complete-erasure.action'));
   await page.getByText(uiText('error.no-access.duplicates-waiting.message')).waitFor();
   await page.keyboard.press('Escape');

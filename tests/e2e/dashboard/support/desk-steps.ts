@@ -19,6 +19,14 @@ export async function confirm(page: Page, action: string, subject?: string): Pro
   await page.getByRole('dialog').waitFor({ state: 'hidden' });
 }
 
+/** Answers the open dialog's request for the passphrase. */
+export async function givePassphrase(page: Page): Promise<void> {
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel(uiText('account.confirm.name')).waitFor({ state: 'hidden' });
+  await dialog.getByLabel(uiText('account.confirm.passphrase')).fill(JOURNEY_PASSPHRASE);
+  await dialog.getByRole('button', { name: uiText('account.confirm.action'), exact: true }).click();
+}
+
 export async function inspect(page: Page, name: string): Promise<void> {
   expect.soft(await axeViolations(page), name).toEqual([]);
   if (SCREENS === undefined) return;

@@ -150,6 +150,30 @@ it('tells a researcher that the home team answers for a patient who has no keys'
   expect(set).toHaveBeenCalledWith({ doctor: null });
 });
 
+it.each([
+  ['summary', 92, 'full', true],
+  ['summary', 5, 'full', false],
+  ['summary', 92, 'summary', false],
+  ['full', 92, 'full', false],
+])(
+  'if a team has the %s scope for %i days, a %s referral for 7 warns: %s',
+  async (scope, days, kind, warns) => {
+    const inDays = (count) => Date.now() + count * 86_400_000;
+    const periods = [{ id: 'ward', name: 'Ward', scope, untilMs: inDays(days) }];
+    answers['team.getCare'] = { periods, canRefer: true, referralUntilMs: inDays(7) };
+    answers['team.listAllTeams'] = { teams: [{ id: 'ward', scope: 'full' }], institutions: [] };
+    const page = await mountWith(
+      ReferralForm,
+      { chart: { chartRef: { patient: 'p' } } },
+      'Fields',
+      'ShorterCare',
+    );
+    await act(() => page.byProp('teams').props.onChange('ward'));
+    await act(() => page.byProp('name', 'kind').props.onChange(kind));
+    expect(page.byProp('title', t('team.refer.shorter')) !== undefined).toBe(warns);
+  },
+);
+
 it('empties the card’s field after a refused handover', async () => {
   answers['team.getCare'] = { periods: [], isHomeDoctor: true, canRefer: true };
   answers['team.listAllTeams'] = { teams: [{ id: 'ward' }], institutions: [] };

@@ -5,6 +5,7 @@ import { minuteText } from '../../../i18n/format.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
+import { ErasureGuard } from '../../common/erasure-guard.tsx';
 import { shortId } from '../../common/person-name.tsx';
 import type { SectionProps } from './access-row.tsx';
 
@@ -57,6 +58,7 @@ function Erase({ duplicate, onDone }: { duplicate: Duplicate } & Pick<SectionPro
               ? { act: 'request-erasure', person }
               : { act: 'complete-erasure', person, records: null }
           }
+          guard={fromMs === null ? undefined : ErasureGuard}
           onClose={() => setOpen(false)}
           onDone={onDone}
         >
