@@ -133,6 +133,10 @@ export const CLIENT_ERROR_REASONS = {
   'act-not-pending': ['not-found', 'pending act'],
   'same-record': ['input-invalid', 'same record'],
   'survivor-is-duplicate': ['input-invalid', 'survivor is a duplicate'],
+  'reopening-needs-vote': [
+    'input-invalid',
+    'a patient or guardian can ask to reopen a record only once the members have voted for version 7 of the rules',
+  ],
   'survivor-locked': ['no-access', 'survivor'],
   'own-tags-unavailable': ['no-access', 'tags of the own institution'],
   'other-tags-unavailable': ['no-access', 'tags of another institution'],

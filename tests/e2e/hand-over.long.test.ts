@@ -15,7 +15,7 @@ let nodes: FourNodes;
 let hasFailed = true;
 
 beforeAll(async () => {
-  nodes = await FourNodes.open('hand-over', 25_400, undefined, 5);
+  nodes = await FourNodes.open('hand-over', 25_400, undefined, { size: 5 });
 });
 afterAll(async () => {
   vi.useRealTimers();

@@ -72,6 +72,7 @@ const WIDER: Partial<Record<CallName, Interest['also']>> = {
   'doctor.listPatients': ['account', 'time'],
   'news.list': [],
   'patient.getAuditLog': ['audit'],
+  'patient.getClosure': ['account'],
   'patient.getPatientRequest': [],
   'patient.listGuardians': ['account'],
 };

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -25,7 +25,7 @@ import { planDevnet, type DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { poll } from '../../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { signalProcess, waitForExit } from '../../../scripts/devnet/processes/process-table.ts';
-import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
+import { devnetGenesis, genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { seededNodeRoot, seededPersonRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import type { MailOptions } from '../../../dashboard/mail/smtp-client.ts';
 import { WAIT_MS } from '../../tier.ts';
@@ -69,11 +69,17 @@ export class FourNodes {
     this.genesis = decodeGenesis(this.genesisBytes);
   }
 
-  /** @param size 5 adds the founder `n5`, so that a member can leave */
-  static async open(seed: string, basePort: number, mail?: MailOptions, size = 4): Promise<FourNodes> {
+  /** A `size` of 5 adds the founder `n5`, so that a member can leave. `rules` is the founding version. */
+  static async open(
+    seed: string,
+    basePort: number,
+    mail?: MailOptions,
+    { size = 4, rules }: { size?: number; rules?: number | undefined } = {},
+  ): Promise<FourNodes> {
     const dataDir = join(mkdtempSync(join(tmpdir(), `phr-e2e-${seed}-`)), 'data');
     const plan = planDevnet({ seed, nodes: size, basePort: await findFreeBasePort(size, basePort) });
     await prepareDevnet(dataDir, plan);
+    if (rules !== undefined) writeFileSync(genesisFile(dataDir), await devnetGenesis(plan, rules));
     const nodes = new FourNodes(await createNativeBackend(), plan, dataDir);
     nodes.#mail = mail;
     const names = plan.nodes.map(({ name }) => name as NodeName);

@@ -4,6 +4,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { FindPatientToMove } from './request-move.tsx';
 import { MovePage } from './review-move.tsx';
 import { BlockTime } from '../common/block-time.tsx';
 import { ActorName } from './actor-name.tsx';
@@ -37,6 +38,7 @@ function MovesPage() {
           </>
         )}
       </CallResult>
+      <FindPatientToMove />
     </PageLayout>
   );
 }

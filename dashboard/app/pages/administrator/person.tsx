@@ -21,6 +21,7 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { Registration } from '../desk/registration.tsx';
 import { AssignmentsTable } from './assignments-table.tsx';
+import { RequestMove } from './request-move.tsx';
 import { CorrectDetails } from './correct-details.tsx';
 import { personPageName, profileRows } from './profile-rows.tsx';
 import { transactionKindText } from '../common/transaction-kind-text.ts';
@@ -69,6 +70,9 @@ export function Page({ parameters }: PageProps) {
                 {more(detail.older)}
               </div>
             </div>
+            {detail.role === 'patient' && ['active', 'suspended'].includes(detail.state) ? (
+              <RequestMove key={id} id={id} />
+            ) : null}
             {detail.isOurs && detail.role === 'patient' && detail.state !== 'pending' ? (
               <Registration patient={id} name={detail.name} />
             ) : null}

@@ -43,6 +43,8 @@ export function MovePage({ id }: { id: string }) {
   );
 }
 
+const needsDetails = ({ profile, isDuplicate }: Detail): boolean => profile === null && !isDuplicate;
+
 function Received({ id }: { id: string }) {
   return (
     <Notice tone="good" title={t('administrator.move.done')}>
@@ -61,7 +63,8 @@ function MoveRequestPanel({ id, onReceived }: { id: string; onReceived: (height:
     <CallResult state={pendingMove} what={t('administrator.reading')}>
       {(detail) => (
         <>
-          {detail.profile === null ? <Notice {...titleAndText('administrator.move.unread')} /> : null}
+          {detail.isHanded ? <Notice {...titleAndText('administrator.move.handed')} /> : null}
+          {needsDetails(detail) ? <Notice {...titleAndText('administrator.move.unread')} /> : null}
           <SummaryList rows={profileRows(detail)} />
           <Signature detail={detail} onReceived={onReceived} />
         </>
@@ -79,22 +82,31 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
   // Identities are unique within an institution, so a namesake can be accepted only without identifiers.
   const isNamesake = found?.matches.some(({ institution }) => institution === detail.destination) === true;
   /** The identifiers from the check; none if it failed and the administrator continues without it. */
-  const identifiers = isNamesake || (isBlind && hasFailed) ? [] : found?.identifiers;
+  const identifiers = detail.isDuplicate || isNamesake || (isBlind && hasFailed) ? [] : found?.identifiers;
   const { id, isStopped, isDue, receiveFromMs } = detail;
   if (isStopped) {
     return <Notice tone="halt" {...titleAndText('administrator.move.stopped')} />;
   }
+  if (detail.lacksTeam) return <Notice tone="halt" {...titleAndText('administrator.move.no-team')} />;
   const sign = async (): Promise<void> => {
     if (identifiers === undefined) return;
-    const done = await act.run({ id, identifiers });
+    const done = await act.run({
+      id,
+      identifiers,
+      ...(needsDetails(detail) && { profile: duplicateCheck.values }),
+    });
     if (done !== undefined) onReceived(done.height);
   };
   return (
     <>
-      <DuplicateCheck duplicateCheck={duplicateCheck} onUnavailable={() => setBlind(true)} />
+      {detail.isDuplicate ? (
+        <Notice text={t('team.closed.duplicate')} />
+      ) : (
+        <DuplicateCheck duplicateCheck={duplicateCheck} onUnavailable={() => setBlind(true)} />
+      )}
       <Panel title={t('administrator.move.does')}>
         <p>{t('administrator.move.does.text')}</p>
-        <p class="soft">{t('administrator.move.refuse')}</p>
+        {detail.isHanded ? null : <p class="soft">{t('administrator.move.refuse')}</p>}
         {isNamesake ? <Notice tone="wait" text={t('administrator.move.namesake')} /> : null}
         <ErrorMessage error={act.error} />
         {isDue ? (

@@ -10,10 +10,12 @@ import {
 } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { usePageNavigate } from '../../router/use-page-navigate.ts';
 import type { OnCommitted } from '../../state/use-confirmation.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { parseAccountNumber } from '../common/account-number.ts';
 import { shortId } from '../common/person-name.tsx';
+import { teamText } from '../team/team-fields.tsx';
 import { CardForm } from './card-form.tsx';
 import { DeskAction } from './desk-action.tsx';
 import { Merge } from './merge.tsx';
@@ -61,6 +63,7 @@ export function CloseRecord({ view, ...action }: RegistrationProps) {
             <DeskAction action="disconnect" call="desk.disconnectDevices" input={{ patient }} {...action} />
           ) : null}
         </div>
+        <HandOver view={view} name={action.name} />
         {isComparing ? (
           <FocusOnMount>
             <ChooseSurvivor view={view} name={action.name} onDone={onRequested} />
@@ -73,6 +76,31 @@ export function CloseRecord({ view, ...action }: RegistrationProps) {
         )}
       </div>
     </Panel>
+  );
+}
+
+/** A closed record would be lost with its home team, so it follows that team's other patients to the successor. */
+function HandOver({ view: { patient, handover }, name }: Omit<RegistrationProps, 'onDone'>) {
+  const navigate = usePageNavigate();
+  if (handover === null) return null;
+  const { successor, needsVote } = handover;
+  return (
+    <>
+      <p>{t('desk.hand-over.successor', { team: teamText(successor) })}</p>
+      {needsVote ? (
+        <Notice tone="wait" text={t('desk.hand-over.needs-vote')} />
+      ) : (
+        <div class="actions">
+          <DeskAction
+            action="hand-over"
+            name={name}
+            call="team.refer"
+            input={{ patient, team: successor.id, kind: 'home' }}
+            onDone={() => navigate('/doctor/patients?handed-over')}
+          />
+        </div>
+      )}
+    </>
   );
 }
 

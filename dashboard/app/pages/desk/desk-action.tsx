@@ -25,6 +25,7 @@ const BUTTON_KINDS = {
   disconnect: 'danger',
   duplicate: 'danger',
   reopen: 'primary',
+  'hand-over': 'primary',
   copy: 'primary',
   'despite-barred-team': 'danger',
   'despite-unreadable': 'danger',

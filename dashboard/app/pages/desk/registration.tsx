@@ -12,6 +12,7 @@ import { teamText } from '../team/team-fields.tsx';
 import { ChartName } from './chart-name.tsx';
 import { CloseRecord, type RegistrationProps } from './close-record.tsx';
 import { DeskAction } from './desk-action.tsx';
+import { DepartedTeam } from './home-team.tsx';
 import { PrintableCard } from './printable-card.tsx';
 import { Stay } from './stay.tsx';
 
@@ -48,7 +49,10 @@ export function Registration({
   };
   const isWaiting =
     state.kind === 'ready' &&
-    (state.value.isCardPending || state.value.card.state === 'unsealed' || state.value.stay?.isWakePending);
+    (state.value.isCardPending ||
+      (state.value.closure !== null && state.value.isClosurePending) ||
+      state.value.card.state === 'unsealed' ||
+      state.value.stay?.isWakePending);
   useReloadUntilDecided(state, isWaiting === true, { pollMs: 10_000 });
   return (
     <CallResult state={state}>
@@ -56,7 +60,14 @@ export function Registration({
         <div class="stack" key={view.patient}>
           <CommitNotice height={height} />
           <Card view={view} name={name} onDone={onDone} issued={issued} onIssued={onIssued} />
-          <Stay view={view} name={name} onDone={onDone} onWake={state.reload} />
+          <Stay
+            view={view}
+            name={name}
+            onDone={onDone}
+            onWake={state.reload}
+            isInChart={canClose !== undefined}
+          />
+          <DepartedTeam view={view} name={name} onDone={onDone} />
           {view.speaksForHer || view.canGiveKeys ? <Account view={view} name={name} onDone={onDone} /> : null}
           {canClose ? <CloseRecord view={view} name={name} onDone={onDone} /> : null}
         </div>

@@ -22,6 +22,7 @@ import { CardUses } from '../team/card-uses.tsx';
 import { NewsPanel } from '../common/news-panel.tsx';
 import { KeyHelp } from '../record/key-helpers.tsx';
 import { useLatest } from '../record/measurements/use-latest.ts';
+import { ClosureNotice, ClosureStatus } from './closure-notice.tsx';
 import { HomeMeasurements } from './home-measurements.tsx';
 import { ProfileTasks } from './profile-tasks.tsx';
 
@@ -33,7 +34,23 @@ export interface CardsProps {
   children: ComponentChildren;
 }
 
-export function HomeCards({ ward, view, alerts, children }: CardsProps) {
+export function HomeCards(props: CardsProps) {
+  const closure = useCall('patient.getClosure', { patient: props.ward });
+  return (
+    <>
+      <ClosureStatus state={closure} ward={props.ward} />
+      <Cards {...props} hasClosureNotice={closure.kind === 'ready' && closure.value !== null} />
+    </>
+  );
+}
+
+function Cards({
+  ward,
+  view,
+  alerts,
+  children,
+  hasClosureNotice,
+}: CardsProps & { hasClosureNotice: boolean }) {
   const base = patientBase(ward);
   // Home is the patient's own view of her chart, where she looks for the reading that she has just taken.
   useWatchedChart({ patient: ward });
@@ -67,7 +84,9 @@ export function HomeCards({ ward, view, alerts, children }: CardsProps) {
       {children}
       {ward === '' ? <CardUses /> : null}
       <GapNotice proof={facts?.proof ?? null} keyHelp={<KeyHelp patient={ward} />} />
-      {ward === '' ? <FirstSteps hasNoReadings={hasNoReadings} hasProposal={view.assignments > 0} /> : null}
+      {ward === '' && !hasClosureNotice ? (
+        <FirstSteps hasNoReadings={hasNoReadings} hasProposal={view.assignments > 0} />
+      ) : null}
       {/* Report a failure to open the record only once. */}
       <CallResult state={cards}>
         {({ banner: { gap }, sections }) => (
@@ -190,6 +209,7 @@ function Dependants() {
         const name = personNameText(patientName, patient);
         return (
           <Fragment key={patient}>
+            <ClosureNotice ward={patient} name={name} />
             {hasKeys ? <WardChanges patient={patient} name={name} /> : null}
             {hasKeys ? <ProfileTasks ward={patient} name={name} /> : null}
             <CardUses ward={patient} name={name} />

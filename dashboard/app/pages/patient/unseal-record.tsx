@@ -13,6 +13,7 @@ import { KeyChangeTasks } from '../account/key-change-tasks.tsx';
 import { CardForm } from '../desk/card-form.tsx';
 import { ClaimNotice } from '../desk/claim-notice.tsx';
 import { PrintableCard } from '../desk/printable-card.tsx';
+import { ClosureNotice } from './closure-notice.tsx';
 import type { OutputOf } from '../../worker/calls.ts';
 
 type Replacement = OutputOf<'desk.claimKeys'>['replacement'];
@@ -32,6 +33,7 @@ export function Page() {
   };
   return (
     <PageLayout title={t('sealed.title')} lead={t('sealed.lead')}>
+      <ClosureNotice isClosedOnly />
       <div role="status">
         {isDone ? (
           <Notice tone="good" title={t(`sealed.${outcome}`)}>

@@ -82,8 +82,13 @@ export function PendingActs({ isAlone = false }) {
                 {act.kind === 'extend' && act.needsOutsideApproval ? (
                   <p>{t('team.pending.outside')}</p>
                 ) : null}
-                {act.kind === 'wake' || act.kind === 'wake-closed' ? (
+                {act.kind === 'wake' || act.kind === 'wake-closed' || act.kind === 'wake-duplicate' ? (
                   <p>{t(`team.pending.${act.kind}.why`)}</p>
+                ) : null}
+                {act.kind === 'reopen' && act.by.role === 'patient' ? (
+                  <p>
+                    {t(`team.pending.reopen.by-${act.by.id === act.patient.id ? 'patient' : 'guardian'}`)}
+                  </p>
                 ) : null}
                 {act.kind === 'card' && act.by.role === 'administrator' ? (
                   <Notice
@@ -140,7 +145,7 @@ function outcomeText(outcome: OutputOf<'team.approveAct'> | undefined): string {
 function awaitedRole(act: Act) {
   if (act.kind.startsWith('wake') && act.by.role === 'doctor') return 'outsider';
   if ('proposed' in act) return 'colleague';
-  return act.by.role === 'doctor' ? 'administrator' : 'doctor';
+  return act.by.role === 'administrator' ? 'doctor' : 'administrator';
 }
 
 function detailsOf(act: Act): (SummaryRow | false)[] {
@@ -148,13 +153,21 @@ function detailsOf(act: Act): (SummaryRow | false)[] {
   const patient = { label: t('doctor.column.patient'), value: <Patient {...act.patient} /> };
   if (act.kind === 'card')
     return [patient, { label: t('team.pending.letters'), value: <Literal isCode>{act.letters}</Literal> }];
-  if (act.kind === 'wake' || act.kind === 'wake-closed')
-    return [patient, { label: t('team.name'), value: <Literal>{teamText(act.team)}</Literal> }];
-  if (act.kind === 'extend')
+  if (act.team !== undefined)
     return [
       patient,
       { label: t('team.name'), value: <Literal>{teamText(act.team)}</Literal> },
-      act.untilMs !== null && { label: t('team.until'), value: <Literal>{dateText(act.untilMs)}</Literal> },
+      act.kind === 'extend' &&
+        act.untilMs !== null && { label: t('team.until'), value: <Literal>{dateText(act.untilMs)}</Literal> },
+    ];
+  if (act.kind === 'reopen')
+    return [
+      patient,
+      act.closedAs !== null && {
+        label: t('team.pending.closed-as'),
+        value: t(`team.pending.closed-as.${act.closedAs}`),
+      },
+      act.survivor !== null && { label: t('team.pending.merged-into'), value: <Patient {...act.survivor} /> },
     ];
   return [
     patient,

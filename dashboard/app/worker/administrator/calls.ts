@@ -43,6 +43,8 @@ export const administratorCalls = {
   'administrator.actOnProposal': proposals.actOnProposal,
   'administrator.listPendingMoves': moves.listPendingMoves,
   'administrator.getMove': moves.getMove,
+  'administrator.getMoveChoices': moves.getMoveChoices,
+  'administrator.requestMove': moves.requestMove,
   'administrator.findIdentityMatches': moves.findIdentityMatches,
   'administrator.listUntagged': untagged.listUntagged,
   'administrator.finishCheck': untagged.finishCheck,

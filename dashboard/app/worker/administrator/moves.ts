@@ -1,5 +1,12 @@
 import { equalBytes, toHex } from '#crypto';
 import {
+  caringInstitutions,
+  hasLeftNetwork,
+  hasOnlyCard,
+  readCare,
+  isSameId,
+  RULES,
+  rulesAt,
   readMove,
   readPerson,
   type Get,
@@ -8,7 +15,7 @@ import {
   stateKeys,
   type Move,
 } from '#consensus/ledger';
-import { ClientError, followState } from '#client/sdk';
+import { ClientError, followState, type MoveObstacle, type ProfileInit } from '#client/sdk';
 import {
   displayName,
   institutionDisplayName,
@@ -129,6 +136,12 @@ function moveTo(get: Get, home: Uint8Array, id: Uint8Array): OpenMove | undefine
 export interface MoveDetail extends ApplicantRow {
   /** The name of this institution. */
   destination: string;
+  /** The patient has only a card, so an administrator asked for the move. */
+  isHanded: boolean;
+  /** No team here cares for such a patient any more, so she cannot be accepted. */
+  lacksTeam: boolean;
+  /** A closed duplicate gets no identity tags, because a search must find the surviving record. */
+  isDuplicate: boolean;
   askedHeight: number;
   receiveFromMs: number;
   isDue: boolean;
@@ -141,16 +154,29 @@ export async function getMove(context: WorkerContext, { id: text }: { id: string
   const { client, options } = callerOf(context);
   const id = parseHexId(text);
   const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
-  const found = await followState(client, (get) => moveTo(get, home.id, id), options);
+  const { found, hasLeft, isHanded, caring, isDuplicate } = await followState(
+    client,
+    (get, block) => ({
+      found: moveTo(get, home.id, id),
+      hasLeft: hasLeftNetwork(get, readPerson(get, id)?.home ?? home.id, block),
+      isHanded: rulesAt(get, block.height + 1) >= RULES.handedMoves && hasOnlyCard(get, id, block.timeMs),
+      caring: caringInstitutions(get, id, block),
+      isDuplicate: readCare(get, id).closure?.reason === 'duplicate',
+    }),
+    options,
+  );
   if (found === undefined) throw new ClientError('not-found', { what: 'wish to move here' });
   const { patient, height: askedHeight, receiveFromMs, isStopped } = found;
   const timeMs = await appliedAtMs(client, patient, options);
   return {
     ...(await applicantRow(client, { ...patient, timeMs }, options)),
     destination: institutionDisplayName(client, home.id),
+    isHanded,
+    isDuplicate,
+    lacksTeam: isHanded && !caring.some((one) => equalBytes(one, home.id)),
     askedHeight,
     receiveFromMs,
-    isDue: !isCurrentInstitution(client, patient.home) || head.time >= receiveFromMs,
+    isDue: hasLeft || head.time >= receiveFromMs,
     isStopped,
   };
 }
@@ -189,10 +215,72 @@ export async function findIdentityMatches(
 }
 
 /**
- * Accepts a move, signed by one administrator who has checked an identity document. Without `identifiers`,
- * identity searches will not find the patient.
+ * Accepts a move, signed by one administrator who has checked an identity document. Without `identifiers`, identity searches
+ * will not find the patient. `profile` supplies her details if the request had none. A repeated call finishes an interrupted one.
  */
 export const acceptMove = transaction(
-  ({ client, options }, input: { id: string; identifiers: Uint8Array[] }) =>
-    client.people.receive(parseHexId(input.id), { ...options, identifiers: input.identifiers }),
+  async ({ client, options }, input: { id: string; identifiers: Uint8Array[]; profile?: ProfileInit }) => {
+    const { identifiers, profile } = input;
+    const id = parseHexId(input.id);
+    if (profile === undefined) return await client.people.receive(id, { ...options, identifiers });
+    const [home, person] = await Promise.all([
+      ownInstitution(client, options),
+      client.people.find(id, options),
+    ]);
+    if (!isSameId(person?.home, home.id)) await client.people.receive(id, { ...options, identifiers });
+    return await client.people.correct(id, profile, options);
+  },
+);
+
+interface Institution {
+  id: string;
+  name: string;
+}
+
+/** What the user can do about the move of a patient who has only a card. */
+export interface MoveChoices {
+  home: Institution;
+  /** Her institution has left the network, so any member but the receiving one can ask. */
+  hasLeft: boolean;
+  destinations: Institution[];
+  pending: (Institution & { receiveFromMs: number }) | null;
+  obstacle: Exclude<MoveObstacle, 'has-account' | 'has-guardian' | 'other-institution'> | null;
+}
+
+/** Null if the patient or a guardian can ask, or if her own institution must. */
+export async function getMoveChoices(
+  context: WorkerContext,
+  input: { id: string },
+): Promise<MoveChoices | null> {
+  const { client, options } = callerOf(context);
+  const id = parseHexId(input.id);
+  const [person, found] = await Promise.all([
+    client.people.find(id, options),
+    client.people.moveOptions(id, options),
+  ]);
+  const { obstacle, destinations, hasLeft, move } = found;
+  if (
+    !person ||
+    obstacle === 'has-account' ||
+    obstacle === 'has-guardian' ||
+    obstacle === 'other-institution'
+  )
+    return null;
+  const describe = (one: Uint8Array): Institution => ({
+    id: toHex(one),
+    name: institutionDisplayName(client, one),
+  });
+  return {
+    home: describe(person.home),
+    hasLeft,
+    destinations: destinations.filter((one) => !isSameId(move?.home, one)).map(describe),
+    pending: move ? { ...describe(move.home), receiveFromMs: move.receiveFromMs } : null,
+    // Another member has asked already.
+    obstacle: move && obstacle === 'own-case' ? null : obstacle,
+  };
+}
+
+/** Asks for such a move. Naming the patient's present institution withdraws the request. */
+export const requestMove = transaction(({ client, options }, input: { id: string; home: string }) =>
+  client.people.move({ patient: parseHexId(input.id), home: parseHexId(input.home) }, options),
 );

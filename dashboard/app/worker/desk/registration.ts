@@ -3,12 +3,17 @@ import { decodeCard, deriveCardKeys, equalBytes, toHex } from '#crypto';
 import {
   CONSORTIUM,
   duplicatesOf,
+  hasLeftNetwork,
   readCare,
   readPerson,
+  readTeam,
   RULES,
   rulesAt,
   runningPeriods,
   standing,
+  type Get,
+  type Moment,
+  type Team,
 } from '#consensus/ledger';
 import { objectsOf } from '#client/clinical';
 import { ClientError, errorFor, followState, isOwner, type CallOptions, type PhrClient } from '#client/sdk';
@@ -19,18 +24,21 @@ import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { listOwnTeams, lookUpTeams, teamRow } from '../team/teams.ts';
 import { tryActivateCard } from './home-notices.ts';
 
+const WAKING_RULES = { open: RULES.singleStays, death: RULES.wakeAfterDeath, duplicate: RULES.reopening };
+
 export async function getRegistration(context: WorkerContext, input: { patient: string }) {
   const { client, options } = callerOf(context);
   const patient = parseHexId(input.patient);
   const me = await ownPerson(client, options);
-  const { person, care, periods, hasKeys, mine, wakesAfterDeath, duplicates } = await followState(
+  const { person, care, periods, hasKeys, mine, rules, homeTeam, duplicates } = await followState(
     client,
     (get, block) => ({
       person: readPerson(get, patient),
       care: readCare(get, patient),
       periods: runningPeriods(readCare(get, patient), block.timeMs),
       hasKeys: standing(get, patient, patient, block).hasKeys,
-      wakesAfterDeath: rulesAt(get, block.height + 1) >= RULES.wakeAfterDeath,
+      rules: rulesAt(get, block.height + 1),
+      homeTeam: readHomeTeam(get, patient, block),
       duplicates: duplicatesOf(get, patient).map((id) => toHex(id)),
       mine: standing(get, patient, me.id, block),
     }),
@@ -52,13 +60,24 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
   ]);
   const pending = acts.filter(({ body }) => 'patient' in body && equalBytes(body.patient, patient));
   const isOpen = care.closure === null;
+  const isHomeDoctor = homeTeam !== undefined && mine.grounds.includes('home-doctor');
+  const handover = !isOpen && isHomeDoctor ? await describeHandover(context, homeTeam, rules) : null;
+  const isLeftBehind =
+    isOpen && homeTeam?.hasLeft === true && care.enrolment !== null && mine.acts.has('refer');
+  const departedTeam = isLeftBehind
+    ? await describeDepartedTeam(context, { isOurs: equalBytes(person.home, me.home), rules })
+    : null;
   return {
     patient: input.patient,
     home: institutionDisplayName(client, person.home),
     account: hasKeys ? ('own' as const) : care.enrolment ? ('unclaimed' as const) : ('locked' as const),
     card: { ...card, letters: care.card && lettersOf(care.card) },
     stay,
-    wakesAfterDeath,
+    /** The rules version that the members must adopt before a dormant team can be woken; null if they have. */
+    wakingNeedsRules: missingRules(rules, WAKING_RULES[care.closure?.reason ?? 'open']),
+    handover,
+    departedTeam,
+    canOpen: mine.acts.has('read'),
     hasEmergencyAccess: care.emergency !== null,
     closure: care.closure?.reason ?? null,
     duplicates,
@@ -81,6 +100,39 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
     speaksForHer: isOpen && !hasKeys && mine.grounds.includes('home-doctor'),
     canGiveKeys: !hasKeys && care.enrolment === null && mine.acts.has('restore-keys'),
   };
+}
+
+const missingRules = (inForce: number, needed: number): number | null => (inForce < needed ? needed : null);
+
+function readHomeTeam(get: Get, patient: Uint8Array, block: Moment) {
+  const [period] = runningPeriods(readCare(get, patient), block.timeMs).filter(
+    ({ untilMs }) => untilMs === null,
+  );
+  const team = period && readTeam(get, period.team);
+  return team && { successor: team.successor, hasLeft: hasLeftNetwork(get, team.home, block) };
+}
+
+/** A closed record can go only to the home team's named successor. Null if it has none. */
+async function describeHandover(
+  context: WorkerContext,
+  { successor }: Pick<Team, 'successor'>,
+  rules: number,
+) {
+  if (successor === null) return null;
+  const { client, options } = callerOf(context);
+  const teamOf = await lookUpTeams(client, [successor], options);
+  return { successor: teamOf(successor), needsVote: rules < RULES.reopening };
+}
+
+/** Only the patient's own institution can replace a home team that has left the network, so she may have to move first. */
+async function describeDepartedTeam(
+  context: WorkerContext,
+  { isOurs, rules }: { isOurs: boolean; rules: number },
+) {
+  const step =
+    rules < RULES.handedMoves ? ('vote' as const) : isOurs ? ('choose' as const) : ('move' as const);
+  const own = step === 'choose' ? await listOwnTeams(context) : [];
+  return { step, homeTeams: own.filter(({ scope }) => scope === 'full') };
 }
 
 const connectedDevices = async (client: PhrClient, patient: Uint8Array, options: CallOptions) =>

@@ -13,6 +13,7 @@ import type { RevokeInput, ShareInput } from '../sharing/share-calls.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
 
 const claim = () => import('../desk/claim.ts');
+const closure = () => import('./closure.ts');
 const sharing = () => import('./sharing.ts');
 const imports = () => import('./import.ts');
 const access = () => import('./access.ts');
@@ -89,6 +90,9 @@ export const patientCalls = {
   'patient.listGuardians': guardians.listGuardians,
   'patient.renewKeys': guardians.renewKeys,
   'patient.resignAsGuardian': guardians.resignAsGuardian,
+  'patient.getClosure': lazyCall(closure, (module) => module.getClosure),
+  'patient.requestReopening': lazyCall(closure, (module) => module.requestReopening),
+  'patient.dismissReopening': lazyCall(closure, (module) => module.dismissReopening),
   'patient.getInstitution': lazyCall(institution, (module) => module.getInstitution),
   'patient.requestMove': lazyCall(institution, (module) => module.requestMove),
   'patient.cancelMove': lazyCall(institution, (module) => module.cancelMove),

@@ -10,6 +10,7 @@ import {
   isSameId,
   JOINT_ACT_LIFETIME_MS,
   listCountKey,
+  mayReopenOwn,
   readCare,
   readPerson,
   readTeam,
@@ -46,6 +47,8 @@ import { leadsOf, lookUpTeams } from './teams.ts';
  * team.
  */
 const RECOUNT_MS = 15 * MINUTE_MS;
+
+const WAKINGS = { open: 'wake', death: 'wake-closed', duplicate: 'wake-duplicate' } as const;
 
 type ListedAct = PendingAct & { listedAt: Uint8Array };
 
@@ -114,15 +117,18 @@ async function findActs(context: WorkerContext, { isHomeOnly = false } = {}) {
         const first = readPerson(get, act.by);
         if (first?.status !== 'active' || ![me, first].every((one) => isParty(get, act, one, block)))
           return [];
-        const canApprove = act.kind === 'team.set' ? !equalBytes(first.id, me.id) : first.role !== me.role;
+        const canApprove =
+          act.kind === 'team.set' ? !equalBytes(first.id, me.id) : isOffice(first) !== isOffice(me);
         return [{ ...act, canApprove }];
       }),
     options,
   );
 }
 
+const isOffice = ({ role }: Person): boolean => role === 'administrator';
+
 function isParty(get: Get, act: ListedAct, person: Person, block: Moment): boolean {
-  const isAdministrator = person.role === 'administrator';
+  const isAdministrator = isOffice(person);
   if (act.kind === 'team.set') return isAdministrator;
   const { patient } = act.body;
   const care = readCare(get, patient);
@@ -132,7 +138,7 @@ function isParty(get: Get, act: ListedAct, person: Person, block: Moment): boole
       (one) => one.untilMs !== null && equalBytes(one.team, team),
     );
     const isWaking = !isRunning && care.card === null && isSameId(STATE.dormantTeam.read(get, patient), team);
-    if (care.closure !== null && !(isWaking && care.closure.reason === 'death')) return false;
+    if (care.closure !== null && !isWaking) return false;
     const isOutside = isWaking || care.needsOutsideApproval;
     if (!(isRunning || isWaking) || isOutside !== equalBytes(act.listedAt, CONSORTIUM)) return false;
     return isAdministrator
@@ -143,6 +149,8 @@ function isParty(get: Get, act: ListedAct, person: Person, block: Moment): boole
   if (isAdministrator) return isSameId(readPerson(get, patient)?.home, person.home);
   if (act.kind === 'card.set')
     return standing(get, patient, person.id, block).grounds.includes('home-doctor');
+  if (person.role === 'patient')
+    return act.body.closure === null && mayReopenOwn(get, patient, person.id, block);
   return [patient, act.body.closure?.survivor ?? patient].every(
     (id) => standing(get, id, person.id, block).scope === 'full',
   );
@@ -158,8 +166,10 @@ async function describeAct(context: WorkerContext, act: ListedAct) {
   }
   if (act.kind === 'person.close') {
     const { closure } = act.body;
-    const survivor = closure?.survivor ? await identify(context, closure.survivor) : null;
-    return { kind: closure?.reason ?? ('reopen' as const), patient, survivor };
+    const shown = closure ?? (await client.carePeriods.of(act.body.patient, options)).closure;
+    const survivor = shown?.survivor ? await identify(context, shown.survivor) : null;
+    if (closure !== null) return { kind: closure.reason, patient, survivor };
+    return { kind: 'reopen' as const, patient, survivor, closedAs: shown?.reason ?? null };
   }
   const { team } = act.body;
   const [teamOf, { periods, closure }] = await Promise.all([
@@ -167,10 +177,7 @@ async function describeAct(context: WorkerContext, act: ListedAct) {
     client.carePeriods.of(act.body.patient, options),
   ]);
   const period = periods.find((one) => equalBytes(one.team, team));
-  if (period === undefined)
-    return closure
-      ? { kind: 'wake-closed' as const, patient, team: teamOf(team) }
-      : { kind: 'wake' as const, patient, team: teamOf(team) };
+  if (period === undefined) return { kind: WAKINGS[closure?.reason ?? 'open'], patient, team: teamOf(team) };
   return {
     kind: 'extend' as const,
     patient,

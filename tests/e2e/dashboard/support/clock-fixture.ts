@@ -19,9 +19,14 @@ export class ClockFixture {
     this.browser = browser;
   }
 
-  static async open(seed: string, fromPort: number, mail?: MailOptions): Promise<ClockFixture> {
+  static async open(
+    seed: string,
+    fromPort: number,
+    mail?: MailOptions,
+    rules?: number,
+  ): Promise<ClockFixture> {
     await ensureBuilt();
-    return new ClockFixture(await FourNodes.open(seed, fromPort, mail), await launchChromium());
+    return new ClockFixture(await FourNodes.open(seed, fromPort, mail, { rules }), await launchChromium());
   }
 
   /** Like `open`, with a delay between the browser and the nodes. */

@@ -177,7 +177,7 @@ it('the desk asks to wake the team of a patient who died, and another institutio
   world.wait(93);
   const chief = pagesOf(await world.as('chief'), 'doctor', { patient: toHex(patient) });
   expect(await chief('desk.getRegistration')).toMatchObject({
-    wakesAfterDeath: true,
+    wakingNeedsRules: null,
     stay: { canWake: true },
   });
   await chief('desk.wakeDormantTeam');

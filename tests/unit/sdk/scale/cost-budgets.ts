@@ -302,7 +302,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     entry.saveHistoryEntry entry.setDetails
     entry.cancelAppointment contact.markRead contact.dismissMessages contact.sendConsultNote patient.uploadDocument
     patient.setUploadPaused patient.eraseUnfinishedUpload patient.undoBrowserImport patient.importFile
-    patient.refuseRequest patient.acceptDoctor
+    patient.refuseRequest patient.acceptDoctor patient.requestReopening patient.dismissReopening
     patient.resignAsGuardian patient.requestMove patient.cancelMove patient.startNewRecord
     patient.enableEmergencyAccess patient.reviewEmergency patient.endEmergencyAsPatient
     patient.connectApp patient.extendDevice
@@ -311,6 +311,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     doctor.endEmergencyAsDoctor researcher.sendStudyRequest administrator.voteOnAccount
     administrator.endAssignment administrator.applyEmergencyAction administrator.actOnRecovery
     administrator.actOnGuardian administrator.actOnProposal administrator.getMove administrator.acceptMove
+    administrator.getMoveChoices administrator.requestMove
     administrator.endSessions auditor.applyEmergencyAction replace-keys recover`,
   'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `
     team.addMember team.removeMember team.refer team.writeReferral team.acceptReferral team.endCover
@@ -321,7 +322,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'opens one entry, and the device records of its day': 'entry.getReadingCopies',
   'plans a share as patient.share does, and writes nothing': 'share.previewShare share.listLeftOut',
   'repairs the chart and gives a grant, as patient.share does': 'share.shareLateEntries',
-  'is part of the first screen in page-jobs.ts': 'share.listLateEntries',
+  'is part of the first screen in page-jobs.ts': 'share.listLateEntries patient.getClosure',
   'writes once or twice for each of the doctor’s patients, which is what it is for':
     'team.arrangeCover team.endAllCover',
   'copies a whole record, which is what it is for': 'desk.copyDuplicate',

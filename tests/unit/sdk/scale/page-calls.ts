@@ -143,6 +143,7 @@ export async function showPatientHome(call: WorkerCall): Promise<void> {
       call('record.getKeyInformation', own).then(assertAllergy),
       call('record.getLatestMeasurements', { ...own, isRecent: true }),
       call('patient.getEmergencySettings'),
+      call('patient.getClosure', own),
     ]);
   await Promise.all([
     call('desk.getClaimStep'),
