@@ -48,12 +48,9 @@ export async function eraseEntry(
   const seen = { id: parseHexId(record), corrects };
   const result = await chartOf(access).erase(seen, { ...choices, ...access.options });
   const summary = result.kept.findLast(({ kind }) => kind === 'summary');
-  const copies = choices.dryRun ? [...result.erased, ...result.kept] : [];
-  const byClinicians = await followState(
-    access.client,
-    (get) => copies.filter((copy) => isByClinician(get, copy)),
-    access.options,
-  );
+  const findAuthored = (get: Get): EntryCopy[] =>
+    [...result.erased, ...result.kept].filter((copy) => isByClinician(get, copy));
+  const byClinicians = choices.dryRun ? await followState(access.client, findAuthored, access.options) : [];
   return {
     erased: kindsOf(result.erased),
     waiting: kindsOf(result.waiting),
