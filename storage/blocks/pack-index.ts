@@ -77,7 +77,8 @@ export class PackIndex {
     using onFailure = new DisposableStack();
     const database = onFailure.use(new DatabaseSync(file, { readOnly: this.#isReadOnly, timeout: 10_000 }));
     if (database.prepare('SELECT 1 FROM sqlite_schema').get() === undefined) database.exec(SCHEMA);
-    database.exec('PRAGMA cache_size = -16384; PRAGMA cell_size_check = ON; PRAGMA synchronous = FULL');
+    // Without a write-ahead log, only EXTRA keeps a power cut from undoing the last commit.
+    database.exec('PRAGMA cache_size = -16384; PRAGMA cell_size_check = ON; PRAGMA synchronous = EXTRA');
     if (mode === 'live') database.exec('PRAGMA journal_mode = WAL; PRAGMA journal_size_limit = 8388608');
     this.#select = database.prepare('SELECT location FROM blocks WHERE digest = unhex(?)');
     this.#database = database;
