@@ -20,6 +20,7 @@ import { LedgerScrub } from './ledger/ledger-scrub.ts';
 import { SetAsideRemover } from './retention/set-aside.ts';
 import { indexingProgress } from './indexes/chain-indexer.ts';
 import { createRebuildReporter } from './startup/rebuild.ts';
+import { finishRestore } from './startup/install-restore.ts';
 import { repairAccounts } from './startup/repair-accounts.ts';
 import { repairDerivedData } from './startup/repair.ts';
 import { HealthMonitor } from './monitoring/health-monitor.ts';
@@ -74,6 +75,7 @@ export async function createNode(init: NodeInit): Promise<PhrNode> {
   using onFailure = new DisposableStack();
   const unlock = lockDirectory(config.dataDir);
   onFailure.defer(unlock);
+  finishRestore(config.dataDir);
   repairDerivedData(config.dataDir, damage, createRebuildReporter(context));
   repairAccounts(config.dataDir, damage, clock.now());
   const requestRestart = (): void => void (damage.isRestartUseful && init.onRestartNeeded?.());

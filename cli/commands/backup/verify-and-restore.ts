@@ -1,17 +1,16 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { sha256, toHex, utf8 } from '#crypto';
 import { chainIdOf } from '#consensus/ledger';
 import { dataLayout } from '#node/config';
-import { createSetAsideFolder } from '#node/retention/set-aside.ts';
+import { finishRestore, installRestore } from '#node/startup/install-restore.ts';
 import {
   deleteBlocks,
   lockDirectory,
   openBlockstore,
   openLedgerStore,
   StorageError,
-  syncDirectoryNow,
   type BlockStore,
 } from '#storage';
 import type { ProgressContext } from '../../terminal/progress.ts';
@@ -101,6 +100,7 @@ export async function restoreBackup(
   const source = [workDirectoryName(verification), verification.directory, verification.list?.hash];
   const name = `restore-${toHex(sha256(utf8(JSON.stringify(source)))).slice(0, 16)}`;
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  finishRestore(dataDir);
   for (const other of readdirSync(dataDir))
     if (/^restore-[0-9a-f]{16}$/.test(other) && other !== name)
       rmSync(join(dataDir, other), { recursive: true });
@@ -132,7 +132,7 @@ export async function restoreBackup(
     // members would decide the same blocks again. Without the journal, the node does not vote until a restart
     // by agreement.
     const dropped = heightMax === undefined ? [] : [basename(dataLayout(dataDir).journal)];
-    aside = swapIntoPlace(place, dataDir, parts, dropped);
+    aside = installRestore(dataDir, { staged: name, parts, dropped }, Date.now());
   }
   rmSync(place, { recursive: true, force: true });
   return { findings, aside, height };
@@ -214,22 +214,4 @@ function createWorkDirectory(directory: string, name: string): string {
     // Fall back to the temporary directory, since backups are often on read-only storage.
     return mkdtempSync(join(tmpdir(), 'phr-backup-'));
   }
-}
-
-/** Moves the restored parts into place, and returns the folder that holds the previous data. */
-function swapIntoPlace(
-  place: string,
-  dataDir: string,
-  parts: readonly string[],
-  dropped: readonly string[],
-): string | null {
-  const existing = [...parts, ...dropped].filter((part) => existsSync(join(dataDir, part))).toReversed();
-  const aside = existing.length === 0 ? null : createSetAsideFolder(dataDir, 'before-restore', Date.now());
-  if (aside !== null) {
-    for (const part of existing) renameSync(join(dataDir, part), join(aside, part));
-    syncDirectoryNow(aside);
-  }
-  for (const part of parts) renameSync(join(place, part), join(dataDir, part));
-  syncDirectoryNow(dataDir);
-  return aside;
 }

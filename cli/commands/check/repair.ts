@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { dataLayout } from '#node/config';
 import { DamageLog } from '#node/monitoring/damage-log.ts';
 import { createSetAsideFolder } from '#node/retention/set-aside.ts';
+import { finishRestore } from '#node/startup/install-restore.ts';
 import { repairAccounts } from '#node/startup/repair-accounts.ts';
 import { installRepairedLedger, repairDerivedData, REPAIRED_LEDGER_DIRECTORY } from '#node/startup/repair.ts';
 import {
@@ -29,6 +30,7 @@ export async function repairNode(
   requireOwner(dataDir);
   using lock = new DisposableStack();
   lock.defer(lockDirectory(dataDir));
+  finishRestore(dataDir);
   installRepairedLedger(dataDir);
   const log = new DamageLog(dataDir);
   const found = await findDamage(dataDir, work);
