@@ -196,9 +196,14 @@ async function opensAccount({ genesis }: Cluster, { owner, prf }: Passkey): Prom
 }
 
 /** The disks themselves have enough copies of each record, and no part of an erased one. */
-const checkDisks: Check = ({ cluster: { members, history } }) => {
+const checkDisks: Check = async ({ cluster: { members, history, trace } }) => {
+  const excused = new Set<string>();
   const look = (): Failure | undefined => {
-    const stores = members.map(({ name, machine }) => ({ name, ...readStore(machine.dataDir) }));
+    const stores = members.map((member) => ({
+      member,
+      name: member.name,
+      ...readStore(member.machine.dataDir),
+    }));
     const backups = members
       .filter(({ backupHeight }) => backupHeight !== undefined)
       .map(({ name, machine }) => ({ name, ...readStore(join(machine.backupDir, 'continuous')) }));
@@ -209,15 +214,20 @@ const checkDisks: Check = ({ cluster: { members, history } }) => {
           return failure('copies-restored', `${name} is only at ${holders.join(', ')}`);
       }
       if (state !== 'erased') continue;
-      const store = stores.find((one) => one.has(header!) || one.has(body!));
-      if (store) return failure('erased-stays-gone', `${store.name} stores a part of ${name}`);
+      for (const { member, has } of stores.filter((one) => one.has(header!) || one.has(body!))) {
+        // "A record's body stays if its header cannot be found anywhere", as after damage or a restore.
+        if (!has(header!) && (member.isDamaged || member.wasRestored)) excused.add(`${member.name} ${name}`);
+        else return failure('erased-stays-gone', `${member.name} stores a part of ${name}`);
+      }
       // "So does its body, unless this node never held the record."
       const backup = backups.find((one) => one.has(header!));
       if (backup) return failure('erased-stays-gone', `the backup of ${backup.name} has ${name}`);
     }
     return undefined;
   };
-  return lastingProblem(HEALTH_MS / 2, look, 5_000);
+  const found = await lastingProblem(HEALTH_MS / 2, look, 5_000);
+  trace.count('exceptions', 'erased body without its header', excused.size);
+  return found;
 };
 
 const checkBackups: Check = async ({ cluster, operators }) => {

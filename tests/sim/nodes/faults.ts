@@ -252,9 +252,12 @@ async function failCalls({ fault: { kind, count }, targets, wait }: Injection<Ca
 
 type FileFault = 'flipped-bit' | 'bad-sector' | 'cut-file' | 'lost-file';
 
-function damage({ cluster, fault, target }: Injection<FileFault>): void | false {
+function damage({ cluster, operators, fault, target }: Injection<FileFault>): void | false {
   const place = damageFile(target, fault);
-  return place === undefined ? false : cluster.trace.note(target.name, `DAMAGE to ${place}`);
+  if (place === undefined) return false;
+  cluster.trace.note(target.name, `DAMAGE to ${place}`);
+  target.cutAtStart = fault.atStart;
+  if (fault.isNoticed && fault.part !== 'backup') operators.requestRepair(target);
 }
 
 function expectSlowDiskReport({ trace }: Cluster, member: Member): void {

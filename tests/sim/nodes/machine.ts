@@ -66,10 +66,14 @@ export class Machine implements Host {
     const process = new Process(this, `process ${loop.random.uint32()} ${loop.random.uint32()}`);
     const { promise: exit, resolve } = Promise.withResolvers<ExitCode | undefined>();
     const terminated = new AbortController();
+    let unfinished = '';
     const print = (text: string): void => {
-      if (!process.isAlive || text.trim() === '') return;
-      this.#trace.note(this.name, `phr ${args[0]}: ${text.trim()}`);
-      onOutput?.(text);
+      const lines = (unfinished + text).split('\n');
+      unfinished = lines.pop()!;
+      for (const line of process.isAlive ? lines : []) {
+        this.#trace.note(this.name, `phr ${args[0]}: ${line}`);
+        onOutput?.(`${line}\n`);
+      }
     };
     const io = { out: print, err: print, cwd: this.disk.folder, signal: terminated.signal };
     this.processes.add(process);

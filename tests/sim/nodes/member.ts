@@ -61,6 +61,7 @@ export class Member {
   /** Whether its files were damaged, so that it may report damage. */
   isDamaged = false;
   isBackupDamaged = false;
+  wasRestored = false;
   /** Whether its journal was rolled back or damaged, so that it may vote twice. */
   mayForgetVotes = false;
   /** Whether anything in the schedule could make its clock look wrong. */
@@ -209,6 +210,11 @@ export class Member {
   }
 
   #readBackupOutput(text: string): void {
+    if (text.includes('repairing the backup')) {
+      this.#trace.count('recoveries', 'backup repairs itself');
+      if (!this.isBackupDamaged && !this.isDamaged && !this.hasFailingDisk)
+        this.#trace.fail('no-false-damage', `${this.name}: ${text}`);
+    }
     const [, height, coverage] = /backup at height (\d+), (\w+)/.exec(text) ?? [];
     if (height === undefined) return;
     this.#trace.count('work', 'backup updates');

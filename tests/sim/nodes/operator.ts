@@ -10,7 +10,7 @@ import { waitUntil, type Cluster } from './cluster.ts';
 import { KEY_SEED, type Member } from './member.ts';
 import { bypassingDisks } from './platform/disk.ts';
 import { loop, sleep, wallClockMs } from './platform/event-loop.ts';
-import type { PowerCut } from './schedule.ts';
+import type { CommandCut } from './schedule.ts';
 
 const LOOK_MS = 2_000;
 /** How long a problem must last before she acts, since a node mends most by itself. */
@@ -24,11 +24,13 @@ interface Result {
   /** Undefined if the power failed. */
   readonly code: ExitCode | undefined;
   readonly output: string;
+  readonly cut: CommandCut | null | undefined;
 }
 
 export class Operators {
   readonly #cluster: Cluster;
-  readonly #cuts: (PowerCut | null)[];
+  readonly #cuts: (CommandCut | null)[];
+  readonly #repairs = new Set<Member>();
   readonly #busy = new Set<Member>();
   /** The members that are waiting for a restore, each with the function that lets its services start again. */
   readonly #restores = new Map<Member, Promise<() => void>>();
@@ -39,7 +41,7 @@ export class Operators {
   }
 
   get isIdle(): boolean {
-    return this.#busy.size + this.#restores.size === 0;
+    return this.#busy.size + this.#repairs.size + this.#restores.size === 0;
   }
 
   start(): void {
@@ -53,6 +55,11 @@ export class Operators {
       this.#restores.set(member, member.stop());
   }
 
+  /** "After a disk fault or a file system repair, stop the node and run phr check --repair." */
+  requestRepair(member: Member): void {
+    this.#repairs.add(member);
+  }
+
   /** Runs a command on the member's machine. With `occasion`, the schedule's next power cut may interrupt it. */
   async run(member: Member, args: readonly string[], occasion?: string): Promise<Result> {
     const { machine } = member;
@@ -63,7 +70,7 @@ export class Operators {
     let output = '';
     const code = await machine.phr(args, { onOutput: (text) => (output += text) }).exit;
     cancel?.();
-    return { code, output };
+    return { code, output, cut };
   }
 
   async #attend(member: Member): Promise<never> {
@@ -73,7 +80,8 @@ export class Operators {
       const damage = member.status()?.disk?.damaged ?? knownDamage;
       const task = this.#diagnose(member, damage > knownDamage);
       if (task !== due.task) due = { task, sinceMs: loop.nowMs };
-      if (task === undefined || (task !== 'restore' && loop.nowMs < due.sinceMs + PATIENCE_MS)) continue;
+      const isRequested = this.#restores.has(member) || this.#repairs.has(member);
+      if (task === undefined || (!isRequested && loop.nowMs < due.sinceMs + PATIENCE_MS)) continue;
       this.#busy.add(member);
       if (task === 'restore') await this.#restore(member);
       else if (task === 'repair') await this.#repair(member);
@@ -89,8 +97,7 @@ export class Operators {
     const status = member.status();
     if (this.#restores.has(member)) return 'restore';
     if (member.isDamaged && (member.failures.length > 1 || status?.disk?.unrepaired)) return 'repair';
-    // "After a disk fault or a file system repair, stop the node and run phr check --repair."
-    if (hasNewDamage) return 'repair';
+    if (hasNewDamage || this.#repairs.has(member)) return 'repair';
     // "Check that the disk is mounted and writable, then restart the node."
     if (status?.storageFault && status.storageFault.part !== 'blocks') return 'restart';
     const isClockRight = member.machine.clockOffsetMs === 0;
@@ -98,6 +105,7 @@ export class Operators {
   }
 
   async #repair(member: Member): Promise<void> {
+    this.#repairs.delete(member);
     await this.#offline(member, await member.stop(), 'phr check --repair', async () => {
       const result = await this.run(member, ['check', '--repair'], 'a repair');
       if (result.code === EXIT.ok) member.failures = [];
@@ -114,6 +122,7 @@ export class Operators {
       const anyway = member.isBackupDamaged ? ['--anyway', '--own-accounts'] : [];
       const args = ['backup', 'restore', '--backup', backup, '--yes', ...anyway];
       member.height = 0;
+      member.wasRestored = true;
       member.localData.loseAccounts();
       const result = await this.run(member, args, 'a restore');
       if (result.code !== EXIT.ok) return result;
@@ -134,15 +143,15 @@ export class Operators {
     const cluster = this.#cluster;
     for (let failures = 0; ; await sleep(LOOK_MS)) {
       const wasCalm = cluster.activeFaults === 0;
-      const { code, output } = await run();
+      const { code, output, cut } = await run();
       if (code === EXIT.ok) break;
       if (code !== undefined && wasCalm && (failures += 1) === FAILURES_MAX)
         cluster.trace.fail('commands-work', `${name} at ${member.name}: ${output}`);
       // After a power cut, the services may start before she is back. "Never start all the founders empty."
-      if (code !== undefined || cluster.hadDisaster || loop.random.chance(0.5)) continue;
+      if (code !== undefined || cluster.hadDisaster || cut?.unattendedMs === undefined) continue;
       cluster.trace.count('faults', 'start after an interrupted command');
       release();
-      await sleep(loop.random.logUniform(3_000, 40_000));
+      await sleep(cut.unattendedMs);
       release = await member.stop();
     }
     cluster.trace.count('recoveries', name);

@@ -66,12 +66,15 @@ async function runScenario(cluster: Cluster): Promise<Failure | undefined> {
   workload.stop();
 
   trace.note('CHECK', 'the network saves again');
+  const healedAtMs = loop.nowMs;
   const faulty = lasting && members[lasting.nodes[0]!];
   const stuck = await checkSaving(
     scene,
     cluster.members.filter((member) => member !== faulty),
   );
   if (stuck) return stuck;
+  const seconds = [10, 30, 60].find((limit) => loop.nowMs <= healedAtMs + limit * 1000);
+  trace.count('recoveries', `saving resumed ${seconds ? `within ${seconds}` : 'after 60'} s`);
   saved.resolve();
   await Promise.all(injections);
   if (await Promise.race([working, sleep(HEALTH_MS).then(() => true)]))

@@ -11,6 +11,11 @@ export interface PowerCut {
   readonly survives: Survival;
 }
 
+export interface CommandCut extends PowerCut {
+  /** How long the services run after the boot, before the operator is back. By default they stay stopped. */
+  readonly unattendedMs?: number;
+}
+
 export type DamagedPart = (typeof DAMAGED_PARTS)[number];
 const DAMAGED_PARTS = ['chain', 'database', 'state', 'blocks', 'accounts', 'journal', 'backup'] as const;
 
@@ -18,6 +23,9 @@ interface Damage {
   readonly part: DamagedPart;
   /** Seeds the choice of a file and a place in it. */
   readonly choice: number;
+  /** Whether the operator learns of it from the system, before the node reports it. */
+  readonly isNoticed?: boolean;
+  readonly atStart?: PowerCut;
 }
 
 /** The settings of each kind of fault or event. faults.ts says what they do. */
@@ -78,7 +86,7 @@ export interface Schedule {
   /** The nodes whose operators run the backup service. */
   readonly backups?: readonly number[];
   /** The power cuts during the operators' commands, in turn; null lets a command finish. */
-  readonly commandCuts?: readonly (PowerCut | null)[];
+  readonly commandCuts?: readonly (CommandCut | null)[];
   readonly faults: readonly Fault[];
 }
 
@@ -137,17 +145,27 @@ class Drawing {
   cut(triggers: readonly Trigger[], operationsMax: number): PowerCut {
     const { random } = this;
     const trigger = random.pick(triggers);
-    const count = random.between(1, trigger === 'operation' || trigger === 'backup' ? operationsMax : 3);
+    const count = random.between(
+      1,
+      trigger === 'operation' || trigger === 'backup' ? operationsMax : trigger === 'rename' ? 6 : 3,
+    );
     return { trigger, count, survives: random.pick(['none', 'prefix', 'sectors', 'sizes']) };
   }
 
   cutAtStart(probability: number, operationsMax: number): { atStart?: PowerCut } {
-    const triggers = ['operation', 'operation', 'operation', 'rename'] as const;
+    const triggers = ['operation', 'operation', 'rename'] as const;
     return this.random.chance(probability) ? { atStart: this.cut(triggers, operationsMax) } : {};
   }
 
   damage(): Damage & { nodes: number[] } {
-    return { nodes: [this.victim], part: this.random.pick(DAMAGED_PARTS), choice: this.random.uint32() };
+    const { random } = this;
+    return {
+      nodes: [this.victim],
+      part: random.pick([...DAMAGED_PARTS, 'chain', 'database', 'database']),
+      choice: random.uint32(),
+      isNoticed: random.chance(0.5),
+      ...this.cutAtStart(0.5, 100),
+    };
   }
 
   fault(kind: FaultKind, atMs: number): Fault {
@@ -168,10 +186,13 @@ class Drawing {
     return { ...this.fault(this.random.pick(LASTING), atMs), forMs: null, nodes: [this.victim] };
   }
 
-  commandCuts(): (PowerCut | null)[] {
-    return Array.from({ length: 6 }, () =>
-      this.random.chance(0.5) ? this.cut(['operation', 'rename', 'rename'], 200) : null,
-    );
+  commandCuts(): (CommandCut | null)[] {
+    const { random } = this;
+    const draw = (): CommandCut => ({
+      ...this.cut(['operation', 'rename', 'rename'], 200),
+      ...(random.chance(0.6) && { unattendedMs: random.logUniform(3_000, 40_000) }),
+    });
+    return Array.from({ length: 6 }, () => (random.chance(0.5) ? draw() : null));
   }
 }
 
