@@ -117,6 +117,9 @@ function* ownListKeys(derivation: Derivation, id: Id, name: (ids: Iterable<Id>) 
   }
 }
 
+/** The grant that cannot exist, under which clients mark the records of a withheld line. */
+const LINE_SCOPE = new Uint8Array(32);
+
 /** The entries of a person's grants and deposits, and the marks that keep records out of them. */
 function* shareKeys(get: Get, id: Id): Keys {
   const deposits = [STATE.sharing, STATE.recoverySharing].flatMap((entry) => entry.read(get, id)?.id ?? []);
@@ -125,7 +128,7 @@ function* shareKeys(get: Get, id: Id): Keys {
     yield* keysOfClass('share', share);
     for (const list of listsOfClass('share')) yield* listKeys(get, list, share);
   }
-  for (const scope of [id, ...given]) {
+  for (const scope of [id, LINE_SCOPE, ...given]) {
     yield* keysOfClass('marks', id, scope);
     for (const [log, count] of Object.entries(readMarkCounts(get, id, scope)) as [MarkLog, number][])
       for (let page = 0; page * MARKS_PER_PAGE < count; page += 1)
