@@ -1,12 +1,12 @@
 /** Looks up people, devices and institutions by id, with the names that the signed-in person may read. */
 
 import { fromHex, toHex } from '#crypto';
-import type { Person } from '#consensus/ledger';
+import { STATE, type Person } from '#consensus/ledger';
 import {
   ClientError,
   listedName,
   readableProfile,
-  readVisiblePeople,
+  readVisibleEntries,
   type CallOptions,
   type PhrClient,
   type Profile,
@@ -51,7 +51,7 @@ export async function lookUpPeople(
   options: CallOptions,
 ): Promise<Directory> {
   const distinct = [...new Set(ids.filter((id) => id !== null).map(hexOf))].map((id) => fromHex(id));
-  const people = await readVisiblePeople(client, distinct, options);
+  const people = await readVisibleEntries(client, STATE.person, distinct, options);
   const known = new Map<string, Omit<DirectoryPerson, 'id'>>();
   await Promise.all(
     people.map(async (person) => {

@@ -174,6 +174,18 @@ describe('a merge', () => {
     expect(await failureCode(her.read([stateKeys.writers(twin)]))).toBe('forbidden');
   });
 
+  it('leaves its copies readable in another account that imports them', async () => {
+    using scene = await openMerge();
+    const { world } = scene;
+    const exported = await (await world.as('pat')).chart().export();
+    const file = Buffer.concat(await Array.fromAsync(exported.stream()));
+    const profile = { given: 'pat', family: 'Example', birthDate: '1941-03-02' };
+    const next = await registerAndApprove(world.network, 'next', 'patient', 0, profile);
+    await next.chart().import(file);
+    const { entries } = await world.network.client(next.keys).chart().search({ text: 'zqpenicillin' });
+    expect(entries).toMatchObject([{ mayBeOtherPatient: true }]);
+  });
+
   it('leaves the duplicate’s own history readable after it is undone', async () => {
     using world = await World.open();
     const { patient } = await world.enrol();

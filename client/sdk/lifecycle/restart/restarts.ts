@@ -1,14 +1,14 @@
 /** Reports the changes that a restart by agreement has undone (docs/RECOVERY.md). */
 import { toHex } from '#crypto';
 import { STATE, type NetworkRestart, type TransactionKind } from '#consensus/ledger';
-import { ClientError, isOutsideScope } from '#node/api';
+import { ClientError } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { CertifiedBlocks } from '../../network/ledger/certified-blocks.ts';
 import { uniqueBy, uniqueIds } from '../../network/collections.ts';
 import { readCountedList } from '../../network/ledger/counted-list.ts';
 import { isAbandoned, isLater, type Position } from '../../network/ledger/position.ts';
 import { patientLogCacheFor } from '../../records/search/record-log.ts';
-import { readVisiblePeople } from '../../network/ledger/visible-people.ts';
+import { readVisibleEntries } from '../../network/ledger/visible-entries.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import { PERSON_FIELDS, type JournalEntry, type JournalRecord } from '../../network/journal/journal-entry.ts';
@@ -114,7 +114,7 @@ export class Restarts {
     const { erased, ...changes } = await this.#undoneChanges(isUndone, options);
     const lost = await this.#lostRecords(newest, isUndone, options);
     const ids = uniqueIds(lost.map(({ patient }) => patient));
-    const patients = ids.length === 0 ? [] : await readVisiblePeople(state, ids, options);
+    const patients = ids.length === 0 ? [] : await readVisibleEntries(state, STATE.person, ids, options);
     for (const { id, status } of patients) if (status === 'revoked') erased.add(toHex(id));
     const lostRecords = lost.filter(
       ({ recordId, patient }) => !erased.has(toHex(recordId)) && !erased.has(toHex(patient)),
@@ -233,11 +233,7 @@ export class Restarts {
         entries.filter((one) => !isScopedMark(one)).toSorted((a, b) => a.timeMs - b.timeMs),
         async (entry) => {
           const id = idIn(entry.body['grant']);
-          const grant =
-            id &&
-            (await state.entry(STATE.grant, id, options).catch((error: unknown) => {
-              if (!isOutsideScope(error)) throw error;
-            }));
+          const [grant] = id ? await readVisibleEntries(state, STATE.grant, [id], options) : [];
           return undoneChange({ ...entry, body: { ...grant, ...entry.body } });
         },
       );

@@ -13,6 +13,7 @@ import {
   setOtherPatientTag,
   type JsonObject,
 } from '#client/clinical';
+import { isOutsideScope } from '#node/api';
 import { followState, type StateReader } from '../../network/ledger/follow-state.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { OpenedRecord } from '../store/open-record.ts';
@@ -53,6 +54,29 @@ export const hasMergeChanged = (
     options,
   );
 
+async function checkMerge(
+  state: StateReader,
+  patient: Uint8Array,
+  duplicate: string,
+  options: CallOptions,
+): Promise<{ merge?: string; isUndone: boolean; isForeign: boolean }> {
+  try {
+    return await followState(
+      state,
+      (get) => ({
+        merge: mergeState(get, patient, duplicate),
+        isUndone: isUndone(get, patient, duplicate),
+        isForeign: duplicate !== UNNAMED && !readPerson(get, fromHex(duplicate)),
+      }),
+      options,
+    );
+  } catch (error) {
+    // An imported export can name a record that was never merged into this one, which its patient may not read.
+    if (isOutsideScope(error)) return { isUndone: true, isForeign: false };
+    throw error;
+  }
+}
+
 /** Checks a copy, a later version of one, or an emergency summary against the ledger, and tags what may be another patient's. */
 export async function checkCopies(
   state: StateReader,
@@ -64,18 +88,13 @@ export async function checkCopies(
   const summary = origin.duplicate === undefined ? parseObject(resource) : undefined;
   const duplicates = summary ? duplicatesIn(summary) : [origin.duplicate ?? []].flat();
   if (duplicates.length === 0) return record;
-  const [copy, { merges, undone, isForeign }] = await Promise.all([
+  const [copy, checked] = await Promise.all([
     verifyCopy(state, record, claim, options),
-    followState(
-      state,
-      (get) => ({
-        merges: duplicates.map((id) => mergeState(get, hit.patient, id)),
-        undone: duplicates.filter((id) => isUndone(get, hit.patient, id)),
-        isForeign: origin.duplicate !== undefined && !readPerson(get, fromHex(origin.duplicate)),
-      }),
-      options,
-    ),
+    Promise.all(duplicates.map((id) => checkMerge(state, hit.patient, id, options))),
   ]);
+  const merges = checked.flatMap(({ merge }) => merge ?? []);
+  const undone = duplicates.filter((_, at) => checked[at]?.isUndone);
+  const isForeign = origin.duplicate !== undefined && checked[0]?.isForeign === true;
   // The original came from a merge in another network, so only the merge that made this copy can be undone here.
   if (isForeign && copy && copy.patient !== origin.duplicate)
     return await checkCopies(state, { ...record, origin: { ...origin, duplicate: copy.patient } }, options);

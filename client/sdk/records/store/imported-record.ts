@@ -9,6 +9,7 @@ import {
   referencesIn,
   type ImportItem,
 } from '#client/clinical';
+import { isOutsideScope } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { findUnavailable } from '../../network/journal/lost-records.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -56,7 +57,11 @@ export async function withoutNamedCopies(
 ): Promise<readonly UploadRecord[]> {
   const ids = records.flatMap(({ copyOf }) => copyOf ?? []);
   if (ids.length === 0) return records;
-  const entries = await reader.anchored(ids, options);
+  const entries = await reader.anchored(ids, options).catch((error: unknown) => {
+    // The export is another account's, such as the one that she had before she lost her keys.
+    if (isOutsideScope(error)) return [];
+    throw error;
+  });
   const own = ids.filter(
     (_, i) => entries[i]?.erasedHeight === null && equalBytes(entries[i].patient, patient),
   );

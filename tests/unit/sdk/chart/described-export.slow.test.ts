@@ -222,7 +222,9 @@ describe('an export', () => {
 
   it.each(['bundle', 'ndjson'])('as a %s stays withheld when 0.5.0 imports it', async (format) => {
     const { patient } = await newAccount();
-    await (await releasedClientOf('0.5.0', clinic.network, patient.keys)).chart().import(files[format]);
+    // The file names the records of the first account, which that release asks for, and only a doctor may read.
+    const importer = await releasedClientOf('0.5.0', clinic.network, doctor.keys);
+    await importer.chart({ patient: patient.keys.id }).import(files[format]);
     expect(await everyWord(await shareOf(patient))).toBe('');
   });
 
