@@ -82,7 +82,7 @@ it('a guardian declines a request sent to the patient, and the sender sees the r
     isMessageSealed: true,
   });
   const stranger = contextOf(await registerAndApprove(network, 'yara', 'patient'));
-  expect(await failureCode(patientCalls['patient.getPatientRequest'](stranger, { id }))).toBe('not-found');
+  expect(await failureCode(patientCalls['patient.getPatientRequest'](stranger, { id }))).toBe('forbidden');
   await patientCalls['patient.refuseRequest'](hers, { id, reason: 'Ask me instead' });
   expect(await bob.sharing.refusal((await bob.sharing.sent())[0]!)).toBe('Ask me instead');
 });
@@ -226,5 +226,5 @@ it('only the guardian can use the guardian pages', async () => {
     patientCalls['patient.getAuditLog'],
     messagingCalls['contact.getConversation'],
   ])
-    expect(await failureCode(call(stranger, input))).toBe('no-access');
+    expect(await failureCode(call(stranger, input))).toBe('forbidden');
 });
