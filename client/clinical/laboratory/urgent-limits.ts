@@ -324,7 +324,7 @@ export function patientLimitsIn(resources: readonly unknown[]): PatientLimits {
   if (at(newest, 'lifecycleStatus') !== 'active') return {};
   return Object.fromEntries(
     objectsOf(at(newest, 'target')).flatMap((target) => {
-      const measure = urgentMeasureOf(codingsOf(target['measure'])[0]?.code ?? '');
+      const [measure] = codingsOf(target['measure']).flatMap(({ code }) => urgentMeasureOf(code) ?? []);
       const limit = (side: UrgentSide): number | null =>
         decimalOf(at(target, 'detailRange', side, 'value')) ?? null;
       return measure === undefined ? [] : [[measure.code, { low: limit('low'), high: limit('high') }]];
