@@ -7,6 +7,8 @@ import { isFromMessage } from '../codes/hl7-names.ts';
 import { stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
 import { isSaidIn } from '../datatypes/repetition.ts';
+import { loincCodesOf } from '../codes/standard-codes.ts';
+import { isBloodPressurePanel } from '../laboratory/known-tests.ts';
 import { vitalSignOfPart } from '../measurement/flags.ts';
 import { resourceName } from '../meaning/element.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
@@ -27,6 +29,8 @@ export interface AlsoSent {
 const ROWS_MAX = 500;
 const TEXT_LENGTH_MAX = 2_000;
 const DEPTH_MAX = 24;
+/** How far the line may round a result, as a share of it. */
+const ROUNDING_MAX = 0.01;
 
 /** The members that get no row, by their reason. */
 const QUIET = new Set(
@@ -51,7 +55,7 @@ interface Leaf {
   readonly text: string;
   /**
    * How to tell that it is on the line. A `bare` number or flag never counts, because it could be there by chance. A
-   * `result` counts by its number, because the line may respell its unit, or join two as in "120/80 mmHg".
+   * `result` counts by its number, because the line may round it, respell its unit, or join two as in "120/80 mmHg".
    */
   readonly kind: 'words' | 'date' | 'bare' | 'result';
 }
@@ -67,13 +71,11 @@ export function unshownElements(stored: JsonObject, entry: JsonObject, context: 
   if (display.standing === 'void') return [];
   const line = renderDisplayLine(display, ENGLISH_DISPLAY_MESSAGES);
   const phrases = JSON.stringify(display);
-  const numbers = new Set(
-    JSON.stringify([display.value, display.parts])
-      .match(/-?\d+(?:\.\d+)?/g)
-      ?.map(Number),
-  );
+  const numbers = JSON.stringify([display.value, display.parts]).match(/-?\d+(?:\.\d+)?/g) ?? [];
+  const isShownRounded = (sent: number): boolean =>
+    numbers.some((shown) => Math.abs(Number(shown) - sent) <= Math.abs(sent) * ROUNDING_MAX);
   const isOnLine = ({ text, kind }: Leaf): boolean => {
-    if (kind === 'result') return numbers.has(Number(/-?[\d.]+/.exec(text)?.[0]));
+    if (kind === 'result') return isShownRounded(Number(/-?[\d.]+/.exec(text)?.[0]));
     if (kind === 'bare') return false;
     return (
       phrases.includes(JSON.stringify(text)) || (kind === 'words' && isSaidIn(line, stripSemanticTag(text)))
@@ -116,7 +118,8 @@ function membersOf(element: JsonObject, path: readonly string[], nameOf: Referen
 function isQuiet(member: string, element: JsonObject, path: readonly string[]): boolean {
   if (member === 'data') return typeof element[member] === 'string';
   // The line has our own words for a vital sign, and for the answer to a question.
-  if (member === 'code') return vitalSignOfPart(element) !== undefined;
+  if (member === 'code')
+    return vitalSignOfPart(element) !== undefined || loincCodesOf(element[member]).some(isBloodPressurePanel);
   if (member === 'valueBoolean') return 'code' in element || path.at(-1)?.startsWith('answer') === true;
   return QUIET.has(member) || member.startsWith('_');
 }
@@ -146,6 +149,11 @@ const isValue = (element: JsonObject): boolean =>
     ([member, value]) => VALUE_MEMBERS.has(member) && (member === 'coding' || !isObject([value].flat()[0])),
   );
 
+const isReference = (element: JsonObject): boolean =>
+  typeof element['reference'] === 'string' ||
+  ('identifier' in element &&
+    Object.keys(element).every((member) => /^(?:identifier|type|display)$/.test(member)));
+
 function leavesOf(value: unknown, path: readonly string[], nameOf: ReferenceNamer): Leaf[] {
   const leaf = (text = ''): Leaf => ({
     path,
@@ -157,8 +165,7 @@ function leavesOf(value: unknown, path: readonly string[], nameOf: ReferenceName
   if (!isObject(value)) return [leaf(textOf(value))];
   if ('div' in value)
     return ['generated', 'empty'].includes(String(value['status'])) ? [] : [leaf(narrativeText(value))];
-  if ('reference' in value && !isObject(value['reference']))
-    return [leaf(textOf(value['display']) ?? nameOf(value))];
+  if (isReference(value)) return [leaf(textOf(value['display']) ?? nameOf(value))];
   if (!isValue(value)) return membersOf(value, path, nameOf);
   const { comparator, unit, code, text, coding = value } = value;
   if ('value' in value)

@@ -9,6 +9,7 @@ import {
   toR4,
   unshownElements,
 } from '#client/clinical';
+import { pressure, result } from '../results.ts';
 import { PROBES } from './element-probes.ts';
 import { SAMPLE_NOW } from './sample-resources.ts';
 
@@ -70,6 +71,13 @@ it('lists only what the line does not say, even if the line has the same number 
     'Dispense request › quantity: 30 tablets',
     'Category: Not oral',
   ]);
+});
+
+it('lists nothing for a typed blood pressure, a rounded value or a sender without a name', () => {
+  const rounded = result('15074-8', [5.49523746087, 'mmol/L']);
+  const message = { resourceType: 'Communication', sender: { type: 'Patient', identifier: { value: '1' } } };
+  const code = { coding: [{ system: 'http://loinc.org', code: '85354-9', display: 'Blood pressure panel' }] };
+  expect([{ ...pressure(120, 80), code }, rounded, message].flatMap((one) => shown(one).sent)).toEqual([]);
 });
 
 it('lists what the conversion of another version drops, and nothing of a withdrawn entry', () => {
