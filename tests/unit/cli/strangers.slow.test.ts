@@ -138,6 +138,12 @@ it.each([
     `Patient: Bob Stone,DOB: 02/03/1950|Collected: ${DAY}|Test,Result|Sodium,140`,
     true,
   ],
+  ['his birth date after his name', `Patient: Bob Stone  DOB: 02/03/1950||Date,Pulse|${DAY},60`, true],
+  ['his birth date in brackets', `Name: Bob Stone (born 2 March 1950)||Date,Pulse|${DAY},60`, true],
+  ['his birth date before his sex', `DOB: 02/03/1950  Sex: M||Date,Pulse|${DAY},60`, true],
+  ['his birth date below its label', `Name,Date of birth|Bob Stone,1950-03-02||Date,Pulse|${DAY},60`, true],
+  ['her birth date after her name', `"Patient: Mum, DOB: April 12, 1961"||Date,Pulse|${DAY},60`, false],
+  ['her child’s birth in a title', `Baby's date of birth: 2024-03-01||Date,Pulse|${DAY},60`, false],
   [
     'his birth date in a sensor’s rows',
     `Timestamp,Event Type,Info,Glucose (mg/dL)|,DateOfBirth,1950-03-02,|${DAY}T08:00:00,EGV,,100`,
@@ -146,6 +152,21 @@ it.each([
 ])('judges a table with %s', async (_, text, isStranger) => {
   const { people, records } = await reader.previewImport(file('a.csv', text.replaceAll('|', '\n')), UTC);
   expect([records, people.some(({ isTaken }) => !isTaken)]).toEqual([1, isStranger]);
+});
+
+it.each([
+  ['a later row', 'a.csv', `Name,DOB,Date,Pulse|Bob Stone,,${DAY},60|Bob Stone,1950-03-02,2024-03-14,61`],
+  ['a later table', 'a.csv', `Date,Pulse|${DAY},60||DOB,Date,Weight (kg)|1950-03-02,${DAY},80`],
+  ['a member beside the list', 'a.json', `{"dateOfBirth":"1950-03-02","all":[{"date":"${DAY}","pulse":60}]}`],
+  [
+    'an object beside the list',
+    'a.json',
+    `{"patient":{"birthDate":"1950-03-02"},"readings":[{"date":"${DAY}","pulse":60}]}`,
+  ],
+])('refuses a stranger whose birth date is in %s', async (_, name, text) => {
+  await expect(reader.import(file(name, text.replaceAll('|', '\n')), UTC)).rejects.toMatchObject({
+    code: 'somebody-else',
+  });
 });
 
 it.each([
@@ -169,7 +190,8 @@ it.each([
 });
 
 it('leaves only the stranger’s table out of a folder', async () => {
-  const tables = { 'hers.csv': tableOf(HER), 'his.csv': tableOf(STRANGER).replace('4.2', '7.2') };
+  const his = `${tableOf(STRANGER).replace('4.2', '7.2')}\n,,${DAY},Sodium,120,mmol/L`;
+  const tables = { 'hers.csv': tableOf(HER), 'his.csv': his };
   const files = Object.entries(tables).map(([path, text]) => ({ path, file: file(path, text) }));
   const chart = (await newPatient()).chart();
   await chart.import({ files }, UTC);

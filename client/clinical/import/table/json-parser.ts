@@ -12,6 +12,7 @@ import { isFillerWord, isVitalRole, namesOtherEvent } from './column-names.ts';
 import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
 import { isUnreadable, readParts, type TablePart } from './table-parts.ts';
 import { COLUMNS_MAX, type TableImportOptions } from './table-reader.ts';
+import { isBirthLabel } from './table-people.ts';
 import { LIST_CELL, type SourceRow } from './table-row.ts';
 
 /** Maximum depth searched for lists and values. Anything deeper in a row is reported as one cell. */
@@ -67,7 +68,7 @@ function headingOf(path: readonly string[], hasOwnTime: boolean): string {
   return standsAlone ? name : [...parents, name].join('.');
 }
 
-function* rowsOf(list: readonly JsonObject[]): Generator<SourceRow> {
+function* rowsOf(list: readonly JsonObject[], born: string | undefined): Generator<SourceRow> {
   const columns = new Map<string, { readonly path: readonly string[]; readonly index: number }>();
   for (const row of list)
     for (const [path] of cellsOf(row)) {
@@ -81,18 +82,29 @@ function* rowsOf(list: readonly JsonObject[]): Generator<SourceRow> {
   for (const [i, row] of list.entries()) {
     const fields = paths.map(() => '');
     for (const [path, text] of cellsOf(row)) fields[columns.get(path.join('\0'))?.index ?? 0] = text;
-    yield { line: i + 2, fields };
+    yield { line: i + 2, fields, born };
   }
 }
 
+const isOwners = (name: string): boolean => saysNothing(name) || parseHeading(name).role === 'person';
+
+/** The date of birth beside an object's lists, as in `dateOfBirth` or `patient.birthDate`. */
+function birthIn(holder: JsonObject): string | undefined {
+  for (const [path, text] of cellsOf(holder))
+    if (/\d/.test(text) && isBirthLabel(path.at(-1) ?? '') && path.slice(0, -1).every(isOwners)) return text;
+  return undefined;
+}
+
 /** Yields the lists of objects in a file (or the file itself if it is one), named by their paths. */
-function* listsIn(value: unknown, path: readonly string[] = []): Generator<TablePart> {
+function* listsIn(value: unknown, path: readonly string[] = [], born?: string): Generator<TablePart> {
   const rows = Array.isArray(value) ? objectsOf(value) : [];
   if (rows.length > 0) {
     const named = path.filter((name) => !saysNothing(name));
-    yield { name: (named.length > 0 ? named : path).join('.'), rows: () => rowsOf(rows) };
-  } else if (isObject(value) && path.length < DEPTH_MAX)
-    for (const [name, inner] of Object.entries(value)) yield* listsIn(inner, [...path, name]);
+    yield { name: (named.length > 0 ? named : path).join('.'), rows: () => rowsOf(rows, born) };
+  } else if (isObject(value) && path.length < DEPTH_MAX) {
+    const nearest = birthIn(value) ?? born;
+    for (const [name, inner] of Object.entries(value)) yield* listsIn(inner, [...path, name], nearest);
+  }
 }
 
 const isFhir = (value: unknown): boolean =>

@@ -261,6 +261,8 @@ export class RowReader {
     const isByTitle = this.#people.varyingLabel !== undefined && people?.includes(part) !== true;
     const person =
       group.person ?? (personIn(row.cells, this.#personColumns) || (isByTitle ? (source.person ?? '') : ''));
+    // A row that is left out still gives its details to the rows below it.
+    const details = this.#statedIn(row.cells, source);
     const isWanted = this.#isWanted(
       row.line,
       person,
@@ -278,12 +280,15 @@ export class RowReader {
       person,
     });
     const misdated = this.#misdated[group.time];
-    const details = this.#statedIn(row.cells, source);
     const stated = details && person !== '' ? { ...details, label: person } : details;
+    const whose = {
+      ...(person !== '' && { person }),
+      ...(stated ? { stated } : this.#people.hasStatedDetails && { isAmongStated: true as const }),
+    };
     for (const item of misdated?.withEarlierForms(items, row, group.columns, person) ?? items)
       if (item.kind !== 'record') yield item;
       else if (format?.days) this.#sum(item, time.iso, row);
-      else yield { ...item, ...(person !== '' && { person }), ...(stated && { stated }) };
+      else yield { ...item, ...whose };
     return true;
   }
 

@@ -47,10 +47,14 @@ export function statedPersonReader(
     (part) => columns.find(({ words }) => part.test(words)) ?? [],
   );
   const labels = columns.filter((column) => column.role === 'person' || isDetail(column)).slice(0, 1);
+  let above: StatedPerson | undefined;
   return (cells, { person, born }) => {
     const isFullName = parts.filter((part) => personIn(cells, [part]) !== '').length === 2;
     const name = personIn(cells, isFullName ? parts : labels) || person;
-    return statedPerson({ name, isFullName, born: personIn(cells, births) || born });
+    const own = personIn(cells, births) || born;
+    // A table may give the details only in a person's first row.
+    if (own || (name && name !== above?.name)) above = statedPerson({ name, isFullName, born: own });
+    return above;
   };
 }
 
@@ -114,6 +118,8 @@ export class TablePeople {
   /** The first value of each personal detail, by its heading. */
   readonly #details = new Map<string, string>();
   hasVaryingDetails = false;
+  /** Whether any table or title of the file has details that can be compared with the patient's. */
+  hasStatedDetails = false;
   /** The people under each label of a title, in their first spelling. */
   readonly #titled = new Map<string, Map<string, string>>();
   /** The first label under which the titles name several people; '' for bare captions. */
@@ -147,6 +153,7 @@ export class TablePeople {
 
   /** Compares the first name or number in a table with those of the file's other tables. */
   addDetails(columns: readonly ImportColumn[], rows: SampleRows): void {
+    this.hasStatedDetails ||= columns.some((one) => isBirthColumn(one) || FAMILY_NAME.test(one.words));
     for (const { words, index } of columns.filter((one) => isDetail(one) || isBirthColumn(one))) {
       const [value] = sampleCells(rows, index);
       if (value === undefined) continue;

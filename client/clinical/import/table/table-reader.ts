@@ -197,7 +197,7 @@ export class TableReader {
     if (this.#section?.hasRowsOfWords && isUndatedResult(columns, isAfterGap)) return yield* this.#add(row);
     if ((yield* this.#readDatedColumns(undated)) || (yield* this.#readHeading(undated))) return;
     this.#noteSpecimen(row);
-    this.#person.noteBirth(row);
+    this.#person.noteBirth(row, undated.above);
     if (this.#titles) {
       this.#person.noteFirstTitle(row);
       if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
@@ -328,7 +328,7 @@ export class TableReader {
       ...(day && { day }),
       subheading: this.#subheading,
       person: this.#person.current,
-      born: this.#person.born,
+      born: this.#person.born ?? row?.born,
     };
     for (const one of rows)
       if (one && this.#section) yield* this.#section.push({ ...one, ...context });

@@ -1,10 +1,11 @@
 /** Reads the lines that stand above and between tables, such as "Patient: Maria" or "Collected: 2026-03-13". */
 import { isBlankCell } from '../../datatypes/parse-value.ts';
+import { birthDatesOf } from '../stated-person.ts';
 import { normalizeHeading } from './column-heading.ts';
 import { columnRoleFor, isEntryTime } from './column-names.ts';
 import { parseHeaderRow } from './header-row.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
-import { namesPeople } from './table-people.ts';
+import { isBirthLabel, namesPeople } from './table-people.ts';
 import { plainText, type SourceRow } from './table-row.ts';
 
 export const filledCells = ({ fields }: SourceRow): string[] =>
@@ -52,6 +53,41 @@ export function peopleInTitle(row: SourceRow): ReturnType<typeof labelsIn> {
     ({ label, text }) =>
       text !== '' && !/^profile|client/.test(label) && namesPeople(parseHeaderRow([label], {})),
   );
+}
+
+/** The most words of a label or a date, and of a title that is searched for them. */
+const PHRASE_WORDS_MAX = 4;
+const TITLE_WORDS_MAX = 32;
+
+const wordsIn = (text: string): string[] => text.split(/[\s:(),;]+/, TITLE_WORDS_MAX).filter(Boolean);
+
+/** The phrases with which these words begin, longest first. */
+const leadingPhrases = (words: readonly string[]): string[] =>
+  words
+    .slice(0, PHRASE_WORDS_MAX)
+    .map((_, i) => words.slice(0, i + 1).join(' '))
+    .toReversed();
+
+/** The date that follows, if these words begin with the label of a date of birth. */
+function birthAfterLabel(words: readonly string[]): string | undefined {
+  const label = leadingPhrases(words).find(isBirthLabel);
+  const rest = label === undefined ? [] : words.slice(label.split(' ').length);
+  return leadingPhrases(rest).find((text) => birthDatesOf(text).length > 0);
+}
+
+/** A date of birth below its label or after it. The label begins a cell, or follows a name as in "Patient: Bob (DOB …)". */
+export function birthInTitle(row: SourceRow, above: SourceRow | undefined): string | undefined {
+  const parts = titleParts(row);
+  if (!parts.some((text) => /\d/.test(text))) return undefined;
+  const below = (above?.fields ?? []).flatMap((label, i) =>
+    isBirthLabel(label) ? [['born', ...wordsIn(plainText(row.fields?.[i] ?? ''))]] : [],
+  );
+  const afterNames = peopleInTitle(row)
+    .map(({ text }) => wordsIn(text))
+    .flatMap((words) => words.map((_, i) => words.slice(i)));
+  return [...parts.map((text, i) => wordsIn(`${text} ${parts[i + 1] ?? ''}`)), ...afterNames, ...below]
+    .map(birthAfterLabel)
+    .find(Boolean);
 }
 
 /** The date after a label such as "Collected:" in the rows above a table; undefined if they disagree. */

@@ -7,10 +7,10 @@ import { parseTimeCell } from './parse-time.ts';
 import { isNeutralWord } from './qualifiers.ts';
 import { isPlanned } from './row-kinds.ts';
 import type { TableHeader } from './row-reader.ts';
-import { isBirthLabel, kindOfName, namesPeople, type TablePeople } from './table-people.ts';
+import { kindOfName, namesPeople, type TablePeople } from './table-people.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import { plainText, type SourceRow } from './table-row.ts';
-import { peopleInTitle, titleParts } from './title-lines.ts';
+import { birthInTitle, peopleInTitle } from './title-lines.ts';
 
 const USER = /user|nutzer|anwender|utilisateur|usuario/;
 /** Labels that mean the patient only if no other label does. */
@@ -49,10 +49,11 @@ export class TitledPerson {
   }
 
   /** Notes a line such as "DOB: 12/04/1961". */
-  noteBirth(row: SourceRow): void {
-    const parts = titleParts(row);
-    this.#born =
-      parts.find((text, i) => i > 0 && /\d/.test(text) && isBirthLabel(parts[i - 1] ?? '')) ?? this.#born;
+  noteBirth(row: SourceRow, above: SourceRow | undefined): void {
+    const born = birthInTitle(row, above);
+    if (born === undefined) return;
+    this.#born = born;
+    if (this.#people) this.#people.hasStatedDetails = true;
   }
 
   /** Notes a line above the first heading, such as "Patient: Maria". */

@@ -139,8 +139,8 @@ async function* itemsIn(
         yield unlabelled;
         if (format === 'apple-health' && !(await isStranger?.(item.stated))) break;
       }
-      // The first reading shows that a file has no such details, but each sheet has its own.
-      else if (format !== 'xlsx') break;
+      // The first reading shows that a file has no such details.
+      else if (!item.isAmongStated) break;
     }
   } catch (error) {
     // The import itself will report what is wrong with the file.
