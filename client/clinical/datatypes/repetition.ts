@@ -33,6 +33,8 @@ function tokens(phrase: Phrase): string {
   return ` ${SPELLINGS.reduce((text, [spelling, form]) => text.replaceAll(spelling, form), singular)} `;
 }
 
+export const hasNumber = (text: Phrase): boolean => /\p{N}/u.test(tokens(text));
+
 /** Whether `text` contains `phrase`. "0.5 mg", "5 mg/kg" and "not 5 mg" do not contain "5 mg". */
 export function isSaidIn(text: Phrase, phrase: Phrase): boolean {
   if (isEmptyPhrase(text) || isEmptyPhrase(phrase)) return isEmptyPhrase(phrase);

@@ -1,6 +1,6 @@
 /** Separates a medicine's dose, which a change of dose replaces, from the route and instructions, which stay. */
 import { dosageText } from '../datatypes/dosage.ts';
-import { isSaidIn } from '../datatypes/repetition.ts';
+import { hasNumber, isSaidIn } from '../datatypes/repetition.ts';
 import { choiceText } from '../datatypes/value.ts';
 import { dosageMember } from '../identity/clinical-change.ts';
 import { objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
@@ -43,14 +43,21 @@ export function lastingInstructions(medicine: Resource): JsonObject {
   return Object.fromEntries(members);
 }
 
-/** The instruction for the patient, unless it states the dose, and would contradict a new one. */
+const EARLIER = 'For the earlier dose: ';
+
+/**
+ * The instruction for the patient, unless it states the dose, and would contradict a new one. With a number it may give
+ * that dose in other terms, as "one tablet" does for 500 mg, so it then says which dose it was written for.
+ */
 function adviceIn(dosage: JsonObject): string | undefined {
   const advice = textOf(dosage['patientInstruction']);
   const doses = [
     textOf(dosage['text']) ?? '',
     ...objectsOf(dosage['doseAndRate']).map((one) => choiceText(one, 'dose', 'en')),
   ].filter((dose) => !isEmptyPhrase(dose));
-  return doses.length === 0 || doses.some((dose) => isSaidIn(advice ?? '', dose)) ? undefined : advice;
+  if (advice === undefined || doses.length === 0 || doses.some((dose) => isSaidIn(advice, dose)))
+    return undefined;
+  return hasNumber(advice) && !advice.startsWith(EARLIER) ? EARLIER + advice : advice;
 }
 
 export function dosageToChange(medicine: Resource): DosageToChange {

@@ -120,6 +120,13 @@ describe('a change of dose', () => {
   it.each<[string, object[], object]>([
     ['the route and the instructions', [{ text: '10 mg', ...lasting }], lasting],
     ['no advice that repeats the old dose', [{ doseAndRate, patientInstruction: 'Take two tablets' }], {}],
+    ...['Take one tablet twice a day', 'For the earlier dose: Take one tablet twice a day'].map(
+      (patientInstruction): [string, object[], object] => [
+        `"${patientInstruction}" as advice for the earlier dose`,
+        [{ text: '500 mg BID', patientInstruction }],
+        { patientInstruction: 'For the earlier dose: Take one tablet twice a day' },
+      ],
+    ),
     ['no advice that is the only dose', [{ patientInstruction: 'One at night' }], {}],
     [
       'what several steps agree on',
