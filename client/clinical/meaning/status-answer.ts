@@ -42,8 +42,10 @@ export function answerKindOf(
     valueCodeableConcept: answer = valueString,
   } = observation;
   const statuses = STATUSES[section];
-  if (statuses === undefined || hasAny(observation, ['note', 'component', 'hasMember', 'dataAbsentReason']))
-    return undefined;
+  const saysMore =
+    hasAny(observation, ['note', 'component', 'hasMember', 'dataAbsentReason']) ||
+    at(observation, 'text', 'status') === 'additional';
+  if (statuses === undefined || saysMore) return undefined;
   if (isAmong(answer, statuses)) return 'status';
   const isYesNo = typeof valueBoolean === 'boolean' || isAmong(answer, YES_NO);
   // One name such as "Advance directive" covers a proxy, a living will and each refusal.

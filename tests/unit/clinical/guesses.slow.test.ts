@@ -153,6 +153,7 @@ describe('a code status', () => {
     'Full code for the operation',
     'No',
     { valueString: 'Full code', note: [{ text: 'In theatre only' }] },
+    { valueString: 'Full code', text: { status: 'additional', div: '<div>In theatre only</div>' } },
     { valueCodeableConcept: { ...snomed('304252001'), text: 'Full code until Monday' } },
   ])('stays beside %j, and both have their dates', (later) => {
     for (const shown of [banner, emergency])
