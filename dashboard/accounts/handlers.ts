@@ -114,7 +114,14 @@ async function admitOwner(
 
 async function evaluatePassphrase(
   { services, wraps, legacyWraps, budget, browsers }: AccountHandlerDeps,
-  { actor, body, ip, host, browserTag, signal }: HandlerRequest<{ blinded: string; isNew: boolean }>,
+  {
+    actor,
+    body,
+    ip,
+    host,
+    browserTag,
+    signal,
+  }: HandlerRequest<{ blinded: string; isNew: boolean; waitsForAll?: boolean | undefined }>,
 ): Promise<HandlerResponse> {
   const { isNew } = body;
   // A new passphrase is sent to every institution, which requires a session. Clients respond to
@@ -128,7 +135,8 @@ async function evaluatePassphrase(
   if (!admission.admitted)
     throw new ServiceError('rate-limited', { what: 'passphrases', retryAfterMs: admission.retryAfterMs });
   const status = services.status();
-  const query = { blinded: fromHex(body.blinded), isNew, waitsForAll: mayLackHardener(status, wraps, 1) };
+  const waitsForAll = body.waitsForAll === true || mayLackHardener(status, wraps, 1);
+  const query = { blinded: fromHex(body.blinded), isNew, waitsForAll };
   const answers = await services.hardenings(query, { signal });
   const answering = new Set(answers.map(({ node }) => toHex(node))).size;
   if (!isNew && answers.length > 0) await legacyWraps.catchUp();

@@ -60,9 +60,13 @@ export const recoveredSchema = z.object({ person: z.nullable(hex32) });
 
 /**
  * A blinded value derived from a passphrase, for other institutions to evaluate. With `isNew`, every
- * institution is asked.
+ * institution is asked. With `waitsForAll`, the node also waits for those that answer late.
  */
-export const hardeningRequestSchema = z.strictObject({ blinded: hex32, isNew: z.boolean() });
+export const hardeningRequestSchema = z.strictObject({
+  blinded: hex32,
+  isNew: z.boolean(),
+  waitsForAll: z.optional(z.boolean()),
+});
 /**
  * `hasFormer` means that the node has passphrases, from the first release or a pilot, that these answers may not open.
  * `hostSignature` is the node's signature over the host name that the request was sent to.

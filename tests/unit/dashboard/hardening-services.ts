@@ -13,6 +13,8 @@ export const hardeningKeysOf = (institution: number) =>
 /** The services of a network's first node, with real passphrase evaluations by the three others. */
 export class HardeningServices extends FakeServices {
   away: number[] = [];
+  /** The institutions that answer only if the node waits for them. */
+  late: number[] = [];
   /** An institution that impersonates the others, using its own keys. */
   impostor: number | undefined;
   /** A change replaces every institution's evaluation key, and loses the old one. */
@@ -30,9 +32,17 @@ export class HardeningServices extends FakeServices {
   readonly fetch: typeof fetch = (input, init) =>
     (LEDGER_ROUTES.test(fetchUrl(input)) ? this.#network.fetchOf(0) : fetch)(input, init);
 
-  override hardenings({ blinded }: { blinded: Uint8Array }): Promise<HardeningAnswer[]> {
+  override hardenings({
+    blinded,
+    waitsForAll,
+  }: {
+    blinded: Uint8Array;
+    waitsForAll?: boolean;
+  }): Promise<HardeningAnswer[]> {
     this.evaluations += 1;
-    const answering = [1, 2, 3].filter((i) => !this.away.includes(i));
+    const answering = [1, 2, 3].filter(
+      (i) => !this.away.includes(i) && (waitsForAll || !this.late.includes(i)),
+    );
     return Promise.resolve(answering.map((i) => this.evaluate(i, blinded, this.impostor)));
   }
 

@@ -54,11 +54,11 @@ export interface HardeningContext {
 export async function hardenPassphrase(
   { api, backend, connect }: HardeningContext,
   secrets: AccountSecrets,
-  { isNew }: { readonly isNew: boolean },
+  { isNew, waitsForAll }: { readonly isNew: boolean; readonly waitsForAll?: true },
   options: CallOptions,
 ): Promise<HardenedSecrets> {
   const item = blindSecrets(backend, secrets);
-  const json = { blinded: toHex(item.blinded), isNew };
+  const json = { blinded: toHex(item.blinded), isNew, ...(waitsForAll && { waitsForAll }) };
   let answer;
   try {
     const use = isNew ? 'renewing' : 'no-session';

@@ -22,11 +22,11 @@ import {
 import { secretsOfHardening, type Hardening } from '#crypto/hardening';
 import { ClientError, errorFor, genesisSchema, hasReason, recoveredSchema, unlockedSchema } from '#node/api';
 import { Connection, type ConnectionInit } from '../../network/connection.ts';
-import type { CallOptions } from '../../network/transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import { NodeHttpClient } from '../../network/transport/http-client.ts';
 import { keysUnderId } from '../../network/vault/former-keys.ts';
 import { recallHardening, rememberHardening } from './known-device.ts';
-import { hardenPassphrase, type HardenedSecrets } from './passphrase-hardening.ts';
+import { hardenPassphrase, type HardenedSecrets, type HardeningContext } from './passphrase-hardening.ts';
 
 /** A credential that unlocks an account's keys. */
 export type Unlock =
@@ -188,18 +188,46 @@ async function unlockWithHardening(
     if (opened === undefined) throw errorFor('known-device');
     return opened;
   }
-  for (const hardening of answer.hardened) {
-    const opened = await open(hardening);
-    if (opened === undefined) continue;
-    await rememberHardening(node, secrets, hardening);
-    return { ...opened, isFormer: opened.isFormer || (answer.mayRenew && hardening !== answer.hardened[0]) };
-  }
+  const openAny = async (
+    { hardened, mayRenew }: HardenedSecrets,
+    tried: readonly Hardening[] = [],
+  ): Promise<UnlockedRoot | undefined> => {
+    for (const hardening of hardened.filter(({ tag }) => !tried.some((one) => equalBytes(one.tag, tag)))) {
+      const opened = await open(hardening);
+      if (opened === undefined) continue;
+      await rememberHardening(node, secrets, hardening);
+      return { ...opened, isFormer: opened.isFormer || (mayRenew && hardening !== hardened[0]) };
+    }
+    return undefined;
+  };
+  const unlocked = await openAny(answer);
+  if (unlocked !== undefined) return unlocked;
   // The institutions that answered may all have been away when the passphrase was set.
   const known = await recallHardening(node, secrets);
   const opened = known && (await open(known));
   if (opened !== undefined) return { ...opened, isFormer: opened.isFormer || answer.mayRenew };
   if (answer.hasFormer) throw errorFor('passphrase-upgrade');
-  throw answer.mayRenew ? new CryptoError('open-failed') : new UncheckedPassphraseError();
+  if (answer.mayRenew) throw new CryptoError('open-failed');
+  const complete = await hardenWithLateMembers(context, secrets, options);
+  const late = complete && (await openAny(complete, answer.hardened));
+  if (late !== undefined) return late;
+  throw complete?.mayRenew ? new CryptoError('open-failed') : new UncheckedPassphraseError();
+}
+
+/** A sign-in waits only briefly for its last member, which may be slow and not away. */
+async function hardenWithLateMembers(
+  context: HardeningContext,
+  secrets: AccountSecrets,
+  options: CallOptions,
+): Promise<HardenedSecrets | undefined> {
+  try {
+    return await hardenPassphrase(context, secrets, { isNew: false, waitsForAll: true }, options);
+  } catch (error) {
+    throwIfAborted(options);
+    // Nodes up to release 0.7.0 reject the field.
+    if (error instanceof ClientError) return undefined;
+    throw error;
+  }
 }
 
 async function connectionTo(

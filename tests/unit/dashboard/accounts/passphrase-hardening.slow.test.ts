@@ -158,8 +158,13 @@ describe('a passphrase hardened by other institutions', () => {
     expect(error).toMatchObject({ code: 'open-failed', message: expect.stringContaining('did not answer') });
     expect(new CallError(serializeError(error)).what).toContain('didn’t answer');
 
+    // A member that is only late neither locks her out nor excuses a typing error.
     services.away = [];
-    expect((await failureOf({ passphrase: 'one heron by the weir' })).message).toMatch(/is incorrect\.$/);
+    services.late = [1];
+    const [right, wrong] = [await failureOf(), await failureOf({ passphrase: 'one heron by the weir' })];
+    services.late = [];
+    expect(right).toHaveProperty('root');
+    expect(wrong.message).toMatch(/is incorrect\.$/);
     await client().account.removeWrap(lookup);
   });
 
