@@ -13,11 +13,13 @@ import { bundleSchema } from '../fhir/schemas/documents.ts';
 /**
  * An International Patient Summary as one FHIR document.
  * @param describe by default, an entry is described only by its origin, because a stored summary outlives marks and names
+ * @param written how a resource is written: `withExactDecimals` if its decimals were kept as texts
  * @throws RecordsError `profile-violated`
  */
 export function encodeSummary(
   init: SummaryInit,
   describe?: (resource: Resource) => EntryDescription,
+  written: (resource: object) => unknown = (resource) => resource,
 ): Uint8Array {
   const { composition, entries } = composeSummary(init);
   // Validate the Composition before wrapping it.
@@ -46,10 +48,11 @@ export function encodeSummary(
     hasWithheld ? { restriction: 'other' } : {},
     ...entries.map(({ resource }) => (describe ?? describeByOrigin)(resource)),
   ];
-  const entry = document.entry.map((one, i) => ({
-    ...envelopeOf(one.resource, anyRecord, descriptions[i] ?? {}),
-    ...one,
-  }));
+  const entry = document.entry.map((one, i) => {
+    const resource = written(one.resource);
+    const envelope = envelopeOf(one.resource, JSON.stringify(resource), anyRecord, descriptions[i] ?? {});
+    return { ...envelope, ...one, resource };
+  });
   return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
 }
 
@@ -62,11 +65,12 @@ const describeByOrigin = (resource: Resource): EntryDescription =>
  */
 function envelopeOf(
   resource: object,
+  json: string,
   anyRecord: string | undefined,
   description: EntryDescription,
 ): JsonObject {
   const { fullUrl: _, record = anyRecord, ...origin } = originOf(resource);
-  const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(resource))) };
+  const copy = record && { record, digest: exportDigestOf(utf8(json)) };
   const values = { ...origin, ...copy };
   const extension = [
     ...(Object.keys({ ...values, ...description }).length === 0 ? [] : entryExtension(values, description)),

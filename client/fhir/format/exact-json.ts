@@ -36,17 +36,6 @@ export function exactJsonNumber(value: unknown): number | undefined {
   return typeof value === 'number' ? value : undefined;
 }
 
-/** Gives a copy that was parsed in another way the digits that its numbers have in `original`. */
-export function withExactNumbers(copy: unknown, original: unknown): unknown {
-  if (exact.isRawJSON(original)) return Number(copy) === Number(original.rawJSON) ? original : copy;
-  if (Array.isArray(copy) && Array.isArray(original))
-    return copy.map((one, i) => withExactNumbers(one, original[i]));
-  if (!isObject(copy) || !isObject(original)) return copy;
-  return Object.fromEntries(
-    Object.entries(copy).map(([name, child]) => [name, withExactNumbers(child, original[name])]),
-  );
-}
-
 /** Attachments refer to their content by `url`, and an extension can link to another entry by a URI. */
 const isReference = (name: string, text: string): boolean =>
   name === 'reference' ||

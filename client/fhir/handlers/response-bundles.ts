@@ -1,7 +1,7 @@
 import type { ChartView } from '../account/chart-cache.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
-import { withExactNumbers } from '../format/exact-json.ts';
+import { parseExactJson } from '../format/exact-json.ts';
 import { subsetResource, type Page, type SearchMatches } from '../search/search.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
 import { newestResource, type ResourceView } from '../account/resource-view.ts';
@@ -11,6 +11,7 @@ import {
   originOf,
   parseJsonKeepingDecimals,
   withAuthorship,
+  withExactDecimals,
   withOrigin,
   withoutDescription,
   type Resource,
@@ -194,17 +195,17 @@ export function patientSummaryBundle(
     timeMs: nowMs,
     entries: entries.filter((entry) => entry !== person),
   };
-  const document = encodeSummary(init, (one) => descriptions.get(authorshipOf(one)?.record) ?? {});
-  const summary = JSON.parse(new TextDecoder().decode(document)) as Resource & {
-    entry: { fullUrl: string; resource: Resource }[];
+  const document = encodeSummary(
+    init,
+    (one) => descriptions.get(authorshipOf(one)?.record) ?? {},
+    withExactDecimals,
+  );
+  const summary = parseExactJson(new TextDecoder().decode(document)) as Resource & {
+    entry: { resource: Resource }[];
   };
-  const served = new Map(chart.all.map(({ key, resource }) => [`${base}/${key}`, resource]));
   return {
     ...summary,
-    entry: summary.entry.map((one) => ({
-      ...one,
-      resource: withExactNumbers(withoutServerTags(one.resource), served.get(one.fullUrl)),
-    })),
+    entry: summary.entry.map((one) => ({ ...one, resource: withoutServerTags(one.resource) })),
   };
 }
 

@@ -9,11 +9,13 @@ import {
   exportEntriesOf,
   KEY_INFORMATION_CATEGORIES,
   LIST_CATEGORIES,
+  parseJsonKeepingDecimals,
   parseResource,
   PERSON_SYSTEM,
   purposeOf,
   SummaryCollector,
   withAuthorship,
+  withExactDecimals,
   withOrigin,
   type Authorship,
   type EntryDescription,
@@ -184,7 +186,7 @@ export class ChartExport implements Completeness {
     const lists = await (records.share?.lists(gaps, options) ?? this.#keyHolderLists());
     const share = isNarrow ? narrowedLists(this.#scope, lists, reading, exported, timeMs) : lists;
     return {
-      bytes: encodeSummary({ ...ids, timeMs, share, ...content }, await this.#describe()),
+      bytes: encodeSummary({ ...ids, timeMs, share, ...content }, await this.#describe(), withExactDecimals),
       ...completenessOf(gaps, unshared ?? [], isNarrow ? [{ reason: 'partial', records: [] }] : []),
     };
   }
@@ -292,11 +294,18 @@ async function survey(records: AsyncIterable<RecordContent>): Promise<References
   return references;
 }
 
-const resourceOf = ({ bytes, origin }: ExportEntry, record: RecordContent): Resource =>
+const resourceOf = ({ bytes, origin }: ExportEntry, record: RecordContent, parse = parseResource): Resource =>
   withAuthorship(
-    withOrigin(parseResource(bytes), { ...origin, record: toHex(record.hit.recordId) }),
+    withOrigin(parse(bytes), { ...origin, record: toHex(record.hit.recordId) }),
     recordAuthorship(record),
   );
 
+/** Keeps 4.10 as the chart does. That way of parsing is slow, and few resources need it. */
+function parseWithDigits(bytes: Uint8Array): Resource {
+  const resource = parseResource(bytes);
+  const text = new TextDecoder().decode(bytes);
+  return /\.\d*0[\s,}\]]/.test(text) ? (parseJsonKeepingDecimals(text) as Resource) : resource;
+}
+
 const resourcesOf = (record: RecordContent): Resource[] =>
-  exportEntriesOf(record).map((entry) => resourceOf(entry, record));
+  exportEntriesOf(record).map((entry) => resourceOf(entry, record, parseWithDigits));

@@ -141,3 +141,33 @@ it('keeps a medicine that comes after hundreds of renewals of another', () => {
   const { entry } = parse(encodeSummary({ ...ids, timeMs: world.now, patient: owner, entries }));
   expect(entry.at(-1).resource.medicationCodeableConcept.text).toBe('Warfarin');
 });
+
+it('keeps the digits of a decimal, and is still recognised by an import', async () => {
+  const measured = (text, digits) => ({
+    resourceType: 'Observation',
+    id: 'measured',
+    identifier: [{ value: digits }],
+    status: 'final',
+    category: [{ coding: [{ code: 'laboratory' }] }],
+    code: { text },
+    effectiveDateTime: new Date(world.now).toISOString(),
+    valueQuantity: { value: JSON.rawJSON(digits), unit: 'mmol/L' },
+  });
+  const report = {
+    resourceType: 'DiagnosticReport',
+    status: 'final',
+    code: { text: 'Booking tests' },
+    contained: [
+      { ...measured('', '2.0'), code: { coding: [{ system: 'http://loinc.org', code: '890-4' }] } },
+    ],
+    result: [{ reference: '#measured' }],
+  };
+  const lines = [measured('Potassium', '4.10'), report].map((one) => JSON.stringify({ ...one, subject }));
+  await own.import(new File([lines.join('\n')], 'results.ndjson'));
+  const { bytes } = await (await own.export({})).summary();
+  const text = new TextDecoder().decode(bytes);
+  for (const part of ['{"value":4.10,', '[{"value":"4.10"}]', '4.10 mmol/L', '{"value":2.0,'])
+    expect(text).toContain(part);
+  expect(text).not.toMatch(/"value":"[\d.]+","unit"/);
+  expect(await own.import(new File([bytes], 'summary.json'))).toMatchObject({ stored: 0 });
+});
