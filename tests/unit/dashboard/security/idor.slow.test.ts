@@ -160,6 +160,8 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
     ask: ({ name }) => to('POST', '/transactions', transactionOf('record.anchor', name)),
     status: forOwn(200, 403),
   },
+  // The node's read scope decides these, and tests/e2e/access-matrix.test.ts tries it.
+  'POST /duplicates': nobodys('POST /duplicates'),
   'POST /state': nobodys('POST /state'),
   'POST /watch': nobodys('POST /watch'),
   'POST /directory': nobodys('POST /directory'),
