@@ -1,5 +1,6 @@
 import { fromHex, toHex, type Scope } from '#crypto';
 import {
+  isOutsideScope,
   ledgerRefusalOf,
   mapConcurrently,
   type CallOptions,
@@ -58,7 +59,7 @@ export interface FhirAccount {
   readonly registration?: Registrar;
   /** The client that writes to this patient's record. */
   clientFor(patient: string): PhrClient;
-  /** The ledger's entry for a record, whichever patient it belongs to. */
+  /** The ledger's entry for a record, whichever patient it belongs to, if the account may read it. */
   entryOf(recordId: Uint8Array, options: CallOptions): Promise<LedgerRecordStatus | undefined>;
   /**
    * Returns the records that this patient does not have yet, with deterministic ids so that the ledger
@@ -215,7 +216,7 @@ export abstract class ClientAccount implements FhirAccount {
   }
 
   async entryOf(recordId: Uint8Array, options: CallOptions): Promise<LedgerRecordStatus | undefined> {
-    return (await this.#client.records.anchored([recordId], options))[0];
+    return await readRecordStatus(this.#client, recordId, options);
   }
 
   async ledgerTimeMs(options: CallOptions): Promise<number> {
@@ -254,5 +255,19 @@ export abstract class ClientAccount implements FhirAccount {
     this.#flushTimer = setTimeout(() => {
       this.#flushing = this.#flushQueued();
     }, FLUSH_EVERY_MS).unref();
+  }
+}
+
+/** To a patient or a device, another patient's record looks like one that does not exist. */
+export async function readRecordStatus(
+  client: PhrClient,
+  recordId: Uint8Array,
+  options: CallOptions,
+): Promise<LedgerRecordStatus | undefined> {
+  try {
+    return (await client.records.anchored([recordId], options))[0];
+  } catch (error) {
+    if (isOutsideScope(error)) return undefined;
+    throw error;
   }
 }

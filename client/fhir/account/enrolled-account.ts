@@ -1,7 +1,7 @@
 import { BoundedMap } from '#base';
 import { DOMAIN, prf, recordIdOf, sha256, toHex } from '#crypto';
 import type { CallOptions, PhrClient, UploadRecord } from '#client/sdk';
-import type { FhirAccount, LedgerRecordStatus } from './account.ts';
+import { readRecordStatus, type FhirAccount, type LedgerRecordStatus } from './account.ts';
 import { tryParseStoredResource, unprovenChartView, type ChartViews } from './chart-cache.ts';
 import type { FhirCaller } from '../request-response.ts';
 import type { StoredResource } from './resource-view.ts';
@@ -79,7 +79,13 @@ export class EnrolledAccount implements FhirAccount {
   }
 
   async entryOf(recordId: Uint8Array, options: CallOptions): Promise<LedgerRecordStatus | undefined> {
-    return (await this.#anyClient.records.anchored([recordId], options))[0];
+    // Each enrolment may read only its own patient's entries.
+    const [owner] = [...this.#written].find(([, written]) => written.has(toHex(recordId))) ?? [];
+    return await readRecordStatus(
+      owner === undefined ? this.#anyClient : this.clientFor(owner),
+      recordId,
+      options,
+    );
   }
 
   async ledgerTimeMs(options: CallOptions): Promise<number> {

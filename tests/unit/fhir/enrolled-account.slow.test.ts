@@ -6,7 +6,7 @@ import { deviceAnswer } from '#client/sdk';
 import { runCli } from '#cli';
 import { ENROLLED_SCOPES, EnrolledAccount, FhirRouter } from '#client/fhir';
 import { SAMPLE_CODES_FILE } from '../clinical/results.ts';
-import { openClinic, selectAllRecords } from '../sdk/support/clinic.ts';
+import { openClinic, registerAndApprove, selectAllRecords } from '../sdk/support/clinic.ts';
 import { fetchUrl } from '../sdk/support/fake-responses.ts';
 import { GATEWAY_FIXTURE_PASSPHRASE, GatewayFixture } from '../gateway/gateway-fixture.ts';
 import { createRouterCaller, createTestRouter, responseEntries } from './router-fixture.ts';
@@ -29,6 +29,24 @@ const result = (value: number, subject: object = { identifier: { system: SYSTEM,
 });
 
 describe('a hospital system that patients have enrolled', () => {
+  it('finds each patient’s records with her own enrolment, and takes a stranger’s for absent', async () => {
+    const { network, maria } = await openClinic();
+    const tom = await registerAndApprove(network, 'tom', 'patient');
+    const enrolments = [];
+    for (const owner of [maria, tom]) {
+      const patient = owner.keys.id;
+      const keys = network.person(`system of ${toHex(patient)}`);
+      const answer = deviceAnswer(network.backend, { chainId: owner.chainId, patient }, keys);
+      await owner.care.enrolDevice({ ...answer, categories: ['laboratory'], months: ['2026-11'] });
+      enrolments.push({ number: toHex(patient), patient, client: network.client(keys) });
+    }
+    const account = new EnrolledAccount(enrolments, SYSTEM);
+    const { recordId } = await tom.createResource({ resourceType: 'Condition', code: { text: 'Gout' } });
+    expect(await account.entryOf(recordId, {})).toBeUndefined();
+    account.remember(toHex(tom.keys.id), recordId, Buffer.from(JSON.stringify(result(5))));
+    expect(await account.entryOf(recordId, {})).toMatchObject({ patient: tom.keys.id });
+  });
+
   it("writes each result once to the patient's record, and cannot read any record", async () => {
     const { network, maria, alice } = await openClinic();
     const { backend } = network;

@@ -24,6 +24,7 @@ export const HOME_SOURCES = [
 /** Entry points that the home page loads after its first paint. */
 export const HOME_LATER_SOURCES = [
   'dashboard/app/pages/patient/home-cards.tsx',
+  'dashboard/app/worker/patient/closure.ts',
   'dashboard/app/i18n/catalogue-en-deferred.ts',
   'client/sdk/teamwork/news/list.ts',
   'client/sdk/reading/measurements/read-older.ts',

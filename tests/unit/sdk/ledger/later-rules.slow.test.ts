@@ -88,7 +88,8 @@ it('proves its own transaction in a block where transactions of unknown kinds pr
   addToNextBlock(world, 'consent.withdraw', { patient });
   addToNextBlock(world, 'grant.revoke', { grant, laterField: true });
   const { height } = await pat.submit('grant.revoke', { grant });
-  const subjects = await Array.fromAsync(transactionSubjects(pat, { from: height, to: height }, {}));
+  const bob = await world.as('bob');
+  const subjects = await Array.fromAsync(transactionSubjects(bob, { from: height, to: height }, {}));
   expect(subjects).toMatchObject([
     { kind: 'unknown', person: Buffer.from(patient).toString('hex') },
     { kind: 'unknown' },
@@ -99,7 +100,7 @@ it('proves its own transaction in a block where transactions of unknown kinds pr
   // the call fails.
   world.wire.intercept = async (path, send) =>
     path === '/directory' ? refusalResponse(503, 'unavailable') : await send();
-  await expect(pat.people.acts(patient)).rejects.toMatchObject({ code: 'rules-unknown' });
+  await expect(bob.people.acts(patient)).rejects.toMatchObject({ code: 'rules-unknown' });
 });
 
 it('reads a decision of an unknown kind in the directory', () => {
