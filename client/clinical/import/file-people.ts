@@ -198,7 +198,11 @@ export class FilePeople {
   #isExport = false;
 
   /** Adds a record, using its context in the file to determine its subject. */
-  add(item: Pick<ImportRecord, 'resource' | 'url' | 'person' | 'origin' | 'copyOf' | 'stated'>): void {
+  add(
+    item: Pick<ImportRecord, 'resource' | 'url' | 'person' | 'origin' | 'copyOf'> & {
+      readonly stated?: StatedPerson;
+    },
+  ): void {
     const { resource, url, person: called, stated } = item;
     if (stated !== undefined) {
       const id = statedPersonId(stated);

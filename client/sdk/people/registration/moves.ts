@@ -52,6 +52,7 @@ export interface MoveOptions {
   readonly move: Move | undefined;
 }
 
+/** The options of `people.accept`. */
 export interface AcceptOptions extends CallOptions {
   /** Her details, which replace those that came with the request. Required if none came. */
   readonly profile?: ProfileInit;

@@ -74,6 +74,7 @@ export interface HandOver {
   readonly unchecked: Uint8Array[];
 }
 
+/** The options of `teams.handOver`. */
 export interface HandOverOptions extends Omit<CallOptions, 'onProgress'> {
   /** Reports how many of the patients who are ready for the step have been handled. */
   readonly onProgress?: (progress: { step: HandOverStep; done: number; total: number }) => void;
