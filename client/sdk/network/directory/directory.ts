@@ -18,7 +18,6 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { EventRange, LedgerEventPage } from './event-pages.ts';
 import type { LedgerEventSummary } from './ledger-events.ts';
 import { RemoteDirectoryLists, type DirectoryListSource, type ListPage } from './remote-lists.ts';
-import { LocalDirectoryLists } from './local-lists.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
 
 /** A registered person, with the event that added the person to the list. */
@@ -35,12 +34,11 @@ export interface ListedPerson {
 export class Directory {
   readonly #connection: Connection;
   readonly #remoteLists: DirectoryListSource;
-  readonly #localLists: DirectoryListSource;
+  #localLists: DirectoryListSource | undefined;
 
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#remoteLists = new RemoteDirectoryLists(connection);
-    this.#localLists = new LocalDirectoryLists(connection);
   }
 
   /**
@@ -121,6 +119,8 @@ export class Directory {
       return await readNewestEntries(this.#remoteLists, lists, decodeLine, options);
     } catch (error) {
       if (options.withoutChain || !isDirectoryUnavailable(error)) throw error;
+      const { LocalDirectoryLists } = await import('./local-lists.ts').catch(throwUnreachable);
+      this.#localLists ??= new LocalDirectoryLists(this.#connection);
       return await readNewestEntries(this.#localLists, lists, decodeLine, options).catch((cause: unknown) => {
         // A patient may not read the chain, so for her the outage is the cause.
         throw isOutsideScope(cause) ? error : cause;

@@ -37,6 +37,7 @@ import { followState } from '../ledger/follow-state.ts';
 import { isLater } from '../ledger/position.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { JournalEntry } from './journal-entry.ts';
+import { isJobChange, type RevocationKind } from './revocation-kinds.ts';
 import { isWrittenSince } from '../ledger/written-since.ts';
 
 const AUDIT_LINES_AT_ONCE = 256;
@@ -66,7 +67,9 @@ interface Revocation<Body> {
 const verdictOn = <Body>(body: Body, heights: readonly number[], keptHeight: number): Verdict<Body> =>
   heights.length === 0 ? 'in-force' : heights.some((height) => height > keptHeight) ? 'superseded' : body;
 
-const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } = {
+const REVOCATIONS: { readonly [K in RevocationKind]: Revocation<Bodies[K]> } & {
+  readonly [K in TransactionKind]?: Revocation<Bodies[K]>;
+} = {
   'grant.revoke': {
     opposites: ['grant.create', 'grant.treat'],
     isFinal: true,
@@ -332,17 +335,9 @@ function inspectJobChange(
   return people.length === 0 ? 'superseded' : { team, revision: readTeam(get, team)?.revision ?? 0, people };
 }
 
-/** Whether the entry can give rights to some people while it takes them from others. */
-export const isJobChange = ({ kind }: Pick<JournalEntry, 'kind'>): boolean => kind === 'team.assign';
-
 /** Whether the entry sets marks in a scope of their own, as a withheld line does beside its marks for all shares. */
 export const isScopedMark = ({ kind, body }: JournalEntry): boolean =>
   kind === 'record.withhold' && body['grant'] instanceof Uint8Array;
-
-export const isRevocation = (entry: Pick<JournalEntry, 'kind' | 'body'>): boolean =>
-  isJobChange(entry)
-    ? entry.body['job'] === 'receptionist' || entry.body['job'] === 'program'
-    : entry.kind in REVOCATIONS && entry.body['isOn'] !== true && entry.body['isWithheld'] !== false;
 
 export async function inspectRevocation(
   { kind, body }: JournalEntry,

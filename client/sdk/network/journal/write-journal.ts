@@ -9,7 +9,7 @@ import type { Vault } from '../vault/vault.ts';
 import { SealedTable, type OfflineStore } from '../offline/offline-store.ts';
 import type { Position } from '../ledger/position.ts';
 import type { JournalEntry } from './journal-entry.ts';
-import { isRevocation } from './revocations.ts';
+import { isRevocation } from './revocation-kinds.ts';
 
 export const JOURNAL_AGE_MS_MAX = 90 * DAY_MS;
 /** Each section has its own limit, so that an import cannot push out a revocation. An entry takes at least 1 KiB. */

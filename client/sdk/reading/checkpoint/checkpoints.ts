@@ -16,7 +16,7 @@ import { searchSeedsFor } from '../../records/search/search-compartments.ts';
 import type { Connection } from '../../network/connection.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { fetchIfStored } from '../../keys/keyring/stored-block.ts';
-import { toSearchHit } from '../../records/search/remote-search.ts';
+import { toSearchHit } from '../../records/search/search-hit.ts';
 import type { Hit } from '../../records/search/search.ts';
 import { APPOINTMENT_KEYWORD, markUpheld } from '../../records/search/upheld.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';

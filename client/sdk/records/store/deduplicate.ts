@@ -12,7 +12,7 @@ import { movedForms, namingCompartments } from './earlier-filing.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { fetchVerifiedHeaders, openContent } from './open-record.ts';
-import { toSearchHit } from '../search/remote-search.ts';
+import { toSearchHit } from '../search/search-hit.ts';
 import { search, type Hit } from '../search/search.ts';
 import { tryParseResource } from './resource-record.ts';
 import type { UploadRecord } from './seal-and-upload.ts';

@@ -6,7 +6,7 @@ import { contentNonceOf } from './content-nonce.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit, SearchCompartment } from '../search/search.ts';
 import { searchCompartmentsFor } from '../search/search-compartments.ts';
-import { toSearchHit } from '../search/remote-search.ts';
+import { toSearchHit } from '../search/search-hit.ts';
 import type { SearchSeed } from '../../keys/keyring/seeds.ts';
 
 /** The number of nonces to try. Each erased record with this name has used one up. */

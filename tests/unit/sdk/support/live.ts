@@ -4,6 +4,8 @@ import { vi } from 'vitest';
 import type { ClientEvent, PhrClient } from '#client/sdk';
 // Loading takes real time, so the modules that a started client loads on demand must be ready.
 import '../../../../client/sdk/lifecycle/live/watcher.ts';
+import '../../../../client/sdk/lifecycle/restart/repeat-revocations.ts';
+import '../../../../client/sdk/lifecycle/restart/restart-reporter.ts';
 import '../../../../client/sdk/reading/checkpoint/long-charts.ts';
 import '../../../../client/sdk/reading/checkpoint/upkeep.ts';
 import '../../../../client/sdk/reading/emergency/summary-composer.ts';
