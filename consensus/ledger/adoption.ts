@@ -1,3 +1,4 @@
+import type { Genesis } from './genesis.ts';
 import {
   CONSORTIUM,
   readCount,
@@ -9,17 +10,17 @@ import {
 
 /**
  * The height from which `version` or a newer one applies, or infinity if no vote has decided that. Use it to date the past:
- * `rulesAt` knows only the newest change. The state does not keep the genesis version beyond two votes, so the result may
- * then be the first vote's height instead of 1.
+ * `rulesAt` knows only the newest change, and after two votes only the genesis has the first version.
  */
-export function readAdoptionHeight(get: Get, version: number): number {
+export function readAdoptionHeight(get: Get, version: number, genesis: Pick<Genesis, 'version'>): number {
+  if (genesis.version >= version) return 1;
   const last = readRuleChange(get);
   if (last.version < version) return Number.POSITIVE_INFINITY;
-  if (last.before < version || last.fromHeight === 1) return last.fromHeight;
+  if (last.before < version) return last.fromHeight;
   const heights = Array.from({ length: readCount(get, 'proposals', CONSORTIUM) }, (_, position) => {
     const id = readItem(get, 'proposals', CONSORTIUM, position);
     const vote = id && readRulesProposal(get, id);
     return vote && vote.version >= version && vote.version < last.version ? (vote.effectiveHeight ?? []) : [];
   }).flat();
-  return heights.length > 0 ? Math.min(...heights) : 1;
+  return Math.min(last.fromHeight, ...heights);
 }

@@ -4,15 +4,14 @@ import { Consortium, genesisOf, INSTITUTIONS } from './consortium.ts';
 
 test('a later vote does not change the height at which a version was adopted', () => {
   const chain = new Consortium(genesisOf('test', 5));
-  const heights = () => [5, 6, 7].map((version) => readAdoptionHeight(chain.get, version));
+  const heights = () => [4, 5, 6, 7].map((version) => readAdoptionHeight(chain.get, version, chain.genesis));
   const adopt = (version: number, fromHeight: number): void => {
     chain.agree(chain.must('north-admin-1', 'rules.propose', { version, fromHeight }), ...INSTITUTIONS);
     chain.advance(fromHeight);
   };
-  expect(heights()).toEqual([1, Infinity, Infinity]);
+  expect(heights()).toEqual([1, 1, Infinity, Infinity]);
   adopt(6, 20);
-  expect(heights()).toEqual([1, 20, Infinity]);
+  expect(heights()).toEqual([1, 1, 20, Infinity]);
   adopt(7, 40);
-  // Whether the network was founded with version 5 or an older one is no longer in the state.
-  expect(heights()).toEqual([20, 20, 40]);
+  expect(heights()).toEqual([1, 1, 20, 40]);
 });

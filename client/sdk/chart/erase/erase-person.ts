@@ -132,8 +132,8 @@ export async function requestErasures(
 }
 
 /** The records merged into this one, erased or not. Undefined if any is old enough to have a duplicate without a link. */
-function linkedRecords(get: Get, patient: Uint8Array): Uint8Array[] | undefined {
-  const fromHeight = readAdoptionHeight(get, RULES.mergeLinks);
+function linkedRecords(get: Get, patient: Uint8Array, { genesis }: Connection): Uint8Array[] | undefined {
+  const fromHeight = readAdoptionHeight(get, RULES.mergeLinks, genesis);
   const found = new Map([[toHex(patient), patient]]);
   for (const survivor of found.values()) {
     if ((readPerson(get, survivor)?.registeredHeight ?? 0) < fromHeight) return undefined;
@@ -155,7 +155,7 @@ async function findClosedRecords(
     connection.state,
     (get, { height }) => ({
       role: readPerson(get, connection.keys.id)?.role,
-      linked: rulesAt(get, height + 1) < RULES.careTeams ? [] : linkedRecords(get, patient),
+      linked: rulesAt(get, height + 1) < RULES.careTeams ? [] : linkedRecords(get, patient, connection),
     }),
     options,
   );

@@ -133,7 +133,7 @@ async function blockExposedCard(
 ): Promise<void> {
   const { id } = client.keys;
   if (change.role !== 'patient') return;
-  const isDue = (get: Get): boolean => isCardExposed(get, id) && hasPresentBox(get, id, id);
+  const isDue = (get: Get): boolean => isCardExposed(get, id, client.genesis) && hasPresentBox(get, id, id);
   if (!(await followState(client, isDue, options))) return;
   const { hasGap, serial, ledgerSerial } = keyrings.status(id);
   if (!hasGap && serial >= ledgerSerial) await succeeds(client.cards.block(id, options));

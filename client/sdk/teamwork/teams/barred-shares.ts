@@ -79,7 +79,7 @@ async function findUnrecordedShares(
         (grant) =>
           grant.revokedHeight === null &&
           block.timeMs < grant.expiresAtMs &&
-          grant.height < readAdoptionHeight(get, RULES.oneModelOfCare) &&
+          grant.height < readAdoptionHeight(get, RULES.oneModelOfCare, connection.genesis) &&
           !restsOnOwnGround(get, grant, block),
       ),
     options,

@@ -8,6 +8,7 @@ import {
   readAdoptionHeight,
   STATE,
   type Bodies,
+  type Genesis,
   type Get,
 } from '#consensus/ledger';
 import type { Connection } from '../../network/connection.ts';
@@ -35,13 +36,13 @@ export async function submitCard(
 }
 
 /** Whether an administrator has handled the patient's card, and so may have a copy. Use it with `followState`. */
-export function isCardExposed(get: Get, patient: Uint8Array): boolean {
+export function isCardExposed(get: Get, patient: Uint8Array, genesis: Genesis): boolean {
   const { card } = readCare(get, patient);
   if (card === null) return false;
   if (STATE.cardHold.read(get, card) !== undefined) return true;
   // Before cards had holds, only administrators could scan one for a claim.
   return (
     isClaimedByCard(get, patient) &&
-    (readRecovery(get, patient)?.startedHeight ?? 1) < readAdoptionHeight(get, RULES.cardHolds)
+    (readRecovery(get, patient)?.startedHeight ?? 1) < readAdoptionHeight(get, RULES.cardHolds, genesis)
   );
 }

@@ -53,7 +53,7 @@ export async function findResultsToReview(
     query.startMs ??
     (await readWorkStart(
       new CertifiedBlocks(connection),
-      connection.state,
+      connection,
       await connection.state.read([stateKeys.rules()], options),
       options,
     ));

@@ -3,7 +3,7 @@
  * starts a week before the update. The vote for rules version 6 dates the update for every device alike.
  */
 import { DAY_MS } from '#base';
-import { readAdoptionHeight, RULES, rulesAt } from '#consensus/ledger';
+import { readAdoptionHeight, RULES, rulesAt, type Genesis } from '#consensus/ledger';
 import type { CertifiedBlocks } from '../../network/ledger/certified-blocks.ts';
 import { followState, type StateReader } from '../../network/ledger/follow-state.ts';
 import type { ProvenValues } from '../../network/ledger/proven-state.ts';
@@ -19,13 +19,13 @@ const WEEK_MS = 7 * DAY_MS;
  */
 export async function readWorkStart(
   blocks: Pick<CertifiedBlocks, 'block'>,
-  state: StateReader,
+  { state, genesis }: { readonly state: StateReader; readonly genesis: Genesis },
   proven: ProvenValues,
   options: CallOptions,
 ): Promise<number> {
   const { height, header } = proven;
   if (rulesAt(proven.get, height) < RULES.withholding) return Math.max(0, (header?.time ?? 0) - WEEK_MS);
-  const fromHeight = await followState(state, (get) => readAdoptionHeight(get, RULES.withholding), {
+  const fromHeight = await followState(state, (get) => readAdoptionHeight(get, RULES.withholding, genesis), {
     ...options,
     from: proven,
   });
