@@ -21,7 +21,15 @@ import {
   verdictOf,
 } from '#consensus/ledger';
 import { EntrySizeGuard } from '../../../../node/ledger/entry-size-guard.ts';
-import { id32, node, person, standardConsortium, type Consortium } from '../consortium.ts';
+import {
+  addStandardActors,
+  Consortium,
+  genesisOf,
+  id32,
+  node,
+  person,
+  standardConsortium,
+} from '../consortium.ts';
 
 const maria = person('maria').id;
 const HOUR_MS = 3_600_000;
@@ -273,8 +281,11 @@ describe('emergencies', () => {
     expect(review('maria')).toBe('ok');
   });
 
-  test('a node refuses a review that the rules accept but that overfills the entry', () => {
-    const { chain, emergency } = opened();
+  /** Two reviews that the rule accepts, of an emergency that has room for one. */
+  function lastReviews(chain: Consortium) {
+    chain.must('maria', 'emergency.share', chain.deposit('maria'));
+    const emergency = chain.must('bob', 'emergency.request', chain.emergency('maria'));
+    chain.must('east-admin-1', 'emergency.countersign', { emergency });
     chain.timeMs += HOUR_MS;
     const reviews = Array.from({ length: REVIEWS_MAX - 1 }, (_, i) => ({
       by: id32(`reviewer ${i}`),
@@ -288,11 +299,22 @@ describe('emergencies', () => {
     const wires = ['maria', 'ada'].map((by) =>
       chain.sign(by, 'emergency.review', { emergency, verdict: 'justified', text: null }),
     );
+    return { chain, emergency, wires };
+  }
+
+  test('a node refuses a review that the rules accept but that overfills the entry', () => {
+    const { chain, emergency, wires } = lastReviews(standardConsortium());
     const guard = new EntrySizeGuard(chain.get, chain.height + 1);
     const refusals = wires.map((wire) => guard.refusalOf(decodeTransaction(wire))?.code);
     expect(wires.map((wire) => chain.apply(wire))).toEqual(['ok', 'ok']);
     expect(() => readEmergency(chain.get, emergency)).toThrow('state-malformed');
     expect(refusals).toEqual([undefined, 'too-many-reviews']);
+  });
+
+  test('from version 7, the ledger itself refuses that review', () => {
+    const { chain, emergency, wires } = lastReviews(addStandardActors(new Consortium(genesisOf('test', 7))));
+    expect(wires.map((wire) => chain.apply(wire))).toEqual(['ok', 'malformed']);
+    expect(readEmergency(chain.get, emergency)?.reviews).toHaveLength(REVIEWS_MAX);
   });
 
   test('one person’s repeated reviews leave room for the patient’s in the same block', () => {
