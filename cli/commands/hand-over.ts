@@ -60,13 +60,13 @@ const TASK_TEXTS: Record<HandOverTask, string> = {
   'left-behind':
     'Their home team has left the network. Another team must admit them with their card; see docs/MOVING.md.',
   'details-needed':
-    'Their name or date of birth could not be sent. The receiver enters both from the chart, with "phr move receive".',
+    'Their details could not be sent. The receiver enters them from the chart, with "phr move receive".',
   'identity-check':
     'They or their guardian asked to move. See an identity document, then run "phr move receive".',
   'possible-duplicate':
     'Somebody with the same name and date of birth is registered. Have a doctor compare the charts. Save this list: it is shown only once.',
   'not-findable':
-    "A search by name does not find them. Save their details again under People, or merge their record with a namesake's.",
+    "A search by name does not find them. Save their details again under People, with a date of birth, or merge their record with a namesake's.",
   'name-missing': 'Their name could not be read from the chart. Open it, and add their details.',
   failed: 'The step failed. Run this command again, or look up the code with "phr explain".',
 };

@@ -6,6 +6,7 @@ import {
   type MoveObstacle,
   type PhrClient,
   type Profile,
+  type ProfileInit,
 } from '#client/sdk';
 import {
   JSON_OPTION,
@@ -24,7 +25,8 @@ type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode
 
 export const OBSTACLE_TEXTS: Record<MoveObstacle, string> = {
   'has-account': 'They have an account, and must ask to move themselves, under Account → My institution.',
-  'has-guardian': 'Their guardian must ask for the move, with "phr move ask".',
+  'has-guardian':
+    'Their guardian must ask for the move, with "phr move ask". If the guardian lacks their keys, see docs/MOVING.md.',
   'other-institution': 'An administrator of their own institution must ask for the move.',
   'needs-vote': 'The members must first vote for version 7 of the rules ("phr member adopt --rules 7").',
   suspended: 'They are suspended. Their institution must reinstate them first.',
@@ -112,19 +114,20 @@ export const runMoveList: MoveSubcommand = async (client, args) => {
   return printResult(args, lines, texts.join('') || 'nobody has asked to move here (proven)\n');
 };
 
-type Details = Pick<Profile, 'family' | 'given' | 'birthDate'>;
+type Details = Pick<ProfileInit, 'family' | 'given' | 'birthDate'>;
 type Receipt = (client: PhrClient, details: Details | undefined, args: CommandArgs) => Promise<AcceptedMove>;
 
 /** Run by an administrator. The patient's names and birth date let other institutions find her. */
 export const runMoveReceive: MoveSubcommand = async (client, args) => {
   const { options, io } = args;
   const person = options.requiredId('person');
+  const birthDate = options.text('birth-date');
   const details = ['family', 'given', 'birth-date'].every((name) => options.text(name) === undefined)
     ? undefined
     : {
         family: options.requiredText('family'),
         given: options.requiredText('given'),
-        birthDate: options.requiredText('birth-date'),
+        ...(birthDate !== undefined && { birthDate }),
       };
   const { obstacle } = await client.people.moveOptions(person, { signal: io.signal });
   const askedHerself = obstacle === 'has-account' || obstacle === 'has-guardian';
@@ -153,7 +156,7 @@ const receiveInPerson: Receipt = async (client, details, { options, io: { signal
   const identity = details && {
     familyName: details.family,
     givenNames: details.given,
-    birthDate: details.birthDate,
+    birthDate: options.requiredText('birth-date'),
   };
   const {
     identifiers = [],
@@ -230,7 +233,8 @@ practice, use "phr team hand-over".`,
 Accepts a patient whose identity document you have seen. With --family, --given and --birth-date, first searches all
 institutions for the same identity, and records it so that later searches find the patient.
 
-For a patient who has only a card, the details that came with the request are used. If none came, pass them from the chart.`,
+For a patient who has only a card, the details that came with the request are used. If none came, pass them from the chart.
+Omit --birth-date if it is unknown; a search by name then does not find the patient.`,
       options: {
         '--person <id>': required('the patient'),
         '--family <name>': 'family name',

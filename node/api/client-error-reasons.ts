@@ -137,6 +137,10 @@ export const CLIENT_ERROR_REASONS = {
     'input-invalid',
     'a patient or guardian can ask to reopen a record only once the members have voted for version 7 of the rules',
   ],
+  'closed-needs-vote': [
+    'refused',
+    'this record is closed, and can reach that team only once the members have voted for version 7 of the rules',
+  ],
   'survivor-locked': ['no-access', 'survivor'],
   'own-tags-unavailable': ['no-access', 'tags of the own institution'],
   'other-tags-unavailable': ['no-access', 'tags of another institution'],
@@ -161,7 +165,7 @@ export const CLIENT_ERROR_REASONS = {
   ],
   'move-details-needed': [
     'input-invalid',
-    "the request lacks the patient's name or date of birth; enter them from the chart",
+    "the request lacks the patient's details; enter them from the chart",
   ],
 } as const;
 

@@ -1,8 +1,8 @@
 /** Counts the patients whom a member's departure would leave without an institution. */
 import { equalBytes, toHex } from '#crypto';
 import {
-  hasOnlyCard,
   isSameId,
+  peopleWith,
   readCare,
   readMove,
   readPerson,
@@ -10,6 +10,7 @@ import {
   readTeam,
   STATE,
   type Get,
+  type Moment,
 } from '#consensus/ledger';
 import { followState, type CallOptions, type PhrClient } from '#client/sdk';
 import { plural } from './proposal-text.ts';
@@ -42,8 +43,8 @@ export async function countLeftBehind(
     const page = ids.slice(first, first + PAGE_PATIENTS);
     const { abilities, closed } = await followState(
       client,
-      (get, { timeMs }) => ({
-        abilities: page.filter((id) => belongsTo(get, id, member)).map((id) => canMove(get, id, timeMs)),
+      (get, block) => ({
+        abilities: page.filter((id) => belongsTo(get, id, member)).map((id) => canMove(get, id, block)),
         closed: page.filter((id) => isClosedAt(get, id, member)).length,
       }),
       options,
@@ -60,7 +61,7 @@ export function describeLeftBehind({ patients, unableToMove, closedRecords = 0 }
     patients > 0 &&
       `${plural(patients, 'patient')} would be left behind. Until they move, nobody can find them by name, even in an emergency.`,
     unableToMove > 0 &&
-      `${unableToMove} of them could not ask to move afterwards, because they have only a card, are suspended or are being recovered.`,
+      `${unableToMove} of them could not ask to move afterwards, because they are suspended, are being recovered, or have neither an account nor an active guardian with their keys.`,
     closedRecords > 0 &&
       `${plural(closedRecords, 'closed record')} would lose the team that has their keys, and may never be opened again.`,
   ].filter(Boolean);
@@ -83,7 +84,9 @@ function belongsTo(get: Get, id: Uint8Array, member: Uint8Array): boolean {
 }
 
 /** Without another member's help, a move needs her own request or a guardian's, an active account and no open recovery. */
-function canMove(get: Get, id: Uint8Array, timeMs: number): boolean {
+function canMove(get: Get, id: Uint8Array, block: Moment): boolean {
   if (readPerson(get, id)?.status !== 'active' || readRecovery(get, id)?.status === 'open') return false;
-  return !hasOnlyCard(get, id, timeMs) || readMove(get, id) !== undefined;
+  if (readCare(get, id).enrolment === null || readMove(get, id) !== undefined) return true;
+  // A guardian who is suspended or lacks her keys cannot ask.
+  return peopleWith(get, id, 'manage', block).some((one) => !equalBytes(one, id));
 }

@@ -16,7 +16,7 @@ import {
   type Moment,
   type Move,
 } from '#consensus/ledger';
-import { ClientError, errorFor } from '#node/api';
+import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
@@ -65,8 +65,8 @@ export interface AcceptedMove extends Pick<IdentitySearch, 'matches' | 'unchecke
   /** The block in which she was received, or null if `matches` prevented it. */
   readonly height: number | null;
   /**
-   * False if a search by name finds another patient of this institution instead, if she is a closed duplicate, or if her
-   * identity checks are used up. `people.correct` can give her tags afterwards.
+   * False if a search by name finds another patient of this institution instead, if she is a closed duplicate, if her
+   * date of birth is unknown, or if her identity checks are used up. `people.correct` can give her tags afterwards.
    */
   readonly isFindable: boolean;
 }
@@ -155,18 +155,24 @@ export async function acceptMove(
   patient: Uint8Array,
   { profile: typed, allowMatches = false, ...options }: AcceptOptions,
 ): Promise<AcceptedMove> {
-  const { person, move, isDuplicate } = await requireReceivable(connection, patient, options);
+  const { person, move, isDuplicate, aheadMs } = await requireReceivable(connection, patient, options);
   const profile = typed
     ? completeProfile(typed)
     : await readableProfile(client, { ...person, profile: move.profile }, options);
-  if (!isDuplicate && !profile?.birthDate) throw errorFor('move-details-needed');
-  // A search must find the surviving record, so a duplicate gets no tags.
+  if (!isDuplicate && !profile) throw errorFor('move-details-needed');
+  // Tags need a date of birth. A search must find the surviving record, so a duplicate gets none either.
   const { identifiers, ...found } =
-    profile && !isDuplicate
+    profile?.birthDate && !isDuplicate
       ? await checkIdentity(client, { patient, home: move.home, profile }, options)
       : { identifiers: [], matches: [], unchecked: [] };
   if (found.matches.length > 0 && !allowMatches) return { ...found, height: null, isFindable: false };
-  const { height } = await client.people.receive(patient, { ...options, identifiers });
+  const { height } = await client.people
+    .receive(patient, { ...options, identifiers })
+    .catch((error: unknown) => {
+      if (!isLedgerRefusal(error, 'window-open')) throw error;
+      // This machine's clock is ahead. Give the time by that clock, because each early attempt uses an identity check.
+      throw errorFor('move-not-due', { untilMs: move.receiveFromMs + aheadMs });
+    });
   if (typed) await client.people.correct(patient, typed, options);
   return { ...found, height, isFindable: identifiers.length > 0 };
 }
@@ -188,7 +194,7 @@ async function requireReceivable(
         isDuplicate: readCare(get, patient).closure?.reason === 'duplicate',
         isRecovering: readRecovery(get, patient)?.status === 'open',
         dueMs: asked ? readDueMs(get, asked, block) : 0,
-        nowMs: Math.max(block.timeMs, clock.now()),
+        blockMs: block.timeMs,
       };
     },
     options,
@@ -196,8 +202,9 @@ async function requireReceivable(
   if (!person || !move || !isSameId(found.office, move.home))
     throw new ClientError('not-found', { what: 'request to move here' });
   if (person.status !== 'active' || found.isRecovering) throw errorFor('move-stopped');
-  if (found.nowMs < found.dueMs) throw errorFor('move-not-due', { untilMs: found.dueMs });
-  return { person, move, isDuplicate: found.isDuplicate };
+  const aheadMs = Math.max(0, clock.now() - found.blockMs);
+  if (found.blockMs + aheadMs < found.dueMs) throw errorFor('move-not-due', { untilMs: found.dueMs });
+  return { person, move, isDuplicate: found.isDuplicate, aheadMs };
 }
 
 /** Leaves out her own closed duplicates, and returns no tags if another patient here has them. */

@@ -2,16 +2,21 @@ import { equalBytes, type Scope } from '#crypto';
 import {
   CARE_LIFETIME_MS_MAX,
   findReceptionist,
+  isSameId,
   openEmergencyOf,
   periodsOfCarer,
   readCare,
   readTeam,
+  RULES,
+  rulesAt,
   runningPeriods,
   standing,
   type CarePeriod,
+  type Get,
+  type Moment,
   type PatientCare,
 } from '#consensus/ledger';
-import { ClientError, errorFor } from '#node/api';
+import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import type { EmergencySummaryUpdater } from '../../reading/emergency/summary-updater.ts';
@@ -169,6 +174,7 @@ export class CarePeriods {
   /**
    * Makes a team the patient's home team, whose care has no end. A doctor of the present home team needs the patient's card,
    * unless the new team is its named successor.
+   * @throws ClientError `refused` (`closed-needs-vote`) if a closed record would go to the successor before rules version 7
    */
   async setHomeTeam(
     init: { readonly patient: Uint8Array; readonly team: Uint8Array; readonly card?: string },
@@ -178,17 +184,29 @@ export class CarePeriods {
     const card = init.card === undefined ? undefined : await scanCard(this.#connection, init.card, options);
     if (card && !equalBytes(card.patient, patient)) throw errorFor('card-of-another-patient');
     const terms = { team, scope: 'full', untilMs: null } as const;
-    return await this.#keyrings.addLockedReader(
-      patient,
-      { id: team, scope: 'full' },
-      (sealing) =>
-        this.#connection.submission.submit(
-          'care.open',
-          withConsent(this.#connection, card, 'care.open', { ...sealing, ...terms }),
-          options,
-        ),
-      options,
-    );
+    return await this.#keyrings
+      .addLockedReader(
+        patient,
+        { id: team, scope: 'full' },
+        (sealing) =>
+          this.#connection.submission.submit(
+            'care.open',
+            withConsent(this.#connection, card, 'care.open', { ...sealing, ...terms }),
+            options,
+          ),
+        options,
+      )
+      .catch(async (error: unknown) => {
+        const needsVote = (get: Get, { height }: Moment): boolean =>
+          rulesAt(get, height + 1) < RULES.reopening &&
+          readCare(get, patient).periods.some(
+            (one) => one.untilMs === null && isSameId(readTeam(get, one.team)?.successor, team),
+          );
+        const isTooEarly =
+          isLedgerRefusal(error, 'record-closed') &&
+          (await followState(this.#connection.state, needsVote, options));
+        throw isTooEarly ? errorFor('closed-needs-vote') : error;
+      });
   }
 
   /** Asks for 92 more days, as a doctor of the team. It takes effect when an administrator approves, see `teams.pending`. */

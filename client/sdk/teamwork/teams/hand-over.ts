@@ -266,6 +266,8 @@ async function receivePatients(job: Job): Promise<void> {
         return void result.manual.push({ patient, reason: 'details-needed' });
       }
       const facts = error instanceof ClientError ? error.facts : undefined;
+      if (hasReason(error, 'move-not-due'))
+        return void result.waiting.push({ patient, reason: 'not-due', untilMs: Number(facts?.['untilMs']) });
       if (facts?.['limit'] !== 'institution') throw error;
       allowed = 0;
       untilMs = Number(facts['untilMs']);

@@ -4,11 +4,14 @@ import {
   isSameId,
   readAudit,
   readCare,
+  RULES,
+  rulesAt,
   runningPeriods,
   STATE,
   type Get,
+  type Moment,
 } from '#consensus/ledger';
-import { ClientError, isLedgerRefusal } from '#node/api';
+import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -58,6 +61,10 @@ export async function requestWaking(
   try {
     await submission.submit('care.extend', { patient, team: stay.team }, options);
   } catch (error) {
+    const needsVote = (get: Get, { height }: Moment): boolean =>
+      rulesAt(get, height + 1) < RULES.reopening && readCare(get, patient).closure?.reason === 'duplicate';
+    if (isLedgerRefusal(error, 'record-closed') && (await followState(state, needsVote, options)))
+      throw errorFor('closed-needs-vote');
     if (!isLedgerRefusal(error, 'already-decided-by-sender')) throw error;
   }
   return await read();

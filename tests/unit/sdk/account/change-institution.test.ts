@@ -121,6 +121,8 @@ test('phr move receive refuses half an identity', async () => {
   network.timeMs += MOVE_WINDOW_MS;
   const seen = { person: toHex(pia.keys.id), given: 'Pia', 'birth-date': '1961-03-09' };
   await expect(step(runMoveReceive, administrators[2]!, seen)).rejects.toThrow('--family is missing');
+  const named = { person: seen.person, family: 'Sørensen', given: 'Pia' };
+  await expect(step(runMoveReceive, administrators[2]!, named)).rejects.toThrow('--birth-date is missing');
 });
 
 test('phr move receive names the institutions that were not searched', async () => {

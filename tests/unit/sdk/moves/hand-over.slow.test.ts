@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
+import { HOUR_MS } from '#base';
 import { Options } from '#cli';
 import { toHex } from '#crypto';
 import { handOver } from '../../../../cli/commands/hand-over.ts';
@@ -219,4 +220,39 @@ it('finishes a handover within one institution, and forgets no patient of one st
   expect(await step(north.doctor, patients)).toMatchObject({ step: 'hand-over', done: ['rut'] });
   expect(await step(north.admin, patients)).toMatchObject({ done: [], manual: { stay: 'one-stay' } });
   expect(await step(north.doctor, patients)).toMatchObject({ step: 'fill', code: 0 });
+});
+
+it("waits although the receiver's clock is ahead, and receives patients whose date of birth is unknown", async () => {
+  const scene = await Scene.open();
+  const { network, north, east } = scene;
+  const patients = { rut: await scene.enrol('rut') };
+  for (const given of ['sent', 'typed']) {
+    const profile = { given, family: 'Unknown' };
+    patients[given] = await north.doctor.cards.enrol({ profile, team: north.team, emergency: false });
+  }
+  const { rut, typed } = patients;
+  await scene.nameSuccessor();
+  await north.doctor.teams.handOver(north.team);
+  await north.admin.teams.handOver(north.team);
+  await north.admin.submit('person.move', { patient: typed.patient, home: east.id, profile: null });
+  scene.days(2.99);
+
+  const now = () => network.timeMs + HOUR_MS;
+  const early = network.client(east.admin.keys, { node: 1, now });
+  const { waiting } = await early.teams.handOver(north.team);
+  // --wait must not try again before the ledger agrees.
+  expect(waiting.map(({ reason, untilMs }) => [reason, untilMs > now()])).toEqual([
+    ['not-due', true],
+    ['not-due', true],
+  ]);
+  await refused('move-not-due', early.people.accept(rut.patient));
+
+  scene.days(0.01);
+  const { done, manual } = await step(east.admin, patients);
+  expect([done, manual]).toEqual([['rut', 'sent'], { sent: 'not-findable', typed: 'details-needed' }]);
+  const names = { family: 'Unknown', given: 'Nils' };
+  const { text } = await run(runMoveReceive, east.admin, { person: toHex(typed.patient), ...names });
+  expect(text).toMatch(/nobody can find.*registered here/s);
+  const profile = await east.second.profiles.of(await east.second.people.find(typed.patient));
+  expect(profile).toMatchObject({ ...names, birthDate: '' });
 });

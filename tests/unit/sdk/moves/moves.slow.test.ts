@@ -1,5 +1,6 @@
 /** Administrators move a patient who has only a card, and nobody takes her over that way. */
 import { expect, it } from 'vitest';
+import { countLeftBehind } from '../../../../cli/commands/member/left-behind.ts';
 import { refused, Scene } from './scene.ts';
 
 const ask = (by, { patient }, to) => by.admin.people.move({ patient, home: to.id });
@@ -137,4 +138,31 @@ it("ends a thief's request when the account is recovered", async () => {
   await north.admin.people.reinstate(keys.id);
   expect(await south.admin.people.moving(south.id)).toEqual([]);
   await refused('move-unknown', south.admin.people.receive(keys.id));
+});
+
+it('counts a ward as unable to move unless a guardian has her keys, and moves her once he steps down', async () => {
+  const scene = await Scene.open();
+  const { north, east, west } = scene;
+  const [mother, nephew] = [await scene.register('mother', 1), await scene.register('nephew', 1)];
+  const [child, aunt] = [await scene.enrol('child'), await scene.enrol('aunt')];
+  for (const [{ patient, card }, guardian] of [
+    [child, mother],
+    [aunt, nephew],
+  ]) {
+    await north.doctor.cards.consent({ patient, card, subject: guardian.keys.id });
+    await scene.appoint(patient, guardian);
+  }
+  scene.days(8);
+  await north.doctor.care.giveKeys(child.patient, mother.keys.id);
+  expect(await countLeftBehind(west.admin, north.id, {})).toEqual({ patients: 2, unableToMove: 1 });
+
+  await scene.northLeaves();
+  const { patient, card, profile } = aunt;
+  await mother.people.move({ patient: child.patient, home: east.id });
+  await refused('not-a-reader', nephew.people.move({ patient, home: east.id }));
+  await east.doctor.carePeriods.admit({ card, team: east.team });
+  await refused('not-permitted', ask(west, aunt, east));
+  await nephew.guardians.end(patient, nephew.keys.id);
+  await ask(west, aunt, east);
+  expect(await east.admin.people.accept(patient, { profile })).toMatchObject({ isFindable: true });
 });

@@ -89,6 +89,7 @@ it("wakes a duplicate's dormant team only with another institution, and for that
   await scene.write(east.doctor, patient, 'Second stay');
   await scene.close(east.doctor, north.admin, patient, { reason: 'duplicate', survivor: twin.patient });
   scene.days(93);
+  await refused('closed-needs-vote', north.doctor.cards.wake(patient));
   await scene.vote();
 
   await north.doctor.cards.wake(patient);
@@ -109,6 +110,9 @@ it("hands a closed record to its home team's successor, and to nobody else", asy
   await south.doctor.carePeriods.admit({ card, team: south.team });
   await scene.close(north.doctor, north.admin, patient, DEATH);
   await scene.nameSuccessor();
+  await refused('closed-needs-vote', north.doctor.carePeriods.setHomeTeam({ patient, team: east.team }));
+  // No vote would allow this one.
+  await refused('record-closed', north.doctor.carePeriods.setHomeTeam({ patient, team: south.team }));
   await scene.vote();
 
   await refused('record-closed', north.doctor.carePeriods.setHomeTeam({ patient, team: south.team }));
