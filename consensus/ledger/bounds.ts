@@ -182,6 +182,8 @@ export const RECOVERY_WINDOW_MS = 7 * DAY_MS;
  * institution has left the network.
  */
 export const MOVE_WINDOW_MS = 3 * DAY_MS;
+/** Maximum number of open requests to move that one guardian has made. */
+export const WARD_MOVES_MAX = 256;
 export const COVER_DOCTORS_MAX = 16;
 /** Maximum number of covers for one patient at a time. */
 export const COVERS_MAX = 32;

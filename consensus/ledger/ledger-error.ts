@@ -108,6 +108,7 @@ export const REFUSAL_CODES = [
   'emergency-expired',
   'too-many-reviews',
   'move-unknown',
+  'too-many-moves',
   'evidence-invalid',
   'evidence-known',
   'institution-not-member',

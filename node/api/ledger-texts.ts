@@ -276,6 +276,10 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The person has not asked to move here.',
     'Ask the patient to request the move ("phr move ask"), or check which institution they asked.',
   ],
+  'too-many-moves': [
+    'The guardian has reached the maximum number of open requests to move.',
+    'Wait until some of those patients are received, or withdraw a request.',
+  ],
   'too-many-reviews': ['The maximum number of reviews has been reached.', 'No action is needed.'],
   'evidence-invalid': [
     'The evidence does not prove that a node broke the rules.',

@@ -163,6 +163,7 @@ export const ENTRY_CLASSES = {
   rosterEntry: 'professionals',
   teamLinks: 'professionals',
   teamPatient: 'professionals',
+  wardMoves: 'professionals',
 } as const satisfies { [Name in EntryName]: FittingClass<Name> };
 
 export type EntriesOfClass<Class extends EntryClass> = {

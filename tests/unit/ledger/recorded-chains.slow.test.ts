@@ -167,9 +167,9 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 119,
   },
   'rules-7-moves.chain': {
-    root: '777ecd7ea149f23cf26f8e0c18bbba7c4d63e87fc32015d687e2e440e477c07c',
-    versions: { 6: { from: 1, kinds: 16 }, 7: { from: 94, kinds: 23 } },
-    refusals: 41,
+    root: '21c6f85f0fd5a1da4aff90843842c6400fdf2111795f3fc402fe7baef35602ff',
+    versions: { 6: { from: 1, kinds: 16 }, 7: { from: 94, kinds: 24 } },
+    refusals: 42,
   },
 };
 

@@ -7,14 +7,20 @@ import {
   readIdentified,
   readMove,
   readPerson,
+  RULES,
+  STATE,
+  WARD_MOVES_MAX,
 } from '#consensus/ledger';
 import {
+  addStandardActors,
+  Consortium,
+  DAY_MS,
+  genesisOf,
   id32,
   link,
   node,
   person,
   standardConsortium,
-  type Consortium,
   type InstitutionName,
 } from '../consortium.ts';
 
@@ -160,5 +166,80 @@ describe('moving to another institution', () => {
     expect(readMove(chain.get, maria)).toBeUndefined();
     chain.timeMs += MOVE_WINDOW_MS;
     expect(receive(chain, 'west-admin-1')).toBe('move-unknown');
+  });
+});
+
+describe('a request that a guardian made', () => {
+  const gwen = person('gwen').id;
+  const rotate = (chain: Consortium, name = 'gwen') =>
+    chain.must(name, 'person.rotate-keys', chain.keyChange(name, `${name} again`));
+
+  /** Gwen and Hugo are Maria's guardians, with her keys, and Gwen has asked for her move. */
+  function askedByGwen(rules: number = RULES.handedMoves): Consortium {
+    const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
+    for (const name of ['gwen', 'hugo']) {
+      const pair = { patient: maria, guardian: person(name).id };
+      const untilMs = chain.timeMs + 100 * DAY_MS;
+      chain.admit(name, 'patient', 'north');
+      chain.must('north-admin-1', 'guardianship.create', { ...pair, untilMs, reason: null });
+      chain.must('north-admin-2', 'guardianship.confirm', pair);
+      chain.timeMs += 8 * DAY_MS;
+      chain.must('maria', 'keyring.give', chain.gift('maria', name));
+    }
+    expect(ask(chain, 'west', 'gwen')).toBe('ok');
+    return chain;
+  }
+  const receipt = (chain: Consortium): string => {
+    chain.timeMs += MOVE_WINDOW_MS;
+    return receive(chain, 'west-admin-1');
+  };
+
+  test.each([
+    ['her keys are replaced', rotate],
+    ['her account is recovered', (chain) => chain.recover('gwen', 'gwen again')],
+    [
+      'her keys are replaced after the guardianship has ended',
+      (chain) => {
+        chain.must('north-admin-1', 'guardianship.end', { patient: maria, guardian: gwen });
+        rotate(chain);
+      },
+    ],
+  ])('ends when %s, from version 7', (_, change) => {
+    const chains = [askedByGwen(), askedByGwen(6)];
+    for (const chain of chains) change(chain);
+    expect(readMove(chains[0].get, maria)).toBeUndefined();
+    expect(chains.map(receipt)).toEqual(['move-unknown', 'ok']);
+  });
+
+  test('does not end with the keys of somebody who did not make it', () => {
+    const chain = askedByGwen();
+    const other = chain.fork();
+    rotate(other, 'hugo');
+    expect(receipt(other)).toBe('ok');
+    for (const by of ['maria', 'hugo']) {
+      const replaced = chain.fork();
+      expect(ask(replaced, 'west', by)).toBe('ok');
+      rotate(replaced);
+      expect(receipt(replaced)).toBe('ok');
+    }
+  });
+
+  test('is refused once she has too many open ones, which a repeated or finished request does not add to', () => {
+    const chain = askedByGwen();
+    const move = readMove(chain.get, maria);
+    const { height } = move;
+    const wards = Array.from({ length: WARD_MOVES_MAX }, (_, i) => id32(`ward ${i}`));
+    chain.state = chain.state.with([
+      ...wards.map((id) => [STATE.move.key(id), STATE.move.encode({ ...move, person: id })]),
+      [
+        STATE.wardMoves.key(gwen),
+        STATE.wardMoves.encode({ moves: wards.map((patient) => ({ patient, height })) }),
+      ],
+    ]);
+    expect(ask(chain, 'south', 'gwen')).toBe('too-many-moves');
+    chain.state = chain.state.with([[STATE.move.key(wards[0]), null]]);
+    expect(['south', 'east'].map((home) => ask(chain, home, 'gwen'))).toEqual(['ok', 'ok']);
+    rotate(chain);
+    expect([maria, ...wards].filter((id) => readMove(chain.get, id))).toEqual([]);
   });
 });

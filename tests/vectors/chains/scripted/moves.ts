@@ -46,6 +46,7 @@ export function useMoves(chain: Recorder, version: number): void {
   for (const afterVote of scenes) afterVote();
   asking(outer);
   changesBeforeReceipt(outer);
+  guardiansRequests(outer);
   departure(outer);
   overfullMember(chain);
 }
@@ -169,6 +170,26 @@ function changesBeforeReceipt(outer) {
   chain.timeMs += 8 * DAY_MS;
   receive(s, 'home-team-needed', 'east-admin-1');
   ask(s, 'not-permitted', 'north-admin-1', 'south');
+}
+
+/** A guardian's new keys end the requests that he made, and no others. */
+function guardiansRequests(outer) {
+  const [s, own, uncle] = ['ward', 'ward who asks', 'uncle'].map((name) => outer.other(name));
+  const { chain } = s;
+  chain.admit(uncle.name, 'patient', 'north');
+  for (const one of [s, own]) {
+    const pair = { patient: one.patient, guardian: uncle.patient };
+    one.register();
+    one.ok('north-admin-1', 'guardianship.create', { ...pair, untilMs: one.inDays(100), reason: null });
+    one.ok('north-admin-2', 'guardianship.confirm', pair);
+    chain.timeMs += 8 * DAY_MS;
+    one.ok(one.name, 'keyring.give', chain.gift(one.name, uncle.name));
+    ask(one, 'ok', uncle.name, 'east');
+  }
+  ask(own, 'ok', own.name, 'east');
+  chain.recover(uncle.name, 'recovered uncle');
+  receive(s, 'move-unknown', 'east-admin-1');
+  receive(own, 'ok', 'east-admin-1');
 }
 
 function departure(outer) {
