@@ -95,13 +95,19 @@ export function abatementOf(condition: JsonObject, language: string): DisplayTim
   return displayTimeAt(condition, ['abatement'], language);
 }
 
-/** Whether a condition is coded as active, and only words that are no date say that it has ended. The code wins. */
-export function isActiveDespiteWords(condition: JsonObject): boolean {
+/** `Date.parse` alone also finds a date in "persists since 2019". */
+const WHOLE_DATE = /^\d{4}(?:-\d\d){0,2}(?:T[\d:.Z+-]+)?$/;
+
+/**
+ * Whether only words say that a condition has ended, and they do not suffice. Their whole text must be a date or, unless
+ * the condition is coded as active, the name of a status that ends it.
+ */
+export function hasDoubtfulEnd(condition: JsonObject): boolean {
   const words = textOf(condition['abatementString'])?.trim();
+  if (!words || (WHOLE_DATE.test(words) && fhirDateEndMs(words) !== undefined)) return false;
+  const { code } = codedStatus(condition['clinicalStatus'], ['active', ...CONDITION_STATES], 'en');
   return (
-    words !== undefined &&
-    fhirDateEndMs(words) === undefined &&
-    codedStatus(condition['clinicalStatus'], ['active'], 'en').code === 'active'
+    code === 'active' || (code === '' && !ENDED.some((one) => one === words.toLowerCase().replace(/\.$/, '')))
   );
 }
 
@@ -116,11 +122,11 @@ export function conditionStanding(
   const course = codedStatus(condition['clinicalStatus'], ['active', ...CONDITION_STATES], language);
   const abatement = abatementOf(condition, language);
   // Many systems never update `active`, but in FHIR R4 (con-4) a condition that has abated cannot be active.
-  const abated = abatement?.end ?? abatement?.start ?? '';
+  const abated = abatement?.end ?? abatement?.start ?? textOf(condition['abatementString'])?.trim() ?? '';
   const hasAbated = abatement !== null && (fhirDateEndMs(abated) === undefined || hasPassed(abated, context));
   const hasEnded =
     ENDED.some((one) => one === course.code) ||
-    (['', 'active'].includes(course.code) && hasAbated && !isActiveDespiteWords(condition)) ||
+    (['', 'active'].includes(course.code) && hasAbated && !hasDoubtfulEnd(condition)) ||
     condition['abatementBoolean'] === true;
   return {
     standing: verification.code === 'refuted' ? 'excluded' : hasEnded ? 'ended' : 'current',

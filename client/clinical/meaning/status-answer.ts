@@ -3,7 +3,7 @@
  * a plain yes or no. Only a whole answer counts, because any further word may qualify it.
  */
 import { conceptCodes, conceptName, stripSemanticTag } from '../datatypes/codeable-concept.ts';
-import { at, codingsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { mentionsResuscitation } from './directive.ts';
 import type { KeyInformationSectionId } from './sections.ts';
 
@@ -58,13 +58,16 @@ export function answerKindOf(
 const hasAny = (observation: JsonObject, members: readonly string[]): boolean =>
   members.some((member) => observation[member] !== undefined);
 
-/** A known code is understood in any language, unless its text says something other than the code's name. */
+/** A known code does not vouch for its text or display, since either may add a condition in any language. */
 function isAmong(answer: unknown, { codes, words }: Answers): boolean {
-  const name = stripSemanticTag(textOf(conceptName(answer, 'en')) ?? '');
-  if (words.test(name.trim().replace(/\.$/, ''))) return true;
-  const text = at(answer, 'text');
+  const isPlain = (text: string): boolean => words.test(stripSemanticTag(text).trim().replace(/\.$/, ''));
+  const own = conceptCodes(answer);
+  const wordings = objectsOf(answer)
+    .flatMap((concept) => [concept, ...objectsOf(concept['coding'])])
+    .flatMap(({ text, display }) => textOf(text ?? display)?.trim() || [])
+    .filter((text) => !own.includes(text));
   return (
-    conceptCodes(answer).some((code) => codes.includes(code)) &&
-    (text === undefined || codingsOf(answer).some(({ display }) => display === text))
+    wordings.every(isPlain) &&
+    (isPlain(textOf(conceptName(answer, 'en')) ?? '') || own.some((code) => codes.includes(code)))
   );
 }

@@ -187,6 +187,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'fasting-for': 'fasting for {length}',
   'not-fasting': 'not fasting',
   'fasting-not-asked': 'not asked about fasting',
+  'unchecked-end': 'End not checked',
   'reported-as': 'reported as {value}',
   'extreme-value': 'extreme value, check the source',
   'results-missing': {

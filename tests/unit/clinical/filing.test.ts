@@ -72,7 +72,9 @@ it.each([
   [{ abatementString: 'Ongoing' }, true],
   [{ abatementString: 'unknown' }, true],
   [{ abatementDateTime: '0001-01-01' }, true],
-  [{ abatementString: 'in childhood' }, false],
+  [{ abatementString: 'persists' }, true],
+  [{ abatementString: '2019' }, false],
+  [{ abatementString: 'in childhood', clinicalStatus: coded('resolved') }, false],
   [{ abatementString: 'unknown', clinicalStatus: coded('resolved') }, false],
 ])('knows whether a condition with %j goes on', (end, isCurrent) => {
   expect(isCurrentEntry(of('Condition', { code: { text: 'Epilepsy' }, ...end }), nowMs)).toBe(isCurrent);

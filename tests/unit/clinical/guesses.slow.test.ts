@@ -109,6 +109,11 @@ describe('a guess', () => {
       'no known',
     ],
     ['the end of an active condition', (word) => isShown(condition({ ...ACTIVE, abatementString: word }))],
+    [
+      'the end of a condition without a status',
+      (word) => isShown(condition({ abatementString: word })),
+      'inactive, resolved',
+    ],
     ['an antibody result', (word) => isShown(antibody(`${word} Zqword`))],
     [
       'the note of a negative screen',
@@ -141,6 +146,10 @@ describe('a code status', () => {
   it.each<[string | object, string | object]>([
     ['DNR', 'Full code'],
     ['Do not resuscitate.', { valueCodeableConcept: snomed('304252001') }],
+    [
+      'DNR',
+      { valueCodeableConcept: { coding: [{ code: '304252001', display: 'For resuscitation (finding)' }] } },
+    ],
     [{ valueBoolean: true }, 'No'],
   ])('%j is replaced by %j', (earlier, later) => {
     expect(banner(status(earlier, EARLIER), status(later, LATER))).toMatch(
@@ -155,6 +164,14 @@ describe('a code status', () => {
     { valueString: 'Full code', note: [{ text: 'In theatre only' }] },
     { valueString: 'Full code', text: { status: 'additional', div: '<div>In theatre only</div>' } },
     { valueCodeableConcept: { ...snomed('304252001'), text: 'Full code until Monday' } },
+    ...['Full code during surgery only', 'Reanimation nur im OP'].flatMap((display) =>
+      [undefined, display, 'Full code'].map((text) => ({
+        valueCodeableConcept: {
+          coding: [{ system: 'http://snomed.info/sct', code: '304252001', display }],
+          text,
+        },
+      })),
+    ),
   ])('stays beside %j, and both have their dates', (later) => {
     for (const shown of [banner, emergency])
       expect(shown(status('DNR', EARLIER), status(later, LATER))).toMatch(/01-Oct-2026\n.*DNR, 05-Jun-2026/);
@@ -182,9 +199,20 @@ it.each([
 
 it.each([
   ['improving', /Zqword \(coded as active, with the end given as “improving”\)/],
+  ['worse since 2019', /Zqword \(coded as active/],
   ['2019-03', /1 ended/],
 ])('shows an active condition whose end is "%s"', (abatementString, expected) => {
   expect(emergency(condition({ ...ACTIVE, abatementString }))).toMatch(expected);
+});
+
+it.each([
+  ['still symptomatic', /End not checked: Zqword.*still symptomatic/],
+  ['persists since 2019', /End not checked: Zqword.*persists since 2019/],
+  ['2099-03', /Zqword.*until 2099-03/],
+  ['2019-03', /1 ended/],
+  ['Resolved.', /1 ended/],
+])('shows a condition without a status whose end is "%s"', (abatementString, expected) => {
+  expect(emergency(condition({ abatementString }))).toMatch(expected);
 });
 
 it.each<[string | object, string]>([

@@ -11,7 +11,7 @@ import type { DisplayRule } from './rule.ts';
 import { displayTimeAt, type DisplayTime } from '../../meaning/element.ts';
 import type { DisplayMessageKey } from '../../wording/english.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
-import { abatementOf, conditionStanding, isActiveDespiteWords } from '../../meaning/standing.ts';
+import { abatementOf, conditionStanding, hasDoubtfulEnd } from '../../meaning/standing.ts';
 
 /** For each verification status: the label before the condition, and the status's own name shown after it. */
 const CERTAINTY: Readonly<Record<string, readonly [label: DisplayMessageKey, own: DisplayMessageKey]>> = {
@@ -38,7 +38,8 @@ export const conditionRule: DisplayRule = (condition, context) => {
   const { standing, verification, course, state, isHistory } = conditionStanding(condition, context);
   const certainty = lookupOwn(CERTAINTY, verification.code);
   const stated = abatementOf(condition, language);
-  const doubtedEnd = standing === 'current' && isActiveDespiteWords(condition) ? stated?.text : undefined;
+  const isDoubted = standing === 'current' && stated !== null && hasDoubtfulEnd(condition);
+  const doubtedEnd = isDoubted && course.code === 'active' ? stated.text : undefined;
   const abatement = doubtedEnd ? null : stated;
   const severity = conceptName(condition['severity'], language);
   const onset = displayTimeAt(condition, ['onset'], language);
@@ -48,6 +49,7 @@ export const conditionRule: DisplayRule = (condition, context) => {
     standing,
     labels: [
       state === undefined ? '' : keyedPhrase(state),
+      isDoubted && !doubtedEnd ? keyedPhrase('unchecked-end') : '',
       isHistory ? keyedPhrase('status-after') : '',
       certainty === undefined ? '' : keyedPhrase(certainty[0]),
     ],

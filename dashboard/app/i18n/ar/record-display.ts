@@ -175,6 +175,7 @@ export const recordDisplayAr: DisplayMessages = {
   'unchecked.date': 'بلا تاريخ',
   'unchecked.implausible': 'القيمة غير معقولة',
   'active-despite-end': 'مُرمَّزة كحالة نشطة، وذُكرت نهايتها بعبارة «{end}»',
+  'unchecked-end': 'لم يُتحقَّق من انتهائها',
   'changes-only': 'التغييرات فقط',
   fasting: 'مع الصيام',
   'fasting-for': 'مع الصيام لمدة {length}',

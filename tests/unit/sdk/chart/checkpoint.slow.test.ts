@@ -219,10 +219,11 @@ it.each([
     const writer = await released();
     await writePlainly(writer, [
       { resourceType: 'ServiceRequest', status: 'active', intent: 'order', subject, code: { text: 'DNI' } },
-      ...['Epilepsy', 'Gout'].map((name) => condition(name, 'active', { abatementString })),
+      condition('Epilepsy', 'active', { abatementString }),
+      condition('Gout', 'active', { abatementString, clinicalStatus: undefined }),
     ]);
     expect(await writer.chart({ patient }).updateCheckpoint({ isForced: true })).toBe(true);
-    const text = expect.stringMatching(/Epilepsy.*Gout.*DNI/s);
+    const text = expect.stringMatching(/(?=.*Epilepsy)(?=.*Gout).*DNI/s);
     expect(await readOnNewDevice()).toMatchObject({ text, isShort: false });
     const [entry, earlier] = [onLedger(), (await released()).chart({ patient })];
     await earlier.keyInformation({ isWhole: true });

@@ -152,21 +152,23 @@ it('says that a list has only changes, in extracts that do not alternate with th
   expect(await findExtracts(own.records, {})).toHaveLength(length);
 });
 
-it('brings a condition that 0.7.0 took for ended into a running share, where 0.7.0 leaves it', async () => {
-  using scene = await openScene();
-  const { own, world } = scene;
-  const old = (await releasedClient('0.7.0', world, 'pat')).chart();
-  const clinicalStatus = { coding: [{ code: 'active' }] };
-  const ending = { onsetDateTime: '2010-05-01', abatementString: 'improving' };
-  await old.import(
-    bundle({ resourceType: 'Condition', code: { text: 'zqgout' }, clinicalStatus, ...ending }),
-  );
-  const shared = await share(scene);
-  for (const chart of [old, own, old]) {
-    await chart.repairShares();
-    expect(wordsIn(await linesOf(shared))).toBe('zqgout');
-  }
-});
+it.each([{ coding: [{ code: 'active' }] }, undefined])(
+  'shares a condition with the status %j that 0.7.0 took for ended, and 0.7.0 leaves it',
+  async (clinicalStatus) => {
+    using scene = await openScene();
+    const { own, world } = scene;
+    const old = (await releasedClient('0.7.0', world, 'pat')).chart();
+    const ending = { onsetDateTime: '2010-05-01', abatementString: 'improving' };
+    await old.import(
+      bundle({ resourceType: 'Condition', code: { text: 'zqgout' }, clinicalStatus, ...ending }),
+    );
+    const shared = await share(scene);
+    for (const chart of [old, own, old]) {
+      await chart.repairShares();
+      expect(wordsIn(await linesOf(shared))).toBe('zqgout');
+    }
+  },
+);
 
 it('keeps the diagnosis behind a quoted medicine out of its extract', async () => {
   using scene = await openScene();
