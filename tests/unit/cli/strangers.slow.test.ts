@@ -143,6 +143,11 @@ it.each([
   ['his birth date before his sex', `DOB: 02/03/1950  Sex: M||Date,Pulse|${DAY},60`, true],
   ['his birth date below its label', `Name,Date of birth|Bob Stone,1950-03-02||Date,Pulse|${DAY},60`, true],
   ['her birth date after her name', `"Patient: Mum, DOB: April 12, 1961"||Date,Pulse|${DAY},60`, false],
+  ['his birth date in a footer', `Date,Pulse|${DAY},60||Patient: Bob Stone  DOB: 02/03/1950`, true],
+  ['his birth date in the last cells', `Date,Pulse|${DAY},60|Date of birth,1950-03-02`, true],
+  ['his birth date below a report', `Collected: ${DAY}|Test,Result|Sodium,140||DOB: 02/03/1950`, true],
+  ['her birth date in a footer', `Date,Pulse|${DAY},60||DOB: 12/04/1961`, false],
+  ['a birth in a reading’s note', `Date,Pulse,Note|${DAY},60,Born 1 March 2024`, false],
   ['her child’s birth in a title', `Baby's date of birth: 2024-03-01||Date,Pulse|${DAY},60`, false],
   [
     'his birth date in a sensor’s rows',
@@ -187,6 +192,69 @@ it.each([
     [first, second],
   ]);
   expect(await reader.previewImport(table, { ...UTC, people: [second] })).toMatchObject({ records: 1 });
+});
+
+it.each([
+  [[STRANGER], true],
+  [[HER], false],
+  [[HER, STRANGER], false],
+])('compares the cover sheet of %j', async (named, isStranger) => {
+  const Cover = named.map(({ birthDate }) => ['Date of birth', birthDate]);
+  const Pulse = [
+    ['Date', 'Pulse'],
+    [DAY, '60'],
+  ];
+  for (const sheets of [
+    { Cover, Pulse },
+    { Pulse, Cover },
+  ]) {
+    const { people, records } = await reader.previewImport(file('a.xlsx', workbook(sheets)), UTC);
+    expect([records, people.some(({ isTaken }) => !isTaken)]).toEqual([1, isStranger]);
+  }
+});
+
+it('finds a stranger beside a later list', async () => {
+  const text = `{"pulse":[{"date":"${DAY}","pulse":60}],"more":{"dob":"1950-03-02","steps":[{"date":"${DAY}","steps":900}]}}`;
+  await expect(reader.import(file('a.json', text), UTC)).rejects.toMatchObject({ code: 'somebody-else' });
+});
+
+const rowsOn = (text: string) =>
+  file('a.csv', text.replaceAll('|', '\n').replaceAll(/@(\d)/g, '2024-0$1-13'));
+
+it.each([
+  ['asks', 'Kid,Date,Weight (kg)|Anna,@1,23.5|Ben,@1,14.6'],
+  ['asks', 'Date,Age,Height (cm),Zq|@1,7,121,1|@1,3,96,2|@9,8,124,1|@9,4,101,2'],
+  ['asks', 'Kid,Date,Weight (kg)|Anna,@1,23.5|Anna,@3,24|Ben,@2,14.6|Ben,@4,15'],
+  ['asks', 'Kid,Date,Measure,Value,Unit|Anna,@1,Weight,23.5,kg|Anna,@1,Height,121,cm|Ben,@1,Weight,14.6,kg'],
+  ['asks', 'Kid,Date,Weight (kg)|Anna,@1,23.5|Ben,@1,14.6|Cleo,@1,14.6|Dan,@1,14.2'],
+  ['asks', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99', { Kid: 'person' }],
+  ['warns', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99'],
+  ['warns', 'Twin,Date,Weight (kg)|Anna,@1,14.1|Ben,@1,14.6'],
+  ['reads', 'Arm,Date,Blood pressure|Left,@1,120/80|Right,@1,150/95'],
+  ['reads', 'When,Date,Weight (kg)|Before,@1,74|After,@1,70.5'],
+  ['reads', 'Nurse,Date,Pulse|Anna,@1,80|Ben,@2,99'],
+  ['reads', 'Place,Date,Weight (kg)|Clinic,@1,3.2|Nursery,@2,4.4|Clinic,@4,6.3|Nursery,@9,8.9'],
+  ['reads', 'Phase,Date,Weight (kg)|Start,@1,120|Finish,@9,85'],
+  ['reads', 'Scale,Date,Weight|a,@1,75 kg|b,@1,165 lb'],
+  ['reads', 'Scale,Date,Weight,Unit|a,@1,75,kg|b,@1,165,lb'],
+  ['reads', 'Row,Date,Weight (kg)|1,@1,75|2,@2,57|3,@3,75'],
+  ['reads', 'Row,Date,Weight (kg)|1,@1,75|2,@1,57'],
+  ['reads', 'Date,Weight (kg),Fat %|@1,75,21.5|@1,57,20.9'],
+  ['reads', 'Scale,Date,Weight (kg)|a,@1,75|a,@2,75|b,@3,57|a,@4,75|b,@5,75|a,@6,75|b,@7,75'],
+])('%s for %s', async (expected, text, columns = {}) => {
+  const { records, leftOut } = await reader.previewImport(rowsOn(text), { ...UTC, columns });
+  const asked = leftOut.find(({ code }) => code === 'person-missing');
+  const isWarned = leftOut.some(({ code }) => code === 'person-unclear');
+  expect([asked ? 'asks' : isWarned ? 'warns' : 'reads', records === 0]).toEqual([
+    expected,
+    expected === 'asks',
+  ]);
+  if (asked) expect(asked.about.choices.join()).toMatch(/^(Anna,Ben|1,2$)/);
+});
+
+it('takes one child from every table with her column', async () => {
+  const table = rowsOn('Kid,Date,Weight (kg)|Anna,@1,23.5|Ben,@1,14.6||Kid,Date,Pulse|Anna,@2,80|Ben,@3,99');
+  expect(await reader.previewImport(table, { ...UTC, people: ['Ben'] })).toMatchObject({ records: 2 });
 });
 
 it('leaves only the stranger’s table out of a folder', async () => {

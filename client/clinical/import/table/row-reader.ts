@@ -25,7 +25,8 @@ import { shiftedRowTest, splitNumberSearch } from './shifted-row.ts';
 import { personColumns, personIn, statedPersonReader, TablePeople } from './table-people.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import { plainText, TableRow, type SourceRow } from './table-row.ts';
-import type { TimeGroup } from './time-columns.ts';
+import type { SampleRows, TimeGroup } from './time-columns.ts';
+import { columnOfBodies, possibleNames } from './unnamed-people.ts';
 import { hasValue, ValueReader } from './value-reader.ts';
 
 /** Values that mean that a row's flag is not set. */
@@ -124,15 +125,17 @@ export class RowReader {
     this.#layout = layout;
     this.#people = options.tablePeople ?? new TablePeople();
     this.#people.addDetails(layout.columns, rows);
-    this.#statedIn = statedPersonReader(layout.columns);
     this.#likelyDates = layout.groups.some(({ date }) => isEntryTime(date?.words ?? ''))
       ? layout.columns.filter((one) => one.role === undefined && likelyContent(one, rows) === 'dates')
       : [];
     const isChosenSheet = options.people?.includes(options.part ?? '') === true;
     const mayVary = hasMoreRows || (!isChosenSheet && this.#people.hasVaryingDetails);
-    this.#personColumns = personColumns(layout.columns, rows, mayVary);
+    const named = personColumns(layout.columns, rows, mayVary);
+    this.#personColumns = named.length > 0 ? named : this.#unnamedPersonColumns(rows, nowMs);
     for (const cells of rows) this.#people.add(personIn(cells, this.#personColumns));
     for (const { person = '' } of layout.values) this.#people.add(person);
+    const born = this.#people.names.length < 2 ? (options.survey?.born ?? options.coverBirth) : undefined;
+    this.#statedIn = statedPersonReader(layout.columns, born);
     this.#times = layout.groups.map((group) => new RowTimeReader(group, layout, nowMs, day));
     const earlier = columns.some(({ role, text }) => role === 'time' && namesOtherEvent(text))
       ? inferTableLayout(columns, rows, options, () => false)
@@ -197,6 +200,23 @@ export class RowReader {
     yield* this.#values.end();
     for (const { item } of this.#sums.values()) yield item;
     yield* this.#warnings.take();
+  }
+
+  /** The column that tells people apart under an unknown heading. One that only may do so gets a warning. */
+  #unnamedPersonColumns(sample: SampleRows, nowMs: number): ImportColumn[] {
+    const layout = this.#layout;
+    const { headings } = this.#people;
+    const rows = sample.filter((cells) =>
+      layout.values.some(({ index }) => !isBlankCell(cells[index] ?? '')),
+    );
+    const column =
+      layout.columns.find(({ role, text }) => role === undefined && headings.has(text)) ??
+      columnOfBodies(layout, rows, nowMs);
+    if (column?.text) headings.add(column.text);
+    if (column) return [column];
+    const choices = possibleNames(layout, rows);
+    if (choices.length > 0) this.#warnings.add('person-unclear', this.#line, { choices });
+    return [];
   }
 
   /** Converts cells to plain text, and serial numbers to dates if their epoch is known. */

@@ -5,6 +5,7 @@ import { MisreadHeading } from '../earlier-conversions/misread-heading.ts';
 import { parseHeading } from './column-heading.ts';
 import { hasNamedRows, hasTime, type ImportColumn } from './header-row.ts';
 import { isResultCell } from './laboratory-result.ts';
+import { parseTimeCell } from './parse-time.ts';
 import { RowReader, type TableHeader } from './row-reader.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
@@ -47,6 +48,14 @@ export class TableSection {
     return this.header.columns.some(
       ({ role, index }) => role === 'time' && /\p{Nd}/u.test(fields?.[index] ?? ''),
     );
+  }
+
+  /** Whether a row begins its time column with words, and they are no time. */
+  hasWordsForTime({ fields }: SourceRow): boolean {
+    return this.header.columns.some(({ role, index }) => {
+      const cell = role === 'time' ? (fields?.[index] ?? '') : '';
+      return /^\s*\p{L}/u.test(cell) && parseTimeCell(cell) === undefined;
+    });
   }
 
   isRepeatedHeading(columns: readonly ImportColumn[]): boolean {

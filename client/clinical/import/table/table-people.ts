@@ -38,9 +38,13 @@ export const namesPeople = (columns: readonly ImportColumn[]): boolean =>
 export const tellsPeopleApart = (columns: readonly ImportColumn[]): boolean =>
   namesPeople(columns) || columns.some(isBirthColumn);
 
-/** Returns a function that reads the details in a row, or else in its titles, that can be compared with the patient's. */
+/**
+ * Returns a function that reads the details in a row, or else in its titles, that can be compared with the patient's.
+ * @param elsewhere the date of birth in a footer or on a cover sheet
+ */
 export function statedPersonReader(
   columns: readonly ImportColumn[],
+  elsewhere: string | undefined,
 ): (cells: readonly string[], titled: Pick<SourceRow, 'person' | 'born'>) => StatedPerson | undefined {
   const births = columns.filter(isBirthColumn).slice(0, 1);
   const parts = [GIVEN_NAME, FAMILY_NAME].flatMap(
@@ -51,7 +55,7 @@ export function statedPersonReader(
   return (cells, { person, born }) => {
     const isFullName = parts.filter((part) => personIn(cells, [part]) !== '').length === 2;
     const name = personIn(cells, isFullName ? parts : labels) || person;
-    const own = personIn(cells, births) || born;
+    const own = personIn(cells, births) || (born ?? (births.length === 0 ? elsewhere : undefined));
     // A table may give the details only in a person's first row.
     if (own || (name && name !== above?.name)) above = statedPerson({ name, isFullName, born: own });
     return above;
@@ -118,6 +122,8 @@ export class TablePeople {
   /** The first value of each personal detail, by its heading. */
   readonly #details = new Map<string, string>();
   hasVaryingDetails = false;
+  /** The unknown headings whose cells have told people apart. */
+  readonly headings = new Set<string>();
   /** Whether any table or title of the file has details that can be compared with the patient's. */
   hasStatedDetails = false;
   /** The people under each label of a title, in their first spelling. */

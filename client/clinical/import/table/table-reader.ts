@@ -58,6 +58,8 @@ export type TableImportOptions = ImportOptions &
     readonly tablePeople?: TablePeople;
     /** The findings of the first pass over this table. @internal */
     readonly survey?: TableSurvey | undefined;
+    /** The date of birth on the workbook's cover sheet. @internal */
+    readonly coverBirth?: string | undefined;
     /** See `TableHints`. @internal */
     readonly isEarlierReading?: boolean;
   };
@@ -133,6 +135,9 @@ export class TableReader {
         options.signal?.throwIfAborted();
         const section = table.#section;
         survey.add(row, section?.header);
+        if (row.born && options.tablePeople) options.tablePeople.hasStatedDetails = true;
+        // The digits of a footer in the time column make it pass for data.
+        if (section?.hasWordsForTime(row)) table.#person.noteBirth(row, table.#previous);
         const isNameless =
           section && table.#person.current === undefined && !tellsPeopleApart(section.header.columns);
         // A JSON list has no further heading.
@@ -146,6 +151,8 @@ export class TableReader {
       // The import itself reports what is wrong with the table.
       if (!(error instanceof RecordsError)) throw error;
     }
+    survey.hasHeading = table.#titles === undefined;
+    survey.born = table.#person.trailingBirth;
     return survey;
   }
 

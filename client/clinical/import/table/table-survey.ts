@@ -10,6 +10,10 @@ const OPEN_DATE = /^\s*\d\d?\s?[-./]/;
 export class TableSurvey {
   /** Whether earlier releases may have read the table in another way. */
   wasMisread = false;
+  /** Whether it has a heading of readings, unlike a cover sheet. */
+  hasHeading = false;
+  /** See `TitledPerson.trailingBirth`. */
+  born: string | undefined;
   /** The orders of day and month that each time column shows, by its heading's line and its index. */
   readonly #orders = new Map<string, Set<DateOrder>>();
 

@@ -31,6 +31,8 @@ export class TitledPerson {
   /** The line of the last name that may be a person's. */
   #mentionLine: number | undefined;
   #born: string | undefined;
+  /** The dates of birth since the last heading. */
+  readonly #lastBirths = new Set<string>();
 
   constructor({ tablePeople, part = '', source, people }: TableImportOptions) {
     this.#people = tablePeople;
@@ -48,11 +50,17 @@ export class TitledPerson {
     return this.#born;
   }
 
+  /** The date of birth that no table follows, as in a footer or on a cover sheet. Undefined if there are several. */
+  get trailingBirth(): string | undefined {
+    return this.#lastBirths.size === 1 ? this.#born : undefined;
+  }
+
   /** Notes a line such as "DOB: 12/04/1961". */
   noteBirth(row: SourceRow, above: SourceRow | undefined): void {
     const born = birthInTitle(row, above);
     if (born === undefined) return;
     this.#born = born;
+    this.#lastBirths.add(born);
     if (this.#people) this.#people.hasStatedDetails = true;
   }
 
@@ -80,6 +88,7 @@ export class TitledPerson {
   }
 
   noteHeading({ columns, line }: TableHeader, caption: string): void {
+    this.#lastBirths.clear();
     const isDiary = columns.some(({ role }) => isVitalRole(role)) && !namesPeople(columns);
     if (this.#byLabel.size === 0 && isDiary && mayBeName(caption))
       this.#caption = { name: caption, heading: columns.map(({ text }) => text).join() };
@@ -121,7 +130,7 @@ export class TitledPerson {
 const MAKER_OR_TOPIC =
   /^(?:omron|withings|beurer|microlife|fitbit|garmin|dexcom|vitals?|labs?|laboratory|chemistry|ha?ematology)$/;
 
-const mayBeName = (caption: string): boolean =>
+export const mayBeName = (caption: string): boolean =>
   !MAKER_OR_TOPIC.test(caption.toLowerCase()) &&
   /^\p{L}+(?: \d| \p{Lu}\p{L}+)?$/u.test(caption) &&
   [caption, ...caption.split(/ (?!\d)/)].every(
