@@ -55,6 +55,13 @@ const parse = (bytes: Uint8Array) => JSON.parse(new TextDecoder().decode(bytes))
 const summaryOf = async (chart: Chart, scope = {}) =>
   allergiesIn(parse((await (await chart.export(scope)).summary()).bytes));
 
+/** The formats that only copy records have the source's "no known allergy", and so need what contradicts it. */
+async function copiesOf(chart: Chart) {
+  const exported = await chart.export();
+  const lines = await Array.fromAsync(exported.standaloneEntries(), ({ bytes }) => parse(bytes));
+  return { 'the bundle': JSON.stringify(await exported.bundle()), NDJSON: JSON.stringify(lines) };
+}
+
 async function exportedBy({ client, patient, init: { grant } }, format: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'phr-none-known-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -146,6 +153,11 @@ it.each(Object.keys(LATER))('agrees with the key information after %s', async (l
       .find(({ id }) => id === 'allergies')
       .lines.join();
     expect.soft(NONE_KNOWN.test(shown), `${reader.name}: ${shown}`).toBe(later === 'nothing');
+    if (later !== 'a withheld letter')
+      for (const [name, text] of Object.entries(await copiesOf(reader.chart)))
+        expect
+          .soft(text.includes('Penicillin'), `${name} of ${reader.name}`)
+          .toBe(shown.includes('Penicillin'));
     for (const [name, output] of Object.entries(OUTPUTS)) {
       const text = await output(reader);
       if (text === undefined) continue;
@@ -166,4 +178,18 @@ it('has no other format of export that says "none known"', async () => {
   const reader = { client: scene.pat, patient: scene.patient, init: {} };
   for (const format of EXPORT_FORMATS)
     expect.soft(NONE_KNOWN.test(await exportedBy(reader, format)), format).toBe(STATES_ABSENCE[format]);
+});
+
+it('exports an extract within its scope, and does not import it as an entry', async () => {
+  using scene = await openScene();
+  await scene.doctors.import(LETTER);
+  const { shared } = await scene.share('allergy', 'medication');
+  const textOf = async (scope) => JSON.stringify(await (await shared.export(scope)).bundle());
+  expect(await textOf({ categories: ['medication'] })).not.toContain('Penicillin');
+  const text = await textOf({ categories: ['allergy'] });
+  expect(text).toContain('Penicillin');
+  const { entry } = JSON.parse(await textOf({}));
+  const condition = { resourceType: 'Condition', code: { text: 'Asthma' } };
+  const bundle = { resourceType: 'Bundle', type: 'collection', entry: [...entry, { resource: condition }] };
+  expect(await scene.own.import(new File([JSON.stringify(bundle)], 'a.json'))).toMatchObject({ stored: 1 });
 });

@@ -39,6 +39,7 @@ import { readKeyPart, type KeyRecords } from '../../reading/checkpoint/key-recor
 import type { ChartContext } from '../../reading/entries/context.ts';
 import { completenessOf, type ChartGap, type Completeness } from '../../reading/entries/gaps.ts';
 import { openChartFile } from '../../reading/entries/open-file.ts';
+import { findCurrentExtracts, readExtracts } from '../../reading/extracts/read-extracts.ts';
 import { oldestFirst, recordAuthorship, type RecordContent } from '../../records/store/versions.ts';
 import { readAuthorNames, readRestrictions } from './ledger-facts.ts';
 import { allowAbort, type ExportScope, type Selection } from './select.ts';
@@ -242,6 +243,22 @@ export class ChartExport implements Completeness {
     for await (const record of this.#load(this.#selection.hits.toSorted(oldestFirst)))
       for (const entry of exportEntriesOf(record))
         yield { ...entry, description: describe(resourceOf(entry, record), record.hit.compartment.category) };
+    for (const extract of await this.#readExtracts())
+      for (const entry of exportEntriesOf(extract))
+        yield { ...entry, description: { ...describe(resourceOf(entry, extract)), isDerived: true } };
+  }
+
+  /** Without these, a delegate's export could have "no known allergy" and lack the letter that contradicts it. */
+  async #readExtracts(): Promise<RecordContent[]> {
+    const { records } = this.#context;
+    const { categories, months } = this.#scope;
+    if (records.share === undefined) return [];
+    const hits = (await findCurrentExtracts(records, this.#options)).filter(
+      ({ compartment: { category, period } }) =>
+        (categories?.some((one) => one === category) ?? true) && (months?.includes(period) ?? true),
+    );
+    const exported = this.#selection.hits.map((hit) => ({ hit }));
+    return (await readExtracts(records, hits, exported, this.#options)).records;
   }
 
   /** Reads the ledger's facts on first use, so that a study's tables, which have none of them, cost nothing more. */

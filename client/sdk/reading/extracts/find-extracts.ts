@@ -1,6 +1,6 @@
 /**
- * Finds the extracts of a chart's documents. They are unlisted, like the parts of a file, so no other search,
- * export or earlier release meets them.
+ * Finds the extracts of a chart's documents. They are unlisted, like the parts of a file, so no other search
+ * or earlier release meets them.
  */
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { EXTRACT_CATEGORIES, extractSources, monthAt, monthsBetween } from '#client/clinical';

@@ -18,7 +18,7 @@ export const findCurrentExtracts = async (chart: ChartRecords, options: CallOpti
 export async function readExtracts(
   chart: ChartRecords,
   hits: readonly Hit[],
-  opened: readonly OpenedRecord[],
+  opened: readonly Pick<OpenedRecord, 'hit'>[],
   options: CallOptions,
 ): Promise<{ records: OpenedRecord[]; gaps: ChartGap[] }> {
   if (hits.length === 0) return { records: [], gaps: [] };
