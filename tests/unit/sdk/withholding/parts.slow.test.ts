@@ -253,6 +253,11 @@ describe('a drug', () => {
     for (const chart of [own, shared]) expect(await listOf(chart)).toBe('zqmethadone');
     await own.erase(await named(own, 'second'));
     expect(await everyWord(shared)).toBe('');
+
+    // The ledger now has the mark as her own choice, so only she can lift it.
+    await doctors.import(bundle(prescription('third'), METHADONE));
+    await own.stopWithholding(await named(own, 'third'));
+    expect(await listOf(shared)).toBe('zqmethadone');
   });
 
   it('stays shared while a shared entry needs it, and not for a withheld one', async () => {
