@@ -233,11 +233,16 @@ describe('an alert', () => {
     await share(researcher);
     const { recordId } = await watch.createResource(pulse(192), { patient });
     const refusals: string[] = [];
-    for (const who of [stranger, former, adviser, researcher, maria, watch, tom, administrators[0]!])
+    for (const who of [stranger, former, adviser, researcher, maria, watch, administrators[0]!, tom])
       refusals.push(await failureCode(who.alerts.acknowledge(patient, [recordId])));
-    expect(refusals).toEqual([...Array(3).fill('not-permitted'), ...Array(5).fill('role-not-allowed')]);
-    for (const who of [stranger, watch, tom])
+    expect(refusals).toEqual([
+      ...Array(3).fill('not-permitted'),
+      ...Array(4).fill('role-not-allowed'),
+      'forbidden',
+    ]);
+    for (const who of [stranger, watch])
       expect(await failureCode(who.alerts.list({ patient }))).toBe('no-access');
+    expect(await failureCode(tom.alerts.list({ patient }))).toBe('forbidden');
     expect(await failureCode(former.alerts.list({ grant: revoked }))).toBe('grant-revoked');
     expect(await failureCode(stranger.createResource(pulse(192), { patient }))).toBe('no-access');
     await maria.submit('grant.treat', { grant });

@@ -30,6 +30,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'POST /state': 'pseudonyms',
   'POST /watch': 'nothing',
   'POST /directory': 'pseudonyms',
+  'POST /duplicates': 'pseudonyms',
   'POST /log': 'pseudonyms',
   'POST /log/batch': 'pseudonyms',
   'POST /reports': 'nothing',
