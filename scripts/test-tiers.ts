@@ -5,13 +5,9 @@ export type Tier = 'quick' | 'standard' | 'slow' | 'long';
 
 /** The slower files that `npm test` runs. None of them may need a browser, a download or root. */
 export const CHOSEN_FILES: readonly string[] = [
-  // The end-to-end demo on four real nodes, and compatibility with the data of earlier releases.
+  // The end-to-end demo on four real nodes, and the scheme's frozen formats.
   'tests/e2e/demo.test.ts',
-  'tests/e2e/latest-release.test.ts',
-  'tests/unit/ledger/recorded-chains.slow.test.ts',
   'tests/vectors/crypto/frozen.test.ts',
-  // Every view follows the chart.
-  'tests/unit/sdk/views/events-and-readers.slow.test.ts',
   // Data privacy.
   'tests/unit/crypto/attacks/fresh-keys.slow.test.ts',
   // Conditional authorization. The attack tests for it and for collusion resistance are in the quick tier.
@@ -62,7 +58,8 @@ export function tierOf(file: string): Tier {
   if (CHOSEN_FILES.includes(file)) return 'standard';
   if (LONG_FILES_IN_CI.includes(file)) return 'slow';
   if (file.endsWith('.long.test.ts')) return 'long';
-  if (file.endsWith('.slow.test.ts')) return 'slow';
+  // Vite takes seconds to load a test's modules, however short the test is.
+  if (/\.(?:slow|vite)\.test\.ts$/.test(file)) return 'slow';
   if (file.startsWith('tests/gates/')) return 'standard';
   return /^tests\/(?:unit|property)\//.test(file) ? 'quick' : 'slow';
 }
