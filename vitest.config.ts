@@ -43,7 +43,12 @@ export default defineConfig({
     projects: [
       project('unit', SHARED),
       project('property', SHARED),
-      project('pages', { include: [VITE], exclude: [], experimental: {} }),
+      project('pages', {
+        include: [VITE],
+        exclude: [],
+        experimental: {},
+        setupFiles: ['tests/unit/dashboard-app/pages/setup.ts'],
+      }),
       project('long', { include: [LONG], exclude: [] }),
       project('vectors', SHARED),
       project('contract'),
