@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import process from 'node:process';
 import { createProcessIo, EXIT, runCli, type StartNode } from './index.ts';
-import { readClientSecret } from '#node/client-secret.ts';
+import { watchSecret } from '#node/client-secret.ts';
 import { dataLayout } from '#node/config';
 import { HEAP_FLAGS, needsHeapFlags } from './heap-flags.ts';
 import { exemptLoopbackFromProxy } from './loopback-proxy.ts';
@@ -30,10 +30,6 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
   // Only the node's user may read its files, which hold wrapped keys, pseudonyms and the ledger.
   process.umask(0o077);
   if (config.mail !== undefined || config.api.publicOrigin !== undefined) trustSystemAuthorities();
-  const openid = config.openid && {
-    ...config.openid,
-    clientSecret: readClientSecret(config.openid.clientSecretFile),
-  };
   const logger = createLogger({ level: config.logLevel, name: config.name });
   const localCodes =
     config.localCodesFile === undefined
@@ -56,6 +52,10 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     onRebuilding: (progress) => void startup?.report(progress),
   });
   await starting.disposeAsync();
+  const { settings } = node;
+  const clientSecret =
+    config.openid && (await watchSecret(settings, 'openid.clientSecretFile', config.openid.clientSecretFile));
+  const openid = config.openid && { ...config.openid, clientSecret: () => clientSecret?.current() };
   const disk = new DiskSpace(config.dataDir);
   const monitor =
     config.monitor &&
@@ -69,6 +69,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     });
   const dashboard = dashboards.createDashboard({
     services: node.services,
+    settings,
     backend,
     host: config.api.host,
     port: config.api.port,
@@ -88,15 +89,18 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     clock: systemClock,
     logger,
   });
+  let monitorPort: Disposable | undefined;
   return {
     dashboardUrl: config.api.publicOrigin ?? `http://${config.name}.localhost:${config.api.port}`,
     failure: node.failure,
     start: async () => {
       await node.start();
       await dashboard.start();
-      await monitor?.start();
+      monitorPort =
+        monitor && (await settings.watch('monitor.port', async () => void (await monitor.start())));
     },
     stop: async () => {
+      for (const watch of [monitorPort, clientSecret]) watch?.[Symbol.dispose]();
       await monitor?.stop();
       await dashboard.stop();
       await node.stop();

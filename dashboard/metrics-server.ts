@@ -1,7 +1,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { NodeStatus } from '#node/api';
-import { findProblems, isReady, type NodeServices, type Clock, type Logger } from '#node/services';
+import {
+  findProblems,
+  isReady,
+  WATCHED_SETTINGS,
+  type NodeServices,
+  type Clock,
+  type Logger,
+} from '#node/services';
 import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
 import type { MailMetrics } from './mail/mail-notifier.ts';
 import { DEFAULT_LIMITS, type Dashboard, type ResponseMetric } from './options.ts';
@@ -317,6 +324,16 @@ function createRegistry(options: MetricsServerOptions): Registry {
         for (const job of backupJobs(services.status())) this.set({ backup: job.name }, of(job));
       },
     });
+  new Gauge({
+    name: 'phr_setting_unusable',
+    help: '1 while the node cannot use the file or port that this setting names',
+    labelNames: ['setting'],
+    registers: [registry],
+    collect() {
+      for (const setting of WATCHED_SETTINGS) this.set({ setting }, 0);
+      for (const { setting } of services.status().unusableSettings ?? []) this.set({ setting }, 1);
+    },
+  });
   const figures: readonly MetricDefinition[] = [
     ...METRICS,
     [

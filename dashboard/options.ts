@@ -2,7 +2,7 @@ import { CodedError } from '#base';
 import type { Backend } from '#crypto';
 import { STREAMS_MAX_DEFAULT } from '#node/api';
 import type { RelyingPartyInit } from '#node/api/openid.ts';
-import type { CertificateFiles, NodeServices, Clock, Logger } from '#node/services';
+import type { CertificateFiles, NodeServices, Clock, Logger, SettingWatcher } from '#node/services';
 import type { MailOptions } from './mail/smtp-client.ts';
 
 /** A token bucket that refills at `perSecond` and holds at most `burst` tokens. */
@@ -94,6 +94,8 @@ export interface DashboardOptions {
   allowedOrigins?: readonly string[];
   /** A second listener, which terminates TLS itself. */
   tls?: TlsOptions;
+  /** The node's watcher, which reports a fault of `tls`. By default the dashboard has its own. */
+  settings?: SettingWatcher;
   /** The `https://host` that the proxy or `tls` serves. */
   publicOrigin?: string;
   /** The file that stores accounts' wrapped roots. If omitted, they are kept only in memory. */

@@ -8,6 +8,7 @@ import {
   GatewayRelay,
   OUTSIDE_SCOPE,
   ServiceError,
+  SettingWatcher,
   throttle,
   type NodeServices,
   type Logger,
@@ -61,7 +62,7 @@ import { addressKey, AddressRateLimiter, RateLimiter } from './security/rate-lim
 import { SecurityLog } from './security/security-log.ts';
 import { plainCookie, readCookie, readSessionToken, Sessions, type Admission } from './security/sessions.ts';
 import { networkMatcher } from './security/trusted-networks.ts';
-import { openTlsListener } from './tls-listener.ts';
+import { startTlsListener } from './tls-listener.ts';
 
 /** How long a rejected request body is drained. It is enough for 100 MB on a hospital's own network. */
 const READ_ON_MS = 10_000;
@@ -99,10 +100,9 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
       isStarting = true;
       try {
         const router = new RequestRouter(options, limits);
-        const { port, tlsPort, stop } = await openListeners(options, { host, limits, router });
-        router.open(port);
+        const { port, stop } = await openListeners(options, { host, limits, router });
         running = { router, stop };
-        options.logger.info({ port, ...(tlsPort && { tlsPort }) }, 'dashboard-started');
+        options.logger.info({ port }, 'dashboard-started');
         return { port };
       } finally {
         isStarting = false;
@@ -121,27 +121,22 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
 }
 
 /**
- * Opens a plain HTTP listener for this machine or a proxy, and a TLS listener if there is a certificate. Both
- * use the same router.
+ * Opens a plain HTTP listener for this machine or a proxy, and a TLS listener if `tls` is set. Both use the same
+ * router.
  */
 async function openListeners(
   options: DashboardOptions,
   { host, limits, router }: { host: string; limits: DashboardLimits; router: RequestRouter },
-): Promise<{ port: number; tlsPort: number | undefined; stop(): Promise<void> }> {
+): Promise<{ port: number; stop(): Promise<void> }> {
   const { clock, tls } = options;
   const init = { ...options, limits, handle: router.listener(), headers: router.headersOf('data') };
-  const secure = tls && openTlsListener({ ...init, tls });
-  router.certificateExpiresAtMs = () => secure?.expiresAtMs();
   const plain = createHttpServer(init.handle, limits, init.headers);
   const port = await startListening(plain, host, options.port);
-  try {
-    const tlsPort = await secure?.start();
-    const stop = async () => void (await Promise.all([secure?.stop(), closeGracefully(plain, clock)]));
-    return { port, tlsPort, stop };
-  } catch (error) {
-    await closeGracefully(plain, clock);
-    throw error;
-  }
+  router.open(port);
+  const secure = tls && (await startTlsListener({ ...init, tls, settings: router.settings }));
+  router.certificateExpiresAtMs = () => secure?.expiresAtMs();
+  const stop = async () => void (await Promise.all([secure?.stop(), closeGracefully(plain, clock)]));
+  return { port, stop };
 }
 
 /** The state of one request: its sender and its matched route. */
@@ -152,6 +147,7 @@ interface RequestState {
 
 /** The state that lasts as long as the server: tables, limits and routes. */
 class RequestRouter {
+  readonly settings: SettingWatcher;
   readonly #options: DashboardOptions;
   readonly #limits: DashboardLimits;
   readonly #sessions: Sessions;
@@ -180,6 +176,7 @@ class RequestRouter {
 
   constructor(options: DashboardOptions, limits: DashboardLimits) {
     const { services, backend, clock, logger } = options;
+    this.settings = options.settings ?? new SettingWatcher(options);
     this.#options = options;
     this.#failing = new FailingRoutes(clock);
     this.#limits = limits;
@@ -253,6 +250,7 @@ class RequestRouter {
       // The certificate that the node has seen at its public address takes precedence.
       ...(certificateExpiresAtMs && { certificateExpiresAtMs }),
       ...own,
+      ...this.settings.status,
       ...(own.pilot && { pilot: { ...own.pilot, passphrases: this.#wraps.countHardenedByAtMost(1) } }),
       ...(this.notifier && { urgentMail: this.notifier.urgentMail, mailServer: this.notifier.mailServer }),
       ...(this.#provider && { staffSignIn: this.#provider.monitor.status }),

@@ -1,5 +1,6 @@
 import type { RequestListener } from 'node:http';
-import { ServedCertificate, type Clock, type Logger } from '#node/services';
+import type { Server } from 'node:https';
+import { ServedCertificate, type Clock, type Logger, type SettingWatcher } from '#node/services';
 import { closeGracefully, createHttpsServer, startListening } from './http-listener.ts';
 import type { DashboardLimits, TlsOptions } from './options.ts';
 
@@ -8,38 +9,39 @@ interface TlsListenerInit {
   readonly handle: RequestListener;
   readonly limits: DashboardLimits;
   readonly headers: Readonly<Record<string, string>>;
+  readonly settings: SettingWatcher;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-interface TlsListener {
-  /** Starts listening and returns the port. */
-  start(): Promise<number>;
+export interface TlsListener {
+  /** When the certificate expires; undefined until one has been loaded. */
+  expiresAtMs(): number | undefined;
   stop(): Promise<void>;
-  /** When the currently served certificate expires. */
-  expiresAtMs(): number;
 }
 
 /**
- * Serves the pages and the API to other machines over TLS, with the institution's own certificate.
- *
- * @throws CertificateError if the files are unusable at start-up
+ * Serves the pages and the API to other machines over TLS, with the institution's own certificate. The port stays
+ * closed until both it and the certificate can be used, and `settings` reports why.
  */
-export function openTlsListener(init: TlsListenerInit): TlsListener {
-  const { tls, clock } = init;
-  const certificate = new ServedCertificate(tls, init);
-  const server = createHttpsServer(init.handle, init.limits, init.headers, certificate.options);
-  let cancel: (() => void) | undefined;
+export async function startTlsListener(init: TlsListenerInit): Promise<TlsListener> {
+  const { tls, handle, limits, headers, settings, clock, logger } = init;
+  let certificate: ServedCertificate | undefined;
+  let server: Server | undefined;
+  const watch = await settings.watch('api.tls', async (signal) => {
+    if (!server?.listening) {
+      certificate = await ServedCertificate.load(tls, init);
+      signal.throwIfAborted();
+      server = createHttpsServer(handle, limits, headers, certificate.options);
+      logger.info({ tlsPort: await startListening(server, tls.host, tls.port) }, 'tls-started');
+    }
+    await certificate?.renew((options) => server?.setSecureContext(options));
+  });
   return {
-    start: async () => {
-      const port = await startListening(server, tls.host, tls.port);
-      cancel = certificate.watch((options) => server.setSecureContext(options));
-      return port;
-    },
+    expiresAtMs: () => certificate?.current.expiresAtMs,
     stop: async () => {
-      cancel?.();
-      await closeGracefully(server, clock);
+      watch[Symbol.dispose]();
+      if (server !== undefined) await closeGracefully(server, clock);
     },
-    expiresAtMs: () => certificate.current.expiresAtMs,
   };
 }

@@ -13,6 +13,7 @@ import { createNodeServices } from './services/create-services.ts';
 import { HARDENING_LIMITS, HARDENING_PROTOCOL, signHostStatement } from './services/passphrase-hardening.ts';
 import { IDENTITY_LIMITS, IDENTITY_PROTOCOL } from './services/identity-oracle.ts';
 import { identityKeyStatement } from './services/identity-collector.ts';
+import type { SettingWatcher } from './runtime/setting-watcher.ts';
 import { throttle } from './runtime/throttle.ts';
 import type { NodeServices } from './services/service-types.ts';
 import { damageBehind, DamageError, isMaintenanceHeight, lockDirectory } from '#storage';
@@ -54,6 +55,8 @@ const FOLLOW_PAUSE_MS = 200;
 
 export interface PhrNode {
   readonly services: NodeServices;
+  /** Settings that are watched here show their faults in the node's status. */
+  readonly settings: SettingWatcher;
   /**
    * Resolves with the cause when the node cannot continue, such as a failed disk sync or a certified block
    * that does not apply.
@@ -101,6 +104,7 @@ export async function createNode(init: NodeInit): Promise<PhrNode> {
 
 class RunningNode implements PhrNode {
   readonly services: NodeServices;
+  readonly settings: SettingWatcher;
   readonly failure: Promise<unknown>;
   readonly #context: NodeContext;
   readonly #parts: NodeComponents;
@@ -128,6 +132,7 @@ class RunningNode implements PhrNode {
     parts: NodeComponents,
     disk: { unlock: () => void; lost: readonly LostPart[] },
   ) {
+    this.settings = context.settings;
     this.#context = context;
     this.#parts = parts;
     this.#unlock = disk.unlock;
@@ -439,7 +444,7 @@ class RunningNode implements PhrNode {
       isStalled: this.#monitor.isStalled,
       lastGoodHeight: this.#monitor.lastGoodHeight,
       refusalOf: (node) => this.#parts.holderProbe.refusalOf(node),
-      health: { ...this.#monitor.health, ...this.#parts.offloader.status },
+      health: { ...this.#monitor.health, ...this.#parts.offloader.status, ...this.settings.status },
       hasAccounts: peerBackup.hasRestored,
       isFetchingAccounts: this.#isDiskIncomplete && !peerBackup.isSettled && application.height > 0,
       mayBeBehind: this.#mayBeBehind(),

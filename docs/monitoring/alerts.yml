@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: The node runs, but its public address does not lead to the pages.
           action: Run phr status, which names the cause. Check the certificate, the name, and the proxy if you use one.
+      - alert: PhrSettingUnusable
+        expr: phr_setting_unusable == 1
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: The node cannot use {{ $labels.setting }}. It still votes, but that part fails now or at its next start.
+          action: Run phr status, which names the cause. The node recovers without a restart.
       - alert: PhrForked
         expr: phr_forked == 1
         labels: { severity: page }
@@ -90,7 +97,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: The OpenID provider is failing or rejects this node. Disabling a user there does not lock them out.
-          action: Run phr status, which names the cause. Replace an expired client secret, and restart the node.
+          action: Run phr status, which names the cause. A new secret in openid.clientSecretFile applies within two minutes.
       - alert: PhrStaffUnchecked
         expr: phr_openid_unchecked > 0 and phr_openid_working == 1
         for: 10m

@@ -32,7 +32,8 @@ export const PAGES_CALLBACK_PATH = '/sign-in/callback';
 export interface RelyingPartyInit {
   readonly issuer: string;
   readonly clientId: string;
-  readonly clientSecret: string;
+  /** A function gives the current secret, or undefined while there is none, which counts as an outage. */
+  readonly clientSecret: string | (() => string | undefined);
   /** The default is `client_secret_basic`, whose URL-encoding some providers do not undo. */
   readonly authMethod?: 'client_secret_basic' | 'client_secret_post' | undefined;
   readonly scope?: string | undefined;
@@ -101,6 +102,8 @@ export function isSecureUrl(address: string): boolean {
 export class RelyingParty {
   readonly #init: RelyingPartyInit;
   #configuration: Promise<oidc.Configuration> | undefined;
+  /** The secret that `#configuration` uses. */
+  #secret: string | undefined;
 
   constructor(init: RelyingPartyInit) {
     if (!isSecureUrl(init.issuer)) throw new RangeError('the issuer must be an https address');
@@ -199,10 +202,14 @@ export class RelyingParty {
 
   #discover(): Promise<oidc.Configuration> {
     const { issuer, clientId, clientSecret, authMethod } = this.#init;
+    const secret = typeof clientSecret === 'string' ? clientSecret : clientSecret();
+    if (secret === undefined) return Promise.reject(new OpenIdError('unreachable', 'no_client_secret'));
+    if (secret !== this.#secret) this.#configuration = undefined;
+    this.#secret = secret;
     const authenticate = authMethod === 'client_secret_post' ? oidc.ClientSecretPost : oidc.ClientSecretBasic;
     const url = new URL(issuer);
     this.#configuration ??= oidc
-      .discovery(url, clientId, undefined, authenticate(clientSecret), {
+      .discovery(url, clientId, undefined, authenticate(secret), {
         timeout: PROVIDER_TIMEOUT_SECONDS,
         execute: [
           oidc.enableNonRepudiationChecks,

@@ -8,6 +8,7 @@ const ADVICE = new Map<string, string>([
     'DeleteRefused',
     'Erasure needs permanent deletion. Turn off Object Lock and MFA delete, and allow s3:DeleteObjectVersion.',
   ],
+  ['NoSecret', "Check bucket.secretKeyFile, which the node's user must be able to read."],
   ['NoSuchBucket', 'Check bucket.url, or create the bucket.'],
   [
     'NoSuchKey',

@@ -9,6 +9,7 @@ import { PROPOSAL_AHEAD_MS_MAX } from '../consensus/proposals.ts';
 import { namesOf, networkAdvice, soleOtherClock } from './network-advice.ts';
 import { pilotWarning } from './pilot.ts';
 import { holdersNeeded, lacksHolders } from './readiness.ts';
+import { describeUnusableSetting } from './setting-advice.ts';
 import { hasSlowUpload, slowLineWarning } from './slow-lines.ts';
 import { describeDuration, describeOffset, describeTime } from './time-text.ts';
 import { describePagesFault } from './pages-advice.ts';
@@ -32,6 +33,7 @@ export interface Problem {
     | 'mail'
     | 'openid'
     | 'pages'
+    | 'setting'
     | 'disk'
     | 'damage'
     | 'backup'
@@ -66,6 +68,8 @@ export function findProblems(status: NodeStatus): Problem[] {
     );
   const line = slowLineWarning(status);
   if (line !== undefined) add('line', false, line);
+  for (const unusable of status.unusableSettings ?? [])
+    add('setting', true, describeUnusableSetting(unusable));
   for (const find of [
     rulesProblem,
     indexingProblem,
@@ -251,7 +255,7 @@ function signInProblem({ staffSignIn }: NodeStatus): Problem | undefined {
   const meanwhile = 'To lock somebody out meanwhile, suspend their account.';
   if (staffSignIn?.fault !== undefined) {
     const remedy = staffSignIn.fault.endsWith('_client')
-      ? 'Check the client at the provider. If its secret has expired, replace it and restart the node.'
+      ? 'Check the client at the provider. If its secret has expired, put the new one in openid.clientSecretFile.'
       : 'Check the provider, and run "phr doctor".';
     const text = `Staff sign-in is failing (${staffSignIn.fault}), and the node cannot learn who has been disabled. ${remedy} ${meanwhile}`;
     return { part: 'openid', state: 'failed', text };
@@ -261,9 +265,11 @@ function signInProblem({ staffSignIn }: NodeStatus): Problem | undefined {
   return { part: 'openid', state: 'warning', text };
 }
 
-function pagesProblem({ pages }: NodeStatus): Problem | undefined {
+function pagesProblem({ pages, unusableSettings = [] }: NodeStatus): Problem | undefined {
   if (pages?.fault === undefined) return undefined;
-  const text = `The public address of the pages ${describePagesFault(pages.fault).join('. ')}`;
+  const [fault, remedy] = describePagesFault(pages.fault);
+  const lacksTls = unusableSettings.some(({ setting }) => setting === 'api.tls');
+  const text = `The public address of the pages ${fault}. ${lacksTls ? 'Repair api.tls first.' : remedy}`;
   return { part: 'pages', state: 'failed', text };
 }
 

@@ -55,7 +55,14 @@ export interface NodeStatusInit {
   mayBeBehind?: boolean;
   health?: Pick<
     NodeStatus,
-    'disk' | 'backup' | 'bucket' | 'isErasureLate' | 'storageFault' | 'pages' | 'certificateExpiresAtMs'
+    | 'disk'
+    | 'backup'
+    | 'bucket'
+    | 'isErasureLate'
+    | 'storageFault'
+    | 'pages'
+    | 'certificateExpiresAtMs'
+    | 'unusableSettings'
   >;
   clockJump?: ClockJump | undefined;
   /** Transactions have been waiting for a block for too long. */

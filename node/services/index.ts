@@ -70,4 +70,6 @@ export { findProblems } from '../monitoring/problems.ts';
 export { isReady } from '../monitoring/readiness.ts';
 export { monotonicTime, type Clock } from '../runtime/clock.ts';
 export type { Logger } from '../runtime/logger.ts';
+export { SettingWatcher, WATCHED_SETTINGS } from '../runtime/setting-watcher.ts';
+export { readSideFile } from '../runtime/side-file.ts';
 export { throttle } from '../runtime/throttle.ts';

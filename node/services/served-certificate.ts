@@ -6,10 +6,10 @@
 import type { SecureContextOptions } from 'node:tls';
 import { MINUTE_MS } from '#base';
 import type { Clock } from '../runtime/clock.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
 import {
-  CertificateError,
   certificateValidity,
+  loadCertificate,
   readCertificate,
   TLS_1_2_CIPHERS,
   type CertificateFiles,
@@ -30,15 +30,20 @@ export class ServedCertificate {
   readonly #clock: Clock;
   readonly #logger: CertificateDeps['logger'];
   #current: TlsCertificate;
-  #loggedFault: string | undefined;
+  #fault: string | undefined;
   #loggedValidity: CertificateValidity = 'good';
 
   /** @throws CertificateError if the files are unusable */
-  constructor(files: CertificateFiles, { clock, logger }: CertificateDeps) {
+  static async load(files: CertificateFiles, deps: CertificateDeps): Promise<ServedCertificate> {
+    return new ServedCertificate(files, deps, await loadCertificate(files));
+  }
+
+  /** @throws CertificateError if the files are unusable */
+  constructor(files: CertificateFiles, { clock, logger }: CertificateDeps, current = readCertificate(files)) {
     this.#files = files;
     this.#clock = clock;
     this.#logger = logger;
-    this.#current = readCertificate(files);
+    this.#current = current;
   }
 
   get current(): TlsCertificate {
@@ -49,32 +54,43 @@ export class ServedCertificate {
     return optionsFor(this.#current);
   }
 
+  /** Why the last renewal failed; the next start would fail in the same way. */
+  get fault(): string | undefined {
+    return this.#fault;
+  }
+
   /** Calls `apply` for each renewal, until the returned function is called. */
   watch(apply: (options: SecureContextOptions) => void): () => void {
     let cancel: () => void;
     const poll = (): void => {
       cancel = this.#clock.setTimeout(poll, POLL_MS);
-      this.#renew(apply);
-      this.#logExpiry();
+      // The failure is in the log and in `fault`.
+      this.renew(apply).catch(() => undefined);
     };
     poll();
     return () => cancel();
   }
 
-  /** Unusable files, as in the middle of a renewal, leave the current certificate in place. */
-  #renew(apply: (options: SecureContextOptions) => void): void {
+  /**
+   * Calls `apply` if the files have changed.
+   * @throws CertificateError if they are unusable, as in the middle of a renewal; the current certificate stays
+   */
+  async renew(apply: (options: SecureContextOptions) => void): Promise<void> {
     try {
-      const found = readCertificate(this.#files);
+      const found = await loadCertificate(this.#files);
       if (found.cert !== this.#current.cert || found.key !== this.#current.key) {
         apply(optionsFor(found));
         this.#current = found;
         this.#logger.info({ expires: new Date(found.expiresAtMs).toISOString() }, 'certificate-renewed');
       }
-      this.#loggedFault = undefined;
+      this.#fault = undefined;
     } catch (error) {
-      const code = error instanceof CertificateError ? error.code : 'unknown';
-      if (code !== this.#loggedFault) this.#logger.warn({ code }, 'certificate-not-taken');
-      this.#loggedFault = code;
+      const code = errorCode(error);
+      if (code !== this.#fault) this.#logger.warn({ code }, 'certificate-not-taken');
+      this.#fault = code;
+      throw error;
+    } finally {
+      this.#logExpiry();
     }
   }
 

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { CodedError, DAY_MS, decodeTextFileLeniently } from '#base';
+import { readSideFile } from '../runtime/side-file.ts';
 
 export const CERTIFICATE_ERROR_CODES = [
   'certificate-unreadable',
@@ -65,7 +66,19 @@ export function certificateValidity(expiresAtMs: number, nowMs: number): Certifi
  * @throws CertificateError if a file is unreadable or not PEM, or the key does not match
  */
 export function readCertificate(files: CertificateFiles): TlsCertificate {
-  const [cert, key] = [textOf(files.certificate), textOf(files.key)];
+  return parseCertificate(files, textOf(files.certificate), textOf(files.key));
+}
+
+/** Like `readCertificate`, for a process that must not hang with the disk that holds the files. */
+export async function loadCertificate(files: CertificateFiles): Promise<TlsCertificate> {
+  const load = (file: string): Promise<string> =>
+    readSideFile(file).then(decodeTextFileLeniently, (cause: unknown) => {
+      throw new CertificateError('certificate-unreadable', file, { cause });
+    });
+  return parseCertificate(files, await load(files.certificate), await load(files.key));
+}
+
+function parseCertificate(files: CertificateFiles, cert: string, key: string): TlsCertificate {
   const first = parsed(files.certificate, () => new X509Certificate(cert));
   // Unlike `X509Certificate`, this reads the rest of the chain too.
   parsed(files.certificate, () => createSecureContext({ cert }));

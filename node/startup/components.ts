@@ -73,6 +73,7 @@ import { PeerBackup } from '../backup/peer-backup.ts';
 import { RecordNumbering } from '../replication/record-numbering.ts';
 import { ReplicaRepair } from '../replication/replica-repair.ts';
 import { openBucket } from '../bucket/open-bucket.ts';
+import { watchSecret } from '../client-secret.ts';
 import { PackOffloader } from '../bucket/pack-offloader.ts';
 import { withoutErasedRecords } from '../retention/late-copies.ts';
 import { PackCompactor } from '../retention/pack-compactor.ts';
@@ -136,7 +137,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
     references.isErased(digest, offered);
   const { clock, logger } = context;
   const onMigration = (blocks: number): void => logger.info({ blocks }, 'blocks-migrating');
-  const remote = openBucket(context.config, { chainId: context.chainId, nodeId: context.keys.id });
+  const remote = await openWatchedBucket(context, files);
   const blockstore = await openBlockstore(join(dataDir, 'blocks'), {
     isErased,
     onDamage,
@@ -649,4 +650,13 @@ function openRetention(
       repair.released(owner);
     },
   });
+}
+
+async function openWatchedBucket(
+  { config, chainId, keys, settings }: NodeContext,
+  files: AsyncDisposableStack,
+): Promise<ReturnType<typeof openBucket>> {
+  if (config.bucket === undefined) return undefined;
+  const secret = files.use(await watchSecret(settings, 'bucket.secretKeyFile', config.bucket.secretKeyFile));
+  return openBucket(config, { chainId, nodeId: keys.id }, { secretAccessKey: secret.current });
 }

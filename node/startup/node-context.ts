@@ -8,6 +8,7 @@ import { DamageLog } from '../monitoring/damage-log.ts';
 import { StartRefused } from '../runtime/start-refused.ts';
 import { systemClock, type Clock } from '../runtime/clock.ts';
 import type { Logger } from '../runtime/logger.ts';
+import { SettingWatcher } from '../runtime/setting-watcher.ts';
 import { withSignatureCache } from '../consensus/signature-cache.ts';
 import type { RebuildProgress } from './rebuild.ts';
 
@@ -34,6 +35,7 @@ export interface NodeContext {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly damage: DamageLog;
+  readonly settings: SettingWatcher;
   readonly onRebuilding: NodeInit['onRebuilding'];
   readonly genesisBytes: Uint8Array;
   readonly genesis: Genesis;
@@ -71,6 +73,7 @@ export function createNodeContext(init: NodeInit): NodeContext {
     logger,
     clock,
     damage: new DamageLog(config.dataDir, logger, () => clock.now()),
+    settings: new SettingWatcher({ clock, logger }),
     onRebuilding: init.onRebuilding,
     genesisBytes: init.genesis,
     genesis,

@@ -43,7 +43,8 @@ export interface S3Options {
   readonly url: string;
   readonly region: string;
   readonly accessKeyId: string;
-  readonly secretAccessKey: string;
+  /** A function gives the current secret, or undefined while there is none. */
+  readonly secretAccessKey: string | (() => string | undefined);
 }
 
 export interface ObjectVersion {
@@ -193,6 +194,7 @@ export class S3Client {
     target.search = new URLSearchParams(query).toString().replaceAll('+', '%20');
     const { url, headers } = await new AwsV4Signer({
       ...this.#options,
+      secretAccessKey: this.#secret(),
       service: 's3',
       cache: this.#signingKeys,
       method,
@@ -210,6 +212,13 @@ export class S3Client {
     const code = childText(parseXml(await readBody(response, XML_BYTES_MAX)), 'Code') ?? '';
     // The code appears in logs and the node's status, so it must be a plain word.
     throw new BucketError(/^\w{1,64}$/.test(code) ? code : `Http${response.status}`, response.status);
+  }
+
+  #secret(): string {
+    const { secretAccessKey } = this.#options;
+    const secret = typeof secretAccessKey === 'string' ? secretAccessKey : secretAccessKey();
+    if (secret === undefined) throw new BucketError('NoSecret');
+    return secret;
   }
 }
 

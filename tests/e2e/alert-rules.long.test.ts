@@ -43,6 +43,7 @@ const CASES: readonly (readonly [Record<string, string>, string?])[] = [
   [{ phr_fhir_ready: '0x20', phr_fhir_waiting: '0x20' }, 'PhrFhirNotReady'],
   [{ phr_gateway_ready: '0x20', phr_gateway_waiting: '1x20' }, 'PhrGatewayWaiting'],
   [{ phr_clock_offset_seconds: '1.5x20' }, 'PhrClockWrong'],
+  [{ 'phr_setting_unusable{setting="api.tls"}': '1x20' }, 'PhrSettingUnusable'],
   [{ phr_pages_reachable: '1x20' }],
   [{ phr_pages_reachable: '0x13 1 0x6' }, 'PhrPagesUnreachable'],
   [{ phr_backup_late: '1x20' }, 'PhrBackupLate'],

@@ -143,13 +143,11 @@ export async function checkNode(
     { part: 'config', state: 'ok', text: configFile },
     { part: 'genesis', state: 'ok', text: `${genesis.name}, chain ${toHex(chainIdOf(genesis))}` },
     await checkNodeKey(backend, config, genesis, { root: nodeRoot, lineage }),
-    ...diagnoseCertificate(config).map(({ part, state, text, mend }): CheckFinding => {
-      return {
-        part: part === 'config' ? part : 'tls',
-        state,
-        text: mend === undefined ? text : `${text}. ${mend}`,
-      };
-    }),
+    ...diagnoseCertificate(config).map(({ state, text, mend }): CheckFinding => ({
+      part: 'tls',
+      state,
+      text: mend === undefined ? text : `${text}. ${mend}`,
+    })),
   ];
   const layout = dataLayout(config.dataDir);
   if (!existsSync(layout.lock)) {

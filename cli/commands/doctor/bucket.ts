@@ -36,7 +36,7 @@ export async function diagnoseBucket(
     const { readable } = await bucket.list();
     return [okDiagnostic('bucket', `packs listed at ${bucket.location}: ${readable.size}`), ...diagnostics];
   } catch (error) {
-    if (!(error instanceof BucketError)) return [diagnosticFromError('config', error), ...diagnostics];
+    if (!(error instanceof BucketError)) return [diagnosticFromError('bucket', error), ...diagnostics];
     const text = `the bucket cannot be listed (${error.code})`;
     return [{ part: 'bucket', state: 'failed', text, mend: bucketAdvice(error.code) }, ...diagnostics];
   }

@@ -45,10 +45,8 @@ export function diagnoseCertificate({ api }: Config): Diagnostic[] {
     const { isGood, text, mend } = describeCertificateExpiry(expiresAtMs);
     return [isGood ? okDiagnostic('tls', `certificate for ${host}, ${text}`) : failed(text, mend)];
   } catch (error) {
-    return [
-      { safe: 'Nothing is lost.', ...diagnosticFromError('tls', error) },
-      { part: 'config', state: 'failed', text: 'the node cannot start with the files in api.tls' },
-    ];
+    const safe = 'The node keeps working with the other institutions, and tries the files again by itself.';
+    return [{ ...diagnosticFromError('tls', error), safe }];
   }
 }
 

@@ -13,7 +13,7 @@ export async function diagnoseOpenId({ openid, api, name }: Config, rules?: numb
   try {
     party = new RelyingParty({ ...openid, clientSecret: readClientSecret(clientSecretFile) });
   } catch (error) {
-    return [diagnosticFromError('config', error)];
+    return [diagnosticFromError('openid', error)];
   }
   const origin = api.publicOrigin ?? `http://${name}.localhost:${api.port}`;
   const diagnostics = [await diagnoseProvider(party, issuer, `${origin}${PAGES_CALLBACK_PATH}`)];

@@ -19,6 +19,7 @@ const RELAYED_PARTS: ReadonlySet<Problem['part']> = new Set([
   'requests',
   'mail',
   'openid',
+  'setting',
   'disk',
   'damage',
 ]);

@@ -246,6 +246,8 @@ export const statusSchema = z.object({
   pages: z.optional(z.object({ fault: z.optional(z.string()) })),
   /** When the TLS certificate of the pages expires, whether the node or a proxy serves it. */
   certificateExpiresAtMs: z.optional(integer),
+  /** The settings whose file or port cannot be used, such as `api.tls`, each with an error code. */
+  unusableSettings: z.optional(z.array(z.object({ setting: z.string(), code: z.string() }))),
 });
 /** A node's report on itself and the network. */
 export type NodeStatus = z.infer<typeof statusSchema>;

@@ -448,8 +448,8 @@ describe('phr doctor', () => {
       const { code, of } = await doctor();
       const [point] = of('tls');
       const checked = await phr(['check', '--config', config]);
-      // A node starts with any certificate that matches its key.
-      for (const exit of [code, checked.code]) expect(exit === 1).toBe(certificate !== key);
+      // No fault of the certificate keeps a node from starting.
+      for (const exit of [code, checked.code]) expect(exit).not.toBe(1);
       expect(point?.text).toMatch(text);
       expect(point?.state).toBe(text.source === 'valid for' ? 'ok' : 'failed');
       if (point?.state === 'failed')

@@ -1,9 +1,12 @@
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import type { NodeStatus } from '#node/api';
+import { startListening } from '../../../dashboard/http-listener.ts';
 import { tlsFiles } from '../tls-files.ts';
 import { eventually, startTestDashboard, type TestDashboard } from './harness.ts';
 
@@ -24,20 +27,22 @@ afterEach(async () => {
 
 const put = (file: string, as: string): void => copyFileSync(join(FIXTURES, file), join(folder, as));
 
-async function serve(certificate: string, key = certificate): Promise<TestDashboard> {
+async function serve(certificate: string, key = certificate, port = 0): Promise<TestDashboard> {
   put(`${certificate}.pem`, 'tls.pem');
   put(`${key}.key`, 'tls.key');
   const tls = {
     certificate: join(folder, 'tls.pem'),
     key: join(folder, 'tls.key'),
     host: '127.0.0.1',
-    port: 0,
+    port,
   };
   return (served = await startTestDashboard({ options: { publicOrigin: `https://${NAME}`, tls } }));
 }
 const eventsOf = ({ logger }: TestDashboard): string[] => logger.lines.map(({ event }) => event);
 const portOf = ({ logger }: TestDashboard): number =>
-  Number(logger.lines.find(({ event }) => event === 'dashboard-started')?.facts['tlsPort']);
+  Number(logger.lines.find(({ event }) => event === 'tls-started')?.facts['tlsPort']);
+const faultsOf = async (node: TestDashboard) =>
+  ((await node.ask({ path: '/api/v1/status/details' })).json() as NodeStatus).unusableSettings;
 
 function statusAt(port: number, host: string): Promise<number | undefined> {
   return new Promise((done, failed) => {
@@ -91,7 +96,7 @@ it('supports only TLS 1.2 and 1.3, with forward secrecy', async () => {
 
   for (const ending of ['pem', 'key']) put(`sound.${ending}`, `tls.${ending}`);
   node.clock.advance(LOOK_MS);
-  expect(await lastDayAt(port)).toContain('9999');
+  await eventually(() => lastDayAt(port)).toContain('9999');
   for (const ciphers of [weak.ciphers, 'ECDHE-ECDSA-AES128-SHA256'])
     expect(await agreedOn({ ...weak, ciphers })).toMatch(/HANDSHAKE_FAILURE/);
 });
@@ -101,7 +106,8 @@ it('picks up a renewed certificate without a restart, and keeps the old one whil
   expect(eventsOf(node)).toContain('certificate-expired');
   expect(await lastDayAt(portOf(node))).toContain('2020');
   put('sound.pem', 'tls.pem');
-  node.clock.advance(2 * LOOK_MS);
+  node.clock.advance(LOOK_MS);
+  await eventually(() => eventsOf(node)).toContain('setting-unusable');
   for (const once of ['certificate-not-taken', 'certificate-expired'])
     expect(eventsOf(node).filter((event) => event === once)).toHaveLength(1);
   expect(await lastDayAt(portOf(node))).toContain('2020');
@@ -111,6 +117,34 @@ it('picks up a renewed certificate without a restart, and keeps the old one whil
   expect(await lastDayAt(portOf(node))).toContain('9999');
 });
 
-it("does not start with another certificate's key, and frees its port", async () => {
-  await expect(serve('sound', 'expired')).rejects.toMatchObject({ code: 'certificate-key-differs' });
+it('reports a renewal that it cannot use, although it still serves the old certificate', async () => {
+  const node = await serve('sound');
+  rmSync(join(folder, 'tls.key'));
+  node.clock.advance(LOOK_MS);
+  await eventually(() => faultsOf(node)).toEqual([{ setting: 'api.tls', code: 'certificate-unreadable' }]);
+  expect(await statusAt(portOf(node), NAME)).toBe(200);
+  put('sound.key', 'tls.key');
+  node.clock.advance(LOOK_MS);
+  await eventually(() => faultsOf(node)).toBeUndefined();
+});
+
+it("starts with another certificate's key, and opens its TLS port only once the files match", async () => {
+  const node = await serve('sound', 'expired');
+  expect(await faultsOf(node)).toEqual([{ setting: 'api.tls', code: 'certificate-key-differs' }]);
+  expect(eventsOf(node)).not.toContain('tls-started');
+  put('sound.key', 'tls.key');
+  node.clock.advance(LOOK_MS);
+  await eventually(() => faultsOf(node)).toBeUndefined();
+  expect(await statusAt(portOf(node), NAME)).toBe(200);
+});
+
+it('starts while another program has the TLS port, and takes the port when it is free', async () => {
+  const other = createServer();
+  const port = await startListening(other, '127.0.0.1', 0);
+  const node = await serve('sound', 'sound', port);
+  expect(await faultsOf(node)).toEqual([{ setting: 'api.tls', code: 'EADDRINUSE' }]);
+  await other[Symbol.asyncDispose]();
+  node.clock.advance(LOOK_MS);
+  await eventually(() => faultsOf(node)).toBeUndefined();
+  expect(await statusAt(port, NAME)).toBe(200);
 });

@@ -71,11 +71,12 @@ describe.skipIf(spawnSync('openssl', ['version']).status !== 0)('a listener', ()
       clock.advance(60_000);
     };
     install('localhost');
+    const certificate = new ServedCertificate(files, { clock, logger: recordingLogger() });
     const server = new MllpServer({
       host: '127.0.0.1',
       port: 0,
       tls: {
-        certificate: new ServedCertificate(files, { clock, logger: recordingLogger() }),
+        certificate,
         ca: pem(trusted),
       },
       receive: (bytes) => bytes,
@@ -90,6 +91,7 @@ describe.skipIf(spawnSync('openssl', ['version']).status !== 0)('a listener', ()
     };
     for (const name of ['localhost', 'other-localhost']) {
       install(name);
+      await expect.poll(() => certificate.current.cert).toBe(readFileSync(join(cwd, name), 'utf8'));
       const served = new Set<unknown>();
       const admitted: string[] = [];
       for (const chain of CHAINS) {
