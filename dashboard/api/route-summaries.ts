@@ -2,7 +2,7 @@ import type { RouteKey } from './schemas.ts';
 
 /** The summary of each route, used in the OpenAPI document and docs/API.md. */
 export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
-  'GET /status': 'Get the status of the node and the network, in the format of release 0.1.0.',
+  'GET /status': 'Get the status of the node and the network, in its original format.',
   'GET /status/details': 'Get the full status, including replication and rule versions.',
   'GET /events':
     'Stream events about blocks, status, peers and the session; `?quiet` leaves out routine progress.',

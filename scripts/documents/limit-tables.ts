@@ -42,7 +42,7 @@ const PASSPHRASE_ROWS = (
     ['per IPv4 address or IPv6 /64', PASSPHRASE_SHARES.address, 'one connection'],
     ['per IPv4 /24 or IPv6 /48', PASSPHRASE_SHARES.site, 'one site'],
     ['per IPv4 /16 or IPv6 /32', PASSPHRASE_SHARES.provider, 'one provider'],
-    ['for upgrading old accounts', PASSPHRASE_POOLS.upgrades, 'one for each passphrase of release 0.1.0'],
+    ['for upgrading old accounts', PASSPHRASE_POOLS.upgrades, 'one for each passphrase in the first format'],
   ] as const
 ).map(([who, limit, why]) => [`passphrase checks ${who}`, hourlyRate(limit), why]);
 

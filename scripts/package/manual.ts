@@ -10,6 +10,7 @@ const MANUAL_FILES = [
   'docs/monitoring/*',
   'docs/reference/*',
   'docs/security/*',
+  'docs/upgrading/*',
   'docs/openapi.json',
   'examples/*',
   'THREAT-MODEL.md',

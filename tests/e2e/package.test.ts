@@ -107,6 +107,7 @@ describe('the standalone SDK', () => {
   it('has a README and a manual whose links work', () => {
     expect(read(sdk, 'README.md')).toContain('](docs/SDK.md)');
     expect(read(sdk, 'docs/SDK.md')).toContain('](../examples/records.ts)');
+    expect(read(sdk, 'docs/SDK.md')).toContain('](upgrading/README.md)');
     expect(globSync('**/*.md', { cwd: sdk }).flatMap((file) => brokenLinks(sdk, file))).toEqual([]);
   });
 

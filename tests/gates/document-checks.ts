@@ -27,6 +27,19 @@ export function headingAnchors(markdown: string): string[] {
   );
 }
 
+/**
+ * Returns the mentions of these releases, and of earlier ones in general. Code, generated sections and links to
+ * docs/upgrading/ may have them.
+ */
+export function releaseMentions(markdown: string, releases: readonly string[]): string[] {
+  const prose = markdown
+    .replaceAll(/<!-- made from the code[^]*?<!-- end -->|```[^]*?```|`[^`\n]+`/g, '')
+    .replaceAll(/\[[^\]]*\]\([\w./]*upgrading\/[^)]*\)/g, '');
+  const numbers = prose.match(/\d+(?:\.\d+)+/g) ?? [];
+  const phrases = prose.match(/\b(?:earlier|older|previous) (?:release|program|client|gateway|importer)/gi);
+  return [...numbers.filter((number) => releases.includes(number)), ...(phrases ?? [])];
+}
+
 export interface RepositoryFiles {
   exists: (path: string) => boolean;
   read: (path: string) => string;

@@ -13,6 +13,7 @@ import {
   markdownTableRows,
   namedPaths,
   namedScripts,
+  releaseMentions,
 } from './document-checks.ts';
 import { ROOT } from './planted-tree.ts';
 
@@ -22,6 +23,7 @@ const DOCUMENTS = [
   'docs',
   'docs/reference',
   'docs/security',
+  'docs/upgrading',
   'consensus',
   'consensus/ledger',
   'consensus/ledger/spec',
@@ -68,6 +70,23 @@ describe.each(DOCUMENTS)('%s', (document) => {
   it('names only npm scripts that exist', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
     expect(namedScripts(text).filter((name) => scripts[name] === undefined)).toEqual([]);
+  });
+});
+
+describe('earlier releases', () => {
+  const releases = read('CHANGELOG.md').match(/(?<=^## )\d[\d.]+$/gm) ?? [];
+  // Specifications and contributors' pages need to name releases.
+  const guides = DOCUMENTS.filter((document) =>
+    /^(?:README|THREAT-MODEL|docs\/(?!upgrading|COMPATIBILITY))/.test(document),
+  );
+
+  it.each(guides)('%s leaves them to docs/upgrading/', (document) => {
+    expect(releaseMentions(read(document), releases)).toEqual([]);
+  });
+
+  it('are found in sentences, but not in addresses, code or links to docs/upgrading/', () => {
+    const text = 'Older programs, 10.0.4.0, `0.5.0`, [0.5.0](../upgrading/README.md) and release 0.6.0.';
+    expect(releaseMentions(text, releases)).toEqual(['0.6.0', 'Older program']);
   });
 });
 

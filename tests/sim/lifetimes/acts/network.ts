@@ -35,7 +35,7 @@ export const NETWORK_ACTS: Acts = {
     weight: 4,
     when: (model) => model.rules < NEWEST_RULES,
     apply(model) {
-      // Before version 4, nobody confirms that the emergency summary is up to date (COMPATIBILITY.md).
+      // Before version 4, nobody confirms that the emergency summary is up to date (older-networks.md).
       model.summaryMayLag ||= model.rules < 4;
       model.rules += 1;
     },
