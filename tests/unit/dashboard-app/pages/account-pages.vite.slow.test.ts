@@ -1,47 +1,58 @@
-import { act } from 'preact/test-utils';
+// @vitest-environment happy-dom
 import { beforeEach, expect, it, vi } from 'vitest';
-import { Page as RecoveryPage } from '../../../../dashboard/app/pages/account/recovery-code.tsx';
-import { Registered } from '../../../../dashboard/app/pages/public/register.tsx';
-import { session } from '../../../../dashboard/app/state/session.ts';
-import { Reauthenticate } from '../../../../dashboard/app/pages/account/reauthenticate.tsx';
-import { CorrectDetails } from '../../../../dashboard/app/pages/administrator/correct-details.tsx';
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { EmailNotificationsPanel } from '../../../../dashboard/app/pages/account/email-notifications.tsx';
 import { DepositForm, OldCodeForm } from '../../../../dashboard/app/pages/account/former-keys-forms.tsx';
-import { Page as PassphrasePage } from '../../../../dashboard/app/pages/account/passphrase.tsx';
 import { Page as PasskeysPage } from '../../../../dashboard/app/pages/account/passkeys.tsx';
+import { Page as PassphrasePage } from '../../../../dashboard/app/pages/account/passphrase.tsx';
+import { Reauthenticate } from '../../../../dashboard/app/pages/account/reauthenticate.tsx';
+import { Page as RecoveryPage } from '../../../../dashboard/app/pages/account/recovery-code.tsx';
 import { Page as AssignPage } from '../../../../dashboard/app/pages/administrator/assign-doctor.tsx';
-import { find, mount } from './elements.ts';
+import { CorrectDetails } from '../../../../dashboard/app/pages/administrator/correct-details.tsx';
+import { Registered } from '../../../../dashboard/app/pages/public/register.tsx';
+import {
+  choose,
+  field,
+  fill,
+  lock,
+  noticeTones,
+  press,
+  screen,
+  show,
+  signIn,
+  submit,
+  textOf,
+  within,
+  worker,
+} from './dom.ts';
 
-const { run, navigate } = vi.hoisted(() => ({ run: vi.fn(), navigate: vi.fn() }));
-vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
-  useAction: (name) => ({ run: (input) => run(name, input) }),
-}));
-vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
-  useCall: (name) =>
-    name === 'mail.getSettings'
-      ? { kind: 'ready', value: { isOffered: true } }
-      : { kind: 'loading', reload() {} },
-}));
-vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
-vi.mock('../../../../dashboard/app/router/location.ts', () => ({ navigate }));
+const credentials = [
+  { kind: 'passphrase', label: 'erna' },
+  ...['Phone', 'Laptop'].map((label) => ({ kind: 'passkey', label, lookup: label, createdAtMs: 0 })),
+];
 
-beforeEach(() => {
-  vi.resetAllMocks();
-  vi.stubGlobal('window', globalThis);
-  vi.stubGlobal('document', {});
+beforeEach(async () => {
+  worker.answer('account.listCredentials', credentials);
+  worker.answer('account.reauthenticate', true);
+  worker.answer('mail.getSettings', { isOffered: true });
+  await signIn();
 });
 
+async function givePassphrase(): Promise<void> {
+  await fill(t('account.confirm.passphrase'), 'seven storks');
+  await press(t('account.confirm.action'));
+}
+
 it('discards a shown recovery code when the page locks', async () => {
-  session.value = { kind: 'signed-in', person: { id: '1' } };
-  run.mockResolvedValue({ code: 'ABCD', person: '1' });
-  const page = await mount(RecoveryPage);
-  await mount(Registered, { made: { recoveryCode: 'ABCD', person: '1' } });
-  await page.fire('onConfirmed');
-  expect(page.byProp('code')).toBeDefined();
-  expect(navigate).not.toHaveBeenCalled();
-  await act(() => void (session.value = { kind: 'locked', reason: 'idle' }));
-  expect(page.byProp('code')).toBeUndefined();
-  expect(navigate).toHaveBeenCalledWith('/account/application', 'replace');
+  worker.answer('account.createRecoveryCode', { code: 'ABCD', person: '1' });
+  const page = await show(RecoveryPage);
+  await show(Registered, { made: { recoveryCode: 'EFGH', person: '1' } });
+  await givePassphrase();
+  expect(page.text()).toContain('ABCD');
+  expect(location.pathname).toBe('/');
+  await lock();
+  expect(page.text()).not.toContain('ABCD');
+  expect(location.pathname).toBe('/account/application');
 });
 
 it.each([
@@ -49,114 +60,119 @@ it.each([
   [true, 0],
 ])('with the form closed during the passphrase check (%s), confirms %i times', async (isClosed, times) => {
   const onConfirmed = vi.fn();
-  const form = await mount(Reauthenticate, { name: 'erna', onConfirmed });
-  run.mockImplementation(async () => {
-    if (isClosed) await form.unmount();
-    return true;
-  });
-  await form.fire('onInput', 'seven storks');
-  await form.byProp('onSubmit').props.onSubmit();
+  const form = await show(Reauthenticate, { name: 'erna', onConfirmed });
+  const answer = worker.hold('account.reauthenticate');
+  await givePassphrase();
+  if (isClosed) await form.unmount();
+  await answer(true);
   expect(onConfirmed).toHaveBeenCalledTimes(times);
 });
 
 it.each([
-  ['cancelled', (form) => form.unmount(), undefined],
-  ['edited', (form) => form.fire('onInput', '555 0100'), '555 0100'],
-])('respects a correction that is %s during its duplicate check', async (_, meanwhile, contact) => {
+  ['cancelled', () => press(t('design.cancel')), []],
+  ['edited', () => fill(t('administrator.profile.contact'), '555 0100'), ['555 0100']],
+])('respects a correction that is %s during its duplicate check', async (_, meanwhile, contacts) => {
   const profile = { family: 'Berg', given: 'Erna', birthDate: '1941-03-02' };
-  const button = await mount({
-    type: CorrectDetails,
-    props: { detail: { id: '1', profile, isUnfindable: true } },
-  });
-  await button.fire('onClick');
-  const form = await mount(button.byProp('detail'));
-  run.mockImplementationOnce(async () => {
-    await meanwhile(form);
-    return { matches: [], identifiers: [] };
-  });
-  await form.byProp('onSubmit').props.onSubmit();
-  expect(run.mock.calls[1]?.[1].profile.contact).toBe(contact);
+  await show(CorrectDetails, { detail: { id: '1', profile, isUnfindable: true } });
+  await press(t('administrator.correct.title'));
+  const answer = worker.hold('administrator.findIdentityMatches');
+  await submit();
+  await meanwhile();
+  await answer({ matches: [], unchecked: [], identifiers: [] });
+  expect(worker.inputs('administrator.correctDetails').map((one) => one.profile.contact)).toEqual(contacts);
 });
 
-it('discards typed credentials when the page locks', async () => {
-  session.value = { kind: 'signed-in', person: { id: '1' } };
-  const forms = [];
-  for (const type of [OldCodeForm, DepositForm, Reauthenticate]) {
-    forms.push(await mount({ type, props: { name: 'erna' } }));
-    await forms.at(-1).fire('onInput', 'secret');
-  }
-  const page = await mount(PassphrasePage);
-  const content = () => page.byProp('state').props.children();
-  await act(content().props.onConfirmed);
-  const change = await mount(find(content(), 'NewPassphrase'));
-  await change.fire('set', { name: 'erna', passphrase: 'secret', again: 'secret' });
-  await act(() => void (session.value = { kind: 'locked', reason: 'idle' }));
-  expect(forms.map((form) => form.byProp('onInput').props.value)).toEqual(['', '', '']);
-  expect(change.byProp('set').props.values).toEqual({ name: 'erna', passphrase: '', again: '' });
+async function typeSecretsAndLock(...labels: string[]): Promise<string[]> {
+  for (const label of labels) await fill(label, 'secret');
+  await lock();
+  return labels.map((label) => field(label).value);
+}
+
+it.each([
+  ['sealed.code.label', OldCodeForm],
+  ['sealed.deposit.label', DepositForm],
+  ['account.confirm.passphrase', Reauthenticate],
+])('discards what was typed in %s when the page locks', async (label, form) => {
+  await show(form, { name: 'erna' });
+  expect(await typeSecretsAndLock(t(label))).toEqual(['']);
+});
+
+it('discards a new passphrase, but not the account name, when the page locks', async () => {
+  await show(PassphrasePage);
+  await givePassphrase();
+  const left = await typeSecretsAndLock(t('public.sign-in.passphrase'), t('public.passphrase.again'));
+  expect([...left, field(t('public.sign-in.name')).value]).toEqual(['', '', 'erna']);
 });
 
 it.each([
   [true, ''],
   [false, 'ABCD'],
 ])('after a code test that says %s, the field holds "%s"', async (works, left) => {
-  run.mockResolvedValue(works);
-  const form = await mount(find((await mount(RecoveryPage)).current, 'Practice'));
-  await form.fire('onInput', 'ABCD');
-  await form.fire('onSubmit');
-  expect(form.byProp('onInput').props.value).toBe(left);
+  worker.answer('account.checkRecoveryCode', works);
+  await show(RecoveryPage);
+  await fill(t('account.recovery.code'), 'ABCD');
+  await press(t('account.recovery.practise.action'));
+  expect(field(t('account.recovery.code')).value).toBe(left);
 });
 
+async function sendAddress(isSaved: boolean): Promise<void> {
+  worker.answer('mail.saveSettings', isSaved);
+  await show(EmailNotificationsPanel);
+  await press(t('account.mail.open'));
+  await fill(t('account.mail.address'), 'erna@example.org');
+  await submit();
+}
+
 it.each([
-  ['onInput', 'berg@example.org'],
-  ['onChange', ['emergency']],
-])('does not call email settings saved after %s', async (event, value) => {
-  run.mockResolvedValue(true);
-  const panel = await mount(EmailNotificationsPanel);
-  await panel.fire('onClick');
-  const form = await mount(panel.byProp('choice'));
-  await form.fire('onInput', 'erna@example.org');
-  await form.fire('onSubmit');
-  expect(form.byProp('tone')).toBeDefined();
-  await form.fire(event, value);
-  expect(form.byProp('tone')).toBeUndefined();
+  ['another address', () => fill(t('account.mail.address'), 'berg@example.org')],
+  ['other topics', () => choose(t('account.mail.news'))],
+])('does not call email settings saved after %s', async (_, edit) => {
+  await sendAddress(true);
+  expect(textOf()).toContain(t('account.mail.saved'));
+  await edit();
+  expect(textOf()).not.toContain(t('account.mail.saved'));
+});
+
+it.each(['123 456', '١٢٣٤٥٦'])('accepts the emailed code typed as %s', async (typed) => {
+  await sendAddress(false);
+  await fill(t('account.mail.code'), typed);
+  await submit();
+  expect(worker.inputs('mail.confirm')).toEqual([{ code: '123456' }]);
 });
 
 it('opens a fresh removal dialog for each passkey, without an earlier error', async () => {
-  const page = await mount(PasskeysPage);
-  await act(() => page.byProp('state').props.children([]).props.onRemove({ lookup: 'a' }));
-  await page.fire('onClose', false);
-  expect(find(page.current, 'RemoveDialog')).toBeUndefined();
+  worker.fail('account.removeCredential');
+  await show(PasskeysPage);
+  const errors = () => within(screen.getByRole('dialog')).queryAllByRole('alert');
+  await press(`${t('account.passkeys.remove')}: Phone`);
+  await givePassphrase();
+  expect(errors()).toHaveLength(1);
+  await press(t('account.passkeys.keep'));
+  await press(`${t('account.passkeys.remove')}: Laptop`);
+  expect(errors()).toEqual([]);
 });
 
 it('confirms the proposal of the last free doctor', async () => {
-  const detail = { care: [] };
-  const page = await mount(AssignPage, { parameters: {} });
-  const doctors = find(page.byProp('state').props.children(detail), 'CallResult');
-  const form = await mount(doctors.props.children({ people: [{ id: 'd' }], search: null }));
-  await form.fire('onChoose', 'd');
-  detail.care.push({ state: 'proposed', doctor: { id: 'd' } });
-  run.mockResolvedValue({ height: 7 });
-  await form.fire('onSubmit');
-  expect(form.byProp('tone')?.props.tone).toBe('good');
+  const doctor = { id: 'd', name: 'Bob', family: 'Bob', role: 'doctor', speciality: '', home: 'North' };
+  const patient = { id: 'p', name: 'Erna', role: 'patient', home: 'North' };
+  worker.answer('administrator.getPerson', { ...patient, care: [] });
+  worker.answer('administrator.listAssignableDoctors', { people: [doctor], search: null });
+  worker.answer('administrator.proposeDoctor', { height: 7 });
+  await show(AssignPage, { parameters: {} });
+  await choose('Bob');
+  worker.answer('administrator.getPerson', {
+    ...patient,
+    care: [{ state: 'proposed', doctor, patient, createdMs: 0, changedMs: 0 }],
+  });
+  await submit();
+  await expect.poll(() => screen.queryByLabelText('Bob')).toBeNull();
+  expect(noticeTones()).toEqual(['good']);
 });
 
 it('keeps the other details of an administrator who sets her name', async () => {
   const profile = { family: 'Berg', given: 'Erna', contact: '555 0100' };
-  const button = await mount(CorrectDetails, { detail: { profile, isSelf: true } });
-  await button.fire('onClick');
-  await (await mount(button.byProp('detail'))).fire('onSubmit');
-  expect(run.mock.calls[0][1].profile).toEqual(profile);
-});
-
-it.each(['123 456', '١٢٣٤٥٦'])('accepts the emailed code typed as %s', async (typed) => {
-  run.mockResolvedValue(false);
-  const panel = await mount(EmailNotificationsPanel);
-  await panel.fire('onClick');
-  const address = await mount(panel.byProp('choice'));
-  await address.fire('onInput', 'erna@example.org');
-  await address.fire('onSubmit');
-  const code = await mount(address.byProp('onBack'));
-  await code.fire('onInput', typed);
-  await code.fire('onSubmit');
-  expect(run).toHaveBeenLastCalledWith('mail.confirm', { code: '123456' });
+  await show(CorrectDetails, { detail: { profile, isSelf: true } });
+  await press(t('administrator.correct.self'));
+  await submit();
+  expect(worker.inputs('administrator.correctDetails')[0].profile).toEqual(profile);
 });

@@ -1,57 +1,58 @@
-import { toChildArray } from 'preact';
-import { act } from 'preact/test-utils';
-import { beforeAll, expect, it, vi } from 'vitest';
-import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
+// @vitest-environment happy-dom
+import { h } from 'preact';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { DateField } from '../../../../dashboard/app/design/index.ts';
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { DraftForm } from '../../../../dashboard/app/pages/common/draft-form.tsx';
 import { AppointmentForm } from '../../../../dashboard/app/pages/entry/appointment-form.tsx';
-import { MessageForm } from '../../../../dashboard/app/pages/messaging/message-form.tsx';
-import { MessageThread } from '../../../../dashboard/app/pages/messaging/message-thread.tsx';
 import { AllergyForm } from '../../../../dashboard/app/pages/entry/key-information-forms.tsx';
 import { ObservationsForm } from '../../../../dashboard/app/pages/entry/observations-form.tsx';
-import { AppointmentsPanel } from '../../../../dashboard/app/pages/entry/upcoming-appointments.tsx';
+import { UpcomingAppointments } from '../../../../dashboard/app/pages/entry/upcoming-appointments.tsx';
+import { MessageForm } from '../../../../dashboard/app/pages/messaging/message-form.tsx';
+import { MessageThread } from '../../../../dashboard/app/pages/messaging/message-thread.tsx';
 import { Page as MessagesPage } from '../../../../dashboard/app/pages/messaging/messages.tsx';
-import { session } from '../../../../dashboard/app/state/session.ts';
-import { expand } from './elements.ts';
-import { mountHook } from './hooks.ts';
+import { field, fill, lock, press, screen, show, signIn, submit, textOf, within, worker } from './dom.ts';
 
-const run = vi.hoisted(() => vi.fn());
-vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction: () => ({ run }) }));
-vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: vi.fn() }));
-vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '' } }));
-vi.mock('../../../../dashboard/app/state/profile.ts', () => ({ actingFor: { value: '' } }));
-const FAILED = vi.hoisted(() => ({ kind: 'failed', error: { code: 'unreachable' } }));
-vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({ useCall: () => FAILED }));
-vi.mock('../../../../dashboard/app/state/remember-units.ts', () => ({ rememberUnits: vi.fn() }));
-
-beforeAll(async () => {
-  await loadDeferredTexts();
-  vi.stubGlobal('window', globalThis);
-  vi.stubGlobal('document', new EventTarget());
-});
+const chart = { reader: 'doctor', base: '', chartRef: { patient: 'ab' } };
 
 it.each([
-  ['2025-03-04', false, []],
-  ['2025-03-04T10:30', false, []],
-  ['', false, []],
-  ['', true, ['until']],
-  ['0025-03-04', false, ['until']],
-  ['20255-03-04T10:30', false, ['until']],
-])('a form with the date %j, half typed: %s, has the errors %j', async (value, badInput, errors) => {
-  run.mockClear();
-  const form = { sending: async () => ({}) };
-  const hook = await mountHook(() => DraftForm({ form, check: () => [], input: () => ({}) }));
-  const { element = {}, onSubmit } = hook.current.props;
-  element.current = { querySelectorAll: () => [{ id: 'until', value, validity: { badInput } }] };
-  await act(onSubmit);
-  expect(hook.current.props.problems.map(({ field }) => field)).toEqual(errors);
-  expect(run).toHaveBeenCalledTimes(1 - errors.length);
+  ['2025-03-04', false, false],
+  ['2025-03-04T10:30', false, false],
+  ['', false, false],
+  ['', true, true],
+  ['0025-03-04', false, true],
+  ['20255-03-04T10:30', false, true],
+])('a form with the date %j, half typed: %s, is refused: %s', async (value, badInput, isRefused) => {
+  await show(DraftForm, {
+    form: { sending: async () => ({}) },
+    call: 'entry.saveAppointment',
+    check: () => [],
+    input: () => ({}),
+    children: h(DateField, { name: 'until', label: 'Until', value, withTime: value.includes('T') }),
+  });
+  // happy-dom has no half-typed dates, and no years of five digits.
+  Object.defineProperties(field('Until'), {
+    value: { value, writable: true },
+    validity: { value: { badInput } },
+  });
+  await submit();
+  expect(field('Until').getAttribute('aria-invalid')).toBe(String(isRefused));
+  expect(worker.inputs('entry.saveAppointment')).toHaveLength(isRefused ? 0 : 1);
 });
 
 it('an appointment of several days can be edited', async () => {
-  const { type: Form, props } = AppointmentForm({ chart: { chartRef: { patient: '' } }, record: '' });
-  const initial = { ...props.initial, what: 'Sleep study', start: '2020-03-04T10:30', minutes: '2880' };
-  const hook = await mountHook(() => Form({ ...props, initial }));
-  expect(hook.current.props.check()).toEqual([]);
+  const entry = {
+    what: 'Sleep study',
+    start: '2020-03-04T10:30:00Z',
+    minutes: 2880,
+    who: '',
+    place: '',
+    note: '',
+  };
+  worker.answer('entry.readAppointment', entry);
+  await show(AppointmentForm, { chart, record: 'cd' });
+  await submit();
+  expect(worker.inputs('entry.saveAppointment')).toMatchObject([{ entry }]);
 });
 
 it.each([
@@ -59,55 +60,61 @@ it.each([
   ['First. Second.', 'Second.'],
   ['Another.', 'Another.'],
 ])('a message that became %j while it was sent leaves %j in its field', async (text, left) => {
-  const hook = await mountHook(() => {
-    const tree = MessageForm({ person: '', patient: '', role: 'patient', onSent: () => undefined });
-    return toChildArray(tree.props.children)[0].props;
-  });
-  const { form, onSent } = hook.current;
-  await act(() => form.set({ text }));
-  await act(() => {
-    form.clear();
-    onSent({ height: 1 }, { text: 'First.' });
-  });
-  expect(hook.current.form.values.text).toBe(left);
+  const answer = worker.hold('contact.sendChatMessage');
+  await show(MessageForm, { person: '', patient: '', role: 'patient', onSent: vi.fn() });
+  await fill(t('contact.text'), 'First.');
+  await press(t('contact.send'));
+  await fill(t('contact.text'), text);
+  await answer({ height: 1 });
+  expect(field(t('contact.text')).value).toBe(left);
 });
 
 it.each([
   [false, 900],
   [true, 0],
 ])('a thread that starts at its oldest message: %s, is scrolled to %i', async (startsAtOldest, top) => {
-  const box = { scrollTop: 0, scrollHeight: 900 };
-  await mountHook(() => {
-    MessageThread({ messages: [{ id: 'a' }], name: '', startsAtOldest }).ref.current = box;
-  });
-  expect(box.scrollTop).toBe(top);
+  const height = vi.spyOn(Element.prototype, 'scrollHeight', 'get').mockReturnValue(900);
+  onTestFinished(() => height.mockRestore());
+  await show(MessageThread, { messages: [{ id: 'a', timeMs: 0 }], name: '', startsAtOldest });
+  expect(screen.getByRole('log').scrollTop).toBe(top);
 });
-
-const chart = { reader: 'doctor', chartRef: { patient: 'ab' } };
 
 it('an urgent NEWS2 is shown even if the limits cannot be read', async () => {
+  worker.answer('patient.addObservations', { height: 1, records: [], news2: { total: 9, missing: [] } });
+  worker.fail('record.assessObservations');
   const onSaved = vi.fn();
-  const hook = await mountHook(() => expand(ObservationsForm({ chart, record: '', onSaved })));
-  const input = { readings: [], findings: [], effective: '2020-03-04T10:30:00Z' };
-  hook.current.props.onSent({ news2: { total: 9, missing: [] } }, input);
-  const [, assessment] = expand(onSaved.mock.calls[0][0]).props.children;
-  const [warning] = toChildArray(expand(assessment).props.children);
-  expect(expand(warning).props.children.props.title).toMatch(/NEWS2.*9/);
+  await signIn({ role: 'doctor' });
+  await show(ObservationsForm, { chart, record: '', onSaved });
+  await fill(t('news2.therapy'), 'oxygen');
+  await submit();
+  const { container } = await show(() => onSaved.mock.lastCall[0]);
+  expect(textOf(within(container).getByRole('alert'))).toMatch(/NEWS2.*9/);
 });
 
-it('"No known allergies" is not edited in a form without fields', () => {
-  const { children } = expand(AllergyForm({ chart, record: 'cd' })).props;
-  expect(children({ kind: 'allergy', isNone: true }).props.text).toContain('entered in error');
+it('"No known allergies" is not edited in a form without fields', async () => {
+  worker.answer('entry.readEntry', { kind: 'allergy', isNone: true });
+  await show(AllergyForm, { chart, record: 'cd' });
+  expect(textOf()).toContain('entered in error');
+  expect(document.forms).toHaveLength(0);
 });
 
-it('appointments that could not be fetched do not vanish', () => {
-  expect(AppointmentsPanel({ state: FAILED })).not.toBeNull();
+it('appointments that could not be fetched do not vanish', async () => {
+  worker.fail('contact.listUpcomingAppointments');
+  await show(UpcomingAppointments, { patient: '' });
+  expect(textOf()).toContain(t('design.not-loaded'));
 });
 
-it("a lock keeps a doctor's conversation open", () => {
-  session.value = { kind: 'signed-in', person: { role: 'doctor' } };
-  session.value = { kind: 'locked' };
-  const { props } = MessagesPage({ parameters: { person: 'ab' } });
-  session.value = { kind: 'signed-out' };
-  expect(props.person).toBe('ab');
+it("a lock keeps a doctor's conversation open", async () => {
+  worker.answer('contact.getConversation', {
+    name: 'Erna',
+    doctors: [],
+    colleagues: [],
+    messages: [],
+    canWrite: true,
+  });
+  await signIn({ role: 'doctor' });
+  await show(MessagesPage, { parameters: { person: 'ab' } });
+  const heading = screen.getByRole('heading', { name: /Erna/ });
+  await lock();
+  expect(screen.getByRole('heading', { name: /Erna/ })).toBe(heading);
 });

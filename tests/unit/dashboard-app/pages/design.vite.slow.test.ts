@@ -1,30 +1,50 @@
-import { act } from 'preact/test-utils';
+// @vitest-environment happy-dom
+import { h } from 'preact';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import {
   Button,
   CopyCode,
+  Form,
   FormWizard,
   Plot,
   QrCode,
   Table,
   Tabs,
+  TextField,
 } from '../../../../dashboard/app/design/index.ts';
-import { FieldWrapper } from '../../../../dashboard/app/design/forms/field.tsx';
-import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
+import { openReplaceKeysPage } from '../../../../dashboard/app/pages/account/pending-replacement.ts';
 import { Page as ReplaceKeys } from '../../../../dashboard/app/pages/account/replace-keys.tsx';
 import { FilterFields } from '../../../../dashboard/app/pages/auditor/filter-fields.tsx';
+import { filterFormFromQuery } from '../../../../dashboard/app/pages/auditor/filter.ts';
 import { RemovedEntries } from '../../../../dashboard/app/pages/record/removed-entries.tsx';
-import { mount } from './elements.ts';
-import { mountHook } from './hooks.ts';
+import {
+  button,
+  choose,
+  field,
+  fill,
+  press,
+  screen,
+  settle,
+  show,
+  submit,
+  tableRows,
+  textOf,
+  worker,
+} from './dom.ts';
 
 const canvas = vi.hoisted(() => ({ isReachable: true }));
-vi.mock('../../../../dashboard/app/design/plot/plot-canvas.tsx', () => ({
-  get PlotCanvas() {
-    if (!canvas.isReachable) throw new Error('offline');
-    return () => null;
-  },
-}));
+vi.mock('../../../../dashboard/app/design/plot/plot-canvas.tsx', async (original) => {
+  const { PlotCanvas } = await original();
+  return {
+    get PlotCanvas() {
+      if (!canvas.isReachable) throw new Error('offline');
+      return PlotCanvas;
+    },
+  };
+});
+// happy-dom has no canvas.
 const uplot = vi.hoisted(() =>
   vi.fn(
     class {
@@ -33,39 +53,24 @@ const uplot = vi.hoisted(() =>
   ),
 );
 vi.mock('uplot', () => ({ default: uplot }));
-vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
-  useCall: () => ({ kind: 'ready', value: Array.from({ length: 5 }, () => ({ category: 'allergy' })) }),
-}));
 vi.mock('lean-qr', () => Promise.reject(new Error('offline')));
-vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
-  useAction: () => ({ error: { reason: 'passphrase-used' } }),
-}));
-vi.mock('../../../../dashboard/app/pages/account/pending-replacement.ts', () => ({
-  takePendingReplacement: () => ({ name: 'maria' }),
-}));
-vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
-vi.mock('../../../../dashboard/app/router/location.ts', () => ({}));
 
-beforeEach(async () => {
-  canvas.isReachable = true;
-  vi.stubGlobal('window', Object.assign(new EventTarget(), { setTimeout, clearTimeout }));
-  vi.stubGlobal('document', {});
-  vi.stubGlobal('history', { pushState: vi.fn(), replaceState: vi.fn() });
-  await loadStaffTexts();
-});
+beforeEach(() => void (canvas.isReachable = true));
+
+const goBack = () => settle(() => window.dispatchEvent(new Event('popstate')));
 
 it.each([true, false])('a submit button that is busy (%s) stops its form', async (isBusy) => {
-  const click = new Event('click', { cancelable: true });
-  await (await mount(Button, { type: 'submit', isBusy })).fire('onClick', click);
-  expect(click.defaultPrevented).toBe(isBusy);
+  const onSubmit = vi.fn();
+  await show(Form, { onSubmit, children: h(Button, { type: 'submit', isBusy }, 'Save') });
+  await press('Save');
+  expect(onSubmit).toHaveBeenCalledTimes(isBusy ? 0 : 1);
 });
 
 it('says "Copied" only of the code that was copied', async () => {
-  vi.stubGlobal('navigator', { clipboard: { writeText: vi.fn().mockResolvedValue(undefined) } });
-  const code = await mount(CopyCode, { code: 'first' });
-  await code.fire('onClick');
+  const code = await show(CopyCode, { code: 'first', label: 'Code' });
+  await press(/Copy/);
   expect(code.text()).toContain('Copied');
-  await code.update({ code: 'second' });
+  await code.update({ code: 'second', label: 'Code' });
   expect(code.text()).not.toContain('Copied');
 });
 
@@ -73,8 +78,8 @@ it.each([
   ['Do no', true],
   ['Stop', false],
 ])('warns that the text "%s" may have been cut: %s', async (value, isWarned) => {
-  const field = await mount(FieldWrapper, { value, lengthMax: 5 });
-  expect(field.text().includes('is full')).toBe(isWarned);
+  await show(TextField, { value, lengthMax: 5 });
+  expect(textOf().includes('is full')).toBe(isWarned);
 });
 
 it.each([
@@ -82,118 +87,125 @@ it.each([
   [[1, Number.NaN, 3, 2], true, '3 2 1 NaN'],
   [['Zinc', 'eGFR', 'Östradiol', 'Albumin'], false, 'Albumin eGFR Östradiol Zinc'],
 ])('sorts the column %j', async (rows, isDown, sorted) => {
-  const table = await mount(Table, { rows, keyOf: String, columns: [{ cell: String, sort: (row) => row }] });
-  await table.fire('onSort', { at: 0, isDown });
-  expect(table.text()).toBe(sorted);
+  await show(Table, { rows, keyOf: String, columns: [{ label: 'Value', cell: String, sort: (row) => row }] });
+  await press(/Value/);
+  if (isDown) await press(/Value/);
+  expect(tableRows().join(' ')).toBe(sorted);
 });
+
+const printedOnly = () => [...document.querySelectorAll('.print-only')].map(textOf);
 
 it('counts the rows that a printed table leaves out', async () => {
-  const table = await mount(Table, { rows: [1, 2, 3], keyOf: String, columns: [], pageSize: 1 });
-  const { type, props } = table.byProp('count');
-  expect(type(props).props).toEqual({ class: 'print-only', children: '2 more not printed' });
+  await show(Table, { rows: [1, 2, 3], keyOf: String, columns: [], pageSize: 1 });
+  expect(printedOnly()).toEqual(['2 more not printed']);
 });
 
-const plotOf = (label: string) => ({
-  series: [{ label, unit: '', timesMs: [1, 9], lines: [{ label, values: [60, 70] }] }],
+const plotOf = (label: string, timesMs = [1_000, 9_000]) => ({
+  series: [{ label, unit: '', timesMs, lines: [{ label, values: timesMs.map(() => 120) }] }],
 });
 
 it('keeps the zoom of a plot through a refresh, but not for another quantity', async () => {
-  const plot = await mount(Plot, plotOf('Pulse'));
-  await plot.fire('onZoom', [2, 4]);
+  const seconds = () => uplot.mock.lastCall[0].scales.x.range();
+  const plot = await show(Plot, plotOf('Pulse'));
+  const dragged = { select: { left: 2, width: 2 }, posToVal: Number, setSelect: vi.fn() };
+  await settle(() => uplot.mock.lastCall[0].hooks.setSelect[0](dragged));
   await plot.update(plotOf('Pulse'));
-  expect(plot.byProp('spanMs').props.spanMs).toEqual([2, 4]);
+  expect(seconds()).toEqual([2, 4]);
   await plot.update(plotOf('Weight'));
-  expect(plot.byProp('spanMs').props.spanMs).toEqual([1, 9]);
+  expect(seconds()).toEqual([1, 9]);
 });
 
 it.each([
   ['plot', Plot],
   ['QR code', QrCode],
-])('says that a %s could not be loaded', async (_, type) => {
+])('says that a %s could not be loaded', async (_, component) => {
   canvas.isReachable = false;
-  expect((await mount(type, plotOf('Pulse'))).text()).toContain('couldn’t be loaded');
+  await show(component, plotOf('Pulse'));
+  expect(textOf()).toContain('couldn’t be loaded');
 });
 
-function mountWizard(check) {
-  const step = { check, fields: ({ set }) => ({ props: { set } }) };
-  return mount(FormWizard, { steps: [step, step], initial: {}, startAt: 1 });
+function showWizard(check) {
+  const step = { check, fields: ({ bind }) => h(TextField, { ...bind('name'), label: 'Name' }) };
+  return show(FormWizard, { steps: [step, step], initial: { name: '' }, startAt: 1 });
 }
 
 it.each([
-  ['set', 'Step 2 of 3'],
-  ['onBack', 'Step 1 of 3'],
-])('does not go on after a check that %s overtook', async (action, step) => {
+  ['an edit', () => fill('Name', 'x'), 'Step 2 of 3'],
+  ['Back', () => press(t('design.back')), 'Step 1 of 3'],
+])('does not go on after a check that %s overtook', async (_, overtake, step) => {
   const { promise, resolve } = Promise.withResolvers();
-  const wizard = await mountWizard(() => promise);
-  await wizard.fire('onSubmit', new Event('submit'));
-  await wizard.fire(action, { passphrase: 'x' });
-  await act(() => (resolve([]), vi.dynamicImportSettled()));
-  expect(wizard.text()).toContain(step);
+  await showWizard(() => promise);
+  await submit();
+  await overtake();
+  await settle(() => resolve([]));
+  expect(textOf()).toContain(step);
 });
 
 it('drops the errors of a question on the browser’s Back', async () => {
-  const wizard = await mountWizard(() => [{ field: 'name' }]);
-  await wizard.fire('onSubmit', new Event('submit'));
-  await act(() => void window.dispatchEvent(new Event('popstate')));
-  expect(wizard.byProp('problems').props.problems).toEqual([]);
+  await showWizard(() => [{ field: 'name', text: 'Enter a name' }]);
+  await submit();
+  expect(textOf()).toContain('Enter a name');
+  await goBack();
+  expect(textOf()).not.toContain('Enter a name');
 });
 
-it('does not renew the errors, which take the focus, while a refused passphrase is retyped', async () => {
-  const page = await mount(ReplaceKeys);
-  await page.fire('onDone');
-  const { type, props } = page.byProp('replacement');
-  const form = await mount(type, props);
-  const { problems } = form.byProp('problems').props;
-  await form.fire('set', { passphrase: 'x' });
-  expect(form.byProp('problems').props.problems).toBe(problems);
+it('leaves the focus in a refused passphrase while it is retyped', async () => {
+  worker.fail('account.replaceKeysAndSignIn', 'input-invalid', { reason: 'passphrase-used' });
+  openReplaceKeysPage({ name: 'maria', newCode: 'ABCD', person: '1' });
+  await show(ReplaceKeys);
+  await choose(t('public.sheet.kept'));
+  await press(t('design.continue'));
+  const passphrase = field(t('public.sign-in.passphrase'));
+  for (const one of [passphrase, t('public.passphrase.again')])
+    await fill(one, 'seven storks wade past the mill');
+  await submit();
+  expect(textOf(document.activeElement)).toContain(t('keys.passphrase.used'));
+  passphrase.focus();
+  await fill(passphrase, 'x');
+  expect(document.activeElement).toBe(passphrase);
 });
 
 it('keeps the answers of a wizard as they are while it sends them', async () => {
   const steps = [{ answers: () => [{ label: 'Passphrase' }], fields: () => null }];
-  const wizard = await mount(FormWizard, { steps, startAt: 1 });
+  const wizard = await show(FormWizard, { steps, startAt: 1 });
   await wizard.update({ steps, isBusy: true });
-  const { type, props } = wizard.byProp('onChange');
-  expect.soft((await mount(type, props)).byProp('rows').props.rows[0].action.props.disabled).toBe(true);
-  await act(() => void window.dispatchEvent(new Event('popstate')));
-  expect(wizard.text()).toContain('Step 2 of 2');
+  expect(button(/Passphrase/).disabled).toBe(true);
+  await goBack();
+  expect(textOf()).toContain('Step 2 of 2');
 });
 
 it('shows the first tab when the chosen one is taken away', async () => {
-  const tabs = ['Overview', 'Results'].map((id) => ({ id, content: () => id }));
-  vi.stubGlobal('history', { state: 'Results' });
-  const view = await mount(Tabs, { tabs });
+  const tabs = ['Overview', 'Results'].map((id) => ({ id, label: id, content: () => id }));
+  const view = await show(Tabs, { tabs });
+  await press(screen.getByRole('tab', { name: 'Results' }));
   await view.update({ tabs: tabs.slice(0, 1) });
-  expect([view.text(), view.byProp('hidden').props.hidden]).toEqual(['Overview', false]);
+  expect(textOf(screen.getByRole('tabpanel'))).toBe('Overview');
 });
 
 it('counts the removed entries that a printout leaves out', async () => {
-  const notice = await mount(RemovedEntries, { chart: {} });
-  expect(notice.byProp('count').props.count).toBe(2);
-  await notice.fire('onToggle', { currentTarget: { open: true } });
-  expect(notice.byProp('count')).toBeUndefined();
+  const group = { category: 'allergy', author: { kind: 'doctor', name: 'Bob' }, writtenMs: 0, count: 1 };
+  worker.answer(
+    'record.listRemovedEntries',
+    Array.from({ length: 5 }, () => group),
+  );
+  await show(RemovedEntries, { chart: { chartRef: { patient: '' } } });
+  expect(printedOnly()).toEqual(['2 more not printed']);
+  await press(screen.getByText(t('design.table.more', { count: 2 })));
+  expect(printedOnly()).toEqual([]);
 });
 
 it('marks a date that the audit filter cannot use', async () => {
-  const filter = await mount(FilterFields, { form: { to: '' } });
-  const inputs = [{ id: 'to', value: '', validity: { badInput: true } }];
-  await filter.fire('onFocusOut', { currentTarget: { querySelectorAll: () => inputs } });
-  expect(filter.byProp('problems').props.problems).toMatchObject([{ field: 'to' }]);
+  await show(FilterFields, { form: filterFormFromQuery('') });
+  const date = field(t('auditor.filter.to'));
+  // happy-dom has no half-typed dates.
+  Object.defineProperty(date, 'validity', { value: { badInput: true } });
+  await settle(() => date.dispatchEvent(new Event('focusout', { bubbles: true })));
+  expect(date.getAttribute('aria-invalid')).toBe('true');
 });
 
 /** The options and data that uPlot receives for equal readings at these times. */
 async function draw(timesMs: number[]) {
-  vi.stubGlobal(
-    'ResizeObserver',
-    class {
-      observe = vi.fn();
-      disconnect = vi.fn();
-    },
-  );
-  vi.stubGlobal('matchMedia', () => new EventTarget());
-  const { PlotCanvas } = await vi.importActual('../../../../dashboard/app/design/plot/plot-canvas.tsx');
-  const series = { timesMs, lines: [{ values: timesMs.map(() => 120) }] };
-  const props = { series, spanMs: [timesMs[0], timesMs.at(-1)], hasTimeLabels: true };
-  await mountHook(() => (PlotCanvas(props).ref.current = {}));
+  await show(Plot, plotOf('Pulse', timesMs));
   return uplot.mock.lastCall;
 }
 

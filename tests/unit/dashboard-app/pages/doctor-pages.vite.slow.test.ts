@@ -1,7 +1,6 @@
-import { signal } from '@preact/signals';
-import { act } from 'preact/test-utils';
+// @vitest-environment happy-dom
 import { beforeEach, expect, it, vi } from 'vitest';
-import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { PatientSearch } from '../../../../dashboard/app/pages/common/patient-search.tsx';
 import { Page as ArrivalsPage } from '../../../../dashboard/app/pages/desk/arrivals.tsx';
 import { EnrolForm } from '../../../../dashboard/app/pages/desk/enrol-form.tsx';
@@ -13,94 +12,173 @@ import { Page as PatientsPage } from '../../../../dashboard/app/pages/doctor/pat
 import { RequestList } from '../../../../dashboard/app/pages/doctor/request-list.tsx';
 import { Page as SharedPage } from '../../../../dashboard/app/pages/doctor/shared-record.tsx';
 import { TaskPanels } from '../../../../dashboard/app/pages/doctor/task-panels.tsx';
-import { navigate } from '../../../../dashboard/app/router/location.ts';
-import { session } from '../../../../dashboard/app/state/session.ts';
+import { announceWrite } from '../../../../dashboard/app/state/live.ts';
 import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
-import { elementsOf, find, mount } from './elements.ts';
-import { mountHook } from './hooks.ts';
+import {
+  field,
+  fill,
+  lock,
+  noticeTones,
+  press,
+  screen,
+  settle,
+  show,
+  signIn,
+  submit,
+  textOf,
+  within,
+  worker,
+} from './dom.ts';
 
-const states = signal<Record<string, object>>({});
-const run = vi.fn();
-vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({
-  useCall: (name: string) => ({ kind: 'loading', reload: () => {}, ...states.value[name] }),
-}));
-vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
-  useAction: (name: string) => ({ run, name }),
-}));
-vi.mock('../../../../dashboard/app/state/use-decision.ts', () => ({ useReloadUntilDecided: () => {} }));
-vi.mock('../../../../dashboard/app/router/location.ts', () => ({
-  currentQuery: { value: '' },
-  navigate: vi.fn(),
-}));
-vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: async () => undefined }));
 // These are never rendered here, and take seconds to load.
-vi.mock('../../../../dashboard/app/design/icon.tsx', () => ({}));
-vi.mock('../../../../dashboard/app/design/plot/plot.tsx', () => ({}));
-vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
 vi.mock('../../../../dashboard/app/pages/record/patient-chart.tsx', () => ({}));
 vi.mock('../../../../dashboard/app/pages/record/patient-summary.tsx', () => ({}));
 vi.mock('../../../../dashboard/app/pages/entry/add-menu.tsx', () => ({}));
-vi.mock('../../../../dashboard/app/pages/sharing/invitation.tsx', () => ({}));
-vi.mock('../../../../dashboard/app/pages/doctor/patient-table.tsx', () => ({ PatientTable: () => null }));
+// A test decides when a waiting page reloads.
+const waiting = vi.hoisted(() => ({ state: undefined }));
+vi.mock('../../../../dashboard/app/state/use-decision.ts', () => ({
+  useReloadUntilDecided: (state) => void (waiting.state = state),
+}));
 
-beforeEach(async () => {
-  states.value = {};
-  run.mockReset();
-  vi.stubGlobal('window', globalThis);
-  vi.stubGlobal('document', new EventTarget());
-  await loadStaffTexts();
-});
-
-const answer = (name: string, value: unknown) =>
-  act(() => void (states.value = { [name]: { kind: 'ready', value } }));
+beforeEach(() => signIn({ role: 'doctor' }));
 
 const patient = 'ab'.repeat(32);
-const person = { name: 'HOLM, Nils', born: '1941-03-02' };
-const share = { id: 'g', patient, person, state: 'running' };
-const emergencyIs = (phase: string) =>
-  answer('doctor.listDoctorEmergencies', {
-    rows: [{ id: 'e', doctor: '', patient, reason: 'BTG', requestedHeight: 7, phase }],
-  });
+const person = { name: 'HOLM, Nils', born: '1941-03-02', number: '', sex: '' };
+const share = {
+  id: 'g',
+  patient,
+  person,
+  state: 'running',
+  categories: [],
+  expiresAtMs: 0,
+  issuer: patient,
+  issuerName: '',
+};
+
+/** Answers the list of emergencies with one in this phase, and reloads a page that shows it. */
+async function emergencyIs(phase: string): Promise<void> {
+  const row = { id: 'e', doctor: 'me', patient, patientName: '', reason: 'BTG', text: '', phase };
+  const times = { requestedHeight: 7, requestedAtMs: 0, expiresAtMs: null };
+  worker.answer('doctor.listDoctorEmergencies', { rows: [{ ...row, ...times }], older: 0 });
+  await reloadEmergencies();
+}
+
+async function reloadEmergencies(): Promise<void> {
+  await settle(() => waiting.state?.reload());
+  await settle();
+}
+
+const hasEmergencyForm = () => screen.queryByLabelText(t('doctor.emergency.text')) !== null;
+
+async function explainEmergency(): Promise<void> {
+  worker.answer('doctor.getEmergencyAvailability', { isShared: true });
+  await press(screen.getAllByRole('radio')[0]);
+  await fill(t('doctor.emergency.text'), 'Unconscious on arrival');
+  await submit();
+}
+
+async function askForEmergencyAccess(): Promise<void> {
+  worker.answer('account.reauthenticate', true);
+  worker.answer('doctor.requestEmergency', { height: 7 });
+  await explainEmergency();
+  await fill(t('account.confirm.name'), 'bob');
+  await fill(t('account.confirm.passphrase'), 'seven storks');
+  await submit();
+}
 
 it.each(['lapsed', 'over'])('a doctor can ask again when an emergency request is %s', async (phase) => {
-  const page = await mountHook(EmergencyPage);
-  await act(() => find(page.current, 'EmergencyForm').props.onAsked(7));
+  worker.answer('doctor.listDoctorEmergencies', { rows: [], older: 0 });
+  await show(EmergencyPage);
+  await fill(t('doctor.request.patient'), patient);
+  await askForEmergencyAccess();
   await emergencyIs('waiting');
-  expect(find(page.current, 'EmergencyForm')).toBeUndefined();
+  expect(hasEmergencyForm()).toBe(false);
   await emergencyIs(phase);
-  expect(find(page.current, 'EmergencyForm')).toBeDefined();
+  expect(hasEmergencyForm()).toBe(true);
 });
+
+async function openEmergencySummary(): Promise<void> {
+  await emergencyIs('open');
+  const records = [{ id: 'r', read: null, json: 'Penicillin' }];
+  worker.answer('doctor.openEmergencyAsDoctor', {
+    summary: null,
+    gap: null,
+    unavailable: 0,
+    livePatient: patient,
+    records,
+  });
+  await show(EmergencyPage);
+  await press(t('doctor.emergency.open'));
+  expect(textOf()).toContain('Penicillin');
+}
 
 it('the emergency summary stays on screen if opening it again fails, until the access ends', async () => {
-  await emergencyIs('open');
-  const page = await mountHook(EmergencyPage);
-  const item = await mount(find(page.current, 'EmergencyItem'));
-  for (const outcome of [{ records: [] }, undefined]) {
-    run.mockResolvedValue(outcome);
-    await act(async () => find(item.current, 'Button').props.onClick());
-    expect(find(page.current, 'Opened')).toBeDefined();
-  }
+  await openEmergencySummary();
+  worker.fail('doctor.openEmergencyAsDoctor');
+  await press(t('doctor.emergency.open'));
+  expect(textOf()).toContain('Penicillin');
   await emergencyIs('over');
-  expect(find(page.current, 'Opened')).toBeUndefined();
+  expect(textOf()).not.toContain('Penicillin');
 });
 
-it('an emergency request names the patient who was picked from the list, and nobody else', async () => {
-  const form = await mountHook(() => EmergencyForm({ onAsked: () => {} }));
-  const questions = await mount(find(form.current, 'Questions'));
-  for (const [id, name] of [
-    [patient, person.name],
-    ['cd'.repeat(32), ''],
-  ]) {
-    await act(() => find(questions.current, 'PatientPicker').props.onChange(id, name));
-    expect(find(form.current, 'Questions').props.values).toMatchObject({ patient: id, name });
-  }
+it.each([
+  [
+    'its list has failed',
+    () => (worker.fail('doctor.listDoctorEmergencies', 'forbidden'), reloadEmergencies()),
+  ],
+  ['the page is locked', () => lock()],
+])('a hidden emergency summary follows changes while %s', async (_, hide) => {
+  await openEmergencySummary();
+  await hide();
+  expect(textOf()).not.toContain('Penicillin');
+  announceWrite()({ patient, isCommitted: false });
+  await signIn({ role: 'doctor' });
+  await emergencyIs('open');
+  await expect.poll(() => textOf()).toContain(t('doctor.emergency.changed'));
+});
+
+it.each([
+  ['the picked patient', async () => {}, { patient, name: person.name }],
+  [
+    'nobody else',
+    () => fill(t('doctor.request.patient'), 'cd'.repeat(32)),
+    { patient: 'cd'.repeat(32), name: '' },
+  ],
+])('an emergency request names %s', async (_, change, named) => {
+  worker.answer('doctor.listSharedWithMe', [share]);
+  await show(EmergencyForm, { onAsked: vi.fn() });
+  await press(/HOLM, Nils/);
+  await change();
+  await askForEmergencyAccess();
+  expect(worker.inputs('doctor.requestEmergency')).toMatchObject([named]);
+});
+
+const profile = { family: 'Holm', given: 'Nils', birthDate: '1941-03-02' };
+
+async function searchTheNetwork(): Promise<void> {
+  await press(t('doctor.find.open'));
+  for (const [name, value] of Object.entries(profile)) await fill(t(`doctor.find.${name}`), value);
+  await press(t('doctor.find.action'));
+}
+
+const foundPatient = { found: [{ id: patient }], unchecked: [], limit: null };
+
+it('the name of a picked patient can be edited in an emergency request', async () => {
+  worker.answer('doctor.findPatient', foundPatient);
+  await show(EmergencyForm, { onAsked: vi.fn() });
+  await searchTheNetwork();
+  await explainEmergency();
+  // After Back, the picker no longer knows whom its search found, and offers the name's field.
+  await press(t('design.back'));
+  await fill(t('doctor.emergency.name'), 'Nils Erik Holm');
+  expect(field(t('doctor.emergency.name')).value).toBe('Nils Erik Holm');
 });
 
 it('the picker names a listed patient whose account number is pasted', async () => {
-  await answer('doctor.listSharedWithMe', [share]);
+  worker.answer('doctor.listSharedWithMe', [share]);
   const onChange = vi.fn();
-  const picker = await mountHook(() => PatientPicker({ patient: '', onChange }));
-  await act(() => find(picker.current, 'TextField').props.onInput(patient));
+  await show(PatientPicker, { patient: '', onChange });
+  await fill(t('doctor.request.patient'), patient);
   expect(onChange).toHaveBeenCalledWith(patient, person.name);
 });
 
@@ -108,55 +186,42 @@ it.each([
   ['running', '/doctor/shared/g'],
   ['over', `/doctor/patients/${patient}`],
 ])('the card of a patient whose share is %s opens %s', async (state, path) => {
-  await answer('doctor.listSharedWithMe', [{ ...share, state }]);
-  const page = await mountHook(PatientsPage);
-  await act(() => find(page.current, 'TextField').props.onInput(`PHR1${'A'.repeat(112)}`));
-  find(page.current, 'CardHolder').props.onFound(patient);
-  expect(navigate).toHaveBeenLastCalledWith(path);
+  worker.answer('doctor.listSharedWithMe', [{ ...share, state }]);
+  worker.answer('desk.getCardHolder', patient);
+  await show(PatientsPage);
+  await fill(t('doctor.patients.search'), `PHR1${'A'.repeat(112)}`);
+  expect(location.pathname).toBe(path);
 });
 
 it('a stopped share does not say that it lasts until its planned end', async () => {
-  const stopped = {
-    ...share,
-    state: 'revoked',
-    issuer: patient,
-    issuerName: '',
-    home: 'North',
-    purpose: 'TREAT',
-    expiresAtMs: 0,
-    others: [],
-    categories: [],
-    periods: [],
-  };
-  const page = await mountHook(() => SharedPage({ parameters: {} }));
-  const body = await mount(find(page.current, 'CallResult').props.children(stopped));
-  const terms = await mount(find(body.current, 'Terms'));
-  const { label } = find(terms.current, 'Disclosure').props;
-  expect(label).toContain(t('sharing.state.revoked'));
-  expect(label).not.toContain('until');
+  const terms = { home: 'North', purpose: 'TREAT', message: '', issuerContact: '', others: [], periods: [] };
+  worker.answer('doctor.getSharedGrant', { ...share, ...terms, state: 'revoked' });
+  await show(SharedPage, { parameters: {} });
+  const line = textOf(
+    screen.getByText(t('sharing.state.revoked'), { exact: false, selector: 'summary, summary *' }),
+  );
+  expect(line).not.toContain('until');
 });
 
 it('the worklist says when its corrections fail to load', async () => {
   countedTasks.value = { '/doctor/corrections': 1 };
-  states.value = { 'doctor.listCorrections': { kind: 'failed' } };
-  const panels = await mountHook(() => TaskPanels({ jobs: 0 }));
-  const tasks = await mount(find(panels.current, 'CallResult').props.children({}));
-  const rows = await mount(find(tasks.current, 'CorrectionRows'));
-  expect(find(rows.current, 'LoadFailure')).toBeDefined();
+  worker.fail('doctor.listCorrections');
+  await show(TaskPanels, { jobs: 0, home: { kind: 'ready', value: {} } });
+  expect(textOf()).toContain(t('design.not-loaded'));
 });
 
 const team = { id: 't', name: 'Ward' };
-const profile = { family: 'Holm', given: 'Nils', birthDate: '1941-03-02' };
 const enrolment = { cardRoot: 'first', profile, team, stay: true, emergency: true };
 const noDuplicates = { matches: [], unchecked: [], failure: null, identifiers: [] };
-const mountEnrolForm = (onSubmit) =>
-  mountHook(() => EnrolForm({ teams: [team], initial: enrolment, onSubmit }));
 
 it('nobody is enrolled if the form is left during the check for duplicates', async () => {
   const onSubmit = vi.fn();
-  const form = await mountEnrolForm(onSubmit);
-  run.mockImplementation(() => form.unmount().then(() => noDuplicates));
-  await form.current.props.onSubmit();
+  const form = await show(EnrolForm, { teams: [team], initial: enrolment, onSubmit });
+  const answer = worker.hold('desk.findDuplicates');
+  await submit();
+  await form.unmount();
+  await answer(noDuplicates);
+  expect(worker.inputs('desk.findDuplicates')).toHaveLength(1);
   expect(onSubmit).not.toHaveBeenCalled();
 });
 
@@ -165,97 +230,101 @@ it.each([
   ['Erik', false],
 ])('enrolling %s after a failure resumes the attempt for Nils: %s', async (given, isResumed) => {
   const onSubmit = vi.fn();
-  const form = await mountEnrolForm(onSubmit);
-  await act(() => find(form.current, 'IdentityFields').props.onChange({ given }));
-  run.mockResolvedValue(noDuplicates);
-  await form.current.props.onSubmit();
+  worker.answer('desk.findDuplicates', noDuplicates);
+  await show(EnrolForm, { teams: [team], initial: enrolment, onSubmit });
+  await fill(t('doctor.find.given'), given);
+  await submit();
   expect(onSubmit.mock.lastCall[0].cardRoot === 'first').toBe(isResumed);
 });
 
-it('a network search chooses nobody once it has closed', async () => {
+it.each([
+  [false, 1],
+  [true, 0],
+])('a network search that has closed (%s) chooses %i patients', async (isClosed, count) => {
   const onFound = vi.fn();
-  const search = await mountHook(() => PatientSearch({ onFound }));
-  await act(() => search.current.props.onClick());
-  await act(() => find(search.current, 'IdentityFields').props.onChange(profile));
-  const { promise, resolve } = Promise.withResolvers();
-  run.mockReturnValue(promise);
-  find(search.current, 'Button').props.onClick();
-  await search.unmount();
-  await act(async () => resolve({ found: [{ id: patient }], unchecked: [] }));
-  expect(onFound).not.toHaveBeenCalled();
+  const answer = worker.hold('doctor.findPatient');
+  const search = await show(PatientSearch, { onFound });
+  await searchTheNetwork();
+  if (isClosed) await search.unmount();
+  await answer(foundPatient);
+  expect(onFound).toHaveBeenCalledTimes(count);
 });
+
+async function showArrivals(...teams: object[]): Promise<void> {
+  const arrival = { ...profile, sex: 'male', number: '', place: '', sinceMs: 0, status: 'new' };
+  const arrivals = ['Nils', 'Erik'].map((given) => ({ ...arrival, id: given, given }));
+  worker.answer('team.listOwnTeams', teams);
+  worker.answer('desk.listArrivals', { arrivals, omitted: 0, postedMs: 0 });
+  await show(ArrivalsPage);
+}
 
 it("a late admission leaves the next arrival's form open, and is reported afterwards", async () => {
-  const desk = await mount(find(ArrivalsPage(), 'OwnTeam').props.children('t', () => {}, team));
+  await showArrivals(team);
   const scan = async (given: string) => {
-    const arrival = { ...profile, id: given, given };
-    await act(() => find(desk.current, 'ArrivalList').props.onChoose({ kind: 'scan', arrival }));
-    return find(desk.current, 'CardForm').props.onDone;
+    const answer = worker.hold('desk.admitArrival');
+    await press(`${t('desk.arrivals.scan')}: Holm, ${given}`);
+    await fill(t('desk.code'), 'card');
+    await submit();
+    return answer;
   };
   const endFirst = await scan('Nils');
-  await act(() => find(desk.current, 'Button').props.onClick());
+  await press(t('desk.arrivals.back'));
   const endSecond = await scan('Erik');
-  await act(() => endFirst('mismatch'));
-  expect(find(desk.current, 'CardForm')).toBeDefined();
-  await act(() => endSecond('recorded'));
-  expect(elementsOf(desk.current).flatMap(({ props }) => props.tone ?? [])).toEqual(['halt', 'good']);
+  await endFirst('mismatch');
+  expect(screen.queryByRole('heading', { name: 'Holm, Erik' })).not.toBeNull();
+  await endSecond('recorded');
+  expect(noticeTones()).toEqual(['halt', 'good']);
 });
 
-it('the two team fields among the arrivals have different names', async () => {
-  const own = await mount(find(ArrivalsPage(), 'OwnTeam'));
-  const { name } = find(own.current.props.children([team, { id: 'u' }]), 'SelectField').props;
-  const form = await mountEnrolForm(() => {});
-  expect(elementsOf(form.current).map(({ props }) => props.name)).not.toContain(name);
-});
-
-it.each(['loading', 'failed'])('an emergency summary follows changes while the list is %s', async (kind) => {
-  await emergencyIs('open');
-  const page = await mountHook(EmergencyPage);
-  await act(() => find(page.current, 'EmergencyItem').props.onOpened({ records: [] }));
-  await act(() => void (states.value = { 'doctor.listDoctorEmergencies': { kind } }));
-  expect(find(page.current, 'Opened')?.props.isHidden).toBe(true);
-});
-
-it('an emergency summary follows changes while the page is locked', async () => {
-  session.value = { kind: 'signed-in', person: { id: 'd' } };
-  await answer('doctor.listDoctorEmergencies', { rows: [{ id: 'e', doctor: 'd', patient, phase: 'open' }] });
-  const page = await mountHook(EmergencyPage);
-  await act(() => find(page.current, 'EmergencyItem').props.onOpened({ records: [] }));
-  await act(() => void (session.value = { kind: 'locked', reason: 'idle' }));
-  const summary = find(page.current, 'Opened');
-  session.value = { kind: 'signed-out' };
-  expect(summary?.props.isHidden).toBe(true);
-});
-
-it('the name of a picked patient can be edited in an emergency request', async () => {
-  const form = await mountHook(() => EmergencyForm({ onAsked: () => {} }));
-  for (const part of [{ patient, name: 'Nils' }, { name: 'Nils Holm' }])
-    await act(() => find(form.current, 'Questions').props.onChange(part));
-  expect(find(form.current, 'Questions').props.values.name).toBe('Nils Holm');
+it('the two team fields among the arrivals have different ids', async () => {
+  await showArrivals(team, { id: 'u', name: 'Clinic' });
+  await press(`${t('desk.arrivals.enrol')}: Holm, Nils`);
+  expect(new Set(screen.getAllByLabelText(t('team.name')).map(({ id }) => id)).size).toBe(2);
 });
 
 it("the cover page reports only its last action's failure", async () => {
-  const page = await mountHook(CoverPage);
-  const body = find(page.current, 'CallResult').props.children({ arrangements: [{ doctor: 'd' }] });
-  const { onResume, onEnd } = find(body, 'ArrangementPanel').props;
-  for (const [action, call] of [
-    [onEnd, 'team.endAllCover'],
-    [onResume, 'team.arrangeCover'],
+  const leftOut = [{ id: patient, person, why: 'pending' }];
+  const arrangement = {
+    doctor: 'd',
+    name: 'Bob',
+    isActive: true,
+    isNamed: true,
+    covered: 0,
+    inTeam: 0,
+    leftOut,
+  };
+  worker.answer('team.getCoverOverview', { patients: 0, arrangements: [arrangement] });
+  await show(CoverPage);
+  for (const [label, call, code] of [
+    [`${t('team.end-cover')}: Bob`, 'team.endAllCover', 'forbidden'],
+    [t('doctor.cover.resume'), 'team.arrangeCover', 'not-found'],
   ]) {
-    await act(() => action({ doctor: 'd' }));
-    expect(elementsOf(page.current).flatMap(({ props }) => props.of?.name ?? [])).toEqual([call]);
+    worker.fail(call, code);
+    await press(label);
+    expect(screen.getAllByText(/^(?:forbidden|not-found)$/).map(textOf)).toEqual([code]);
   }
 });
 
 it("a late refusal leaves another request's dialog open", async () => {
-  const list = await mountHook(() =>
-    RequestList({ requests: [{ direction: 'to-me' }], onRefused: () => {} }),
-  );
-  const { onRefuse } = find(list.current, 'RequestItem').props;
-  await act(() => onRefuse({ id: 'first' }));
-  const first = find(list.current, 'ConfirmDialog').props;
-  await act(() => onRefuse({ id: 'second' }));
-  await act(first.onClose);
-  await act(() => first.onDone({ height: 1 }));
-  expect(find(list.current, 'ConfirmDialog')?.props.input.id).toBe('second');
+  const request = { direction: 'to-me', status: 'open', patient, other: patient, otherHome: '', timeMs: 0 };
+  const texts = { patientName: 'Nils', study: null, message: '', reason: '' };
+  await show(RequestList, {
+    requests: ['first', 'second'].map((id) => ({ ...request, ...texts, id })),
+    onRefused: vi.fn(),
+  });
+  const [first, second] = screen.getAllByRole('button', { name: t('sharing.request.refuse') });
+  const refuse = async () => {
+    await fill(t('sharing.request.reason'), 'Not my patient');
+    await press(
+      within(screen.getByRole('dialog')).getByRole('button', { name: t('sharing.request.refuse') }),
+    );
+  };
+  const answer = worker.hold('doctor.refuseRequest');
+  await press(first);
+  await refuse();
+  await press(t('design.cancel'));
+  await press(second);
+  await answer({ height: 1 });
+  await refuse();
+  expect(worker.inputs('doctor.refuseRequest').map(({ id }) => id)).toEqual(['first', 'second']);
 });

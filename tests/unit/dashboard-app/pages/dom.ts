@@ -95,7 +95,8 @@ export const button = (name: string | RegExp) => screen.getByRole('button', { na
 /** Finds a control by its label, which may be followed by "(optional)". */
 export function field(label: Target): HTMLInputElement {
   if (label instanceof Element) return label;
-  return screen.getByLabelText(label, { normalizer: (text) => text.replace(/ \(optional\)$/, '').trim() });
+  const isLabel = (text: string) => text === label || text === `${label} (optional)`;
+  return screen.getByLabelText(typeof label === 'string' ? isLabel : label);
 }
 
 /** The tones of the page's notices, in order. */

@@ -1,65 +1,54 @@
-import { act } from 'preact/test-utils';
-import { beforeEach, expect, it, vi } from 'vitest';
+// @vitest-environment happy-dom
+import { expect, it, vi } from 'vitest';
+import history from '../../../../dashboard/app/i18n/en/patient-home.json' with { type: 'json' };
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { Doctors } from '../../../../dashboard/app/pages/patient/access/doctors.tsx';
+import { Emergencies } from '../../../../dashboard/app/pages/patient/access/emergencies.tsx';
 import { Shares } from '../../../../dashboard/app/pages/patient/access/shares.tsx';
 import { Teams } from '../../../../dashboard/app/pages/patient/access/teams.tsx';
-import { Emergencies } from '../../../../dashboard/app/pages/patient/access/emergencies.tsx';
+import { AuditConcern } from '../../../../dashboard/app/pages/patient/audit-concern.tsx';
+import { Page as AuditPage } from '../../../../dashboard/app/pages/patient/audit-log.tsx';
 import { Page as EmergencyPage } from '../../../../dashboard/app/pages/patient/emergency.tsx';
 import { EnrolDevice } from '../../../../dashboard/app/pages/patient/enrol-device.tsx';
-import { Page as AuditPage } from '../../../../dashboard/app/pages/patient/audit-log.tsx';
-import { t } from '../../../../dashboard/app/i18n/translate.ts';
-import { AuditConcern } from '../../../../dashboard/app/pages/patient/audit-concern.tsx';
 import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
-import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
-import history from '../../../../dashboard/app/i18n/en/patient-home.json' with { type: 'json' };
-import { elementsOf, find, fire, mount } from './elements.ts';
+import { noticeTones, press, screen, settle, show, textOf, worker } from './dom.ts';
 
-const { useAction, useCall } = vi.hoisted(() => ({ useAction: vi.fn(), useCall: vi.fn() }));
-vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({ useAction }));
-vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({ useCall }));
-vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: vi.fn(() => new Promise(() => {})) }));
-vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
-vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '/patient' } }));
+// This is never rendered here, and takes seconds to load.
 vi.mock('../../../../dashboard/app/pages/record/patient-summary.tsx', () => ({}));
-vi.mock('../../../../dashboard/app/pages/sharing/preview-button.tsx', () => ({ PreviewButton: 'button' }));
-vi.mock('../../../../dashboard/app/pages/messaging/consult.tsx', () => ({ useUnreadConsults: () => ({}) }));
-vi.mock('../../../../dashboard/app/i18n/translate.ts', async (original) => ({
-  ...(await original<object>()),
-  t: (key, facts = {}) => [key, ...Object.values(facts)].join(' '),
-}));
 
-beforeEach(() => {
-  useAction.mockReturnValue({});
-  useCall.mockReturnValue({ kind: 'loading', reload: vi.fn() });
-  vi.stubGlobal('window', globalThis);
-  vi.stubGlobal('document', {});
-});
+const NOBODY = {
+  doctors: [],
+  covers: [],
+  guardians: [],
+  teams: [],
+  shares: [],
+  emergencies: [],
+  barredTeams: [],
+  hasTeams: true,
+  dormantTeam: null,
+  emergencyAccess: { kind: 'live' },
+};
 
-/** The warning in the confirmation that the components in `path` lead to. */
-async function warning(type, rows: object, ...path: string[]): Promise<string | undefined> {
-  const none = {
-    doctors: [],
-    covers: [],
-    guardians: [],
-    teams: [],
-    shares: [],
-    emergencies: [],
-    barredTeams: [],
-  };
-  const list = { ...none, hasTeams: true, dormantTeam: null, emergencyAccess: { kind: 'live' }, ...rows };
-  let element = { type, props: { ward: '', list } };
-  for (const name of [...path, 'RemainingAccess']) element = find((await mount(element)).current, name);
-  return elementsOf((await mount(element)).current).at(-1)?.props.children;
+/** The warning in the confirmation of a section's first button that begins with `action`. */
+async function warning(section, rows: object, action: string): Promise<string | undefined> {
+  const page = await show(section, { ward: '', list: { ...NOBODY, ...rows } });
+  await press(screen.getAllByRole('button', { name: (name) => name.startsWith(action), hidden: true })[0]);
+  const text = screen.getByRole('dialog').querySelector('strong')?.textContent;
+  await page.unmount();
+  return text;
 }
 
-const alice = { id: 'a', name: 'Alice', job: 'doctor', reads: 'full', status: 'active', untilMs: null };
+const reader = { whoCanEnd: 'caller', obstacle: null, untilMs: null };
+const alice = { ...reader, id: 'a', name: 'Alice', job: 'doctor', reads: 'full', status: 'active' };
 const bob = { ...alice, id: 'b', name: 'Bob' };
 const ward = {
+  ...reader,
   id: 'w',
   name: 'Ward',
+  institutionName: 'North',
   scope: 'full',
+  ground: 'referral',
   sinceMs: 0,
-  untilMs: null,
   canBar: true,
   members: [bob],
   dependsOn: [],
@@ -71,31 +60,44 @@ it.each([
   ['a program', { ...bob, job: 'program' }, true],
 ])('judges whether a doctor is the last carer beside a team with only %s', async (_, member, isLast) => {
   const rows = { doctors: [alice], teams: [{ ...ward, members: [member] }] };
-  expect(await warning(Doctors, rows, 'Doctor', 'EndAccess')).toBe(isLast ? t('access.end.last') : undefined);
+  expect(await warning(Doctors, rows, t('patient.doctors.end'))).toBe(
+    isLast ? t('access.end.last') : undefined,
+  );
 });
 
 it('names a manager who keeps another share after a withdrawal from the study', async () => {
+  const terms = {
+    ...reader,
+    isOwn: true,
+    createdMs: 0,
+    expiresAtMs: 0,
+    categories: [],
+    scope: [],
+    purpose: '',
+    study: null,
+  };
   const [first, second] = [alice, bob].map(({ id, name }) => ({
+    ...terms,
     id,
     delegate: id,
     delegateName: name,
     invitation: { id: 'study' },
   }));
   const other = { ...second, id: 'other', invitation: undefined };
-  expect(await warning(Shares, { shares: [first, second] }, 'EndShare')).toBeUndefined();
-  expect(await warning(Shares, { shares: [first, second, other] }, 'EndShare')).toContain('Bob');
+  expect(await warning(Shares, { shares: [first, second] }, t('study.withdraw'))).toBeUndefined();
+  expect(await warning(Shares, { shares: [first, second, other] }, t('study.withdraw'))).toContain('Bob');
 });
 
 it.each([
-  ['the only team', { teams: [ward] }, 'access.end.last'],
+  ['the only team', { teams: [ward] }, () => t('access.end.last')],
   [
     'the team that referred to the other',
     { teams: [ward, { ...ward, id: 'x', dependsOn: ['w'] }] },
-    'access.end.last',
+    () => t('access.end.last'),
   ],
-  ['the team of a doctor in charge', { teams: [ward], doctors: [bob] }, 'Bob'],
+  ['the team of a doctor in charge', { teams: [ward], doctors: [bob] }, () => 'Bob'],
 ])('warns before barring %s', async (_, rows, text) => {
-  expect(await warning(Teams, rows, 'CaringTeam', 'Bar')).toContain(text);
+  expect(await warning(Teams, rows, t('team.bar'))).toContain(text());
 });
 
 it.each([
@@ -103,58 +105,80 @@ it.each([
   [[], true],
 ])('says whether an emergency doctor keeps a team that depends on %j', async (dependsOn, isKept) => {
   const rows = { doctors: [alice], emergencies: [bob], teams: [{ ...ward, dependsOn }] };
-  expect((await warning(Emergencies, rows)) !== undefined).toBe(isKept);
+  expect((await warning(Emergencies, rows, t('sharing.emergency.end'))) !== undefined).toBe(isKept);
 });
 
-async function emergencySection(name: string, accesses: object[] = []) {
-  const page = await mount(EmergencyPage, { parameters: {} });
-  const view = { setting: { kind: 'deposit' }, accesses };
-  return await mount(find(find(page.current, 'CallResult').props.children(view), name));
+async function showEmergencyPage(...accesses: object[]): Promise<void> {
+  const access = {
+    id: 'e1',
+    doctor: 'd1',
+    reason: 'ETREAT',
+    text: '',
+    verdict: '',
+    phase: 'over',
+    timeMs: 0,
+  };
+  worker.answer('patient.getEmergencySettings', {
+    setting: { kind: 'deposit', threshold: 3 },
+    institutions: 4,
+    accesses: accesses.map((one) => ({ ...access, ...one })),
+  });
+  await show(EmergencyPage, { parameters: {} });
+}
+
+/** Presses a button, and says whether the page then shows a confirmation and a failure. */
+async function outcomeOf(label: string) {
+  await press(label);
+  return { isConfirmed: noticeTones().includes('good'), hasFailed: screen.queryByRole('alert') !== null };
 }
 
 it('shows an unnamed emergency doctor by her account number', async () => {
-  const list = await emergencySection('Accesses', [
-    { id: 'e1', doctor: 'd1', doctorName: '', reason: 'ETREAT' },
-  ]);
-  expect(find(list.current, t('clinical.unnamed', { id: 'd1' }))).toBeDefined();
+  await showEmergencyPage({ doctorName: '' });
+  expect(textOf()).toContain(t('clinical.unnamed', { id: 'd1' }));
 });
 
 it('reports only the last change of the emergency setting', async () => {
-  useAction.mockImplementation((name) =>
-    name === 'patient.enableEmergencyAccess'
-      ? { run: vi.fn(), error: 'failed' }
-      : { run: () => ({ height: 7 }) },
-  );
-  const choice = await emergencySection('Choice');
-  const press = async (label: string) => {
-    await fire(find(choice.current, label), 'onClick');
-    return [
-      find(choice.current, 'ErrorMessage').props.error,
-      find(choice.current, 'CommitNotice').props.height,
-    ];
-  };
-  expect(await press('patient.emergency.take')).toEqual([undefined, 7]);
-  expect(await press('patient.emergency.renew')).toEqual(['failed', undefined]);
+  worker.fail('patient.enableEmergencyAccess');
+  worker.answer('patient.disableEmergencyAccess', { height: 7 });
+  await showEmergencyPage();
+  for (const isOff of [false, true, false]) {
+    const label = t(isOff ? 'patient.emergency.take' : 'patient.emergency.renew');
+    expect(await outcomeOf(label)).toEqual({ isConfirmed: isOff, hasFailed: !isOff });
+  }
+});
+
+it('shows no earlier confirmation beside a failure to end an emergency', async () => {
+  await showEmergencyPage({ doctorName: 'Bob', phase: 'open' });
+  worker.answer('patient.endEmergencyAsPatient', { height: 7 });
+  expect(await outcomeOf(t('sharing.emergency.end'))).toEqual({ isConfirmed: true, hasFailed: false });
+  worker.fail('patient.endEmergencyAsPatient');
+  expect(await outcomeOf(t('sharing.emergency.end'))).toEqual({ isConfirmed: false, hasFailed: true });
 });
 
 it('replaces a device code that has expired', async () => {
   const codes = ['old', 'new'];
-  useAction.mockReturnValue({ run: () => ({ code: codes.shift(), expiresAtMs: 0 }) });
-  const panel = await mount(EnrolDevice, { patient: '' });
-  for (const label of ['patient.devices.invite', 'patient.devices.invite.again'])
-    await fire(find(panel.current, label), 'onClick');
-  expect(find(panel.current, 'CopyCode').props.code).toBe('new');
+  worker.answer('patient.createDeviceInvitation', () => ({ code: codes.shift(), expiresAtMs: 0 }));
+  await show(EnrolDevice, { patient: '' });
+  await press(t('patient.devices.invite'));
+  await press(t('patient.devices.invite.again'));
+  expect(textOf(screen.getByRole('code'))).toBe('new');
 });
 
 it('asks for more of the access history when half of its entries are hidden marks', async () => {
-  const page = await mount(AuditPage, { parameters: {} });
-  const view = { rows: Array.from({ length: 50 }, () => ({})), older: 9 };
-  await act(find(find(page.current, 'CallResult').props.children(view), 'ShowMore').props.onMore);
-  expect(useCall).toHaveBeenLastCalledWith('patient.getAuditLog', { limit: 200, patient: '' });
+  const rows = Array.from({ length: 50 }, (_, position) => ({
+    position,
+    isOwn: true,
+    kind: 'record.anchor',
+    team: null,
+  }));
+  worker.answer('patient.getAuditLog', { rows, older: 9, refusals: [] });
+  await show(AuditPage, { parameters: {} });
+  await press(t('design.table.more', { count: 9 }));
+  expect(worker.inputs('patient.getAuditLog').at(-1)).toEqual({ limit: 200, patient: '' });
 });
 
-const concern = (facts: object) =>
-  mount(AuditConcern, { row: { ward: '', team: null, actorRole: 'patient', ...facts } });
+const showConcern = (facts: object) =>
+  show(AuditConcern, { row: { ward: '', team: null, actorRole: 'patient', ...facts } });
 
 it.each([
   ['erasure.request', '', true],
@@ -162,33 +186,21 @@ it.each([
   ['recovery.start', 'w', true],
   ['erasure.cancel', '', false],
 ])('leads from an unrecognised %s about %j to the objection: %s', async (kind, patient, isLinked) => {
-  const links = elementsOf((await concern({ kind, ward: patient })).current).map(({ props }) => props.to);
-  expect(links.includes('/account/alerts')).toBe(isLinked);
+  await showConcern({ kind, ward: patient });
+  expect(screen.getAllByRole('link').some(({ pathname }) => pathname === '/account/alerts')).toBe(isLinked);
 });
 
 it('says that the shares behind an unrecognised entry could not be loaded', async () => {
-  useCall.mockReturnValue({ kind: 'failed' });
-  expect(find((await concern({ kind: 'access.request' })).current, 'LoadFailure')).toBeDefined();
-});
-
-it('shows no earlier confirmation beside a failure to end an emergency', async () => {
-  const end = { run: () => ({ height: 7 }) };
-  useAction.mockImplementation((name) => (name === 'patient.endEmergencyAsPatient' ? end : {}));
-  const list = await emergencySection('Accesses', [{ doctorName: 'Bob', reason: 'ETREAT', phase: 'open' }]);
-  const press = async () => {
-    await fire(find(list.current, 'sharing.emergency.end'), 'onClick');
-    return find(list.current, 'CommitNotice').props.height;
-  };
-  expect(await press()).toBe(7);
-  Object.assign(end, { run: vi.fn() });
-  expect(await press()).toBeUndefined();
+  worker.fail('patient.listGrants');
+  await showConcern({ kind: 'access.request' });
+  expect(textOf()).toContain(t('design.not-loaded'));
 });
 
 it('marks new studies as seen when the tasks are counted after the page has loaded', async () => {
-  await mount(Shares, { ward: '', list: { shares: [] } });
-  await act(() => void (countedTasks.value = { '/patient/sharing/studies': 1 }));
-  await act(() => void (countedTasks.value = {}));
-  expect(call).toHaveBeenCalledExactlyOnceWith('study.markEnrolmentsSeen', { patient: '' });
+  await show(Shares, { ward: '', list: NOBODY });
+  await settle(() => (countedTasks.value = { '/patient/sharing/studies': 1 }));
+  await settle(() => (countedTasks.value = {}));
+  expect(worker.inputs('study.markEnrolmentsSeen')).toEqual([{ patient: '' }]);
 });
 
 it('does not say that an emergency opened only the summary', () => {

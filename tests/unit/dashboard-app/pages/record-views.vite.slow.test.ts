@@ -1,8 +1,6 @@
-import { h } from 'preact';
-import { act } from 'preact/test-utils';
-import { beforeAll, beforeEach, expect, it, vi } from 'vitest';
+// @vitest-environment happy-dom
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { createRecordContext, HEART_RATE, measure, seriesOf, statedRange } from '#client/clinical';
-import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { resourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { PatientSummarySheet } from '../../../../dashboard/app/pages/record/patient-summary.tsx';
 import { RecordsByDay } from '../../../../dashboard/app/pages/record/records-by-day.tsx';
@@ -18,29 +16,12 @@ import { observationSets } from '../../../../dashboard/app/worker/record/measure
 import { TaggedValue } from '../../../../dashboard/app/pages/record/resource-row.tsx';
 import { EpisodeLines } from '../../../../dashboard/app/pages/alerts/episode-lines.tsx';
 import { episodeView } from '../../../../dashboard/app/worker/alerts/alert-view.ts';
-import { textOf } from './elements.ts';
+import { settle, show, textOf, worker } from './dom.ts';
 import { mountHook } from './hooks.ts';
 
-const calls = vi.hoisted((): { name: string; input: unknown; resolve: (value: unknown) => void }[] => []);
-vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({
-  call: (name, input) => new Promise((resolve) => calls.push({ name, input, resolve })),
-}));
-vi.mock('../../../../dashboard/app/router/location.ts', async () => {
-  const { signal } = await import('@preact/signals');
-  return { currentPath: signal('/'), currentQuery: signal('') };
-});
-vi.mock('../../../../dashboard/app/state/profile.ts', () => ({}));
+vi.mock('../../../../dashboard/app/design/patient-banner.tsx', () => ({ PatientBanner: () => null }));
 
-beforeAll(() => loadDeferredTexts());
-beforeEach(() => {
-  calls.length = 0;
-  vi.stubGlobal('window', globalThis);
-  vi.stubGlobal('document', new EventTarget());
-  vi.stubGlobal('location', new URL('http://localhost/'));
-});
-
-const mountText = (component, props) => mountHook(() => textOf(h(component, props)));
-const shown = async (component, props): Promise<string> => (await mountText(component, props)).current;
+const shown = async (component, props): Promise<string> => (await show(component, props)).text();
 const viewOf = (resource) =>
   resourceDisplayView(resource, createRecordContext([resource], { nowMs: Date.UTC(2026, 0) }));
 const result = (text: string, value: number, flag = 'N') => ({
@@ -106,25 +87,20 @@ it.each([
 
 it('stamps a printed share with the time of printing', async () => {
   const now = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2020, 5, 15));
+  onTestFinished(() => (now.mockRestore(), void (isPrinting.value = false)));
   const known = { issuer: 'a', issuerName: 'Alice', home: 'North', threshold: 2 };
-  const page = await mountHook(() => ShareReceipts({ grant: '1', known: known as never }));
-  await act(async () => calls[0]!.resolve({ count: 1, height: 1, receipts: [], liars: [], refusals: [] }));
+  worker.answer('doctor.watchOpenings', { count: 1, height: 1, receipts: [], liars: [], refusals: [] });
+  await show(ShareReceipts, { grant: '1', known });
   now.mockReturnValue(Date.UTC(2021, 5, 15));
-  await act(() => void (isPrinting.value = true));
-  const text = await shown(() => page.current, {});
-  isPrinting.value = false;
-  now.mockRestore();
-  expect(text).toContain('Jun-2021');
+  await settle(() => (isPrinting.value = true));
+  expect(textOf()).toContain('Jun-2021');
 });
 
 it('lists the erased note of a treating colleague among the documents', async () => {
-  const page = await mountText(RemovedEntries, {
-    chart: { chartRef: { patient: '' } },
-    category: 'document',
-  });
   const author = { kind: 'doctor', name: 'Bob' };
-  await act(async () => calls[0]!.resolve([{ author, category: 'emergency', writtenMs: 0, count: 1 }]));
-  expect(page.current).toMatch(/ocuments.*1 entry/);
+  worker.answer('record.listRemovedEntries', [{ author, category: 'emergency', writtenMs: 0, count: 1 }]);
+  const chart = { chartRef: { patient: '' } };
+  expect(await shown(RemovedEntries, { chart, category: 'document' })).toMatch(/ocuments.*1 entry/);
 });
 
 it.each([
@@ -140,12 +116,14 @@ it.each([
 });
 
 it('keeps the rows while earlier ones load, and asks for more records than are open', async () => {
+  worker.answer('record.buildRecordList', { rows: ['report'], reached: 300, left: 5, coming: 0 });
   const hook = await mountHook(() => useRecordPages({ patient: '' }, 60));
-  await act(async () => calls[0]!.resolve({ rows: ['report'], reached: 300, left: 5, coming: 0 }));
-  await act(() => hook.current.showEarlier());
-  expect(calls[1]!.input).toMatchObject({ count: 360 });
+  await settle();
+  const answer = worker.hold('record.buildRecordList');
+  await settle(hook.current.showEarlier);
+  expect(worker.inputs('record.buildRecordList')[1]).toMatchObject({ count: 360 });
   expect(hook.current.state).toMatchObject({ value: { rows: ['report'], coming: 5 } });
-  await act(async () => calls[1]!.resolve({ rows: ['report', 'older'], coming: 0 }));
+  await answer({ rows: ['report', 'older'], coming: 0 });
   expect(hook.current.state).toMatchObject({ value: { rows: ['report', 'older'], coming: 0 } });
 });
 
@@ -195,11 +173,8 @@ it('shows a set that has findings but no number', async () => {
 });
 
 it('does not say that a measure is unshared when only the chosen period is empty', async () => {
-  const page = await mountHook(() => SeriesPage({ parameters: { grant: '1', code: '8302-2' } }));
-  const [guard] = page.current.props.children;
-  const { type, props } = guard.props.children({ found: [], proof: {}, isComplete: true });
-  const withoutBanner = () => type(props).props.children.slice(1);
-  expect(await shown(withoutBanner, {})).toContain('this period');
+  worker.answer('record.loadSeriesPlots', { found: [], proof: { height: 1, timeMs: 0 }, isComplete: true });
+  expect(await shown(SeriesPage, { parameters: { grant: '1', code: '8302-2' } })).toContain('this period');
 });
 
 it.each([

@@ -1,7 +1,7 @@
-import { act } from 'preact/test-utils';
-import { beforeAll, expect, it, vi } from 'vitest';
-import { defaultLimits, GLUCOSE, parseLocalCodes } from '#client/clinical';
-import { loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
+// @vitest-environment happy-dom
+import { expect, it, vi } from 'vitest';
+import { defaultLimits, GLUCOSE, HEART_RATE, measure, parseLocalCodes } from '#client/clinical';
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { MovePage } from '../../../../dashboard/app/pages/administrator/review-move.tsx';
 import { Page as ApplicationPage } from '../../../../dashboard/app/pages/administrator/review-application.tsx';
 import { Page as ExportPage } from '../../../../dashboard/app/pages/auditor/export.tsx';
@@ -14,107 +14,125 @@ import { AlertPanels } from '../../../../dashboard/app/pages/alerts/patient-aler
 import * as filters from '../../../../dashboard/app/pages/auditor/filter.ts';
 import { session } from '../../../../dashboard/app/state/session.ts';
 import { useConfirmation } from '../../../../dashboard/app/state/use-confirmation.ts';
-import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
-import { elementsOf, find, fire, mount } from './elements.ts';
+import { alertView } from '../../../../dashboard/app/worker/alerts/alert-view.ts';
+import {
+  choose,
+  fill,
+  press,
+  screen,
+  settle,
+  show,
+  submit,
+  tableRows,
+  textOf,
+  upload,
+  worker,
+} from './dom.ts';
 import { mountHook } from './hooks.ts';
 
-const { run, useCall } = vi.hoisted(() => ({
-  run: vi.fn(),
-  useCall: vi.fn(),
-}));
-vi.mock('../../../../dashboard/app/state/use-action.ts', () => ({
-  useAction: () => ({ run, error: 'failure' }),
-}));
-vi.mock('../../../../dashboard/app/state/use-call.ts', () => ({ useCall, useInitialCall: useCall }));
-vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({ call: vi.fn() }));
-vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '' } }));
-vi.mock('../../../../dashboard/app/state/profile.ts', () => ({ actingFor: { value: '' } }));
-
-beforeAll(async () => {
-  await loadStaffTexts();
-  vi.stubGlobal('document', new EventTarget());
-});
-
-const loaded = (tree: unknown, value: unknown): unknown => find(tree, 'CallResult').props.children(value);
+const profile = { family: 'Berg', given: 'Pia', birthDate: '1961-03-09', sex: '', number: '', contact: '' };
+const pia = {
+  id: 'pia',
+  name: 'Pia Berg',
+  role: 'patient',
+  state: 'pending',
+  home: 'North',
+  registeredAtMs: 0,
+  profile,
+};
 
 it.each([
   ['South', []],
   ['East', ['tag']],
 ])('a move to South with a namesake at %s is accepted with the tags %j', async (institution, identifiers) => {
-  const page = await mountHook(() => MovePage({ id: 'pia' }));
-  const panel = await mount(find(page.current, 'MoveRequestPanel'));
-  const profile = { family: 'Berg', given: 'Pia', birthDate: '1961-03-09' };
-  const detail = { id: 'pia', role: 'patient', profile, destination: 'South', isDue: true };
-  const form = await mount(find(loaded(panel.current, detail), 'Signature'));
-  run.mockResolvedValueOnce({ identifiers: ['tag'], matches: [{ institution }] });
-  await act(
-    (find(form.current, 'DuplicateCheck').props['duplicateCheck'] as { ask: () => Promise<void> }).ask,
-  );
-  await fire(find(form.current, 'Button'), 'onClick');
-  expect(run).toHaveBeenLastCalledWith({ id: 'pia', identifiers });
+  worker.answer('administrator.getMove', { ...pia, destination: 'South', isDue: true });
+  worker.answer('administrator.findIdentityMatches', {
+    identifiers: ['tag'],
+    matches: [{ id: 'ab', institution }],
+    unchecked: [],
+  });
+  await show(MovePage, { id: 'pia' });
+  await press(t('administrator.move.look'));
+  await press(t('administrator.move.submit'));
+  expect(worker.inputs('administrator.acceptMove')).toEqual([{ id: 'pia', identifiers }]);
 });
 
-it('an application is not approved while its duplicate check runs', async () => {
-  useCall.mockReturnValue({ kind: 'loading' });
-  const page = await mountHook(() => ApplicationPage({ parameters: {} }));
-  const detail = { role: 'patient', state: 'pending', profile: null, approvals: 0, needed: 1 };
-  const application = await mount(find(loaded(page.current, detail), 'Application'));
-  const { type, props } = find(application.current, 'VoteForm');
-  const duplicateCheck = { action: { isRunning: true }, ask: vi.fn() };
-  const form = await mount({ type, props: { ...props, duplicateCheck } });
-  run.mockClear();
-  await fire(find(form.current, 'RadiosField'), 'onChange', 'approve');
-  await fire(find(form.current, 'Form'), 'onSubmit');
-  await fire(find(form.current, 'Form'), 'onSubmit');
-  expect(run).not.toHaveBeenCalled();
-});
+it.each([
+  ['approve', 1],
+  ['refuse', 0],
+])(
+  'an approval waits for its duplicate check, and with "%s" then selected is sent %i times',
+  async (choice, times) => {
+    worker.answer('administrator.getPerson', { ...pia, approvals: 0, needed: 1 });
+    const answer = worker.hold('administrator.findIdentityMatches');
+    await show(ApplicationPage, { parameters: {} });
+    await choose(t('administrator.decide.approve'));
+    await submit();
+    await choose(t(`administrator.decide.${choice}`));
+    await submit();
+    expect(worker.inputs('administrator.voteOnAccount')).toEqual([]);
+    await answer({ matches: [], unchecked: [], identifiers: [] });
+    expect(worker.inputs('administrator.voteOnAccount')).toHaveLength(times);
+  },
+);
 
 it('an auditor exports the history of the patient who was chosen last', async () => {
-  const page = await mountHook(ExportPage);
-  await fire(find(page.current, 'TextField'), 'onInput', 'aaaaaaaa');
-  const filter = find(page.current, 'FilterFields');
-  await fire(filter, 'onChange', { ...(filter.props['form'] as object), concerning: 'bb', name: 'Pia Berg' });
-  await fire(elementsOf(page.current).filter(({ type }) => type.name === 'DownloadButton')[2]!, 'file');
-  expect(run).toHaveBeenLastCalledWith({ format: 'proof', patient: 'bb' });
+  worker.answer('doctor.findPatient', { found: [{ id: 'bb' }], unchecked: [], limit: null });
+  await show(ExportPage);
+  await fill(t('auditor.export.patient'), 'aaaaaaaa');
+  await press(t('doctor.find.open'));
+  for (const name of ['family', 'given', 'birthDate']) await fill(t(`doctor.find.${name}`), profile[name]);
+  await press(t('doctor.find.action'));
+  await press(t('auditor.export.proof'));
+  expect(worker.inputs('auditor.exportAuditorFile')).toEqual([{ format: 'proof', patient: 'bb' }]);
 });
 
 it('an empty list of readers says which period it covers', async () => {
-  const page = await mountHook(ActivityPage);
-  const shown = loaded(page.current, { people: [], sinceMs: new Date(2020, 2, 4, 10).getTime() });
-  expect(find(shown, 'EmptyState').props['title']).toContain('04-Mar-2020');
+  worker.answer('auditor.getReaderActivity', { people: [], sinceMs: new Date(2020, 2, 4, 10).getTime() });
+  await show(ActivityPage);
+  expect(textOf()).toContain('04-Mar-2020');
 });
 
 it("after a partial replay, nodes are compared with this node's height", async () => {
   const nodes = [
-    { heard: 900, isSelf: true },
-    { heard: 500, isConnected: true },
+    { id: 'a', heard: 900, isSelf: true },
+    { id: 'b', heard: 500, isConnected: true },
   ];
-  run.mockResolvedValueOnce({ isWhole: false, height: 100, tookMs: 1, laterRounds: 0, nodes });
-  const page = await mountHook(ChainPage);
-  await fire(find(page.current, 'Button'), 'onClick');
-  const report = await mount(find(page.current, 'Verified'));
-  expect(find(report.current, 'SummaryList').props['rows']).toContainEqual(
-    expect.objectContaining({ label: 'Last verified block' }),
-  );
-  const table = await mount(find(report.current, 'Nodes'));
-  const columns = find(table.current, 'Table').props['columns'];
-  expect(columns.at(-1)!.cell(nodes[1]).props).toMatchObject({ heard: 500, height: 900 });
+  worker.answer('auditor.replayAndReport', {
+    isWhole: false,
+    height: 100,
+    timeMs: 0,
+    tookMs: 1,
+    laterRounds: 0,
+    nodes,
+  });
+  await show(ChainPage);
+  await press(t('auditor.chain.start'));
+  expect(textOf()).toContain('Last verified block');
+  expect(tableRows()[1].at(-1)).toBe(t('auditor.nodes.behind', { count: 400 }));
 });
 
 it('the next duplicate checks leave out the patients who were just checked', async () => {
-  useCall.mockReturnValue({ reload: vi.fn() });
-  const page = await mountHook(UntaggedPage);
-  await fire(find(loaded(page.current, { rows: [{ id: 'aa' }], more: 1 }), 'Checks'), 'onMore');
-  expect(useCall).toHaveBeenLastCalledWith('administrator.listUntagged', { except: ['aa'] });
+  worker.answer('administrator.listUntagged', { rows: [{ id: 'aa', name: '' }], more: 1 });
+  worker.answer('administrator.finishCheck', { kind: 'unreadable' });
+  await show(UntaggedPage);
+  await press(t('administrator.untagged.action'));
+  await press(t('administrator.untagged.next'));
+  expect(worker.inputs('administrator.listUntagged').at(-1)).toEqual({ except: ['aa'] });
 });
+
+async function showLimits(view: object): Promise<void> {
+  worker.answer('alerts.getLimits', { own: {}, settling: [], ...view });
+  await show(LimitsForm, { chart: { chartRef: { patient: 'pia' } } });
+}
 
 it("an institution's limit in another unit is not saved as the patient's own", async () => {
   const file = { version: 1, limits: [{ loinc: '2345-7', unit: 'mg/dL', low: 50, high: 400 }] };
   const defaults = defaultLimits(undefined, 0, parseLocalCodes(JSON.stringify(file)).limits);
   expect(defaults[GLUCOSE.code]?.high).toBeCloseTo(22.2, 1);
-  const page = await mountHook(() => LimitsForm({ chart: { chartRef: { patient: 'pia' } } } as never));
-  const form = await mount(find(loaded(page.current, { defaults, own: {}, settling: [] }), 'Limits'));
-  expect(find(form.current, 'DraftForm').props.input()).toHaveProperty('limits', {});
+  await showLimits({ defaults });
+  await submit();
+  expect(worker.inputs('alerts.setLimits')[0].limits).toEqual({});
 });
 
 it.each([
@@ -123,11 +141,8 @@ it.each([
 ])('own limits at the age of %i get %i warnings that both sides stay fixed', async (years, count) => {
   const birthDate = `${new Date().getFullYear() - years}-01-01`;
   const own = { '8867-4': { low: 70, high: 150 } };
-  const view = { defaults: defaultLimits(birthDate, Date.now()), own, birthDate, settling: [] };
-  const page = await mountHook(() => LimitsForm({ chart: { chartRef: { patient: birthDate } } } as never));
-  const form = await mount(find(loaded(page.current, view), 'Limits'));
-  const warnings = elementsOf(form.current).filter(({ props }) => /both limits/.test(props['text']));
-  expect(warnings).toHaveLength(count);
+  await showLimits({ defaults: defaultLimits(birthDate, Date.now()), own, birthDate });
+  expect(screen.queryAllByText(/both limits/)).toHaveLength(count);
 });
 
 it.each([
@@ -136,57 +151,47 @@ it.each([
   ['emails turned off since', [], false, /^Alert emails are off for this value/],
 ])('a patient with an urgent value and %s is told the truth', async (_, times, isRaised, text) => {
   const mailed = times.map((timeMs) => ({ id: 'bob', name: 'Bob', timeMs }));
-  const value = { alerts: [{ seenBy: null, firstMs: 20 }], hasDoctor: true, isRaised, mailed };
-  const told = await mount(find(AlertPanels({ state: { kind: 'ready', value } as never }), 'Told'));
-  expect(elementsOf(told.current).at(-1)?.props['children']).toMatch(text);
+  const resource = measure(
+    HEART_RATE,
+    { value: 190 },
+    { subject: 'Patient/1', effective: '2026-01-01T08:00:00Z' },
+  );
+  const hit = { recordId: Uint8Array.of(1), timeMs: 20, amendedBy: null };
+  const alert = {
+    ...alertView({ resource, timeMs: 20, hit, hits: [hit], episodes: [] }),
+    seenBy: null,
+    firstMs: 20,
+  };
+  const value = { alerts: [alert], hasDoctor: true, isChosen: true, isRaised, mailed };
+  await show(AlertPanels, { state: { kind: 'ready', value } });
+  expect(screen.queryByText(text)).not.toBeNull();
 });
 
 it('a change that ends after its dialog was closed leaves the next dialog open', async () => {
   const hook = await mountHook(() => useConfirmation<string>(vi.fn()));
-  await act(() => hook.current.ask('first'));
+  await settle(() => hook.current.ask('first'));
   const first = hook.current;
-  await act(() => hook.current.ask('second'));
+  await settle(() => hook.current.ask('second'));
   const second = hook.current;
-  await act(first.onClose);
-  await act(() => first.onDone({ height: 1 }));
+  await settle(first.onClose);
+  await settle(() => first.onDone({ height: 1 }));
   expect(hook.current.asked).toBe('second');
-  await act(() => second.onDone({ height: 2 }));
+  await settle(() => second.onDone({ height: 2 }));
   expect(hook.current).toMatchObject({ asked: undefined, changed: ['first', 'second'] });
 });
 
-it('an application is not approved if Decline was selected during its duplicate check', async () => {
-  useCall.mockReturnValue({ kind: 'loading' });
-  const page = await mountHook(() => ApplicationPage({ parameters: {} }));
-  const detail = { role: 'patient', state: 'pending', profile: null, approvals: 0, needed: 1 };
-  const application = await mount(find(loaded(page.current, detail), 'Application'));
-  const { type, props } = find(application.current, 'VoteForm');
-  const check = Promise.withResolvers<object>();
-  const duplicateCheck = { action: {}, ask: () => check.promise };
-  const form = await mount({ type, props: { ...props, duplicateCheck } });
-  run.mockClear();
-  await fire(find(form.current, 'RadiosField'), 'onChange', 'approve');
-  const submitted = find(form.current, 'Form').props.onSubmit();
-  await fire(find(form.current, 'RadiosField'), 'onChange', 'refuse');
-  check.resolve({ matches: [], identifiers: [] });
-  await submitted;
-  expect(run).not.toHaveBeenCalled();
-});
-
 it("a recovery's failure is shown only beside its own file", async () => {
-  useCall.mockReturnValue({ kind: 'loading' });
-  vi.mocked(call).mockResolvedValue({ person: {} } as never);
-  run.mockResolvedValueOnce(undefined);
-  const start = await mount(find((await mountHook(RecoveryPage)).current, 'Start'));
-  const choose = async () => {
-    await fire(find(start.current, 'FileField'), 'onChoose', [{ size: 2, text: () => '{}' }]);
-    await vi.waitUntil(() => find(start.current, 'Button'));
+  worker.answer('administrator.readRecoveryFile', { person: pia });
+  worker.fail('administrator.actOnRecovery');
+  await show(RecoveryPage);
+  const chooseFile = async () => {
+    await upload(t('administrator.recovery.file'), new File(['{}'], 'request.json'));
+    return await screen.findByRole('button', { name: t('administrator.recovery.submit') });
   };
-  const errors = () => elementsOf(start.current).flatMap(({ props }) => props['error'] ?? []);
-  await choose();
-  await fire(find(start.current, 'Button'), 'onClick');
-  expect(errors()).toEqual(['failure']);
-  await choose();
-  expect(errors()).toEqual([]);
+  await press(await chooseFile());
+  expect(screen.queryAllByRole('alert')).toHaveLength(1);
+  await chooseFile();
+  expect(screen.queryAllByRole('alert')).toEqual([]);
 });
 
 it("an auditor's filter is forgotten at sign-out", () => {
