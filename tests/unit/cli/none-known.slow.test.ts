@@ -1,5 +1,5 @@
 /** Every output says "none known" only if the same reader's key information does. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -9,7 +9,9 @@ import { CATEGORIES } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { EXPORT_FORMATS, runExport, type ExportFormat } from '../../../cli/commands/export/run.ts';
 import { FileSpool } from '../../../cli/commands/export/spool.ts';
+import { openEmergencyAsDoctor } from '../../../dashboard/app/worker/doctor/emergency.ts';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
+import { readWardRows } from '../../../dashboard/app/worker/team/ward-banners.ts';
 import { IS_LONG } from '../../tier.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { createRouterCaller, createTestRouter } from '../fhir/router-fixture.ts';
@@ -108,6 +110,19 @@ const OUTPUTS = {
     );
     return JSON.stringify([banner.allergies, sections.find(({ section }) => section === 'allergies').lines]);
   },
+  'the ward’s list': async ({ client, patient, init: { grant, emergency }, role }) => {
+    if ((emergency ?? grant) || role === 'patient') return undefined;
+    const listed = [{ id: toHex(patient), person: { name: '', born: '' } }];
+    const [{ banner }] = await readWardRows(fakeWorkerContext(client, role), listed, () => {});
+    return JSON.stringify(banner);
+  },
+  'the emergency page': async ({ client, init: { emergency }, role }) => {
+    if (!emergency) return undefined;
+    const { summary } = await openEmergencyAsDoctor(fakeWorkerContext(client, role), {
+      id: toHex(emergency),
+    });
+    return JSON.stringify(summary);
+  },
   $summary: async ({ client, patient, init: { emergency, grant } }) => {
     if (emergency ?? grant) return undefined;
     const answer = createRouterCaller(createTestRouter(client))('GET', `Patient/${toHex(patient)}/$summary`);
@@ -117,6 +132,43 @@ const OUTPUTS = {
     );
   },
 };
+
+/** The files outside the display rules that can obtain "none known": the output that tests each, or null if it shows none. */
+const CALLERS: Record<string, keyof typeof OUTPUTS | 'key information' | null> = {
+  // Previews a file, and no record.
+  'cli/commands/read.ts': null,
+  'client/clinical/export/ips-collector.ts': 'phr export',
+  'client/clinical/export/ips-composition.ts': 'the summary',
+  'client/fhir/auth/patient-lookup.ts': null,
+  'client/fhir/router.ts': null,
+  'client/sdk/chart/actions.ts': null,
+  'client/sdk/chart/export/summary-sources.ts': 'a summary of allergies',
+  'client/sdk/chart/key-information.ts': 'key information',
+  'client/sdk/chart/left-out.ts': null,
+  'client/sdk/chart/share.ts': null,
+  'client/sdk/reading/checkpoint/upkeep.ts': null,
+  'client/sdk/reading/entries/current-entries.ts': null,
+  'client/sdk/teamwork/teams/patient-name.ts': null,
+  'dashboard/app/worker/entry/entries.ts': null,
+  'dashboard/app/worker/record/key-information.ts': 'the page, which is also printed',
+  'dashboard/app/worker/record/patient-identity.ts': null,
+  'dashboard/app/worker/team/ward-banners.ts': 'the ward’s list',
+};
+
+it('knows every caller of the rules that say "none known"', () => {
+  const callers = globSync('{cli,client,dashboard/app}/**/*.{ts,tsx}')
+    .map((path) => path.replaceAll('\\', '/'))
+    .filter((path) => !path.startsWith('client/clinical/display/'))
+    .filter((path) =>
+      /\b(?:buildKeyInformation|buildPatientBanner|patientSummarySections)\(/.test(
+        readFileSync(path, 'utf8'),
+      ),
+    );
+  expect(callers.toSorted()).toEqual(Object.keys(CALLERS));
+  expect([null, 'key information', ...Object.keys(OUTPUTS)]).toEqual(
+    expect.arrayContaining(Object.values(CALLERS)),
+  );
+});
 
 async function readersOf({ world, patient, own, pat, bob }) {
   const share = async (delegate, categories) =>
