@@ -16,7 +16,7 @@ import { newAccountProblems, PassphraseFields, type NewAccountValues } from './p
 import type { RegistrationKind } from './register.tsx';
 
 const SEXES = ['female', 'male', 'other', 'unknown'] as const;
-const ROLES = ['doctor', 'staff', 'researcher'] as const;
+const ROLES = ['doctor', 'staff', 'researcher', 'auditor'] as const;
 
 /** Everything that the form asks for. */
 export interface RegistrationValues extends Profile, NewAccountValues {

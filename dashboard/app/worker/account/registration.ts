@@ -9,7 +9,7 @@ import type { SessionPerson } from '../rpc/protocol.ts';
 import { fullName } from '../directory.ts';
 
 export interface RegistrationInput {
-  role: Exclude<PersonRole, 'administrator' | 'auditor'>;
+  role: Exclude<PersonRole, 'administrator'>;
   /** Institution id, hex. */
   home: string;
   profile: Profile;
