@@ -11,14 +11,13 @@ import { ActionStatus } from '../common/action-status.tsx';
  * saved.
  */
 export function CardForm<N extends CallName>(props: {
-  label?: string;
   hint?: string;
   action: string;
   call: N;
   input: (text: string) => InputOf<N>;
   onDone: (output: OutputOf<N>, text: string) => void;
 }) {
-  const { label = t('desk.code'), hint = t('desk.code.hint') } = props;
+  const { hint = t('desk.code.hint') } = props;
   const action = useAction(props.call, { title: props.action });
   const [text, setText] = useState('');
   const [problems, setProblems] = useState<FieldError[]>([]);
@@ -32,7 +31,7 @@ export function CardForm<N extends CallName>(props: {
     <Form onSubmit={submit} problems={problems}>
       <TextField
         name="card"
-        label={label}
+        label={t('desk.code')}
         hint={hint}
         lengthMax={SCANNED_LENGTH_MAX}
         value={text}

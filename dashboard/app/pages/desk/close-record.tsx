@@ -11,12 +11,13 @@ import {
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { usePageNavigate } from '../../router/use-page-navigate.ts';
+import { useInitialCall } from '../../state/use-call.ts';
 import type { OnCommitted } from '../../state/use-confirmation.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { parseAccountNumber } from '../common/account-number.ts';
+import { CallResult } from '../common/call-result.tsx';
 import { shortId } from '../common/person-name.tsx';
+import { PatientPicker } from '../doctor/patient-picker.tsx';
 import { teamText } from '../team/team-fields.tsx';
-import { CardForm } from './card-form.tsx';
 import { DeskAction } from './desk-action.tsx';
 import { Merge } from './merge.tsx';
 
@@ -128,18 +129,23 @@ function RecordDeath({ view: { patient, devices }, ...action }: RegistrationProp
 }
 
 function ChooseSurvivor({ view: { patient }, ...action }: RegistrationProps) {
-  const [pair, setPair] = useState<OutputOf<'desk.compareRecords'>>();
-  if (pair === undefined)
-    return (
-      <CardForm
-        label={t('desk.compare.survivor')}
-        hint={t('desk.compare.hint')}
-        action={t('desk.compare.action')}
-        call="desk.compareRecords"
-        input={(text) => ({ patient, survivor: parseAccountNumber(text) || text })}
-        onDone={setPair}
-      />
-    );
+  const [survivor, setSurvivor] = useState('');
+  return (
+    <div class="stack">
+      <PatientPicker patient={survivor} onChange={setSurvivor} duplicate={patient} isOwnOnly />
+      {survivor === '' ? null : <Compared key={survivor} patient={patient} survivor={survivor} {...action} />}
+    </div>
+  );
+}
+
+type ComparisonProps = Omit<RegistrationProps, 'view'>;
+
+function Compared({ patient, survivor, ...action }: ComparisonProps & { patient: string; survivor: string }) {
+  const state = useInitialCall('desk.compareRecords', { patient, survivor });
+  return <CallResult state={state}>{(pair) => <Comparison pair={pair} {...action} />}</CallResult>;
+}
+
+function Comparison({ pair, ...action }: ComparisonProps & { pair: OutputOf<'desk.compareRecords'> }) {
   const { duplicate, survivor } = pair;
   const isAlike = duplicate.name === survivor.name && duplicate.born === survivor.born;
   const rows = (['duplicate', 'survivor'] as const).map((side) => {
@@ -157,7 +163,7 @@ function ChooseSurvivor({ view: { patient }, ...action }: RegistrationProps) {
         <DeskAction
           action="duplicate"
           call="desk.closeRecord"
-          input={{ patient, reason: 'duplicate', survivor: survivor.id }}
+          input={{ patient: duplicate.id, reason: 'duplicate', survivor: survivor.id }}
           {...action}
         />
       </div>

@@ -7,7 +7,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { PatientSearch } from '../common/patient-search.tsx';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { OlderShares } from './ended-shares.tsx';
-import { hasChart, identityText } from './patient-list.ts';
+import { hasChart, identityText, type ListedPatient } from './patient-list.ts';
 import { usePatients } from './use-patients.ts';
 import { findPatients } from '../common/find-patients.ts';
 
@@ -29,8 +29,10 @@ export function PatientPicker(props: {
   isEmergency?: boolean;
   /** Offers only patients whose chart the user can open. */
   isOwnOnly?: boolean;
+  /** Asks for the other record of this patient, by hex id, and offers the likeliest first. */
+  duplicate?: string;
 }) {
-  const { patient, onChange } = props;
+  const { patient, onChange, duplicate } = props;
   const { rows, isWhole, ended } = usePatients({ isHurried: props.isEmergency === true });
   const needsEnded = ended.hasOlder && !props.isOwnOnly;
   useEffect(() => {
@@ -42,7 +44,7 @@ export function PatientPicker(props: {
   const chosen =
     known.find(({ id }) => id === patient)?.person ?? (searched?.id === patient ? searched : undefined);
   const { found: matches, isSimilar } = findPatients(known, text, ({ person }) => person);
-  const found = matches
+  const found = (duplicate === undefined ? matches : otherRecords(duplicate, matches, rows))
     .filter((row) => text.trim() !== '' || props.isOwnOnly || !hasChart(row))
     .slice(0, SHOWN_MAX);
   const isCard = isWholeCard(text);
@@ -58,8 +60,8 @@ export function PatientPicker(props: {
     <div class="stack">
       <TextField
         name="patient"
-        label={t('doctor.request.patient')}
-        hint={t('doctor.request.patient.hint')}
+        label={t(duplicate === undefined ? 'doctor.request.patient' : 'desk.compare.survivor')}
+        hint={t(duplicate === undefined ? 'doctor.request.patient.hint' : 'desk.compare.hint')}
         value={chosen !== undefined && text === patient ? chosen.name : text}
         onInput={(next) => {
           setText(next);
@@ -112,6 +114,15 @@ export function PatientPicker(props: {
       )}
     </div>
   );
+}
+
+/** The other patients, beginning with those who share the most words of a patient's name, or her date of birth. */
+function otherRecords(patient: string, rows: ListedPatient[], all: ListedPatient[]): ListedPatient[] {
+  const detailsOf = ({ person: { name, born } }: ListedPatient): string[] =>
+    [...name.toLowerCase().split(/[\s,]+/), born].filter(Boolean);
+  const own = new Set(all.filter(({ id }) => id === patient).flatMap(detailsOf));
+  const shared = (row: ListedPatient): number => detailsOf(row).filter((one) => own.has(one)).length;
+  return rows.filter(({ id }) => id !== patient).toSorted((a, b) => shared(b) - shared(a));
 }
 
 /** Looks up the holder of a scanned card. This grants no access. */

@@ -196,12 +196,12 @@ export async function issueCard(context: WorkerContext, { patient }: { patient: 
   };
 }
 
-/** Names both records of a suspected duplicate. `survivor` is an account number or a card. */
-export async function compareRecords(context: WorkerContext, input: { patient: string; survivor: string }) {
-  const { client, options } = callerOf(context);
-  const isNumber = /^[0-9a-f]{64}$/.test(input.survivor);
-  const survivor = isNumber ? input.survivor : toHex(await client.cards.patientOf(input.survivor, options));
-  if (survivor === input.patient) throw errorFor('same-record');
+/** Names both records of a suspected duplicate, by their hex ids. */
+export async function compareRecords(
+  context: WorkerContext,
+  { patient, survivor }: { patient: string; survivor: string },
+) {
+  if (survivor === patient) throw errorFor('same-record');
   const describe = async (id: string) => {
     const chart = await requireInCharge(context, id).catch((error: unknown) => {
       if (error instanceof ClientError && error.code === 'no-access') return undefined;
@@ -210,7 +210,7 @@ export async function compareRecords(context: WorkerContext, input: { patient: s
     if (chart === undefined || chart.isSummary) throw errorFor('survivor-locked');
     return { id, ...(await loadPatientIdentity(chart)) };
   };
-  return { duplicate: await describe(input.patient), survivor: await describe(survivor) };
+  return { duplicate: await describe(patient), survivor: await describe(survivor) };
 }
 
 /** Corrects the name and date of birth in the chart, or adds them after an enrolment that was cut short. */

@@ -17,7 +17,6 @@ import {
   fillIdentity,
   finishClaim,
   inspect,
-  scan,
   see,
   shownCard,
   startClaim,
@@ -95,9 +94,10 @@ it('warns about a duplicate record, and copies its entries after two people have
   await click(doctor, uiText('administrator.correct.save'));
   await see(doctor, 'FOGEL, Erna');
   await click(doctor, uiText('desk.compare'));
-  await scan(doctor, doctor.url());
+  await doctor.locator('#patient').fill(doctor.url());
   await see(doctor, uiText('error.input-invalid.same-record.message'));
-  await scan(doctor, card);
+  await doctor.locator('#patient').fill('');
+  await doctor.locator('.picks').getByRole('button').first().click();
   await see(doctor, uiText('desk.compare.differs'));
   await inspect(doctor, 'compare');
   await confirm(doctor, uiText('desk.duplicate'));
