@@ -140,6 +140,10 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
   const unchecked = found.unchecked.map((one) => toHex(one.institution));
   for (const id of unchecked)
     io.err(`Warning: institution ${id.slice(0, 16)} could not be searched for a second registration.\n`);
+  if (found.isYearOnly)
+    io.err(
+      'Warning: only a year of birth is known, so patients with a full date of birth were not compared.\n',
+    );
   if (height === null)
     throw new UsageError(`already registered as ${matches.join(', ')}: check this, then pass --yes`);
   if (!isFindable)
@@ -158,15 +162,12 @@ const receiveInPerson: Receipt = async (client, details, { options, io: { signal
     givenNames: details.given,
     birthDate: options.requiredText('birth-date'),
   };
-  const {
-    identifiers = [],
-    matches = [],
-    unchecked = [],
-  } = identity ? await client.identities.check(person, identity, { signal }) : {};
-  if (matches.length > 0 && !options.flag('yes'))
-    return { height: null, isFindable: false, matches, unchecked };
+  const { identifiers, ...found } = identity
+    ? await client.identities.check(person, identity, { signal })
+    : { identifiers: [], matches: [], unchecked: [] };
+  if (found.matches.length > 0 && !options.flag('yes')) return { ...found, height: null, isFindable: false };
   const { height } = await client.people.receive(person, { signal, identifiers });
-  return { height, isFindable: identifiers.length > 0, matches, unchecked };
+  return { ...found, height, isFindable: identifiers.length > 0 };
 };
 
 /** An administrator asked for a patient who has only a card. Typed details replace those that he sent. */
@@ -239,7 +240,7 @@ Omit --birth-date if it is unknown; a search by name then does not find the pati
         '--person <id>': required('the patient'),
         '--family <name>': 'family name',
         '--given <names>': 'given names',
-        '--birth-date <YYYY-MM-DD>': 'date of birth',
+        '--birth-date <YYYY-MM-DD>': 'date of birth, or the year alone if no more is known',
         '--yes': 'proceed even if the same identity is already registered',
         ...JSON_OPTION,
         ...PERSON_OPTIONS,

@@ -1,11 +1,12 @@
 import { identityInput } from '#crypto/identity';
 import { ClientError } from '#node/api';
+import { isYear } from './profile.ts';
 
 /** The details of an identity document. They leave the client only in blinded form. */
 export interface Identity {
   readonly familyName: string;
   readonly givenNames: string;
-  /** `YYYY-MM-DD`. */
+  /** `YYYY-MM-DD`, or `YYYY` if no more is known. A year matches only the same year given alone. */
   readonly birthDate: string;
   /** A number that the person keeps for life (insurance, national register), with its country (ISO 3166, 2 letters). */
   readonly number?: { readonly country: string; readonly value: string };
@@ -98,7 +99,7 @@ export function identityInputs(identity: Identity): { basis: IdentityBasis; inpu
   const { birthDate, number } = identity;
   const day = new Date(`${birthDate}T00:00:00Z`);
   const isDay = /^\d{4}-\d\d-\d\d$/.test(birthDate) && !Number.isNaN(day.getTime());
-  if (!isDay || day.toISOString().slice(0, 10) !== birthDate)
+  if (!isYear(birthDate) && (!isDay || day.toISOString().slice(0, 10) !== birthDate))
     throw new ClientError('input-invalid', { what: 'date of birth' });
   const names = { basis: 'names' as const, input: identityInput('names', family, given, birthDate) };
   if (number === undefined) return [names];

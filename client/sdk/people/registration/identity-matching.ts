@@ -21,6 +21,7 @@ import type { Connection } from '../../network/connection.ts';
 import { Consortium } from '../../network/consortium/consortium.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { identityInputs, otherSpelling, type Identity, type IdentityBasis } from './identity-input.ts';
+import { isYear } from './profile.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import { uniqueBy } from '../../network/collections.ts';
 
@@ -47,6 +48,8 @@ export interface IdentitySearch {
   readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
   /** The limit that made institutions refuse. If it is present, an empty `matches` does not mean that nobody is registered. */
   readonly limit?: IdentityLimit;
+  /** Present if only a year of birth was given. People who are registered with a full date were not compared. */
+  readonly isYearOnly?: true;
 }
 
 /** One doctor's emergency searches on one UTC day. */
@@ -208,10 +211,12 @@ export class Identities {
     options: CallOptions,
   ): Promise<IdentitySearch> {
     const other = otherSpelling(identity);
-    if (other === undefined || found.limit !== undefined) return found;
+    const scope = isYear(identity.birthDate) && { isYearOnly: true as const };
+    if (other === undefined || found.limit !== undefined) return { ...found, ...scope };
     const more = await this.#matches(about, await this.#ask(about, other, purpose, options), options);
     return {
       ...more,
+      ...scope,
       matches: uniqueBy([...found.matches, ...more.matches], matchKey),
       unchecked: uniqueBy([...found.unchecked, ...more.unchecked], ({ institution }) => toHex(institution)),
     };

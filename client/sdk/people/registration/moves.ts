@@ -61,7 +61,7 @@ export interface AcceptOptions extends CallOptions {
 }
 
 /** The result of `people.accept`. `matches` lists other registrations with her name and date of birth. */
-export interface AcceptedMove extends Pick<IdentitySearch, 'matches' | 'unchecked'> {
+export interface AcceptedMove extends Pick<IdentitySearch, 'matches' | 'unchecked' | 'isYearOnly'> {
   /** The block in which she was received, or null if `matches` prevented it. */
   readonly height: number | null;
   /**
@@ -215,7 +215,7 @@ async function checkIdentity(
 ): Promise<IdentityCheck> {
   const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
   await client.identities.ensureKey(options);
-  const { identifiers, matches, unchecked } = await client.identities
+  const { identifiers, matches, unchecked, isYearOnly } = await client.identities
     .check(patient, identity, options)
     .catch((error: unknown): IdentityCheck => {
       // This allowance is never renewed, so a refusal would strand her.
@@ -228,6 +228,7 @@ async function checkIdentity(
       identifiers: identifiers.some((tag) => readIdentified(get, home, tag)) ? [] : identifiers,
       matches: matches.filter(({ person }) => !isSameId(readCare(get, person).closure?.survivor, patient)),
       unchecked,
+      ...(isYearOnly && { isYearOnly }),
     }),
     options,
   );

@@ -30,10 +30,12 @@ const trimmedText = (max: number, min = 0): z.ZodMiniString<string> =>
     z.refine(({ length }) => length <= max),
   );
 
-/** Empty, or a valid calendar date. */
+export const isYear = (birthDate: string): boolean => /^\d{4}$/.test(birthDate);
+
+/** Empty, a year, or a valid calendar date. */
 const optionalDate = z.string().check(
-  z.regex(/^(?:\d{4}-\d{2}-\d{2})?$/),
-  z.refine((day) => day === '' || isDay(day)),
+  z.regex(/^(?:\d{4}(?:-\d{2}-\d{2})?)?$/),
+  z.refine((day) => day === '' || isYear(day) || isDay(day)),
 );
 
 /** A profile with every field empty, as the initial value of a form. */
@@ -58,7 +60,7 @@ function isDay(day: string): boolean {
 export const profileSchema = z.strictObject({
   family: trimmedText(80, 1),
   given: trimmedText(80, 1),
-  /** `YYYY-MM-DD`. */
+  /** `YYYY-MM-DD`, or `YYYY` for a patient of whom no more is known. */
   birthDate: optionalDate,
   /** FHIR administrative gender. */
   sex: z.enum(['', 'female', 'male', 'other', 'unknown']),
@@ -133,10 +135,21 @@ export class Profiles {
   }
 }
 
-const parseProfile = (plaintext: Uint8Array): Profile =>
-  profileSchema.parse(
+/** Earlier releases refuse a whole profile whose birth date is a year, so the year is stored in a field that patients do not use. */
+function storedProfile(profile: Profile): Profile {
+  const { birthDate, speciality } = profile;
+  if (!isYear(birthDate)) return profile;
+  if (speciality !== '') throw new ClientError('input-invalid', { what: 'profile.birthDate' });
+  return { ...profile, birthDate: '', speciality: `born ${birthDate}` };
+}
+
+function parseProfile(plaintext: Uint8Array): Profile {
+  const stored = profileSchema.parse(
     expectMap(decode(plaintext, PROFILE_BYTES_MAX), ['profile', 'salt'], 'profile').profile,
   );
+  const [, year] = /^born (\d{4})$/.exec(stored.speciality) ?? [];
+  return year === undefined ? stored : { ...stored, birthDate: stored.birthDate || year, speciality: '' };
+}
 
 function decodeBlock(block: Uint8Array): {
   /** The administrator who sealed a correction; absent if the person sealed it herself. */
@@ -200,7 +213,7 @@ export function profileBlock(
   const boxes = uniqueBy([about, author, ...init.administrators], ({ id }) => toHex(id))
     .slice(0, PROFILE_RECIPIENTS_MAX)
     .map(({ id: to, keys: recipient }) => {
-      const plaintext = encodeUserData({ profile: parsed.data, salt: backend.random(16) });
+      const plaintext = encodeUserData({ profile: storedProfile(parsed.data), salt: backend.random(16) });
       return { to, box: sealTo(connection, recipient, profileBoxContext(chainId, about.id, to), plaintext) };
     });
   const block = encode({

@@ -108,7 +108,7 @@ export function DuplicateCheck({
 }
 
 export function DuplicateMatches({
-  found: { matches, unchecked },
+  found: { matches, unchecked, isYearOnly },
   advice,
 }: {
   found: Found;
@@ -117,7 +117,10 @@ export function DuplicateMatches({
   return (
     <div role="status">
       {matches.length === 0 ? (
-        <Notice tone={unchecked.length === 0 ? 'good' : 'wait'} title={t('administrator.move.clear')} />
+        <Notice
+          tone={unchecked.length === 0 && !isYearOnly ? 'good' : 'wait'}
+          title={t('administrator.move.clear')}
+        />
       ) : (
         <Notice tone="halt" title={t('administrator.move.matches', { count: matches.length })}>
           <ul>
@@ -132,6 +135,7 @@ export function DuplicateMatches({
           <p>{advice}</p>
         </Notice>
       )}
+      <p class="soft small">{t(isYearOnly ? 'doctor.find.year.compared' : 'doctor.find.year.try')}</p>
       {unchecked.length === 0 ? null : (
         <p>{t('administrator.move.unchecked', { names: listText(unchecked) })}</p>
       )}

@@ -31,7 +31,7 @@ function declaredProfileRows(profile: NonNullable<Detail['profile']>, role: stri
     row('given', given),
     ...(role === 'patient'
       ? [
-          row('born', birthDate === '' ? '' : dateText(Date.parse(birthDate), 'UTC')),
+          row('born', birthDate.includes('-') ? dateText(Date.parse(birthDate), 'UTC') : birthDate),
           { label: t('administrator.profile.sex'), value: t(`administrator.sex.${sex || 'unknown'}`) },
         ]
       : [row('speciality', currentLocale().speciality(speciality))]),

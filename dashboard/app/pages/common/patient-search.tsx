@@ -7,7 +7,12 @@ import { useWhileMounted } from '../../state/use-while-mounted.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
-import { IdentityFields, missingIdentityErrors, type IdentityValues } from './identity-fields.tsx';
+import {
+  IdentityFields,
+  isYearOnly,
+  missingIdentityErrors,
+  type IdentityValues,
+} from './identity-fields.tsx';
 import { LimitText } from './identity-limit.tsx';
 import { ActionStatus } from './action-status.tsx';
 
@@ -57,8 +62,8 @@ export function PatientSearch({
     const next = await findPatient.run({ ...values, isEmergency });
     if (!isUnchanged()) return;
     setAnswer(next);
-    // Select a single match automatically, to save a click.
-    const [only, ...others] = next?.found ?? [];
+    // Select a single match automatically, to save a click. A name and a year are too little for that.
+    const [only, ...others] = isYearOnly(values) ? [] : (next?.found ?? []);
     if (only !== undefined && others.length === 0 && next?.unchecked.length === 0)
       newest.current?.({ id: only.id, name });
   };
@@ -90,6 +95,9 @@ export function PatientSearch({
           </div>
           <ActionStatus of={findPatient} working={t('doctor.find.looking')} />
           {answer === undefined ? null : <Answer answer={answer} name={name} onFound={onFound} />}
+          {answer && (answer.found.length === 0 || isYearOnly(values)) ? (
+            <p>{t(isYearOnly(values) ? 'doctor.find.year.compared' : 'doctor.find.year.try')}</p>
+          ) : null}
         </div>
       </Panel>
     </div>

@@ -77,8 +77,11 @@ export function EnrolForm({
     const found = accepted ?? (await check.run(profile));
     // Stop if the user edited the form during the check, so that the edit is not lost.
     if (found === undefined || !isUnchanged()) return;
-    const { matches, unchecked, failure, identifiers } = found;
-    if (!accepted && (matches.length + unchecked.length > 0 || failure !== null)) setWarning(found);
+    const { matches, unchecked, failure, identifiers, isYearOnly } = found;
+    // Checking again cannot settle a year alone, so that warning is shown once.
+    const isNewDoubt = isYearOnly && !warning?.isYearOnly;
+    if (!accepted && (matches.length + unchecked.length > 0 || failure !== null || isNewDoubt))
+      setWarning(found);
     else
       proceed.current?.({
         // Unchanged answers resume the failed attempt, which may have reached the ledger.
@@ -176,6 +179,7 @@ function DuplicateWarning({ found, onAccept }: { found: DuplicateFindings; onAcc
       <Notice tone={isMatch ? 'halt' : 'wait'} title={t(isMatch ? 'desk.match' : 'desk.unchecked')}>
         {isMatch ? <p>{t('desk.match.text', { names: listText(matches) })}</p> : null}
         {unchecked.length > 0 ? <p>{t('doctor.find.unchecked', { names: listText(unchecked) })}</p> : null}
+        {found.isYearOnly ? <p>{t('desk.unchecked.year')}</p> : null}
         {limit === null ? null : <LimitText limit={limit} />}
         {failure === null || limit !== null ? null : <p>{t(`desk.unchecked.${failure}`)}</p>}
         {identifiers.length === 0 ? (

@@ -188,6 +188,8 @@ export interface IdentityMatches {
   matches: { id: string; institution: string }[];
   /** Institutions whose patients could not all be searched. */
   unchecked: string[];
+  /** Whether patients with a full date of birth were left out, because only a year was given. */
+  isYearOnly?: true;
 }
 
 /**
@@ -206,6 +208,7 @@ export async function findIdentityMatches(
   const unchecked = checked.unchecked.map(({ institution }) => institution);
   return {
     identifiers: checked.identifiers,
+    ...(checked.isYearOnly && { isYearOnly: true }),
     matches: checked.matches.map(({ person, institution }) => ({
       id: toHex(person),
       institution: institutionDisplayName(client, institution),

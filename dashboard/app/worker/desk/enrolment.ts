@@ -39,6 +39,8 @@ export interface DuplicateFindings {
   /** Institutions that have a patient with this name and date of birth. */
   matches: string[];
   unchecked: string[];
+  /** Whether patients with a full date of birth were left out, because only a year was given. */
+  isYearOnly?: true;
   /** Why no institution could be checked. */
   failure: 'limit' | 'unavailable' | null;
   limit: IdentityLimit | null;
@@ -64,6 +66,7 @@ export async function findDuplicates(
       unchecked,
       identifiers,
       limit = null,
+      isYearOnly,
     } = await client.identities.check(id, identity, options);
     // Name and birth date must be unique within an institution, so a second patient with the same ones gets
     // no identifiers.
@@ -71,6 +74,7 @@ export async function findDuplicates(
     return {
       matches: names(matches),
       unchecked: names(unchecked),
+      ...(isYearOnly && { isYearOnly }),
       failure: null,
       limit,
       identifiers: isTaken ? [] : identifiers.map(toHex),

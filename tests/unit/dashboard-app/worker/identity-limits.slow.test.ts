@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
-import { toHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
 import { IDENTITY_SEARCHES_PER_DAY } from '#node/services';
 import { finishCheck, listUntagged } from '../../../../dashboard/app/worker/administrator/untagged.ts';
 import { findDuplicates } from '../../../../dashboard/app/worker/desk/enrolment.ts';
@@ -37,6 +37,35 @@ it('completes an identity check later, and refers a possible duplicate to the ad
   expect(await finishCheck(office, { id: twin })).toEqual({ kind: 'match', institutions: ['institution 0'] });
   expect(await listed()).toEqual([twin]);
   expect((await findPatient(contextOf(dayNurse), ERNA)).found).toMatchObject([{ id: toHex(patient) }]);
+});
+
+it('enrols somebody by a year of birth, and says that full dates were not compared', async () => {
+  const { desk, dayNurse, network, practice } = region;
+  const byYear = { ...NILS, ...ERNA, birthDate: '1941' };
+  const found = await findDuplicates(contextOf(desk), byYear);
+  expect(found).toMatchObject({ matches: [], isYearOnly: true });
+  const identifiers = found.identifiers.map(fromHex);
+  const { patient } = await desk.cards.enrol({
+    profile: byYear,
+    team: practice,
+    emergency: false,
+    identifiers,
+  });
+
+  expect((await findDuplicates(contextOf(desk), byYear)).matches).toEqual(['institution 0']);
+  expect((await findPatient(contextOf(dayNurse), byYear)).found).toMatchObject([{ id: toHex(patient) }]);
+  const byDate = await dayNurse.identities.find(identityOf(ERNA));
+  expect([byDate.isYearOnly, byDate.matches.map(({ person }) => person)]).toEqual([
+    undefined,
+    [region.patient],
+  ]);
+  const office = administratorsAt(network, 0)[0]!;
+  expect(await office.profiles.of((await office.people.find(patient))!)).toMatchObject({
+    birthDate: '1941',
+    speciality: '',
+  });
+  const { resources } = await region.gp.searchResources({ patient, type: 'Patient' });
+  expect(resources).toMatchObject([{ birthDate: '1941' }]);
 });
 
 it('reports the daily search limit, does not count an enrolment’s check against it, and allows audited emergency searches beyond it', async () => {
