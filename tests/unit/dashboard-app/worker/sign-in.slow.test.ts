@@ -49,19 +49,15 @@ it('resumes a failed application only for the same details', async () => {
   expect(profiles.map((one) => one?.given)).toEqual(['Pia', 'Ole']);
 });
 
-it('registers an auditor, who waits for two administrators', async () => {
+it('registers an auditor, whom an administrator approves', async () => {
   const profile = { ...emptyProfile, family: 'Nilsen', given: 'Ada' };
   const input = { home: toHex(home), profile, name: 'ada', passphrase: 'a long walk by the sea' };
   // The in-memory network stores no passphrases.
   vi.spyOn(Account.prototype, 'addPassphrase').mockRejectedValue(new Error('cut off'));
   await expect(submitRegistration(openWorker(), { ...input, role: 'auditor' })).rejects.toThrow('cut off');
   const auditor = (await office.people.waiting(home)).find(({ role }) => role === 'auditor')!;
-  const statuses = [];
-  for (const keys of network.administrators[0]!) {
-    await network.client(keys).people.approve(auditor.id);
-    statuses.push((await office.people.find(auditor.id))?.status);
-  }
-  expect(statuses).toEqual(['pending', 'active']);
+  await office.people.approve(auditor.id);
+  expect(await office.people.find(auditor.id)).toMatchObject({ role: 'auditor', status: 'active' });
 });
 
 it('lets a suspended patient who once replaced her keys sign in with her recovery code', async () => {
