@@ -211,6 +211,27 @@ describe('a request that a guardian made', () => {
     expect(chains.map(receipt)).toEqual(['move-unknown', 'ok']);
   });
 
+  test.each([
+    ['person-not-active', 'person.suspend', (name) => ({ person: person(name).id, reason: null })],
+    [
+      'recovery-open',
+      'recovery.start',
+      (name, chain) => ({ person: person(name).id, ...chain.keyChange(name, 'new') }),
+    ],
+  ])('is held with %s by %s of that guardian alone, from version 7', (code, kind, bodyOf) => {
+    const cases = [
+      ['gwen', 7],
+      ['hugo', 7],
+      ['gwen', 6],
+    ] as const;
+    const receipts = cases.map(([name, rules]) => {
+      const chain = askedByGwen(rules);
+      chain.must('north-admin-1', kind, bodyOf(name, chain));
+      return receipt(chain);
+    });
+    expect(receipts).toEqual([code, 'ok', 'ok']);
+  });
+
   test('does not end with the keys of somebody who did not make it', () => {
     const chain = askedByGwen();
     const other = chain.fork();
