@@ -11,6 +11,25 @@ import { countHomeNotices } from './desk/home-notices.ts';
 import { countPendingActs } from './team/pending-acts.ts';
 import { listWorkInParts } from './worklist-parts.ts';
 
+/** The page under which the menu counts each kind of item. Home shows the other kinds without a count. */
+const COUNTED_UNDER = {
+  message: '/doctor/messages',
+  request: '/doctor/requests',
+  correction: '/doctor/corrections',
+  referral: '/doctor/referrals',
+  'urgent-value': null,
+  'hidden-value': null,
+  results: null,
+  'silent-device': null,
+  'device-ending': null,
+  appointment: null,
+  'care-ending': null,
+  merge: null,
+} satisfies Record<WorkItem['kind'], string | null>;
+const COUNTED_KINDS = (Object.keys(COUNTED_UNDER) as WorkItem['kind'][]).filter(
+  (kind) => COUNTED_UNDER[kind],
+);
+
 /** A professional's pending tasks, by page. A part has the counts so far, while older records are being searched. */
 export async function countProfessionalTasks(context: WorkerContext): Promise<Record<string, number>> {
   const { role, state } = context.signedIn().person;
@@ -19,7 +38,7 @@ export async function countProfessionalTasks(context: WorkerContext): Promise<Re
     case 'doctor':
       return await forDoctor(context);
     case 'staff':
-      return await listWorkInParts(context, ['referral'], countReferrals, context.part);
+      return await countWork(context, ['referral'], context.part);
     case 'administrator':
       return await forAdministrator(context);
     case 'auditor':
@@ -40,27 +59,35 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
     // The menu shows a count without a page under Home, whose path is the longest prefix that matches.
     Object.assign(others, shares, { '/doctor/pending': acts, '/doctor/card-patients': notices });
   };
-  const kinds = ['message', 'request', 'correction', 'referral'] as const;
   const [waiting] = await Promise.all([
-    listWorkInParts(context, kinds, countWorklist, (some) => context.part({ ...others, ...some })),
+    countWork(context, COUNTED_KINDS, (some) => context.part({ ...others, ...some })),
     countOthers(),
   ]);
   return { ...others, ...waiting };
 }
 
-const countOf = (items: readonly WorkItem[], kind: WorkItem['kind']): number =>
-  items.filter((item) => item.kind === kind).length;
-
-const countReferrals = (items: readonly WorkItem[]): Record<string, number> => ({
-  '/doctor/referrals': countOf(items, 'referral'),
-});
-
-const countWorklist = (items: readonly WorkItem[]): Record<string, number> => ({
-  '/doctor/messages': items.flatMap((item) => (item.kind === 'message' ? item.records : [])).length,
-  '/doctor/requests': countOf(items, 'request'),
-  '/doctor/corrections': countOf(items, 'correction'),
-  ...countReferrals(items),
-});
+function countWork(
+  context: WorkerContext,
+  kinds: readonly WorkItem['kind'][],
+  onPart: (counts: Record<string, number>) => void,
+): Promise<Record<string, number>> {
+  const countByPage = (items: readonly WorkItem[]): Record<string, number> => {
+    const counts: Record<string, number> = {};
+    for (const kind of kinds) {
+      const page = COUNTED_UNDER[kind];
+      if (page === null) continue;
+      const waiting = items.filter((item) => item.kind === kind);
+      // An item of messages stands for all that are unanswered in one conversation.
+      const count = waiting.reduce(
+        (sum, item) => sum + (item.kind === 'message' ? item.records.length : 1),
+        0,
+      );
+      counts[page] = (counts[page] ?? 0) + count;
+    }
+    return counts;
+  };
+  return listWorkInParts(context, kinds, countByPage, onPart);
+}
 
 /** Counts the doctor's new shares, and the unread notes under received or given shares. */
 async function underShares(context: WorkerContext): Promise<Record<string, number>> {

@@ -139,12 +139,24 @@ export async function finishCheck(
   }
 }
 
+/** How far back the records must be searched to find an item again; `Infinity` if that does not matter. */
 function openSinceMs(item: WorkItem): number {
-  if (item.kind === 'silent-device' && item.measure) return item.timeMs;
-  // These do not depend on how far back the records are searched.
-  if (
-    ['appointment', 'silent-device', 'device-ending', 'care-ending', 'request', 'merge'].includes(item.kind)
-  )
-    return Infinity;
-  return item.kind === 'urgent-value' ? item.firstMs : item.timeMs;
+  switch (item.kind) {
+    case 'urgent-value':
+      return item.firstMs;
+    case 'silent-device':
+      return item.measure ? item.timeMs : Infinity;
+    case 'hidden-value':
+    case 'results':
+    case 'message':
+    case 'correction':
+    case 'referral':
+      return item.timeMs;
+    case 'appointment':
+    case 'device-ending':
+    case 'care-ending':
+    case 'request':
+    case 'merge':
+      return Infinity;
+  }
 }

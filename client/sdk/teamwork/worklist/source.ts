@@ -35,7 +35,6 @@ export interface WorkRun {
  * finds the same items. One patient's failure goes into `unchecked`. It is run again until it postpones nobody.
  */
 export interface WorkSource {
-  readonly kinds: readonly WorkItem['kind'][];
   find(run: WorkRun): Promise<FoundWork>;
 }
 

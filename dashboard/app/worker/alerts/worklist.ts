@@ -124,30 +124,51 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
   };
   for (const item of items) {
     if ('mayAcknowledge' in item && item.records.length > 0) chartOf(item).isReadOnly = !item.mayAcknowledge;
-    if (item.kind === 'urgent-value') chartOf(item).alerts.unshift(urgentView(item));
-    if (item.kind === 'silent-device')
-      chartOf(item).silent.push({
-        device: toHex(item.device),
-        hasSent: item.hasSent,
-        records: hexIds(item.records),
-        lastMs: item.timeMs,
-        ...(item.measure && { measure: item.measure }),
-      });
-    if (item.kind === 'results')
-      chartOf(item).review = {
-        records: hexIds(item.records),
-        grants: hexIds(item.grants),
-        categories: item.categories,
-        sinceMs: item.timeMs,
-        newestMs: item.lastMs,
-      };
-    if (item.kind === 'appointment')
-      chartOf(item).appointments.push({
-        what: item.what,
-        aside: item.aside ?? '',
-        start: item.start ?? '',
-        startMs: item.timeMs,
-      });
+    switch (item.kind) {
+      case 'urgent-value':
+        chartOf(item).alerts.unshift(urgentView(item));
+        break;
+      case 'silent-device':
+        chartOf(item).silent.push({
+          device: toHex(item.device),
+          hasSent: item.hasSent,
+          records: hexIds(item.records),
+          lastMs: item.timeMs,
+          ...(item.measure && { measure: item.measure }),
+        });
+        break;
+      case 'results':
+        chartOf(item).review = {
+          records: hexIds(item.records),
+          grants: hexIds(item.grants),
+          categories: item.categories,
+          sinceMs: item.timeMs,
+          newestMs: item.lastMs,
+        };
+        break;
+      case 'appointment':
+        chartOf(item).appointments.push({
+          what: item.what,
+          aside: item.aside ?? '',
+          start: item.start ?? '',
+          startMs: item.timeMs,
+        });
+        break;
+      // `viewOf` gives each of these a list of its own.
+      case 'hidden-value':
+      case 'care-ending':
+      case 'device-ending':
+      case 'merge':
+        break;
+      // These have their own pages, whose calls list them.
+      case 'message':
+      case 'correction':
+      case 'referral':
+      case 'request':
+        break;
+      default:
+        item satisfies never;
+    }
   }
   for (const patient of unchecked) if (patient.reason === 'failed') chartOf(patient).isIncomplete = true;
   return [...charts.values()];

@@ -56,7 +56,6 @@ interface Ending {
 }
 
 export const endingCare: WorkSource = {
-  kinds: ['care-ending'],
   async find(run) {
     const { index } = run;
     const isWanted = ({ patient }: LimitedCare): boolean => (run.patient ?? patient) === patient;

@@ -38,7 +38,6 @@ const OPEN_CHARTS_MAX = 128;
 const openCharts = mapPerClient<ChartRecords>(OPEN_CHARTS_MAX);
 
 export const chartTasks: WorkSource = {
-  kinds: ['message', 'correction', 'referral'],
   async find(run) {
     const { index } = run;
     const entries = index.patients.filter(

@@ -14,7 +14,6 @@ import { nameSubjects, taskSubject } from './subjects.ts';
 const READS_CONCURRENT = 128;
 
 export const openRequests: WorkSource = {
-  kinds: ['request'],
   async find(run) {
     const entries = run.charts.flatMap(({ entry, isReadable }) =>
       isReadable && entry && (entry.facts.requests ?? 0) > (entry.answeredRequests ?? 0) ? entry : [],
