@@ -37,6 +37,12 @@ export const AUDIT_STATE = {
   }),
   auditCount: LIST.audit.count,
 };
+/**
+ * A line of a patient's audit log.
+ *
+ * It has the `kind`, `height`, `timeMs` and id of its `transaction`, the id of the `actor`, and up to 64 `records`. The
+ * `subject` whom it concerns, its `grant`, its `request` and the `action` that a client reported may each be null.
+ */
 export type AuditLine = Given<EntryOf<typeof AUDIT_STATE.audit>>;
 export const readAudit = AUDIT_STATE.audit.read;
 

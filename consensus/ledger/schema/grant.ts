@@ -219,7 +219,12 @@ export const GRANT_STATE = {
 };
 /** The ledger's entry for a request for access. */
 export type GrantRequest = EntryOf<typeof GRANT_STATE.request>;
-/** The ledger's entry for a grant. It reveals neither categories nor months. */
+/**
+ * The ledger's entry for a grant. It reveals neither categories nor months.
+ *
+ * Applications need its `id`, the ids of its `patient`, `issuer` and `delegate`, `timeMs`, `expiresAtMs`, and
+ * `revokedHeight`, which is null unless it was revoked.
+ */
 export type Grant = EntryOf<typeof GRANT_STATE.grant>;
 export type Access = EntryOf<typeof GRANT_STATE.access>;
 export const readRequest = GRANT_STATE.request.read;
