@@ -55,7 +55,7 @@ async function refresh(): Promise<void> {
 
 async function fetchToken(): Promise<void> {
   const now = session.peek();
-  if (now.kind !== 'signed-in' || !isClinician) return;
+  if (now.kind !== 'signed-in' || now.person.state !== 'active' || !isClinician) return;
   const answer = await request<{ token: string }>('/updates/token');
   if (session.peek() === now) token ??= answer?.token;
 }

@@ -46,7 +46,12 @@ export function Page() {
                   key={JSON.stringify(alert)}
                   alert={alert}
                   isOwn={alert.person === user?.id}
-                  nameOf={(id) => personNameText(names[id] ?? '', id)}
+                  nameOf={(id) =>
+                    // The notices say "X’s account", so the patient cannot be called "Account X".
+                    id === alert.person && !names[id]
+                      ? t('alerts.unnamed', { id: id.slice(0, 8) })
+                      : personNameText(names[id] ?? '', id)
+                  }
                   onAsk={ask}
                 />
               ))}

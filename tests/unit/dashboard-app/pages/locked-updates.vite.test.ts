@@ -34,7 +34,7 @@ async function poll(next: object, times = 1) {
 
 async function lock(role: string, reason: string, token?: string): Promise<void> {
   answer = { token };
-  session.value = { kind: 'signed-in', person: { role } };
+  session.value = { kind: 'signed-in', person: { role, state: 'active' } };
   await poll(answer);
   session.value = { kind: 'locked', reason };
 }
@@ -56,4 +56,11 @@ it.each([
 ])('a %s’s page, locked as %s with the token %s, has stopped: %s', async (role, reason, token, isStopped) => {
   await lock(role, reason, token);
   expect((await poll({}))?.isStopped).toBe(isStopped);
+});
+
+it('asks for no token while a doctor is suspended', async () => {
+  const requests = vi.spyOn(globalThis, 'fetch');
+  session.value = { kind: 'signed-in', person: { role: 'doctor', state: 'suspended' } };
+  await poll({}, 3);
+  expect(requests).not.toHaveBeenCalled();
 });
