@@ -15,31 +15,44 @@ interface MenuButtonProps {
   items: readonly MenuItem[];
   kind?: ButtonKind;
   icon?: IconName;
+  /** Shows only the first items, and one with this label that shows the rest. */
+  more?: { after: number; label: string };
 }
 
 /**
  * A button that opens a short list of actions. Keyboard handling follows the ARIA Authoring Practices menu
  * button pattern.
  */
-export function MenuButton({ children, items, kind = 'primary', icon }: MenuButtonProps) {
+export function MenuButton({ children, items, kind = 'primary', icon, more }: MenuButtonProps) {
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const menu = useRef<HTMLDivElement>(null);
   // The index of the item that has the focus; undefined while the menu is closed.
   const [active, setActive] = useState<number>();
   const isOpen = active !== undefined;
+  const [isExpanded, setExpanded] = useState(false);
+  const fold = more && !isExpanded && items.length > more.after + 1 ? more : undefined;
+  const shown = items.slice(0, fold?.after);
   useLayoutEffect(() => {
-    if (menu.current !== null) keepOnScreen(menu.current);
-  }, [isOpen]);
+    if (menu.current === null) setExpanded(false);
+    else keepOnScreen(menu.current);
+  }, [isOpen, isExpanded]);
   useLayoutEffect(() => {
     if (active !== undefined) menu.current?.querySelectorAll<HTMLElement>('[role=menuitem]')[active]?.focus();
-  }, [active]);
+  }, [active, isExpanded]);
   const close = (): void => {
     button.current?.focus();
     setActive(undefined);
   };
+  const expand = (event: MouseEvent): void => {
+    event.stopPropagation();
+    // Removing the focused item would close the menu.
+    button.current?.focus();
+    setExpanded(true);
+    setActive(shown.length);
+  };
   const onKeyDown = (event: KeyboardEvent): void => {
-    const next = nextItem(event.key, active, items.length);
+    const next = nextItem(event.key, active, shown.length + (fold ? 1 : 0));
     if (next !== undefined) setActive(next);
     else if (isOpen && event.key === 'Escape') close();
     else if (isOpen && event.key === ' ' && event.target instanceof HTMLAnchorElement) event.target.click();
@@ -71,9 +84,15 @@ export function MenuButton({ children, items, kind = 'primary', icon }: MenuButt
       </button>
       {isOpen ? (
         <div ref={menu} role="menu" aria-labelledby={id} onClick={close}>
-          {items.map((item) => (
+          {shown.map((item) => (
             <Item key={item.label} item={item} />
           ))}
+          {fold && (
+            <button role="menuitem" tabIndex={-1} type="button" onClick={expand}>
+              <Icon name="expand" />
+              {fold.label}
+            </button>
+          )}
         </div>
       ) : null}
     </div>
@@ -109,6 +128,7 @@ function nextItem(key: string, active: number | undefined, count: number): numbe
 
 /** Aligns the menu with the end of its button, unless it would overflow the window. */
 function keepOnScreen(menu: HTMLElement): void {
+  menu.classList.remove('is-flipped');
   const { left, right } = menu.getBoundingClientRect();
   menu.classList.toggle('is-flipped', left < 0 || right > document.documentElement.clientWidth);
 }

@@ -170,7 +170,12 @@ export function menuOf(
 ): readonly MenuSection[] {
   if (ward === '') return [...(isActive ? SECTIONS[role] : []), ACCOUNT];
   const base = patientBase(ward);
-  return [...patientSections(base), single(`${base}/profiles`, 'profile.menu', 'people')];
+  const profiles: MenuSection = {
+    label: 'profile.menu',
+    icon: 'people',
+    pages: [page(`${base}/profiles`, 'profile.switch'), page(`${base}/account`, 'ward.account.title')],
+  };
+  return [...patientSections(base), profiles];
 }
 
 /** The section whose path is the longest prefix of `path`. */

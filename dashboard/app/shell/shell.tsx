@@ -4,7 +4,7 @@ import { RouterView } from '../router/router-view.tsx';
 import { networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
 import { accountErasure } from '../state/account-erasure.ts';
 import { actingFor } from '../state/profile.ts';
-import { session } from '../state/session.ts';
+import { lastPerson, session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
@@ -99,6 +99,7 @@ export function Shell() {
   }, [person]);
   useEffect(() => (person === undefined ? undefined : loadFastCryptoWhenIdle()), [person]);
   useEffect(() => (person === undefined ? undefined : loadOwnUnits()), [person]);
+  const isProfessional = (lastPerson.value?.role ?? 'patient') !== 'patient';
   const isLocked = now.kind === 'locked';
   const isActive = now.kind === 'signed-in' && now.person.state === 'active';
   const ward = role === 'patient' && isActive ? actingFor.value : '';
@@ -111,7 +112,7 @@ export function Shell() {
       <a class="skip" href="#content" hidden={isLocked}>
         {t('shell.skip')}
       </a>
-      <div class="app" inert={isLocked}>
+      <div class={isProfessional ? 'app is-professional' : 'app'} inert={isLocked}>
         <Masthead menu={menu} ward={ward} />
         {ward === '' ? null : <ProfileBanner key={`${person} ${ward}`} ward={ward} />}
         <NetworkBanner />

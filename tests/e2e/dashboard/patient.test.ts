@@ -7,6 +7,7 @@ import { encodeDeviceAnswer, readEnrolmentCode, verifyAudit } from '#client/sdk'
 import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts';
 import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
 import { keyboardUser, press } from './support/keyboard.ts';
+import { openReader } from './support/record-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 /** An image of one red dot. */
@@ -238,6 +239,7 @@ describe('sharing', () => {
 
   it('revokes the share, and says what revoking cannot undo', async () => {
     await open('/patient/sharing', 'Who can read my record');
+    await openReader(page, 'Bob Whitfield');
     await page.getByText(uiText('clinical.category.vital-signs')).first().waitFor();
     await button('Stop sharing: Bob Whitfield').click();
     const dialog = page.getByRole('dialog');

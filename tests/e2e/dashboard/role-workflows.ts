@@ -6,6 +6,7 @@ import { STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
 import type { ClinicFixture } from './support/clinic-fixture.ts';
 import { navigateAndWait } from './support/journey-steps.ts';
 import { keyboardUser, pressKeyOn, tickCheckbox } from './support/keyboard.ts';
+import { openReader } from './support/record-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 let fixture: ClinicFixture;
@@ -245,6 +246,7 @@ function studyWorkflow(): void {
     await ove.press(uiText('study.accept'));
     await patient.getByText(uiText('study.accepted')).waitFor();
     await navigateAndWait(patient, '/patient/sharing');
+    await openReader(patient, /Iqbal/i);
     await ove.press(/^Withdraw: .*Iqbal/i);
     await ove.press(uiText('study.withdraw'));
     await patient.locator('main .notice[data-tone=good]').waitFor();
@@ -274,6 +276,7 @@ function scenarioAsThePagesLeaveIt(): void {
       navigateAndWait(patient, '/patient/sharing'),
       navigateAndWait(doctor, '/doctor/requests'),
     ]);
+    await openReader(patient, /Solberg/i);
     expect(await patient.locator('main').innerText()).toContain(STUDIES.heart.title);
     expect(await doctor.locator('main').innerText()).toContain('MCCULLOUGH, Luna');
     await Promise.all([navigateAndWait(patient, '/recover'), navigateAndWait(doctor, '/recover')]);

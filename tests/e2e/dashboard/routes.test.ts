@@ -19,6 +19,7 @@ import {
   PHONE,
   setLayoutWidth,
   switchLanguage,
+  visibleWords,
   WALL,
 } from './support/page-checks.ts';
 import { describeRegistrationWorkflow } from './registration-workflow.ts';
@@ -61,9 +62,10 @@ let visits: ReadonlyMap<string, RouteVisit> = new Map();
 const windowOf = (who: string | null): Promise<Page> => fixture.windowOf(who);
 
 /** The faults found during the walk, which the tests assert on. */
-const found: Record<'marked' | 'clipped' | 'arabic' | 'printed', string[]> = {
+const found: Record<'marked' | 'clipped' | 'small' | 'arabic' | 'printed', string[]> = {
   marked: [],
   clipped: [],
+  small: [],
   arabic: [],
   printed: [],
 };
@@ -107,6 +109,7 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
   // The previews are visited after they have ended, when they show no record.
   if (/records\/:id$|series\/:code$/.test(pattern) && !pattern.includes('/preview/'))
     note('printed', await faultsOnPaper(page));
+  if (pattern.startsWith('/patient')) note('small', await smallWordsOnPhone(page));
   // Other colour schemes and widths are checked on each person's first page in the slow tier, and on every
   // page in the long tier.
   if (!isFirst && !IS_LONG) return;
@@ -142,6 +145,13 @@ async function faultsOfAppearances(page: Page, isFirst: boolean): Promise<string
   faults.push(...as('dark, on a phone', await axeViolations(page)));
   await page.emulateMedia({ colorScheme: 'light' });
   return faults;
+}
+
+async function smallWordsOnPhone(page: Page): Promise<string[]> {
+  await setLayoutWidth(page, PHONE);
+  const words = await visibleWords(page);
+  await setLayoutWidth(page, DESK);
+  return words.filter(({ size }) => size < 16).map(({ word }) => word);
 }
 
 /** A page's faults in right-to-left layout. */
@@ -180,6 +190,20 @@ describe('every route', () => {
 
   it('clips no table at 1,280 px', () => {
     expect(found.clipped).toEqual([]);
+  });
+
+  it('gives a patient no text below 16 px on a phone', () => {
+    expect(found.small).toEqual([]);
+  });
+
+  it('lists a patient’s readers on two phone screens', async () => {
+    const page = await fixture.inEnglish('ove-lindqvist');
+    await setLayoutWidth(page, 390);
+    await navigateAndWait(page, '/patient/sharing');
+    expect(await page.locator('.access-row .line-title').count()).toBeGreaterThanOrEqual(5);
+    expect(await page.evaluate(() => document.documentElement.scrollHeight)).toBeLessThanOrEqual(2 * 844);
+    await setLayoutWidth(page, DESK);
+    await navigateAndWait(page, '/recover');
   });
 
   it('control: a table that scrolls sideways is reported', async () => {
@@ -232,6 +256,9 @@ describe('every route', () => {
           .evaluate((element) => element.getBoundingClientRect().bottom + scrollY);
         expect(bottom, selector).toBeLessThan(800);
       }
+      expect((await visibleWords(page)).filter(({ top }) => top < 800).length).toBeLessThanOrEqual(270);
+      await page.locator('.results-mark').press('Enter');
+      await page.locator('.lab-results tr:focus-within [data-level]').waitFor();
       await navigateAndWait(page, '/recover');
     },
   );

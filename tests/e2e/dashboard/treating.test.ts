@@ -7,6 +7,7 @@ import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts'
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, signInToHome } from './support/journey-steps.ts';
 import { axeViolations } from './support/page-checks.ts';
 import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
+import { openReader } from './support/record-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 let all: PatientFixture;
@@ -89,6 +90,7 @@ it('the patient shares older entries that arrive later, and the colleague is tol
   await notice.waitFor({ state: 'detached' });
   const [share] = await maria.chart().shares();
   await navigateAndWait(page, '/patient/sharing');
+  await openReader(page, 'Bob');
   await page.getByText(uiText('sharing.months.whole')).waitFor();
 
   await navigateAndWait(his, `/doctor/shared/${toHex(share!.grant)}?tab=timeline`);
@@ -143,6 +145,7 @@ it('the patient allows a new pregnancy without the old one, and stops both of a 
   );
 
   await navigateAndWait(page, '/patient/sharing');
+  await openReader(page, 'Bob');
   const stop = page.getByRole('button', { name: /^Stop sharing: Bob/ });
   await stop.first().click();
   await dialog.getByRole('checkbox').check();

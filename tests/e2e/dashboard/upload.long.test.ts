@@ -12,6 +12,7 @@ import { countRows } from './support/browser-store.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
 import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
+import { chooseFromAddMenu } from './support/record-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 /** A file of this size has three parts of 16 blocks. */
@@ -183,8 +184,7 @@ describe('an imported file', () => {
 describe('with the keyboard alone', () => {
   const add = async (way: string): Promise<void> => {
     await keyboardUser(page).menu(uiText('shell.menu.record'));
-    await pressKeyOn(page.getByRole('button', { name: uiText('clinical.add'), exact: true }));
-    await page.getByRole('menuitem', { name: way }).press('Enter');
+    await chooseFromAddMenu(page, way);
   };
 
   it('a file about someone else is stored only after confirmation, and the import can be undone', async () => {

@@ -5,6 +5,7 @@ import { DashboardFixture } from './support/dashboard-fixture.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, signInToHome } from './support/journey-steps.ts';
 import { axeViolations } from './support/page-checks.ts';
 import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
+import { openReader } from './support/record-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 let all: PatientFixture;
@@ -69,6 +70,7 @@ it('a patient keeps an allergy out, and sees what her colleague sees before and 
   await navigateAndWait(his, `/doctor/shared/${toHex((await chart.shares())[0]!.grant)}`);
   expect(await chartText(his)).toBe(preview);
   await navigateAndWait(page, '/patient/sharing');
+  await openReader(page, 'Bob');
   await click(page, 'sharing.preview');
   expect(await chartText(page)).toBe(preview);
 

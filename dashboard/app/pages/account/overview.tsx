@@ -10,6 +10,7 @@ import { AlertEmailsPanel } from '../alerts/alert-emails.tsx';
 import { EmailNotificationsPanel } from './email-notifications.tsx';
 import { BrowserNotifications } from './browser-notifications.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { DevicesAndErasure } from '../patient/access/record-settings.tsx';
 import { KeyChangeTasks } from './key-change-tasks.tsx';
 import { WorkPhonePanel } from './work-phone.tsx';
 
@@ -64,7 +65,6 @@ export function Page() {
             {person.role === 'patient' && person.state === 'active' ? (
               <div class="actions">
                 <Link to="/patient/records?form=details">{t('entry.details.title')}</Link>
-                <Link to="/patient/sharing">{t('access.guardians.add')}</Link>
               </div>
             ) : null}
           </Panel>
@@ -107,6 +107,14 @@ export function Page() {
               about: t(`account.${section}.about`),
             }))}
           />
+          {person.role === 'patient' && person.state === 'active' ? (
+            <>
+              <Panel title={t('access.guardians.add')} icon="people">
+                <p>{t('access.guardians.add.text')}</p>
+              </Panel>
+              <DevicesAndErasure ward="" />
+            </>
+          ) : null}
         </div>
       </div>
     </PageLayout>

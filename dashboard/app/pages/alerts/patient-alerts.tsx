@@ -153,12 +153,9 @@ function AlertRows({ alerts }: { alerts: View['alerts'] }) {
  * the ledger.
  */
 function Told({ patient, view, sinceMs }: { patient: string; view: View; sinceMs: number }) {
-  const { hasDoctor, isRaised } = view;
   // An e-mail from before these values was about another one.
   const mailed = view.mailed.filter(({ timeMs }) => timeMs >= sinceMs);
-  if (!hasDoctor) return <p>{textFor(patient, 'urgent.told.no-doctor')}</p>;
-  if (!isRaised) return <p>{textFor(patient, 'urgent.told.off')}</p>;
-  if (mailed.length === 0) return <p>{textFor(patient, 'urgent.told.not-yet')}</p>;
+  if (!view.hasDoctor) return <p>{textFor(patient, 'urgent.told.no-doctor')}</p>;
   return (
     <>
       {mailed.map((doctor) => (

@@ -105,7 +105,11 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         const title = t(isBeside ? 'entry.change.beside.done' : `entry.change.${action}.done`);
         onSaved(<SavedNotice written={written} title={title} summaryOf={chart.chartRef} />);
       }}
-      action={t(isBeside ? 'entry.save' : `entry.change.${action}.action`)}
+      action={t(
+        isBeside || (!isMedicine && !writesAsClinician(chart))
+          ? 'entry.save'
+          : `entry.change.${action}.action`,
+      )}
       working={t('design.commit.waiting')}
     >
       {entry?.read ? (

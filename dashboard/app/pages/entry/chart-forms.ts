@@ -21,8 +21,10 @@ export interface ChartForm {
   title: TranslationKey;
   /** The title when the form edits an existing record. */
   editTitle?: TranslationKey;
+  /** The title for a patient or a guardian, where the other is a clinical term. */
+  plainTitle?: TranslationKey;
   load: () => Promise<ComponentType<ChartFormProps>>;
-  /** The form's entry in the Add menu. Entries appear in registry order. */
+  /** The form's entry in the Add menu. The usual entries come first, and the others in registry order. */
   menu?: { label: TranslationKey; icon: IconName };
   /** The users who may use the form. Defaults to everybody who can write to the chart. */
   isFor?: (chart: ChartLocation) => boolean;
@@ -90,10 +92,16 @@ export const CHART_FORMS = {
   },
   resolve: {
     title: 'entry.change.resolve.action',
+    plainTitle: 'entry.change.resolve.plain',
     shared: 'any',
     load: async () => (await changes()).ResolveForm,
   },
-  refute: { title: 'entry.change.refute', shared: 'any', load: async () => (await changes()).RefuteForm },
+  refute: {
+    title: 'entry.change.refute',
+    plainTitle: 'entry.change.refute.plain',
+    shared: 'any',
+    load: async () => (await changes()).RefuteForm,
+  },
   allergy: {
     title: 'entry.allergy.title',
     shared: 'allergy',

@@ -17,6 +17,7 @@ import {
   type ChartForm,
   type ChartFormProps,
 } from './chart-forms.ts';
+import { writesAsClinician } from './writer.ts';
 
 /** The form selected by the URL. */
 export interface OpenForm {
@@ -67,7 +68,8 @@ export function Workspace(props: {
   const { chart, open, name = '' } = props;
   const { form, record, close } = open;
   const isSheet = form.isFullPage === true || !isWideScreen.value;
-  const title = t(record === '' ? form.title : (form.editTitle ?? form.title));
+  const plainTitle = writesAsClinician(chart) ? undefined : form.plainTitle;
+  const title = t(plainTitle ?? (record === '' ? form.title : (form.editTitle ?? form.title)));
   const Heading = isSheet ? 'h1' : 'h2';
   const heading = useRef<HTMLHeadingElement>(null);
   useLayoutEffect(() => {

@@ -91,7 +91,7 @@ function Reopened({ view, ward, titled, onChange }: Props<'reopened'>) {
       {view.needsEmergencyAccess ? <p>{t('closure.reopened.emergency')}</p> : null}
       <div class="actions">
         {view.needsCard ? (
-          <Link kind="secondary" to={ward === '' ? '/patient/card' : `${base}/sharing?card`}>
+          <Link kind="secondary" to={ward === '' ? '/patient/card' : `${base}/account`}>
             {t('desk.offer.action')}
           </Link>
         ) : null}

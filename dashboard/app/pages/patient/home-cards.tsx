@@ -90,11 +90,11 @@ function Cards({
       {/* Report a failure to open the record only once. */}
       <CallResult state={cards}>
         {({ banner: { gap }, sections }) => (
-          <div class="grid home-cards">
-            <div class="stack">
-              <Lists sections={sections} gap={gap} base={base} />
-            </div>
-            <div class="stack">
+          <div class="stack home-cards">
+            <div class="grid">
+              <div class="stack">
+                <Lists sections={sections} gap={gap} base={base} />
+              </div>
               {gap === 'coming' ? null : (
                 <UpcomingAppointments
                   patient={ward}
@@ -103,16 +103,16 @@ function Cards({
                   isComplete={gap === null}
                 />
               )}
-              <FoldedOnPhone
-                title={
-                  latest.kind === 'ready'
-                    ? valuesTitle([...latest.value.vitals, ...latest.value.results])
-                    : undefined
-                }
-              >
-                <HomeMeasurements base={base} latest={measurements} />
-              </FoldedOnPhone>
             </div>
+            <FoldedOnPhone
+              title={
+                latest.kind === 'ready'
+                  ? valuesTitle([...latest.value.vitals, ...latest.value.results])
+                  : undefined
+              }
+            >
+              <HomeMeasurements base={base} latest={measurements} />
+            </FoldedOnPhone>
           </div>
         )}
       </CallResult>

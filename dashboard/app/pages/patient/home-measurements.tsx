@@ -20,8 +20,10 @@ export function HomeMeasurements({ base, latest }: { base: string; latest: Lates
       {(view) => (
         <>
           {view.proof.unavailable === undefined ? null : <GapNotice proof={view.proof} />}
-          <LatestReadings base={base} view={view} />
-          <LatestResults base={base} view={view} />
+          <div class="grid">
+            <LatestReadings base={base} view={view} />
+            <LatestResults base={base} view={view} />
+          </div>
           <LatestCoverage latest={latest} view={view} />
         </>
       )}

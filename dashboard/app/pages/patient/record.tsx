@@ -4,7 +4,7 @@ import { t } from '../../i18n/translate.ts';
 import { AddMenu } from '../entry/add-menu.tsx';
 import { PrintButton } from '../record/receipts.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
-import { chartLocation } from '../record/chart-location.ts';
+import { chartLocation, showsBanner } from '../record/chart-location.ts';
 import { LateEntriesNotice } from '../sharing/late-entries.tsx';
 import { textFor } from './ward-text.ts';
 import { WhoCanReadLink } from './who-can-read-link.tsx';
@@ -18,21 +18,19 @@ export function Page({ parameters }: PageProps) {
       {textFor(ward, 'patient.records.lead')} <WhoCanReadLink ward={ward} />
     </>
   );
+  const actions = (
+    <>
+      <Link to={`${chart.base}/sharing/new`} kind="secondary" icon="share">
+        {t('doctor.patient.delegate')}
+      </Link>
+      <PrintButton />
+      <AddMenu chart={chart} />
+    </>
+  );
+  const placed = showsBanner(chart) ? { chart: actions } : { page: actions };
   return (
-    <PageLayout title={textFor(ward, 'patient.records.title')} lead={lead} isWide>
-      <PatientChart
-        chart={chart}
-        notices={<LateEntriesNotice chart={chart} />}
-        actions={
-          <>
-            <Link to={`${chart.base}/sharing/new`} kind="secondary" icon="share">
-              {t('doctor.patient.delegate')}
-            </Link>
-            <PrintButton />
-            <AddMenu chart={chart} />
-          </>
-        }
-      />
+    <PageLayout title={textFor(ward, 'patient.records.title')} lead={lead} actions={placed.page} isWide>
+      <PatientChart chart={chart} notices={<LateEntriesNotice chart={chart} />} actions={placed.chart} />
     </PageLayout>
   );
 }

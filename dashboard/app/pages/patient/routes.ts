@@ -50,6 +50,7 @@ const page = routeFactory('patient');
 export const patientRoutes: PageRoute[] = [
   ...profileRoutes(''),
   ...profileRoutes('/wards/:patient'),
+  page('/wards/:patient/account', 'ward.account.title', () => import('./access/record-settings.tsx')),
   page('/sealed', 'sealed.title', () => import('./unseal-record.tsx')),
   page('/card', 'account.card', () => import('../team/patient-card.tsx')),
   page('/number', 'account.slip', () => import('./number-slip.tsx')),

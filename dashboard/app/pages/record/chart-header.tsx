@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { PatientBanner } from '../../design/index.ts';
 import type { BannerView } from '../../worker/record/key-information.ts';
+import { showsBanner, type ChartLocation } from './chart-location.ts';
 
 /**
  * A header taller than this share of the viewport scrolls with the page, so that it does not hide the chart.
@@ -11,11 +12,10 @@ const VIEWPORT_SHARE_MAX = 0.25;
 /** The patient and the chart's actions, fixed to the top of the window. */
 export function ChartHeader(props: {
   banner: BannerView;
-  base: string;
-  isOwn: boolean;
+  chart: ChartLocation;
   actions?: ComponentChildren;
 }) {
-  const { banner, base, isOwn, actions } = props;
+  const { banner, chart, actions } = props;
   const header = useRef<HTMLDivElement>(null);
   const [isFixed, setFixed] = useState(false);
   useLayoutEffect(() => {
@@ -28,11 +28,8 @@ export function ChartHeader(props: {
     return () => observer.disconnect();
   }, []);
   return (
-    <div
-      class={['chart-header', isFixed && 'is-fixed', isOwn && 'is-own'].filter(Boolean).join(' ')}
-      ref={header}
-    >
-      <PatientBanner {...{ banner, base }} />
+    <div class={`chart-header ${showsBanner(chart) ? (isFixed ? 'is-fixed' : '') : 'is-own'}`} ref={header}>
+      <PatientBanner banner={banner} base={chart.base} />
       {actions === undefined ? null : <div class="actions">{actions}</div>}
     </div>
   );

@@ -38,6 +38,9 @@ export function chartLocation({ patient = '', grant, share }: PageProps['paramet
   return { reader: patient === '' ? 'patient' : 'guardian', chartRef, base: patientBase(patient) };
 }
 
+/** Whether the screen names the patient above her record. She needs no introduction to herself. */
+export const showsBanner = ({ reader }: ChartLocation): boolean => reader !== 'patient';
+
 /** The chart's own page. */
 export const chartPath = ({ base }: Pick<ChartLocation, 'base'>): string =>
   base.startsWith('/patient') && !base.includes(PREVIEW) ? `${base}/records` : base;

@@ -7,6 +7,7 @@ import type { EntryKind } from '../../worker/record/resource-view.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { useAllergyCheck } from '../entry/allergy-check.tsx';
 import { CHART_FORMS, mayUseForm } from '../entry/chart-forms.ts';
+import { writesAsClinician } from '../entry/writer.ts';
 import { formPath, type ChartLocation } from './chart-location.ts';
 
 /** The current chart and the reader's permissions in it. */
@@ -28,16 +29,18 @@ export function ChangeLinks(props: {
   const forms = FORMS[kind].filter(
     (form) => scope.canCorrect && mayUseForm(CHART_FORMS[form], scope.chart, scope.writable),
   );
+  const textOf = (form: (typeof forms)[number]): string =>
+    t(writesAsClinician(scope.chart) ? `entry.change.${form}` : `entry.change.${form}.plain`);
   return (
     <>
       {forms.map((form) => (
         <Link
           key={form}
           to={formPath(scope.chart.base, form, record)}
-          label={`${t(`entry.change.${form}`)}: ${name}`}
+          label={`${textOf(form)}: ${name}`}
           {...(isButton && { kind: 'secondary' })}
         >
-          {t(`entry.change.${form}`)}
+          {textOf(form)}
         </Link>
       ))}
     </>

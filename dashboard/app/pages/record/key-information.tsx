@@ -1,7 +1,7 @@
 import './key-information.css';
 import { Fragment, type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { withoutFirstPhrase } from '#client/clinical';
+import { withoutFirstPhrase, type Phrase } from '#client/clinical';
 import { ChangeLinks, ConfirmMedication, CorrectionAnswers, type ActionScope } from './entry-actions.tsx';
 import { useCall } from '../../state/use-call.ts';
 import {
@@ -26,11 +26,12 @@ import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { isStaff } from '../../state/session.ts';
 import type { ChartFormKind } from '../entry/chart-forms.ts';
+import { writesAsClinician } from '../entry/writer.ts';
 import { MedicineDose, MedicineName } from './medicine-line.tsx';
 import { withSources, type SourcedLine } from './common-source.ts';
 import { isWideRow, Quote } from './quote.tsx';
 import { RemovedEntries } from './removed-entries.tsx';
-import { formPath, type ChartLocation } from './chart-location.ts';
+import { formPath, showsBanner, type ChartLocation } from './chart-location.ts';
 
 /** The lines that a section shows before "Show more", on the first screen and below it. */
 const SHOWN_FIRST = { above: 16, below: 8 };
@@ -155,7 +156,7 @@ export function ChartKeyInformation(
         sections={sections}
         gap={hasGapNotice && view.proof?.gap !== undefined ? null : view.banner.gap}
         base={chart.base}
-        hasBanner
+        hasBanner={showsBanner(chart)}
         vitals={props.vitals}
         results={props.results}
         withheld={view.withheld}
@@ -213,12 +214,10 @@ export function KeyInformationSections({
           <Notice tone="busy" text={t('record.unshared', { names })} />
         </div>
       )}
-      <div class="first-screen">
+      <div class="first-screen stack">
+        {vitals}
         <div class={COLUMNS.every((name) => columns[name]) ? 'chart-columns is-full' : 'chart-columns'}>
           {COLUMNS.map(column)}
-          <div class="stack" data-column="vitals">
-            {vitals}
-          </div>
         </div>
       </div>
       {results}
@@ -257,7 +256,7 @@ function withoutInteractionsNote(line: KeyInformationSectionView['lines'][number
 
 /** The number of a section's entries and quotes that precede "Show more". */
 function shownFirst(section: string, items: KeyInformationSectionView['lines'], hasBanner: boolean): number {
-  // The banner names the allergens of every letter, so the older letters make way for the vital signs.
+  // The banner names the allergens of every letter, so the older letters make way for the conditions.
   if (section === 'allergies' && hasBanner)
     return items.findIndex(({ table, isNote }) => table && !isNote) + 1 || items.length;
   if (GRAVE.includes(section) || section === 'drugs' || section === 'drugs-quoted') return items.length;
@@ -374,7 +373,9 @@ function lineKey(lines: KeyInformationSectionView['lines'], at: number): string 
 /** One entry, with its author and the actions available to the reader. */
 function Line(props: LineContext & { line: SourcedLine; section: string }) {
   const { line, base, scope, withheld = [], section } = props;
-  const { source, text, head, record, isItem, entryKind, isCorrection, table, merged = [record] } = line;
+  const { source, head, record, isItem, entryKind, isCorrection, table, merged = [record] } = line;
+  const text =
+    section === 'allergies' && !isCorrection && isItem ? withoutRecordedDate(line.text) : line.text;
   const href = record === '' || base === undefined ? undefined : `${base}/records/${record}`;
   const isTaken = section === 'drugs' && !isCorrection;
   const keptOut = merged.filter((id) => withheld.includes(id)).length;
@@ -389,11 +390,11 @@ function Line(props: LineContext & { line: SourcedLine; section: string }) {
         />
       ) : href === undefined ? (
         <span class={isItem ? undefined : 'sentence'}>
-          <LineText {...line} isTaken={isTaken} />
+          <LineText {...line} {...{ text, isTaken }} />
         </span>
       ) : (
         <a href={href}>
-          <LineText {...line} isTaken={isTaken} />
+          <LineText {...line} {...{ text, isTaken }} />
         </a>
       )}
       {line.authors === undefined && source === '' ? null : (
@@ -404,7 +405,7 @@ function Line(props: LineContext & { line: SourcedLine; section: string }) {
           )}
           {scope === undefined || record === '' ? null : (
             <span class="held-actions no-print">
-              {entryKind && (
+              {entryKind && writesAsClinician(scope.chart) && (
                 <ChangeLinks {...{ scope, record }} kind={entryKind} name={formatPhrase(head ?? text)} />
               )}
               {isCorrection && (
@@ -420,6 +421,14 @@ function Line(props: LineContext & { line: SourcedLine; section: string }) {
       )}
     </>
   );
+}
+
+/** The time at which an allergy was typed in changes no decision, and is on the entry's page. */
+function withoutRecordedDate(text: Phrase): Phrase {
+  if (typeof text === 'string' || !('length' in text)) return text;
+  const at = text.findIndex((part) => typeof part === 'object' && 'word' in part && part.word === 'recorded');
+  // The date follows its separator.
+  return at > 0 ? text.toSpliced(at - 1, 2) : text.map(withoutRecordedDate);
 }
 
 /** Emphasises the name, or the dose of a medicine that is being taken. */

@@ -2,14 +2,7 @@ import './chart.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import {
-  GapNotice,
-  outdatedOf,
-  OutdatedResult,
-  PatientBanner,
-  ProofStatus,
-  Tabs,
-} from '../../design/index.ts';
+import { GapNotice, outdatedOf, OutdatedResult, ProofStatus, Tabs } from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
 import { useWatchedChart } from '../../state/use-watched-chart.ts';
@@ -26,14 +19,14 @@ import { LastNote } from './last-note.tsx';
 import { ChartKeyInformation } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { OutageNotice } from './outage-notice.tsx';
-import { FurtherResults } from './measurements/lab-results.tsx';
+import { AbnormalResultsMark, FurtherResults } from './measurements/lab-results.tsx';
 import { LatestCoverage } from './measurements/latest-coverage.tsx';
 import { LatestResults } from './measurements/latest-results.tsx';
 import { ObservationTable } from './measurements/observation-table.tsx';
 import { ResultLetters } from './measurements/result-letters.tsx';
-import { RecordBanner } from './record-banner.tsx';
+import { ChartBanner, RecordBanner } from './record-banner.tsx';
 import { RECORDS_PER_PAGE } from './record-rows.tsx';
-import type { ChartLocation } from './chart-location.ts';
+import { showsBanner, type ChartLocation } from './chart-location.ts';
 import { FilteredRecords, RecordList } from './record-list.tsx';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { UnopenedNote } from './unopened-note.tsx';
@@ -87,14 +80,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   return (
     <>
       <OutdatedResult.Provider value={outdatedOf(state)}>
-        {banner === undefined ? null : (
-          <ChartHeader
-            banner={banner}
-            base={chart.base}
-            isOwn={chart.reader === 'patient'}
-            actions={props.actions}
-          />
-        )}
+        {banner === undefined ? null : <ChartHeader {...{ banner, chart }} actions={props.actions} />}
       </OutdatedResult.Provider>
       {props.notices}
       <RecordAccessGuard state={state} chart={chart}>
@@ -159,7 +145,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
           name={banner?.name}
           banner={
             <OutdatedResult.Provider value={outdatedOf(state)}>
-              {banner && <PatientBanner banner={banner} base={chart.base} />}
+              {banner && <ChartBanner {...{ banner, chart }} />}
             </OutdatedResult.Provider>
           }
         />
@@ -247,20 +233,25 @@ type OverviewProps = ReturnType<typeof useOverviewCalls> & {
 function Overview({ chart, categories, keyInformation, latest, appointments, onCheck }: OverviewProps) {
   const { reader, chartRef, base } = chart;
   const { sections, lastNote, checkpoint } = keyInformation;
-  // The header already shows the blood group, so its card appears only if it has more information.
-  const cards = sections.filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1);
+  // The banner already shows the blood group, so its card appears only if it has more information.
+  const cards = sections.filter(
+    ({ section, lines }) => section !== 'blood-group' || lines.length > 1 || !showsBanner(chart),
+  );
   const isShared = reader === 'colleague';
   const note = useCall('record.recordView', { ...chartRef, record: lastNote ?? '' }, lastNote !== undefined);
   const view = latest.state.kind === 'ready' ? latest.state.value : undefined;
   const isUnshared = (list: 'vitals' | 'results'): boolean =>
     isShared && !view?.periods?.[list].shared?.length && view?.[list].length === 0;
+  const mark = view && <AbnormalResultsMark {...{ view, sections }} />;
   const vitals = (
     <RecordAccessGuard state={latest.state} chart={chart}>
       {(ready) => (
         <>
           {ready.proof.unavailable === undefined ? null : <GapNotice proof={ready.proof} />}
-          {isUnshared('vitals') ? null : (
-            <Vitals view={ready} base={base} mayAdd={!isShared || chart.treatment !== undefined} />
+          {isUnshared('vitals') ? (
+            mark
+          ) : (
+            <Vitals view={ready} {...{ base, mark }} mayAdd={!isShared || chart.treatment !== undefined} />
           )}
         </>
       )}
@@ -273,15 +264,13 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
       <LatestCoverage latest={latest} view={view} />
       <div class="overview-panels">
         {view.observations && <ObservationTable {...view.observations} latest={view.vitals} base={base} />}
-        <div class="stack">
-          {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}
-          {isShared ? null : (
-            <OutdatedResult.Provider value={outdatedOf(appointments)}>
-              <AppointmentsPanel state={appointments} base={base} isComplete={view.proof.gap === undefined} />
-            </OutdatedResult.Provider>
-          )}
-          <PersonalDetails {...{ chart, categories }} view={keyInformation} />
-        </div>
+        {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}
+        {isShared ? null : (
+          <OutdatedResult.Provider value={outdatedOf(appointments)}>
+            <AppointmentsPanel state={appointments} base={base} isComplete={view.proof.gap === undefined} />
+          </OutdatedResult.Provider>
+        )}
+        <PersonalDetails {...{ chart, categories }} view={keyInformation} />
       </div>
     </OutdatedResult.Provider>
   );

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { isClinicianKind } from '#client/clinical';
 import type { RecordView } from '../../worker/record/record-view.ts';
@@ -87,7 +88,7 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
   const standsBeside =
     !isClinician && isClinicianKind(writerRole) && type !== 'Appointment' && type !== 'RelatedPerson';
   return (
-    <div class="actions no-print">
+    <ActionList isClinician={isClinician}>
       {isDoubted ? (
         <RecordAction call="entry.keepCopy" words="entry.keep-copy" locator={locator} onDone={setHeight} />
       ) : null}
@@ -113,7 +114,20 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
         locator={locator}
         onDone={setHeight}
       />
-    </div>
+    </ActionList>
+  );
+}
+
+/** A patient gets one link, which opens her choices. */
+function ActionList({ isClinician, children }: { isClinician: boolean; children: ComponentChildren }) {
+  const actions = <div class="actions no-print">{children}</div>;
+  return isClinician ? (
+    actions
+  ) : (
+    <details class="entry-changes no-print">
+      <summary>{t('entry.change.ask')}</summary>
+      {actions}
+    </details>
   );
 }
 

@@ -13,7 +13,6 @@ import {
   Notice,
   PageLayout,
   Panel,
-  PatientBanner,
   ProofStatus,
   SummaryList,
   ResultFlags,
@@ -35,6 +34,7 @@ import { UncheckedList } from './measurements/unchecked-list.tsx';
 import { ResourceTags, ResourceTitle, resourceTitleText, TaggedValue } from './resource-row.tsx';
 import { EraseRecord, ErasureOutcome } from './erase-record.tsx';
 import { WithholdRecord } from './withhold-record.tsx';
+import { ChartBanner } from './record-banner.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ShareReceipts } from './receipts.tsx';
@@ -97,7 +97,7 @@ function Opened({
   const { base } = chart;
   return (
     <>
-      <PatientBanner banner={record.banner} base={base} />
+      <ChartBanner banner={record.banner} chart={chart} />
       <GapNotice proof={record.proof} />
       {record.mayBeOtherPatient && <Notice tone="wait" text={formatPhrase({ word: 'other-patient' })} />}
       {read?.struck == null ? null : (

@@ -34,8 +34,6 @@ export interface AlertEmails {
 /** A patient's recent alerts and their outcomes. */
 export interface PatientAlerts extends AlertEmails {
   alerts: (AlertView & { seenBy: DoctorAt | null; isSettled: boolean; isLowGlucose: boolean })[];
-  /** Whether the nodes were notified of at least one open alert. */
-  isRaised: boolean;
   mailed: DoctorAt[];
 }
 
@@ -83,7 +81,6 @@ async function getPatientAlerts(context: WorkerContext, input: { patient: string
     isOn: notices.isOn,
     isChosen: notices.isChosen,
     hasDoctor: notices.responders.length > 0,
-    isRaised: notices.open.length > 0,
     mailed: notices.mailed.map(named),
   };
 }

@@ -19,7 +19,7 @@ it('lets a patient erase her own account after reauthenticating', async () => {
   await una.createResource({ resourceType: 'Basic', code: { text: 'An entry' } });
   const page = await time.window('north');
   await signInToHome(page, 'una', 'patient');
-  await navigateAndWait(page, '/patient/sharing');
+  await navigateAndWait(page, '/account');
   await press(page, uiText('access.erase'));
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel(uiText('account.confirm.passphrase')).fill(JOURNEY_PASSPHRASE);

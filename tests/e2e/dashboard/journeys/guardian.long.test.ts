@@ -75,8 +75,10 @@ async function staysInProfile(page: Page): Promise<void> {
   expect([(await readings('pia')).length, (await readings('gwen')).length]).toEqual([2, 0]);
 
   await navigateAndWait(page, `/patient/wards/${ward}/sharing`);
-  await page.getByRole('button', { name: uiText('ward.access.erase') }).waitFor();
   await inspect(page, 'ward-access');
+  await page.getByRole('link', { name: uiText('access.elsewhere') }).click();
+  await page.getByRole('button', { name: uiText('ward.access.erase') }).waitFor();
+  await inspect(page, 'ward-account');
 }
 
 async function officeOf(which: 0 | 1): Promise<Page> {

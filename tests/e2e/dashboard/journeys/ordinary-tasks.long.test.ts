@@ -9,6 +9,7 @@ import { potassium } from '../../../unit/sdk/worklist/support.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { click, confirm, inspect, see } from '../support/desk-steps.ts';
 import { approveApplication, navigateAndWait, signInToHome } from '../support/journey-steps.ts';
+import { chooseFromAddMenu } from '../support/record-steps.ts';
 import { uiText } from '../support/ui-text.ts';
 
 type Key = Parameters<typeof uiText>[0];
@@ -29,10 +30,7 @@ async function signIn(name: string, role: string): Promise<void> {
 
 const follow = (name: string | RegExp) => page.locator('main').getByRole('link', { name }).first().click();
 
-async function add(item: Key): Promise<void> {
-  await page.getByRole('button', { name: uiText('clinical.add'), exact: true }).click();
-  await page.getByRole('menuitem', { name: uiText(item), exact: true }).click();
-}
+const add = (item: Key) => chooseFromAddMenu(page, uiText(item));
 
 async function save(fields: Record<string, string>, picture?: string): Promise<void> {
   for (const [id, text] of Object.entries(fields)) await page.locator(`#${id}`).fill(text);
@@ -110,7 +108,6 @@ it('he sends a photograph, downloads a period and learns how his daughter can ac
   await inspect(page, 'period');
 
   await navigateAndWait(page, '/account');
-  await follow(uiText('access.guardians.add'));
   await see(page, uiText('access.guardians.add.text'));
 });
 

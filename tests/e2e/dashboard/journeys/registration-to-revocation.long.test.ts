@@ -12,6 +12,7 @@ import {
   waitForApproval,
 } from '../support/journey-steps.ts';
 import { activate, tickCheckbox, typeInto } from '../support/keyboard.ts';
+import { openReader } from '../support/record-steps.ts';
 import { uiText } from '../support/ui-text.ts';
 
 /** The paper's scenario, in five browser windows at two institutions. */
@@ -170,6 +171,7 @@ describe('from registration to revocation', () => {
 
   it('after the patient revokes the share, the recipient can open no record and the page explains why', async () => {
     await navigateAndWait(of(maria), '/patient/sharing');
+    await openReader(of(maria), 'Bob Whitfield');
     await activate(of(maria).getByRole('button', { name: 'Stop sharing: Bob Whitfield' }));
     await activate(
       of(maria)

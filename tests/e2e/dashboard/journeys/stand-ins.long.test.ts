@@ -11,6 +11,7 @@ import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
 import { navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { activate, typeInto } from '../support/keyboard.ts';
 import { axeViolations } from '../support/page-checks.ts';
+import { openReader } from '../support/record-steps.ts';
 import { uiText } from '../support/ui-text.ts';
 
 const PHONE = '+44 20 7946 0123';
@@ -122,6 +123,7 @@ it('the guardian sees the urgent value, answers an access request and finds the 
   await follow(asked);
   await expectShown(uiText('ward.patient.line.unknown.message'));
   await activate(page.getByRole('navigation').getByRole('link', { name: uiText('shell.menu.sharing') }));
+  await openReader(page, uiText('access.emergency.setting'));
   await follow(uiText('access.emergency.more'));
   await expectShown('She has collapsed');
 });

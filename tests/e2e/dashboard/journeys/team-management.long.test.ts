@@ -17,6 +17,7 @@ import {
   waitForApproval,
 } from '../support/journey-steps.ts';
 import { axeViolations, switchLanguage } from '../support/page-checks.ts';
+import { openReader } from '../support/record-steps.ts';
 import { uiText } from '../support/ui-text.ts';
 
 let fixture: ClockFixture;
@@ -175,6 +176,7 @@ describe('patient pages', () => {
     await page.getByText(uiText('team.own.choose')).click();
     await page.locator('#team').selectOption(toHex(practice));
     await confirm(page, uiText('team.give-home'));
+    await openReader(page, 'Elm Street');
     await see(page, uiText('team.own.no-end'));
     await navigateAndWait(page, '/patient/card');
     await confirm(page, uiText('team.new-card'));
@@ -195,6 +197,7 @@ describe('patient pages', () => {
     await shown(page, uiText('team.history.card')).click();
     await shown(page, /Nils Lind.* used your card .*Ward 4/).click();
     await follow(page, uiText('patient.line.unknown.team'));
+    await openReader(page, 'Ward 4');
     await see(page, uiText('team.ground.card'));
     await inspect(page, 'own-teams');
   });
@@ -208,7 +211,10 @@ describe('patient pages', () => {
     await expect(nurse.carePeriods.admit({ card, team: ward })).rejects.toMatchObject({
       api: { facts: { refusal: 'team-barred' } },
     });
+    await openReader(mariaPage, uiText('access.team.barred'));
     await confirm(mariaPage, uiText('team.unbar'));
+    await shown(mariaPage, uiText('access.team.barred')).waitFor({ state: 'hidden' });
+    await openReader(mariaPage, 'Ward 4');
     await confirm(mariaPage, uiText('team.end'), 'Ward 4');
     expect(await care()).toMatchObject({ barred: [], periods: [{ team: practice }] });
   });
@@ -249,6 +255,7 @@ describe('patient pages', () => {
     await page.locator('#team').selectOption(toHex(practice));
     await inspect(page, 'guardian');
     await confirm(page, uiText('team.bar'), 'Elm Street');
+    await follow(page, uiText('access.elsewhere'));
     await confirm(page, uiText('team.cancel-card'));
     expect(await care()).toMatchObject({ card: null, barred: [practice] });
     await confirm(page, uiText('team.new-card'));

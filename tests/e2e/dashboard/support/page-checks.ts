@@ -122,3 +122,22 @@ export async function switchLanguage(page: Page, language: 'en' | 'ar' | 'pseudo
     await new Promise((resolve) => void setTimeout(resolve));
   }, language);
 }
+
+/** The visible words of the page, each with its font size and its distance from the top, in pixels. */
+export const visibleWords = (page: Page) =>
+  page.evaluate(() => {
+    const words: { word: string; size: number; top: number }[] = [];
+    for (const element of document.body.querySelectorAll('*')) {
+      if (!element.checkVisibility({ opacityProperty: true }) || element.closest('.hidden, .skip')) continue;
+      const size = Number.parseFloat(getComputedStyle(element).fontSize);
+      for (const text of [...element.childNodes].filter((node) => node instanceof Text))
+        for (const { 0: word, index } of text.data.matchAll(/[\p{L}\p{N}]\S*/gu)) {
+          const range = new Range();
+          range.setStart(text, index);
+          range.setEnd(text, index + word.length);
+          const { top, width } = range.getBoundingClientRect();
+          if (width > 0) words.push({ word, size, top: top + scrollY });
+        }
+    }
+    return words;
+  });

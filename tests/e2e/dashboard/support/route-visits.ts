@@ -104,6 +104,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
       'records',
       'download',
       'profiles',
+      'account',
       'sharing',
       'sharing/new',
       'messages',

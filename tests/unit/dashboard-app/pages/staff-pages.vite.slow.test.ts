@@ -146,10 +146,9 @@ it.each([
 });
 
 it.each([
-  ['an email about it', [30], true, /^Email sent/],
-  ['only an email from before it', [10], true, /^No email has been sent so far/],
-  ['emails turned off since', [], false, /^Alert emails are off for this value/],
-])('a patient with an urgent value and %s is told the truth', async (_, times, isRaised, text) => {
+  ['an email about it', [30], 1],
+  ['only an email from before it', [10], 0],
+])('a patient with an urgent value and %s is told the truth', async (_, times, count) => {
   const mailed = times.map((timeMs) => ({ id: 'bob', name: 'Bob', timeMs }));
   const resource = measure(
     HEART_RATE,
@@ -162,9 +161,9 @@ it.each([
     seenBy: null,
     firstMs: 20,
   };
-  const value = { alerts: [alert], hasDoctor: true, isChosen: true, isRaised, mailed };
+  const value = { alerts: [alert], hasDoctor: true, isChosen: true, mailed };
   await show(AlertPanels, { state: { kind: 'ready', value } });
-  expect(screen.queryByText(text)).not.toBeNull();
+  expect(screen.queryAllByText(/email/i)).toHaveLength(count);
 });
 
 it('a change that ends after its dialog was closed leaves the next dialog open', async () => {

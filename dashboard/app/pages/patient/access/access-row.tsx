@@ -1,8 +1,10 @@
 /** The parts that every section of the access list shares. */
+import '../../record/record.css';
+import './access.css';
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import type { AccessObstacle, WhoCanEnd } from '#client/sdk';
-import { Button, Literal, Tag, type ButtonKind } from '../../../design/index.ts';
+import { Button, Icon, Literal, Tag, type ButtonKind } from '../../../design/index.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { OnCommitted } from '../../../state/use-confirmation.ts';
@@ -20,7 +22,11 @@ export interface SectionProps {
 
 interface AccessRowProps {
   name: string;
-  facts: ComponentChildren;
+  /** Stands beside the name while the row is closed. */
+  status?: ComponentChildren;
+  /** Opens the row, because it waits for the reader. */
+  needsAttention?: boolean;
+  facts?: ComponentChildren;
   /** The party that can end this access. For any value but `caller`, an explanation replaces the buttons. */
   whoCanEnd: WhoCanEnd;
   /** The buttons that end the access. */
@@ -30,22 +36,35 @@ interface AccessRowProps {
   children?: ComponentChildren;
 }
 
-export function AccessRow({ name, facts, whoCanEnd, end, actions, children }: AccessRowProps) {
+/** One line for a reader, which opens to the terms and the actions. */
+export function AccessRow(props: AccessRowProps) {
+  const { name, status, facts, whoCanEnd, end, actions, children } = props;
   const canEnd = whoCanEnd === 'caller';
+  // Only the reader closes a row, so that it stays open while she deals with it.
+  const hasOpened = useRef(false);
+  hasOpened.current ||= props.needsAttention === true;
   return (
     <li class="access-row">
-      <span class="line-title">
-        <Literal>{name}</Literal>
-      </span>
-      <span class="line-facts">{facts}</span>
-      {children}
-      {canEnd ? null : <p class="soft small">{t(`access.ask.${whoCanEnd}`)}</p>}
-      {canEnd || actions ? (
-        <span class="actions">
-          {actions}
-          {canEnd ? end : null}
-        </span>
-      ) : null}
+      <details open={hasOpened.current}>
+        <summary>
+          <span class="line-title">
+            <Literal>{name}</Literal>
+          </span>{' '}
+          <span class="line-facts">{status}</span>
+          <Icon name="expand" />
+        </summary>
+        <div class="access-terms">
+          {facts === undefined ? null : <span class="line-facts">{facts}</span>}
+          {children}
+          {canEnd ? null : <p class="soft small">{t(`access.ask.${whoCanEnd}`)}</p>}
+          {(canEnd && end) || actions ? (
+            <span class="actions">
+              {actions}
+              {canEnd ? end : null}
+            </span>
+          ) : null}
+        </div>
+      </details>
     </li>
   );
 }

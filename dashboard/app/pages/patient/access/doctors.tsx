@@ -20,8 +20,9 @@ export function Doctors(section: SectionProps) {
   if (isEmpty && list.teams.length > 0) return null;
   return (
     <Panel title={t('access.doctors')} icon="condition">
-      <p class="soft">{textFor(ward, isEmpty ? 'access.doctors.none' : 'access.doctors.text')}</p>
-      {isEmpty ? null : (
+      {isEmpty ? (
+        <p class="soft">{textFor(ward, 'access.doctors.none')}</p>
+      ) : (
         <ul class="lines">
           {list.doctors.map((row) => (
             <Doctor key={row.id} {...section} row={row} />
@@ -71,17 +72,25 @@ function Doctor({ row, ...section }: SectionProps & { row: AccessView['doctors']
         <p>{t('access.decline.text')}</p>
       </AskFirst>
     );
-  const facts = (
-    <>
-      {status === 'active' ? (
-        <ReadsTag {...row} />
-      ) : (
-        <Tag tone="wait">{textFor(ward, `patient.doctors.${status}`)}</Tag>
-      )}
-      <Literal>{row.home}</Literal>
-    </>
+  const tag =
+    status === 'active' ? (
+      <ReadsTag {...row} />
+    ) : (
+      <Tag tone="wait">{textFor(ward, `patient.doctors.${status}`)}</Tag>
+    );
+  return (
+    <AccessRow
+      name={name}
+      status={tag}
+      needsAttention={accept !== false}
+      facts={<Literal>{row.home}</Literal>}
+      whoCanEnd={row.whoCanEnd}
+      actions={accept}
+      end={end}
+    >
+      <p>{textFor(ward, 'access.doctors.text')}</p>
+    </AccessRow>
   );
-  return <AccessRow name={name} facts={facts} whoCanEnd={row.whoCanEnd} actions={accept} end={end} />;
 }
 
 function Cover({ row, ...section }: SectionProps & { row: AccessView['covers'][number] }) {
@@ -89,12 +98,13 @@ function Cover({ row, ...section }: SectionProps & { row: AccessView['covers'][n
   const namers = listText(row.namedBy.map((one) => personNameText(one.name, one.id)));
   const facts = (
     <>
-      <ReadsTag {...row} />
       <Literal>{row.home}</Literal>
       <span>{t('access.cover.until', { date: dateText(row.untilMs) })}</span>
       {namers === '' ? null : <span>{t('access.cover.by', { name: namers })}</span>}
     </>
   );
   const end = <EndAccess {...section} kind="cover" row={row} name={name} action={t('team.end-cover')} />;
-  return <AccessRow name={name} facts={facts} whoCanEnd={row.whoCanEnd} end={end} />;
+  return (
+    <AccessRow name={name} status={<ReadsTag {...row} />} facts={facts} whoCanEnd={row.whoCanEnd} end={end} />
+  );
 }

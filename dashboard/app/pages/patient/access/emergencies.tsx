@@ -13,11 +13,7 @@ export function Emergencies({ ward, list, onDone }: SectionProps) {
   const settings = `${patientBase(ward)}/emergency`;
   const setting = t('access.emergency.setting');
   return (
-    <Panel
-      title={t('patient.emergency.title')}
-      icon="emergency"
-      actions={<Link to={settings}>{t('access.emergency.more')}</Link>}
-    >
+    <Panel title={t('patient.emergency.title')} icon="emergency">
       {emergencies.length === 0 ? null : (
         <Notice tone="halt" title={textFor(ward, 'patient.home.emergency', { count: emergencies.length })} />
       )}
@@ -26,9 +22,10 @@ export function Emergencies({ ward, list, onDone }: SectionProps) {
           <AccessRow
             key={row.emergency}
             name={personNameText(row.name, row.id)}
+            status={<ReadsTag {...row} />}
+            needsAttention
             facts={
               <>
-                <ReadsTag {...row} />
                 <Literal>{row.home}</Literal>
                 {row.untilMs === null ? null : (
                   <span>{t('patient.sharing.until', { date: minuteText(row.untilMs) })}</span>
@@ -56,11 +53,12 @@ export function Emergencies({ ward, list, onDone }: SectionProps) {
         ))}
         <AccessRow
           name={setting}
-          facts={
+          status={
             <Tag tone={isOn ? 'good' : 'plain'}>
               {t(isOn ? 'access.emergency.on' : 'access.emergency.off')}
             </Tag>
           }
+          actions={<Link to={settings}>{t('access.emergency.more')}</Link>}
           whoCanEnd={isOn ? emergencyAccess.whoCanEnd : 'caller'}
           end={
             isOn ? (

@@ -26,7 +26,6 @@ export function Guardians(section: SectionProps) {
     <>
       {list.guardians.length === 0 ? null : (
         <Panel title={t('ties.guardian.title')} icon="account">
-          <p class="soft">{textFor(ward, 'access.guardians.text')}</p>
           <ul class="lines">
             {list.guardians.map((row) => (
               <Guardian key={row.id} {...section} row={row} />
@@ -34,11 +33,6 @@ export function Guardians(section: SectionProps) {
           </ul>
         </Panel>
       )}
-      {ward === '' ? (
-        <Panel title={t('access.guardians.add')} icon="people">
-          <p>{t('access.guardians.add.text')}</p>
-        </Panel>
-      ) : null}
       {ward === '' ? <OutdatedKeys key={list.guardians.length} /> : null}
     </>
   );
@@ -79,14 +73,24 @@ function Guardian({ row, ...section }: SectionProps & { row: AccessView['guardia
   );
   const facts = (
     <>
-      {state === 'active' ? <ReadsTag {...row} /> : <GuardianshipTag state={state} fromMs={row.fromMs} />}
       <Literal>{row.home}</Literal>
       <span>{guardianshipEndText(row.untilMs)}</span>
       <RenewalTag {...row} />
     </>
   );
   return (
-    <AccessRow name={name} facts={facts} whoCanEnd={row.whoCanEnd} actions={actions} end={end}>
+    <AccessRow
+      name={name}
+      status={
+        state === 'active' ? <ReadsTag {...row} /> : <GuardianshipTag state={state} fromMs={row.fromMs} />
+      }
+      needsAttention={state !== 'active' || actions !== false}
+      facts={facts}
+      whoCanEnd={row.whoCanEnd}
+      actions={actions}
+      end={end}
+    >
+      <p>{textFor(ward, 'access.guardians.text')}</p>
       {row.name === '' ? <p class="soft">{t('access.guardians.unnamed')}</p> : null}
       {lacksKeys && ward === '' ? <p>{t('ties.guardian.keys.none')}</p> : null}
       {proposal === undefined ? null : (

@@ -36,12 +36,9 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
             <AccessRow
               key={row.id}
               name={nameOf(row)}
-              facts={
-                <>
-                  <ReadsTag reads={null} obstacle={row.obstacle} />
-                  <Facts row={row} />
-                </>
-              }
+              status={row.obstacle ? <ReadsTag reads={null} obstacle={row.obstacle} /> : untilText(row)}
+              needsAttention={(unread[row.id] ?? 0) > 0}
+              facts={<Facts row={row} hasEnd={row.obstacle !== null} />}
               actions={<PreviewButton patient={ward} share={row} name={nameOf(row)} />}
               whoCanEnd={row.whoCanEnd}
               end={<EndShare {...{ ward, list, row, onDone }} />}
@@ -96,6 +93,8 @@ function EndShare({ ward, list, row, onDone }: SectionProps & { row: GrantRow })
 }
 
 const nameOf = ({ delegateName, delegate }: GrantRow): string => personNameText(delegateName, delegate);
+const untilText = ({ expiresAtMs }: GrantRow): string =>
+  t('patient.sharing.until', { date: dateText(expiresAtMs) });
 const groupOf = ({ invitation, id }: GrantRow): string => invitation?.id ?? id;
 
 /** Shows a study as one row, with the names of all its data managers. */
@@ -106,15 +105,13 @@ function byInvitation<Row extends GrantRow & { obstacle?: string | null }>(rows:
   });
 }
 
-function Facts({ row }: { row: GrantRow }) {
+function Facts({ row, hasEnd }: { row: GrantRow; hasEnd: boolean }) {
   const { delegateRole: role } = row;
   return (
     <>
       {role === 'doctor' || role === 'researcher' ? <Tag>{t(`shell.role.${role}`)}</Tag> : null}
       <span>{t('patient.sharing.since', { date: dateText(row.createdMs) })}</span>
-      {row.state === 'revoked' ? null : (
-        <span>{t('patient.sharing.until', { date: dateText(row.expiresAtMs) })}</span>
-      )}
+      {hasEnd ? <span>{untilText(row)}</span> : null}
       <span>
         {row.isOwn
           ? t('access.shares.by-you')
@@ -174,16 +171,21 @@ function EndedShares({ ward, unread, isOpen }: { ward: string; unread: UnreadByS
                 <Panel>
                   <ul class="lines">
                     {byInvitation(ended).map((row) => (
-                      <li key={row.id} class="access-row">
-                        <span class="line-title">{nameOf(row)}</span>
-                        <span class="line-facts">
+                      <AccessRow
+                        key={row.id}
+                        name={nameOf(row)}
+                        status={
                           <Tag>
                             {t(row.state === 'over' ? 'sharing.state.over' : 'sharing.state.revoked')}
                           </Tag>
-                          <Facts row={row} />
-                        </span>
+                        }
+                        needsAttention={(unread[row.id] ?? 0) > 0}
+                        facts={<Facts row={row} hasEnd={row.state === 'over'} />}
+                        whoCanEnd="caller"
+                        end={null}
+                      >
                         <Terms row={row} unread={unread} />
-                      </li>
+                      </AccessRow>
                     ))}
                   </ul>
                 </Panel>

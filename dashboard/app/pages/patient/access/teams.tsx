@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Literal, Panel, SummaryList, Tag } from '../../../design/index.ts';
+import { Icon, Literal, Panel, SummaryList, Tag } from '../../../design/index.ts';
 import { dateText } from '../../../i18n/format.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
@@ -36,6 +36,7 @@ export function Teams(section: SectionProps) {
         {dormantTeam === null ? null : (
           <AccessRow
             name={teamText(dormantTeam)}
+            status={<Tag tone="wait">{t('access.obstacle.paused')}</Tag>}
             facts={t('access.team.dormant')}
             whoCanEnd={dormantTeam.canBar ? 'caller' : 'key-holder'}
             end={<Bar {...section} team={dormantTeam} />}
@@ -45,7 +46,7 @@ export function Teams(section: SectionProps) {
           <AccessRow
             key={`barred ${team.id}`}
             name={teamText(team)}
-            facts={<Tag tone="halt">{t('access.team.barred')}</Tag>}
+            status={<Tag tone="halt">{t('access.team.barred')}</Tag>}
             whoCanEnd="caller"
             end={
               <ConfirmButton
@@ -60,8 +61,13 @@ export function Teams(section: SectionProps) {
         ))}
         <li class="access-row">
           <details onToggle={(event) => setChoosing(event.currentTarget.open)}>
-            <summary>{t('team.own.choose')}</summary>
-            {isChoosing ? <ChooseTeam key={teams.length + barredTeams.length} {...section} /> : null}
+            <summary>
+              <span class="line-title soft">{t('team.own.choose')}</span>
+              <Icon name="expand" />
+            </summary>
+            <div class="access-terms">
+              {isChoosing ? <ChooseTeam key={teams.length + barredTeams.length} {...section} /> : null}
+            </div>
           </details>
         </li>
       </ul>
@@ -88,7 +94,6 @@ function CaringTeam({ team, ...section }: SectionProps & { team: Team }) {
   const { scope, ground, sinceMs, untilMs } = team;
   const facts = (
     <>
-      <Tag>{t(`team.scope.${scope}`)}</Tag>
       <span>{textFor(section.ward, `team.ground.${ground}`)}</span>
       <span>{t('patient.sharing.since', { date: dateText(sinceMs) })}</span>
       <span>
@@ -105,7 +110,13 @@ function CaringTeam({ team, ...section }: SectionProps & { team: Team }) {
     </>
   );
   return (
-    <AccessRow name={teamText(team)} facts={facts} whoCanEnd={team.whoCanEnd} end={end}>
+    <AccessRow
+      name={teamText(team)}
+      status={<Tag>{t(`team.scope.${scope}`)}</Tag>}
+      facts={facts}
+      whoCanEnd={team.whoCanEnd}
+      end={end}
+    >
       <Members team={team} />
     </AccessRow>
   );

@@ -1,6 +1,6 @@
 import './lab-results.css';
 import { useContext } from 'preact/hooks';
-import { Literal, Panel, ResultFlags, Table, UncheckedNote } from '../../../design/index.ts';
+import { Icon, LevelTag, Literal, Panel, ResultFlags, Table, UncheckedNote } from '../../../design/index.ts';
 import { rangeText } from '../../../design/plot/plot-series.ts';
 import type { LabResultView, LabValueView } from '../../../worker/record/measurements/lab-results.ts';
 import type { LatestView } from '../../../worker/record/measurements/latest.ts';
@@ -73,13 +73,15 @@ export function LabResults({ view, base }: { view: LatestView; base: string }) {
   );
 }
 
-/** An overview's results, without those that its vital signs or its blood group already show in full. */
-export function FurtherResults(props: {
+interface OverviewResults {
   view: LatestView;
-  base: string;
   sections: readonly KeyInformationSectionView[];
-}) {
-  const { view, base, sections } = props;
+}
+
+const RESULTS_ID = 'latest-results';
+
+/** An overview's results, without those that its vital signs or its blood group already show in full. */
+function furtherResults({ view, sections }: OverviewResults): LabResultView[] {
   const bloodGroups = sections.flatMap(({ section, lines }) => (section === 'blood-group' ? lines : []));
   const byRecord = Map.groupBy(view.results, ({ record }) => record);
   const isRepeat = ({ record, status, flags }: LabResultView): boolean =>
@@ -87,9 +89,37 @@ export function FurtherResults(props: {
     byRecord.get(record)?.length === 1 &&
     (view.vitals.some((one) => one.record === record && flags.every((flag) => one.flags.includes(flag))) ||
       (flags.length === 0 && bloodGroups.some((one) => one.record === record)));
-  const results = view.results.filter((one) => !isRepeat(one));
+  return view.results.filter((one) => !isRepeat(one));
+}
+
+export function FurtherResults(props: OverviewResults & { base: string }) {
+  const { view, base } = props;
+  const results = furtherResults(props);
   return results.length === 0 && view.results.length > 0 ? null : (
-    <LabResults view={{ ...view, results }} base={base} />
+    <div id={RESULTS_ID}>
+      <LabResults view={{ ...view, results }} base={base} />
+    </div>
+  );
+}
+
+/** Counts the flagged rows of `FurtherResults`, which may be below the fold, and leads to the first one. */
+export function AbnormalResultsMark(props: OverviewResults) {
+  const flagged = furtherResults(props).filter(({ flags }) => flags.length > 0);
+  if (flagged.length === 0) return null;
+  const isUrgent = flagged.some(({ flags }) => flags.includes('critical'));
+  // Following the fragment would add a history entry, which closing a form would then pop instead of its own.
+  const reveal = (event: MouseEvent): void => {
+    event.preventDefault();
+    const link = document.querySelector<HTMLElement>(`#${RESULTS_ID} tr:has([data-level]) a`);
+    link?.scrollIntoView({ block: 'center' });
+    link?.focus();
+  };
+  return (
+    <a class="results-mark no-print" href={`#${RESULTS_ID}`} onClick={reveal}>
+      <LevelTag level={isUrgent ? 'urgent' : 'out-of-range'}>
+        {t('latest.abnormal', { count: flagged.length })} <Icon name="expand" />
+      </LevelTag>
+    </a>
   );
 }
 

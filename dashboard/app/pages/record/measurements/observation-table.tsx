@@ -48,7 +48,12 @@ export function ObservationTable(props: {
   const sets = props.sets.filter(
     (set) => set.news2 !== undefined || (signsOf([set]).length > 0 && !isAlone(set)),
   );
-  if (sets.length * signsOf(sets).length < 2 && !sets[0]?.news2) return null;
+  const repeatsLatest = signsOf(sets).every(({ code }) => {
+    const [value, ...older] = sets.flatMap((set) => valueOf(set, code) ?? []);
+    return older.length === 0 && props.latest.some(({ record }) => record === value?.record);
+  });
+  if ((repeatsLatest || sets.length * signsOf(sets).length < 2) && !sets.some(({ news2 }) => news2))
+    return null;
   const shown = sets.slice(0, tables * SETS_A_TABLE);
   return (
     <Panel title={t('record.observations')} icon="vital-signs">

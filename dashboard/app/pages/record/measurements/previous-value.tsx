@@ -8,8 +8,10 @@ import type { LabValueView } from '../../../worker/record/measurements/lab-resul
 import type { ReadingView } from '../../../worker/record/measurements/vitals.ts';
 import { inOwnUnit } from './other-units.ts';
 
-/** An older previous value gets only its day. */
 const CLOCK_SHOWN_MS = 7 * DAY_MS;
+
+/** Whether a value is old enough to get only its day. */
+export const isOld = ({ timeMs }: { timeMs: number }): boolean => Date.now() - timeMs > CLOCK_SHOWN_MS;
 
 /** When a vital sign was measured, and a warning if it may be another patient's. */
 export function ReadingTime({ reading, isDayOnly = false }: { reading: ReadingView; isDayOnly?: boolean }) {
@@ -46,9 +48,8 @@ export function PreviousValue(props: { of: ReadingView | LabValueView | undefine
 }
 
 function PreviousTime({ previous }: { previous: ReadingView | LabValueView }) {
-  const isOld = Date.now() - previous.timeMs > CLOCK_SHOWN_MS;
-  if (!('time' in previous)) return <ReadingTime reading={previous} isDayOnly={isOld} />;
+  if (!('time' in previous)) return <ReadingTime reading={previous} isDayOnly={isOld(previous)} />;
   const { time, timeMs } = previous;
   const hasClock = typeof time === 'object' && 'date' in time && time.date.includes('T');
-  return <Literal>{isOld && hasClock ? dateText(timeMs) : formatPhrase(time)}</Literal>;
+  return <Literal>{isOld(previous) && hasClock ? dateText(timeMs) : formatPhrase(time)}</Literal>;
 }

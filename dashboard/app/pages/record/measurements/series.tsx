@@ -1,14 +1,6 @@
 import '../record.css';
 import { useEffect, useState } from 'preact/hooks';
-import {
-  Chips,
-  EmptyState,
-  GapNotice,
-  Link,
-  PageLayout,
-  PatientBanner,
-  ProofStatus,
-} from '../../../design/index.ts';
+import { Chips, EmptyState, GapNotice, Link, PageLayout, ProofStatus } from '../../../design/index.ts';
 import type { PageProps } from '../../../router/route.ts';
 import { useCall } from '../../../state/use-call.ts';
 import { useWatchedChart } from '../../../state/use-watched-chart.ts';
@@ -18,6 +10,7 @@ import type { SeriesPage } from '../../../worker/record/measurements/series.ts';
 import { MeasurementPlots } from './measurement-plots.tsx';
 import { ShareReceipts } from '../receipts.tsx';
 import { backToChart, chartLocation, formPath, type ChartLocation } from '../chart-location.ts';
+import { ChartBanner } from '../record-banner.tsx';
 import { RecordAccessGuard } from '../access-guard.tsx';
 
 /** Days back from now; 0 for all time. */
@@ -86,7 +79,7 @@ function Results({
   const none = chart.reader === 'colleague' ? 'record.series.unshared' : 'record.series.empty';
   return (
     <>
-      <PatientBanner banner={banner} base={chart.base} />
+      <ChartBanner {...{ banner, chart }} />
       <GapNotice proof={proof} />
       {found.length > 0 ? null : (
         <EmptyState title={t(isComplete ? none : 'record.list.unknown')}>

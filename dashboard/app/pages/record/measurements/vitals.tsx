@@ -1,7 +1,9 @@
 import '../record.css';
 import './vitals.css';
+import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
-import { Link, Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
+import { HEIGHT } from '#client/clinical';
+import { Icon, Link, Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
 import type { LatestView } from '../../../worker/record/measurements/latest.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
@@ -10,42 +12,56 @@ import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import { formPath } from '../chart-location.ts';
 import { emptyText, latestTitle, WholeHistory } from './latest-coverage.tsx';
-import { PreviousValue, ReadingTime } from './previous-value.tsx';
+import { isOld, ReadingTime } from './previous-value.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
 import { inOwnUnit } from './other-units.ts';
 
-/** `base` is the path of the series pages. */
-export function Vitals(props: { view: LatestView; base: string; mayAdd?: boolean }) {
+/** The strip of latest vital signs, each of which leads to its trend. */
+export function Vitals(props: {
+  view: LatestView;
+  /** The path of the series pages. */
+  base: string;
+  mayAdd?: boolean;
+  /** Shown beside the heading. */
+  mark?: ComponentChildren;
+}) {
   const { view, base } = props;
   const { vitals } = view;
   const all = vitals.length < 2 ? null : <Link to={`${base}/series/all`}>{t('record.latest.all')}</Link>;
   const actions = (
-    <span class="vitals-actions no-print">
-      {all}
-      {props.mayAdd === true ? <Link to={formPath(base, 'reading')}>{t('entry.reading.title')}</Link> : null}
-    </span>
+    <>
+      {props.mark}
+      <span class="vitals-actions no-print">
+        {all}
+        {props.mayAdd === true ? (
+          <Link to={formPath(base, 'reading')}>{t('entry.reading.title')}</Link>
+        ) : null}
+      </span>
+    </>
   );
   const title = latestTitle(t('record.latest'), view, 'vitals', useContext(WholeHistory));
   return (
-    <Panel title={title} icon="vital-signs">
+    <Panel title={title} icon="vital-signs" actions={actions}>
       {vitals.length === 0 ? (
         <p class="soft">{emptyText(view, 'vitals')}</p>
       ) : (
         <UncheckedList>
           <div class="vitals">
             {vitals.map((vital) => (
-              <Vital key={vital.code} vital={vital} base={base} />
+              <Vital key={vital.code} vital={vital} all={vitals} base={base} />
             ))}
           </div>
         </UncheckedList>
       )}
-      {actions}
     </Panel>
   );
 }
 
-function Vital({ vital, base }: { vital: VitalView; base: string }) {
+function Vital({ vital, all, base }: { vital: VitalView; all: readonly VitalView[]; base: string }) {
   const { code, bmi, flags, doubted, origin } = vital;
+  const isHeightShown = all.some(
+    ({ code: other, timeMs }) => other === HEIGHT.code && timeMs === bmi?.height.timeMs,
+  );
   return (
     <a class="vital" href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
       <span class="vital-name">{measurementName(code)}</span>
@@ -56,24 +72,25 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
         <ResultFlags flags={flags} />
         <UncheckedNote reason={vital.unchecked} />
       </span>
-      <span class="vital-time soft small">
-        <ReadingTime reading={vital} />
+      <span class="soft">
+        <ReadingTime reading={vital} isDayOnly={isOld(vital)} />{' '}
+        {origin === 'sensed' ? (
+          <span role="img" aria-label={t('record.origin.sensed')} title={t('record.origin.sensed')}>
+            <Icon name="device" />
+          </span>
+        ) : null}
       </span>
       {doubted === 0 ? null : (
-        <span class="soft small">{formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}</span>
+        <span class="soft">{formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}</span>
       )}
-      <span class="vital-more soft">
-        {origin === 'sensed' ? <span>{t('record.origin.sensed')} </span> : null}
-        {bmi && (
-          <span>
-            {t('latest.bmi', {
-              bmi: numberText(bmi.value, 1),
-              height: formatPhrase(inOwnUnit(bmi.height)),
-            })}{' '}
-          </span>
-        )}
-        <PreviousValue of={vital.previous} />
-      </span>
+      {bmi && (
+        <span class="soft">
+          {t(isHeightShown ? 'latest.bmi.short' : 'latest.bmi', {
+            bmi: numberText(bmi.value, 1),
+            height: formatPhrase(inOwnUnit(bmi.height)),
+          })}
+        </span>
+      )}
     </a>
   );
 }
