@@ -114,3 +114,7 @@ export async function chooseLanguage(next: Language): Promise<void> {
   document.documentElement.lang = next === 'ar' ? 'ar' : 'en';
   document.documentElement.dir = next === 'ar' ? 'rtl' : 'ltr';
 }
+
+/** Loads the texts in `en/staff/` along with a module that uses them. */
+export const withStaffTexts = async <T>(module: Promise<T>): Promise<T> =>
+  (await Promise.all([module, loadStaffTexts()]))[0];

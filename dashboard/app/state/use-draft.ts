@@ -33,21 +33,27 @@ export interface FormState<V> {
   clear: () => void;
 }
 
+interface DraftOptions {
+  /** Converts a draft that an earlier release stored under other field names. */
+  upgrade?: (stored: DraftValues) => DraftValues;
+  /** Values kept from the entry before. They are stored with the first edit, and are no draft by themselves. */
+  carried?: object | undefined;
+}
+
 /**
  * Owns all the values of a form, and restores them after navigation, a reload or a lock. Values must survive JSON: use
  * null, not undefined, for "nothing chosen". Keep passphrases, card secrets and files out of it.
  *
  * @param name identifies the draft; include the patient and the edited record. Pass null until a patient is chosen: what
  * is entered meanwhile is not stored, and moves into that patient's draft.
- * @param upgrade converts a draft that an earlier release stored under other field names
  */
 export function useDraft<V extends object>(
   name: string | null,
   initial: V,
-  upgrade: (stored: DraftValues) => DraftValues = (stored) => stored,
+  { upgrade = (stored) => stored, carried }: DraftOptions = {},
 ): FormState<V> {
   const current = useRef<Draft<V>>(undefined);
-  if (current.current?.name !== name) current.current = new Draft(name, initial, current.current);
+  if (current.current?.name !== name) current.current = new Draft(name, initial, current.current, carried);
   const draft = current.current;
   draft.initial = initial;
   const isSignedIn = session.value.kind === 'signed-in';
@@ -96,9 +102,9 @@ class Draft<V extends object> {
   #timer = 0;
   #submission: Submission | undefined;
 
-  constructor(name: string | null, initial: V, previous: Draft<V> | undefined) {
+  constructor(name: string | null, initial: V, previous: Draft<V> | undefined, carried: object = {}) {
     const edits = previous?.name === null ? previous.#edits.peek() : {};
-    this.#edits = signal(edits);
+    this.#edits = signal({ ...carried, ...edits });
     this.#isEdited = Object.keys(encodeDraft({ ...initial, ...edits }, initial)).length > 0;
     this.#isUnsaved = this.#isEdited;
     this.name = name;

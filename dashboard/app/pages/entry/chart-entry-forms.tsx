@@ -22,6 +22,8 @@ function EntryForm<V>(
     check: () => FieldError[];
     entry: (nowMs: number) => ChartEntry;
     isInSummary?: boolean;
+    /** The values that "Add another" keeps. */
+    next?: Partial<V>;
     children: ComponentChildren;
   },
 ) {
@@ -33,7 +35,7 @@ function EntryForm<V>(
       call="entry.addChartEntry"
       check={props.check}
       input={(submission, nowMs) => ({ ...chartRef, entry: props.entry(nowMs), submission })}
-      onSent={(written) => props.onSaved(<SavedNotice written={written} {...summary} />)}
+      onSent={(written) => props.onSaved(<SavedNotice written={written} {...summary} />, props.next)}
       action={t('entry.save')}
       working={t('design.commit.waiting')}
     >
@@ -66,7 +68,7 @@ const dayErrors = ({ value, error = t('entry.result.day.missing') }: Parsed<stri
   fieldErrorIf(value?.length !== 'YYYY-MM-DD'.length, 'day', error);
 
 export function ResultForm(props: ChartFormProps) {
-  const form = useDraft(draftName(props, 'result'), EMPTY_RESULT);
+  const form = useDraft(draftName(props, 'result'), EMPTY_RESULT, { carried: props.carried });
   const { values, set, bind } = form;
   const { test, name, when } = values;
   const isOther = test === OTHER_TEST;
@@ -109,7 +111,7 @@ export function ResultForm(props: ChartFormProps) {
     set({ test: next, unit: unitsOf(next).length === 1 ? (unitsOf(next)[0] ?? '') : '' });
   const none = { value: '', label: t('entry.choose') };
   return (
-    <EntryForm {...props} {...{ form, check, entry }}>
+    <EntryForm {...props} {...{ form, check, entry }} next={{ when, day: values.day }}>
       {day && <p class="hint">{t('entry.result.stated')}</p>}
       <SelectField
         name="test"
@@ -199,12 +201,10 @@ function ReportFields({
   );
 }
 
+const EMPTY_VACCINATION = { vaccine: '', date: null as string | null, lot: '' };
+
 export function VaccinationForm(props: ChartFormProps) {
-  const form = useDraft(draftName(props, 'vaccination'), {
-    vaccine: '',
-    date: null as string | null,
-    lot: '',
-  });
+  const form = useDraft(draftName(props, 'vaccination'), EMPTY_VACCINATION, { carried: props.carried });
   const { values, set, bind } = form;
   const check = (): FieldError[] => [
     ...fieldErrorIf(isBlank(values.vaccine), 'vaccine', t('entry.name.missing')),
@@ -215,6 +215,7 @@ export function VaccinationForm(props: ChartFormProps) {
       {...props}
       isInSummary
       {...{ form, check }}
+      next={{ date: values.date }}
       entry={(nowMs) => ({ kind: 'vaccination', ...values, date: dateOrToday(values.date, nowMs) })}
     >
       <TextField

@@ -2,7 +2,7 @@
 import type { ComponentChildren, ComponentType } from 'preact';
 import type { IconName } from '../../design/index.ts';
 import type { TranslationKey } from '../../i18n/catalogue-en.ts';
-import { loadStaffTexts, withDeferredTexts } from '../../i18n/translate.ts';
+import { withDeferredTexts, withStaffTexts } from '../../i18n/translate.ts';
 import { isStaff } from '../../state/session.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { writesAsClinician } from './writer.ts';
@@ -13,8 +13,13 @@ export interface ChartFormProps {
   record: string;
   /** The id of the quoted row that a new entry starts from. */
   row?: string | undefined;
-  /** Replaces the form with its confirmation, and refreshes the chart. */
-  onSaved: (confirmation: ComponentChildren) => void;
+  /** After "Add another": the values that the form passed to `onSaved`. */
+  carried?: object | undefined;
+  /**
+   * Replaces the form with its confirmation, and refreshes the chart.
+   * @param carried the values that the next entry begins with, such as the date of a report
+   */
+  onSaved: (confirmation: ComponentChildren, carried?: object) => void;
 }
 
 export interface ChartForm {
@@ -35,10 +40,6 @@ export interface ChartForm {
   /** Whether the form replaces the chart. The chart is not loaded while such a form is open. */
   isFullPage?: true;
 }
-
-/** Loads the texts in `i18n/en/staff/` along with a form that uses them. */
-const withStaffTexts = async <T>(module: Promise<T>): Promise<T> =>
-  (await Promise.all([module, loadStaffTexts()]))[0];
 
 const keyInformation = () => import('./key-information-forms.tsx');
 const changes = () => import('./change-forms.tsx');
@@ -177,6 +178,13 @@ export const CHART_FORMS = {
     load: async () => (await history()).HISTORY_FORMS.contact,
     menu: { label: 'entry.menu.contact', icon: 'people' },
     isRepeatable: true,
+  },
+  wishes: {
+    title: 'entry.menu.wishes',
+    load: async () => (await history()).HISTORY_FORMS.wishes,
+    menu: { label: 'entry.menu.wishes', icon: 'note' },
+    // The entry says that it is the patient's own statement.
+    isFor: ({ reader }) => reader === 'patient',
   },
   appointment: {
     title: 'entry.appointment.title',

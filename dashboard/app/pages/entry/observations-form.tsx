@@ -80,13 +80,17 @@ const findingText = (finding: Consciousness | OxygenTherapy): string => t(`news2
 export const ObservationsForm = (props: ChartFormProps) =>
   props.record === '' ? <NewSet {...props} /> : <Correction {...props} />;
 
-function NewSet({ chart, onSaved }: ChartFormProps) {
+function NewSet({ chart, carried, onSaved }: ChartFormProps) {
   const { patient } = chart.chartRef;
-  const form = useDraft(patient === '' ? 'reading' : `reading:${patient}`, EMPTY_FORM, upgradeReadingDraft);
+  const form = useDraft(patient === '' ? 'reading' : `reading:${patient}`, EMPTY_FORM, {
+    upgrade: upgradeReadingDraft,
+    carried,
+  });
   const { when, measuredMs, consciousness, therapy, stored } = form.values;
   const findings = [consciousness, therapy].filter((one) => one !== '');
   const chosen = stored.filter(({ isChosen }) => isChosen);
   const isLay = !writesAsClinician(chart);
+  const isDeviceTime = when === localNow(measuredMs);
   const settled = useSettledText(JSON.stringify(typedReadings(form.values)));
   return (
     <DraftForm
@@ -105,12 +109,12 @@ function NewSet({ chart, onSaved }: ChartFormProps) {
         ...chart.chartRef,
         readings: [...typedReadings(form.values), ...chosen.flatMap(storedReadings)],
         findings,
-        effective: when === localNow(measuredMs) ? timeOrNow(null, measuredMs) : timeOrNow(when, nowMs),
+        effective: isDeviceTime ? timeOrNow(null, measuredMs) : timeOrNow(when, nowMs),
         submission,
       })}
       onSent={(written, input) => {
         rememberUnits(chosenUnits(form.values));
-        onSaved(<Confirmation {...{ chart, written, input }} />);
+        onSaved(<Confirmation {...{ chart, written, input }} />, isDeviceTime ? {} : { when });
       }}
       action={t('patient.reading.add')}
       working={t('design.commit.waiting')}

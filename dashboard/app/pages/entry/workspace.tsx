@@ -122,9 +122,11 @@ export function Workspace(props: {
 
 function Content({ chart, open: { form, record, row, close } }: { chart: ChartLocation; open: OpenForm }) {
   const { Form, hasFailed, retry } = useFormComponent(form);
-  const [saved, setSaved] = useState<{ confirmation: ComponentChildren }>();
-  const onSaved = (confirmation: ComponentChildren): void => setSaved({ confirmation });
-  const addAnother = (): void => {
+  const [saved, setSaved] = useState<{ confirmation: ComponentChildren; next: object | undefined }>();
+  const [carried, setCarried] = useState<object>();
+  const onSaved: ChartFormProps['onSaved'] = (confirmation, next) => setSaved({ confirmation, next });
+  const addAnother = (next?: object): void => {
+    setCarried(next);
     setSaved(undefined);
     document.getElementById('workspace-title')?.focus();
   };
@@ -145,14 +147,20 @@ function Content({ chart, open: { form, record, row, close } }: { chart: ChartLo
         <div class="actions">
           <Button onClick={close}>{t('entry.finish')}</Button>
           {form.isRepeatable && record + row === '' ? (
-            <Button kind="secondary" icon="add" onClick={addAnother}>
+            <Button kind="secondary" icon="add" onClick={() => addAnother(saved.next)}>
               {t('entry.another')}
             </Button>
           ) : null}
         </div>
       </FocusOnMount>
     );
-  if (Form !== undefined) return <Form chart={chart} record={record} row={row} onSaved={onSaved} />;
+  if (Form !== undefined)
+    return (
+      <>
+        {Object.values(carried ?? {}).some(Boolean) ? <p class="hint">{t('entry.another.date')}</p> : null}
+        <Form chart={chart} record={record} row={row} carried={carried} onSaved={onSaved} />
+      </>
+    );
   if (!hasFailed) return <Loading />;
   return <NotLoaded onRetry={retry} />;
 }
