@@ -1,5 +1,6 @@
-/** Corrects an implant, an operation, a relative's condition or a next of kin, and keeps whatever its form does not show. */
+/** Corrects an implant, an operation, a relative's condition, a next of kin or a patient's wishes, and keeps whatever its form does not show. */
 import { contactPointsOf } from '../datatypes/person.ts';
+import { ownWishesOf } from '../meaning/self-reported.ts';
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 import { chartEntryResource, type HistoryEntry } from './chart-entry.ts';
 import type { KeyInformationAuthor } from './key-information-entry.ts';
@@ -10,6 +11,7 @@ const ELEMENTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   implant: { name: 'type', note: 'note' },
   operation: { name: 'code', date: 'performedDateTime' },
   family: { name: 'condition', relationship: 'relationship' },
+  wishes: { will: 'provision', donation: 'provision' },
   contact: { name: 'name', relationship: 'relationship', phone: 'telecom' },
 };
 
@@ -43,6 +45,10 @@ export function toHistoryEntry(resource: Resource): HistoryEntry | undefined {
         phone: textOf(phoneOf(resource)?.['value']) ?? '',
       };
     }
+    case 'Consent': {
+      const wishes = ownWishesOf(resource);
+      return wishes && { kind: 'wishes', ...wishes };
+    }
     default:
       return undefined;
   }
@@ -69,6 +75,8 @@ export function correctHistoryEntry(
     if (field === 'date')
       for (const form of ['Period', 'String', 'Age', 'Range']) changes[`performed${form}`] = undefined;
   }
+  // Of several wishes, readers rely on the one with the latest date.
+  if (entry.kind === 'wishes') changes['dateTime'] = by.now;
   const after = { ...before, ...changes, meta: { ...objectsOf(before['meta'])[0], lastUpdated: by.now } };
   // A RelatedPerson has no notes.
   return entry.kind === 'contact' ? { ...after, text: undefined } : withoutNarrative(after, BEFORE_CHANGE);

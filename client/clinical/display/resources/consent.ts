@@ -13,6 +13,7 @@ import { referenceKeyOf } from '../../identity/reference.ts';
 import { narrativeText } from '../../datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
+import { ownWishesOf, type OwnWishes } from '../../meaning/self-reported.ts';
 
 /**
  * Lists what is refused and what is permitted. A nested provision is an exception that reverses its parent.
@@ -77,6 +78,15 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
   return [isEmptyPhrase(limits) ? own : [own, ' (', limits, ')']];
 }
 
+const wishesPhrase = ({ will, donation }: OwnWishes): Phrase =>
+  joinPhrases(
+    [
+      will && keyedPhrase('living-will', { text: nonEmptyText(will) ?? '' }),
+      donation && keyedPhrase(`donation.${donation}`),
+    ],
+    '; ',
+  );
+
 /** Displays a consent: the patient's treatment wishes, or who may see which data. */
 export const consentRule: DisplayRule = (consent, context) => {
   const { language } = context;
@@ -92,6 +102,7 @@ export const consentRule: DisplayRule = (consent, context) => {
   const period = displayTimeAt(consent, ['provision.period'], language);
   const startsLater = (period?.start ?? '').slice(0, 10) > (given?.start ?? '');
   const text = startsLater ? fhirPeriodText(at(consent, 'provision', 'period'), 'from-date') : null;
+  const wishes = ownWishesOf(consent);
   const draft: DisplayDraft = {
     kind: 'alert',
     standing: status.standing,
@@ -103,6 +114,7 @@ export const consentRule: DisplayRule = (consent, context) => {
       : [],
     value: joinPhrases([decided, isEmptyPhrase(decided) ? narrativeText(consent['text']) : '']),
     time: given === null ? period : { ...given, end: period?.end ?? null, text },
+    ...(wishes && { statement: keyedPhrase('own-wishes'), value: wishesPhrase(wishes) }),
   };
   return endIfExpired(draft, context);
 };

@@ -5,6 +5,7 @@ import { changeOf } from '../../identity/clinical-change.ts';
 import { isListEntry } from '../../filing.ts';
 import { isDirective, mentionsResuscitation } from '../../meaning/directive.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
+import { ownWishesOf } from '../../meaning/self-reported.ts';
 import { isDoNotPerform } from '../../meaning/status.ts';
 import { objectsOf, type Resource } from '../../resource.ts';
 import { displayResource } from '../display-resource.ts';
@@ -62,6 +63,8 @@ export function findEnded(resource: Resource, context: RecordContext): Resource[
 }
 
 function revokes(ending: Entry, open: Entry, context: RecordContext): boolean {
+  // A patient's own wishes stand beside an order, whatever they say.
+  if (ownWishesOf(ending.resource) && !ownWishesOf(open.resource)) return false;
   const [endMs, openMs] = [ending, open].map(({ display }) =>
     fhirDateStartMs(display.time?.end ?? display.time?.start),
   );

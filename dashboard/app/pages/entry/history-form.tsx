@@ -1,9 +1,10 @@
-/** The form for implants, operations, family history, smoking and next of kin. */
+/** The form for implants, operations, family history, smoking, next of kin and a patient's wishes. */
 import type { HistoryEntry } from '#client/clinical';
 import {
   CheckboxesField,
   fieldErrorIf,
   RadiosField,
+  TextArea,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
@@ -29,6 +30,8 @@ const EMPTY = {
   date: '',
   status: '',
   note: '',
+  will: '',
+  donation: '',
   isAlsoCondition: false,
 };
 
@@ -40,6 +43,7 @@ interface Field {
   missing?: TranslationKey;
   parse?: (typed: string) => Parsed<string>;
   choices?: Readonly<Record<string, TranslationKey>>;
+  isLong?: true;
 }
 
 const NAME = { name: 'name', missing: 'entry.name.missing' } as const;
@@ -81,6 +85,18 @@ const FIELDS: Readonly<Record<Kind, readonly Field[]>> = {
     },
     { name: 'note', label: 'entry.note', hint: 'entry.smoking.note.hint' },
   ],
+  wishes: [
+    { name: 'will', label: 'entry.wishes.will', hint: 'entry.wishes.will.hint', isLong: true },
+    {
+      name: 'donation',
+      label: 'entry.wishes.donation',
+      choices: {
+        yes: 'entry.wishes.donation.yes',
+        no: 'entry.wishes.donation.no',
+        '': 'entry.wishes.donation.none',
+      },
+    },
+  ],
   contact: [
     { ...NAME, label: 'entry.contact.name' },
     { ...RELATIONSHIP, hint: 'entry.contact.relationship.hint' },
@@ -102,6 +118,7 @@ export const HISTORY_FORMS = {
   family: formOf('family'),
   smoking: formOf('smoking'),
   contact: formOf('contact'),
+  wishes: formOf('wishes'),
 };
 
 function Correction(props: ChartFormProps) {
@@ -125,11 +142,14 @@ function HistoryForm({
   const fields = FIELDS[kind];
   const parsed = ({ name, parse }: Field): Parsed<string> =>
     parse?.(values[name]) ?? { value: values[name].trim() };
-  const check = (): FieldError[] =>
-    fields.flatMap((field) => [
+  const isEmpty = fields.every((field) => parsed(field).value === '');
+  const check = (): FieldError[] => [
+    ...fieldErrorIf(kind === 'wishes' && isEmpty, 'will', t('entry.wishes.missing')),
+    ...fields.flatMap((field) => [
       ...parseErrors(field.name, parsed(field)),
       ...(field.missing ? fieldErrorIf(parsed(field).value === '', field.name, t(field.missing)) : []),
-    ]);
+    ]),
+  ];
   const entry = {
     kind,
     ...Object.fromEntries(fields.map((one) => [one.name, parsed(one).value])),
@@ -156,7 +176,7 @@ function HistoryForm({
       working={t('design.commit.waiting')}
     >
       {record === '' || kind === 'contact' ? null : <CorrectionLead {...props} />}
-      {fields.map(({ name, label, hint, missing, choices }) =>
+      {fields.map(({ name, label, hint, missing, choices, isLong }) =>
         choices ? (
           <RadiosField
             key={name}
@@ -165,6 +185,16 @@ function HistoryForm({
             value={values[name]}
             onChange={(value) => set({ [name]: value })}
             choices={Object.entries(choices).map(([value, text]) => ({ value, label: t(text) }))}
+          />
+        ) : isLong ? (
+          <TextArea
+            key={name}
+            {...bind(name)}
+            label={t(label)}
+            {...(hint && { hint: t(hint) })}
+            rows={5}
+            isOptional
+            lengthMax={400}
           />
         ) : (
           <TextField

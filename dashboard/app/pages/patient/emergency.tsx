@@ -23,7 +23,7 @@ import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { useCommit } from '../../state/use-confirmation.ts';
 import type { PageProps } from '../../router/route.ts';
-import { chartLocation } from '../record/chart-location.ts';
+import { chartLocation, formPath } from '../record/chart-location.ts';
 import { textFor } from './ward-text.ts';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
@@ -116,6 +116,11 @@ function Choice({ patient, view, reload }: SectionProps) {
       {isOn && patient === '' ? (
         <p>
           <a href="/patient/number">{t('patient.emergency.card')}</a>
+        </p>
+      ) : null}
+      {patient === '' ? (
+        <p>
+          <a href={formPath('/patient', 'wishes')}>{t('entry.wishes.add')}</a>
         </p>
       ) : null}
       {running === undefined ? null : <ProgressBar step={running.step} label={t('design.commit.waiting')} />}

@@ -29,6 +29,7 @@ const FORMS: Readonly<Record<string, ChartFormKind>> = {
 /** Adds the types whose form has too few fields to correct what a hospital sent. */
 const TYPED_FORMS: typeof FORMS = {
   ...FORMS,
+  Consent: 'wishes',
   Device: 'implant',
   FamilyMemberHistory: 'family',
   Procedure: 'operation',
@@ -57,7 +58,9 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
     : isEditableReading(props.chart, view)
       ? 'reading'
       : undefined;
-  const form = kind && mayUseForm(CHART_FORMS[kind], props.chart, rights.writable) ? kind : undefined;
+  // Of all consents, only the patient's own wishes have a form.
+  const hasForm = kind !== undefined && (kind !== 'wishes' || isOwn);
+  const form = hasForm && mayUseForm(CHART_FORMS[kind], props.chart, rights.writable) ? kind : undefined;
   const isClinician = writesAsClinician(props.chart);
   const isDoubted = read.mayBeOtherPatient === true && isClinician && !isStaff();
   const scope = { ...rights, chart: props.chart };
