@@ -8,6 +8,7 @@ import { lastPerson, session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
+import { shellDialog } from '../state/shell-dialog.ts';
 import { UrgentBanner } from './urgent-banner.tsx';
 import { lockWhenIdle } from './idle-lock.ts';
 import { LockScreen } from './lock-screen.tsx';
@@ -130,6 +131,7 @@ export function Shell() {
             <ProfileGuard>
               <RouterView key={personCount} />
             </ProfileGuard>
+            {isActive ? shellDialog.value : null}
           </MainArea>
         </div>
         <Footer />

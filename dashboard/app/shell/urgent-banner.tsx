@@ -46,6 +46,7 @@ export function UrgentBanner() {
           records={here.alert.records}
           text={t('urgent.acknowledge')}
           about={t('urgent.banner.this')}
+          subject={{ kind: 'value', timeMs: here.alert.timeMs }}
         />
       )}
       {named.length === 0 || others === 0 ? null : (

@@ -1,29 +1,33 @@
 import { useState } from 'preact/hooks';
 import { Button, ErrorMessage, type ButtonKind } from '../../design/index.ts';
+import { shellDialog } from '../../state/shell-dialog.ts';
 import { useAction } from '../../state/use-action.ts';
 import { refreshWorklist } from '../../state/worklist.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, withStaffTexts } from '../../i18n/translate.ts';
 import type { ChartWork } from '../../worker/alerts/worklist.ts';
 
-interface AcknowledgeButtonProps {
-  chart: Pick<ChartWork, 'patient' | 'isReadOnly'>;
+export interface AcknowledgeButtonProps {
+  chart: Pick<ChartWork, 'patient' | 'grant' | 'isReadOnly'>;
   records: string[];
   text: string;
   /** Identifies the row that this button belongs to. */
   about: string;
+  /** Titles a comment. */
+  subject: { kind: 'value' | 'results' | 'device'; timeMs: number };
   kind?: ButtonKind;
   onDone?: () => void;
 }
 
 /** Acknowledges an alert. The button stays busy until the row has been removed from the worklist. */
-export function AcknowledgeButton({
-  chart: { patient, isReadOnly },
-  records,
-  text,
-  about,
-  kind = 'secondary',
-  onDone,
-}: AcknowledgeButtonProps) {
+export function AcknowledgeButton(props: AcknowledgeButtonProps) {
+  const {
+    chart: { patient, isReadOnly },
+    records,
+    text,
+    about,
+    kind = 'secondary',
+    onDone,
+  } = props;
   const action = useAction('alerts.acknowledge', { title: `${text}: ${about}` });
   const [isBusy, setBusy] = useState(false);
   const acknowledge = async (): Promise<void> => {
@@ -34,12 +38,22 @@ export function AcknowledgeButton({
     }
     setBusy(false);
   };
+  const [hasLoadFailed, setLoadFailed] = useState(false);
+  const comment = async (): Promise<void> => {
+    const loaded = await withStaffTexts(import('./comment-dialog.tsx')).catch(() => undefined);
+    setLoadFailed(loaded === undefined);
+    if (loaded) shellDialog.value = <loaded.CommentDialog {...props} />;
+  };
   if (isReadOnly) return <p class="soft small">{t('urgent.read-only')}</p>;
   return (
     <div>
       <Button kind={kind} isBusy={isBusy} label={`${text}: ${about}`} onClick={() => void acknowledge()}>
         {text}
+      </Button>{' '}
+      <Button kind="quiet" label={`${t('urgent.comment')}: ${about}`} onClick={() => void comment()}>
+        {t('urgent.comment')}
       </Button>
+      {hasLoadFailed ? <p role="alert">{t('design.not-loaded')}</p> : null}
       {action.error === undefined ? null : <ErrorMessage error={action.error} />}
     </div>
   );

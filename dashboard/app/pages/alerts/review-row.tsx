@@ -109,6 +109,7 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
                 records={[...results.map(({ id }) => id), ...settled.flatMap((alert) => alert.records)]}
                 text={t('urgent.review.done')}
                 about={name}
+                subject={{ kind: 'results', timeMs: review.newestMs }}
                 onDone={onDone}
               />
               {chart.grant !== null || isStaff() ? null : (

@@ -109,6 +109,7 @@ function UrgentRows({ group }: { group: AlertGroup }) {
       records={[...new Set(group.flatMap(({ alert }) => alert.records))]}
       text={t(group.length === 1 ? 'urgent.acknowledge' : 'urgent.acknowledge.all')}
       about={listText([nameOf(first.chart), ...group.map(({ alert }) => alertValueText(alert))])}
+      subject={{ kind: 'value', timeMs: first.alert.timeMs }}
     />
   );
   if (group.length === 1) return <UrgentRow {...first} action={button} />;
@@ -195,6 +196,7 @@ export function SilentDevicesPanel() {
                     records={records}
                     text={t('urgent.acknowledge')}
                     about={nameOf(chart)}
+                    subject={{ kind: 'device', timeMs: lastMs }}
                   />
                 )
               }

@@ -154,7 +154,7 @@ describe('an urgent pulse reading at night', () => {
     await urgentOn(page)
       .getByRole('link', { name: /155\/85/ })
       .waitFor();
-    const oxygen = urgentOn(page).getByRole('button', { name: /78/ });
+    const oxygen = urgentOn(page).getByRole('button', { name: /^Acknowledge.*78/ });
     await activate(oxygen);
     await oxygen.waitFor({ state: 'detached' });
     await page.context().close();
@@ -178,7 +178,7 @@ describe('an urgent pulse reading at night', () => {
     const silent = page.getByRole('region', { name: uiText('urgent.silent.title') });
     await silent.getByRole('link', { name: 'KELLER, Maria' }).waitFor();
     expect(await axeViolations(page)).toEqual([]);
-    await activate(silent.getByRole('button'));
+    await activate(silent.getByRole('button', { name: uiText('urgent.acknowledge') }));
     await silent.waitFor({ state: 'detached' });
     expect(time.complaints).toEqual([]);
   });
