@@ -98,6 +98,9 @@ export function PeriodPage({
           </div>
           <p>{t('patient.period.file')}</p>
           <Download {...{ patient, months }} isSummary={false} />
+          <p>
+            <a href={`${patientBase(patient)}/series/all`}>{t('patient.period.trends')}</a>
+          </p>
         </div>
       </FocusOnMount>
       <RecordBanner patient={patient} />

@@ -180,7 +180,7 @@ function Category(props: {
   const { chart, id, latest, letters } = props;
   return (
     <div class="stack">
-      {id === 'laboratory' ? <LatestResults latest={latest} base={chart.base} /> : null}
+      {id === 'laboratory' ? <LatestResults latest={latest} chart={chart} /> : null}
       {id === 'laboratory' ? <ResultLetters letters={letters} base={chart.base} /> : null}
       <FilteredRecords chart={chart} category={id} />
     </div>

@@ -16,6 +16,10 @@ import { lazyCall } from '../rpc/lazy-call.ts';
 
 const lists = () => import('./record-list.ts');
 const buildRecordList = lazyCall(lists, (module) => module.buildRecordList);
+const getResultTable = lazyCall(
+  () => import('./measurements/result-table.ts'),
+  (module) => module.getResultTable,
+);
 const views = () => import('./record-view.ts');
 
 /** Makes a handler that first checks that the signed-in person may read the chart. */
@@ -51,6 +55,9 @@ export const recordCalls = {
   'record.encryptedView': reading(lazyCall(views, (module) => module.encryptedView)),
   /** The earlier results of the tests in one record. */
   'record.getTrend': reading((chart, input: { record: string }) => getTrend(allowingGaps(chart), input)),
+  'record.getResultTable': reading((chart, input: { isWhole: boolean }) =>
+    getResultTable(allowingGaps(chart), input),
+  ),
   /** Works with the patient's keys or with a grant. */
   'record.saveStoredFile': lazyCall(
     () => import('./stored-file.ts'),

@@ -5,10 +5,11 @@ import type { PageProps } from '../../../router/route.ts';
 import { useCall } from '../../../state/use-call.ts';
 import { useWatchedChart } from '../../../state/use-watched-chart.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
+import { dateText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { SeriesPage } from '../../../worker/record/measurements/series.ts';
 import { MeasurementPlots } from './measurement-plots.tsx';
-import { ShareReceipts } from '../receipts.tsx';
+import { PrintButton, ShareReceipts } from '../receipts.tsx';
 import { backToChart, chartLocation, formPath, type ChartLocation } from '../chart-location.ts';
 import { ChartBanner } from '../record-banner.tsx';
 import { RecordAccessGuard } from '../access-guard.tsx';
@@ -37,7 +38,10 @@ export function Page({ parameters }: PageProps) {
       back={backToChart(chart)}
       isWide
       actions={
-        <Chips label={t('record.series.span')} choices={choices} value={period} onChange={setChosen} />
+        <>
+          <Chips label={t('record.series.span')} choices={choices} value={period} onChange={setChosen} />
+          {state.kind === 'ready' && state.value.found.length > 0 ? <PrintButton /> : null}
+        </>
       }
     >
       <RecordAccessGuard state={state} chart={chart}>
@@ -91,8 +95,16 @@ function Results({
           ) : null}
         </EmptyState>
       )}
+      {found.length > 0 ? <PrintedPeriod found={found} /> : null}
       <MeasurementPlots found={found} />
       <ProofStatus {...proof} />
     </>
   );
+}
+
+/** Stands in for the period's buttons on paper. */
+function PrintedPeriod({ found }: Pick<SeriesPage, 'found'>) {
+  const ends = found.flatMap(({ spanMs }) => spanMs);
+  const dates = { first: dateText(Math.min(...ends)), last: dateText(Math.max(...ends)) };
+  return <p class="print-only">{t('record.series.printed', dates)}</p>;
 }

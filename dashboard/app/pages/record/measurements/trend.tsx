@@ -8,6 +8,7 @@ import { LabValue } from './lab-results.tsx';
 import { MeasurementPlots } from './measurement-plots.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
 import type { ChartLocation } from '../chart-location.ts';
+import { PrintButton } from '../receipts.tsx';
 
 /** Plots the history of each test in a record. Tests with only one result are omitted. */
 export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocation; record: string }) {
@@ -21,6 +22,11 @@ export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocat
             <History key={i} history={history} base={base} />
           ))}
           {isComplete ? null : <p>{t('record.list.incomplete')}</p>}
+          {histories.length === 0 ? null : (
+            <div class="actions">
+              <PrintButton />
+            </div>
+          )}
           {sign === '' ? null : (
             <p>
               <Link to={`${base}/series/${sign}`}>{t('record.results.sign')}</Link>

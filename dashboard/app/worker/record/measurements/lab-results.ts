@@ -49,7 +49,7 @@ export interface LabResultView extends LabValueView {
   previous?: LabValueView;
 }
 
-const valueView = (result: LabResult): LabValueView => ({
+export const valueView = (result: LabResult): LabValueView => ({
   reading: plainReadingOf(result.resource),
   record: result.recordId,
   value: result.text,

@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { calendarDay } from '#base';
+import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
+import { toHex } from '#crypto';
+import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { openClinic } from '../../sdk/support/clinic.ts';
+import { fakeWorkerContext } from './helpers.ts';
+
+const english = (phrase) => renderPhraseInline(phrase, ENGLISH_DISPLAY_MESSAGES);
+
+it('the table has every result in its own unit, without those entered in error', async () => {
+  const { maria, alice } = await openClinic();
+  const [doctor, patient, day] = [
+    fakeWorkerContext(alice, 'doctor'),
+    toHex(maria.keys.id),
+    calendarDay(Date.now(), -40),
+  ];
+  const add = (test, value, unit, effective) =>
+    entryCalls['entry.addChartEntry'](doctor, {
+      patient,
+      entry: { kind: 'result', test, value, unit, effective, flag: '' },
+    });
+  await add('Creatinine', 1.1, 'mg/dL', '2019-05-06');
+  await add('Creatinine', 140, 'umol/L', day);
+  await add('Potassium', 4.2, 'mmol/L', day);
+  const { id: record } = await add('Potassium', 2.4, 'mmol/L', day);
+  await entryCalls['entry.markEnteredInError'](doctor, { patient, record });
+  const table = async (isWhole) =>
+    (await recordCalls['record.getResultTable'](doctor, { patient, isWhole })).rows.map(
+      ({ name, results }) => [english(name), ...results.map((one) => `${one.day} ${english(one.value)}`)],
+    );
+  const year = [
+    ['Potassium', `${day} 4.2 mmol/L`],
+    ['Creatinine', `${day} 140 umol/L`],
+  ];
+  expect(await table(false)).toEqual(year);
+  expect(await table(true)).toEqual([year[0], [...year[1], '2019-05-06 1.1 mg/dL']]);
+});
