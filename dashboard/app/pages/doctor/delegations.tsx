@@ -17,6 +17,8 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
+import { LengthenButton } from '../sharing/lengthen-button.tsx';
+import { foldLengthened, type Lengthened } from '../sharing/lengthened-shares.ts';
 import { PreviewButton } from '../sharing/preview-button.tsx';
 import { ShareAgainNotice } from '../sharing/share-again-notice.tsx';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
@@ -32,7 +34,7 @@ export function Page({ parameters: { patient } }: PageProps) {
   const state = useCall('doctor.listDelegations', patient === undefined ? undefined : { patient });
   const words = patient === undefined ? 'doctor.delegations' : 'doctor.shares';
   const unread = useUnreadConsults();
-  const { asked, ask, height, changed, ...answer } = useConfirmation<Delegation>(state.reload);
+  const { asked, ask, height, changed, ...answer } = useConfirmation<Lengthened<Delegation>>(state.reload);
   return (
     <PageLayout
       title={t(`${words}.title`)}
@@ -51,7 +53,7 @@ export function Page({ parameters: { patient } }: PageProps) {
       <CommitNotice height={height} what={t('sharing.revoked')} />
       <CallResult state={state}>
         {(all) => {
-          const [running, past] = splitActiveAndPast(all, changed);
+          const [running, past] = splitActiveAndPast(foldLengthened(all), changed);
           return all.length === 0 ? (
             <EmptyState title={t(`${words}.none`)} text={t('doctor.delegations.none.text')} />
           ) : (
@@ -62,6 +64,7 @@ export function Page({ parameters: { patient } }: PageProps) {
                 delegations={running}
                 unread={unread}
                 onEnd={ask}
+                onLengthened={state.reload}
               />
               <List title={t('doctor.delegations.past')} delegations={past} unread={unread} />
             </>
@@ -73,6 +76,7 @@ export function Page({ parameters: { patient } }: PageProps) {
           name={personNameText(asked.delegateName, asked.delegate)}
           call="doctor.revokeShare"
           input={{ patient: asked.patient, grant: asked.id }}
+          earlier={asked.earlier}
           {...answer}
         />
       )}
@@ -80,30 +84,33 @@ export function Page({ parameters: { patient } }: PageProps) {
   );
 }
 
-function List(props: {
-  title: string;
-  delegations: readonly Delegation[];
+interface ItemProps {
   unread: UnreadByShare;
-  onEnd?: (delegation: Delegation) => void;
+  onEnd?: (delegation: Lengthened<Delegation>) => void;
+  onLengthened?: () => void;
+}
+
+function List({
+  title,
+  delegations,
+  ...item
+}: ItemProps & {
+  title: string;
+  delegations: readonly Lengthened<Delegation>[];
 }) {
-  if (props.delegations.length === 0) return null;
+  if (delegations.length === 0) return null;
   return (
-    <Panel title={props.title}>
+    <Panel title={title}>
       <ul class="lines">
-        {props.delegations.map((one) => (
-          <DelegationItem key={one.id} one={one} unread={props.unread[one.id]} onEnd={props.onEnd} />
+        {delegations.map((one) => (
+          <DelegationItem key={(one.earlier[0] ?? one).id} one={one} {...item} />
         ))}
       </ul>
     </Panel>
   );
 }
 
-function DelegationItem(props: {
-  one: Delegation;
-  unread: number | undefined;
-  onEnd: ((delegation: Delegation) => void) | undefined;
-}) {
-  const { one, unread, onEnd } = props;
+function DelegationItem({ one, unread, onEnd, onLengthened }: ItemProps & { one: Lengthened<Delegation> }) {
   return (
     <li>
       <span class="line-title">
@@ -142,6 +149,14 @@ function DelegationItem(props: {
             share={one}
             name={personNameText(one.delegateName, one.delegate)}
           />
+          {one.isMine && onLengthened ? (
+            <LengthenButton
+              patient={one.patient}
+              share={one}
+              name={personNameText(one.delegateName, one.delegate)}
+              onDone={onLengthened}
+            />
+          ) : null}
           <Button
             kind="danger"
             label={`${t('sharing.revoke')}: ${personNameText(one.delegateName, one.delegate)}`}
@@ -151,15 +166,16 @@ function DelegationItem(props: {
           </Button>
         </div>
       )}
-      {one.isMine ? (
+      {(one.isMine ? [...one.earlier, one] : []).map(({ id }) => (
         <ConsultReplies
-          grant={one.id}
+          key={id}
+          grant={id}
           name={personNameText(one.delegateName, one.delegate)}
           isRunning={one.state === 'running'}
           record={one.patient}
-          unread={unread}
+          unread={unread[id]}
         />
-      ) : null}
+      ))}
     </li>
   );
 }

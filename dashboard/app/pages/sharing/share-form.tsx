@@ -29,6 +29,7 @@ import { ShareScopeFields, ShareSummary } from './share-scope.tsx';
 import {
   COMPARTMENTS_MAX,
   countShareCompartments,
+  DAYS_MAX,
   defaultShare,
   matchingPreset,
   PRESET_NAMES,
@@ -47,7 +48,6 @@ import type { PeopleChoices, PersonChoice } from '../../worker/people/choices.ts
 
 /** Must match `LETTER_MESSAGE_LENGTH_MAX`. */
 const MESSAGE_LENGTH_MAX = 700;
-const DAYS_MAX = 366;
 
 interface FormValues extends ShareValues {
   /** The end date that the user last entered. */

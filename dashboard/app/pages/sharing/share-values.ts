@@ -55,6 +55,8 @@ export const SHAREABLE_CATEGORIES: readonly string[] = [
 const categoriesExcept = (...names: string[]): string[] =>
   SHAREABLE_CATEGORIES.filter((name) => !names.includes(name));
 
+/** How many days ahead a share's last day can lie. */
+export const DAYS_MAX = 366;
 /** How many months back the form's first month can lie. */
 export const MONTHS_OFFERED = 120;
 /**
@@ -233,7 +235,10 @@ export function shareMonths({ from, to, withUndated }: ShareValues): string[] {
 export const countShareCompartments = (values: ShareValues): number =>
   values.categories.length * shareMonths(values).length;
 
-/** The input of the call. Access ends with the last minute of the day in the browser's time zone. */
+/** Access ends with the last minute of a day in the browser's time zone. */
+export const endOfDayMs = (day: string): number => new Date(`${day}T23:59:00`).getTime();
+
+/** The input of the call. */
 export function toShareInput(values: ShareValues, request: string | undefined, nowMs: number): ShareInput {
   const includeNew = values.mayTreat || (values.includeNew && includesCurrentMonth(values, nowMs));
   const isWhole =
@@ -248,7 +253,7 @@ export function toShareInput(values: ShareValues, request: string | undefined, n
     purpose: values.purpose,
     includeNew,
     message: values.message,
-    expiresAtMs: new Date(`${values.until}T23:59:00`).getTime(),
+    expiresAtMs: endOfDayMs(values.until),
     ...(request === undefined ? {} : { request }),
   };
 }

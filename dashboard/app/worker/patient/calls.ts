@@ -9,7 +9,7 @@ import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
-import type { RevokeInput, ShareInput } from '../sharing/share-calls.ts';
+import type { LengthenInput, RevokeInput, ShareInput } from '../sharing/share-calls.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
 
 const claim = () => import('../desk/claim.ts');
@@ -29,6 +29,7 @@ const teams = () => import('../team/patient-teams.ts');
 const devices = () => import('./devices.ts');
 const shares = () => import('../sharing/share-calls.ts');
 const giveShare = lazyCall(shares, (module) => module.giveShare);
+const lengthenShare = lazyCall(shares, (module) => module.lengthenShare);
 const revokeShares = lazyCall(shares, (module) => module.revokeShares);
 
 /** The worker calls for a patient's own record, teams and card. */
@@ -59,6 +60,8 @@ export const patientCalls = {
     (module) => module.listLeftOut,
   ),
   'share.listOtherShares': lazyCall(otherShares, (module) => module.listOtherShares),
+  'share.lengthenShare': async (context: WorkerContext, { patient, ...input }: WriteTarget & LengthenInput) =>
+    lengthenShare(await requireWriteAccess(context, patient), input),
   'share.listLateEntries': lazyCall(lateEntries, (module) => module.listLateEntries),
   'share.shareLateEntries': lazyCall(lateEntries, (module) => module.shareLateEntries),
   'share.listWithheldCategories': lazyCall(withholding, (module) => module.listWithheldCategories),

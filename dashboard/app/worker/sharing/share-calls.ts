@@ -1,4 +1,4 @@
-/** Translates between the pages and the chart's `share`, `shares` and `revoke`. Ids are hex. */
+/** Translates between the pages and the chart's `share`, `shares`, `lengthenShare` and `revoke`. Ids are hex. */
 import { toHex } from '#crypto';
 import { ClientError, type GivenShare, type ShareInit, type ShareState, type ShareTerms } from '#client/sdk';
 import { purposeOf, studyPurpose } from '#client/clinical';
@@ -36,6 +36,7 @@ export interface ShareRow extends ShareTerms {
   includesNew: boolean;
   mayTreat: boolean;
   isWholeHistory: boolean;
+  mayLengthen: boolean;
 }
 
 export async function giveShare(
@@ -44,6 +45,19 @@ export async function giveShare(
 ): Promise<{ grant: string; height: number }> {
   const { grant, height } = await chartOf(chart).share(await toShareInit(chart, input), chart.options);
   return { grant: toHex(grant), height };
+}
+
+export interface LengthenInput extends Pick<ShareInput, 'expiresAtMs' | 'submission'> {
+  grant: string;
+}
+
+export async function lengthenShare(
+  chart: ChartAccess,
+  { grant, expiresAtMs, submission }: LengthenInput,
+): Promise<{ height: number }> {
+  const init = { grant: parseHexId(grant), expiresAtMs, key: submission };
+  const { height } = await chartOf(chart).lengthenShare(init, chart.options);
+  return { height };
 }
 
 export async function toShareInit({ client, options }: ChartAccess, input: ShareInput): Promise<ShareInit> {
@@ -65,9 +79,11 @@ export async function toShareInit({ client, options }: ChartAccess, input: Share
 export function shareRow(share: GivenShare, who: Directory): ShareRow {
   const { expiresAtMs, state, includesNew, mayTreat, isWholeHistory } = share;
   const terms = share.terms ?? { categories: [], scope: [], isExact: false, purpose: '' };
+  const purpose = purposeOf(terms.purpose)?.code ?? terms.purpose;
+  const isStudy = purpose === 'HRESCH' || who(share.delegate).role === 'researcher';
   return {
     ...terms,
-    purpose: purposeOf(terms.purpose)?.code ?? terms.purpose,
+    purpose,
     id: toHex(share.grant),
     issuer: toHex(share.issuer),
     delegate: toHex(share.delegate),
@@ -78,6 +94,7 @@ export function shareRow(share: GivenShare, who: Directory): ShareRow {
     includesNew,
     mayTreat,
     isWholeHistory,
+    mayLengthen: state === 'running' && terms.isExact && !isStudy,
   };
 }
 

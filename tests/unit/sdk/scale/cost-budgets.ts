@@ -51,6 +51,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'entry.readDetails', OWN, 10, 80],
   ['then', 'entry.getSmoking', OWN, 10, 80],
   ['then', 'record.getTrend', { ...OWN, record: '$record' }, 10, 80],
+  ['then', 'record.getResultTable', { ...OWN, isWhole: false }, 20, 110],
   ['then', 'record.listRemovedEntries', OWN, 20, 110],
   ['then', 'entry.listAllergens', OWN, 10, 70],
   ['then', 'entry.hasEntries', { ...OWN, kind: 'allergy' }, 20, 110],
@@ -321,7 +322,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     desk.setChartName desk.closeRecord desk.disconnectDevices desk.requestClaim desk.consent desk.claimKeys`,
   'opens one entry, and the device records of its day': 'entry.getReadingCopies',
   'plans a share as patient.share does, and writes nothing': 'share.previewShare share.listLeftOut',
-  'repairs the chart and gives a grant, as patient.share does': 'share.shareLateEntries',
+  'repairs the chart and gives a grant, as patient.share does': 'share.shareLateEntries share.lengthenShare',
   'is part of the first screen in page-jobs.ts': 'share.listLateEntries patient.getClosure',
   'writes once or twice for each of the doctor’s patients, which is what it is for':
     'team.arrangeCover team.endAllCover',

@@ -13,6 +13,8 @@ import type { GrantRow } from '../../../worker/patient/sharing.ts';
 import { CallResult } from '../../common/call-result.tsx';
 import { personNameText } from '../../common/name-text.ts';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../../messaging/consult.tsx';
+import { LengthenButton } from '../../sharing/lengthen-button.tsx';
+import { foldLengthened, type Lengthened } from '../../sharing/lengthened-shares.ts';
 import { PreviewButton } from '../../sharing/preview-button.tsx';
 import { studyRow } from '../../sharing/request-details.tsx';
 import { RevokeDialog } from '../../sharing/revoke-dialog.tsx';
@@ -32,14 +34,21 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
       <Panel title={t('access.shares')} icon="share">
         {list.shares.length === 0 ? <p class="soft">{t('access.shares.none')}</p> : null}
         <ul class="lines">
-          {byInvitation(list.shares).map((row) => (
+          {byInvitation(foldLengthened(list.shares)).map((row) => (
             <AccessRow
-              key={row.id}
+              key={(row.earlier[0] ?? row).id}
               name={nameOf(row)}
               status={row.obstacle ? <ReadsTag reads={null} obstacle={row.obstacle} /> : untilText(row)}
-              needsAttention={(unread[row.id] ?? 0) > 0}
+              needsAttention={[row, ...row.earlier].some(({ id }) => (unread[id] ?? 0) > 0)}
               facts={<Facts row={row} hasEnd={row.obstacle !== null} />}
-              actions={<PreviewButton patient={ward} share={row} name={nameOf(row)} />}
+              actions={
+                <>
+                  <PreviewButton patient={ward} share={row} name={nameOf(row)} />
+                  {row.whoCanEnd === 'caller' ? (
+                    <LengthenButton patient={ward} share={row} name={nameOf(row)} onDone={onDone} />
+                  ) : null}
+                </>
+              }
               whoCanEnd={row.whoCanEnd}
               end={<EndShare {...{ ward, list, row, onDone }} />}
             >
@@ -53,9 +62,9 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
   );
 }
 
-function EndShare({ ward, list, row, onDone }: SectionProps & { row: GrantRow }) {
+function EndShare({ ward, list, row, onDone }: SectionProps & { row: Lengthened<GrantRow> }) {
   const [isAsking, setAsking] = useState(false);
-  const shares = list.shares.filter((one) => groupOf(one) === groupOf(row));
+  const shares = list.shares.filter((one) => groupOf(one) === groupOf(row) || row.earlier.includes(one));
   const question = {
     name: nameOf(row),
     call: 'patient.revokeShare',
@@ -84,7 +93,7 @@ function EndShare({ ward, list, row, onDone }: SectionProps & { row: GrantRow })
         {t('sharing.revoke')}
       </Button>
       {isAsking ? (
-        <RevokeDialog {...question} onClose={() => setAsking(false)}>
+        <RevokeDialog {...question} earlier={row.earlier} onClose={() => setAsking(false)}>
           <RemainingAccess list={list} rows={shares} />
         </RevokeDialog>
       ) : null}
@@ -123,7 +132,7 @@ function Facts({ row, hasEnd }: { row: GrantRow; hasEnd: boolean }) {
   );
 }
 
-function Terms({ row, unread }: { row: GrantRow; unread: UnreadByShare }) {
+function Terms({ row, unread }: { row: GrantRow & { earlier?: GrantRow[] }; unread: UnreadByShare }) {
   const isRunning = row.state === 'running';
   const what = row.categories.length === 0 ? t('sharing.what.unknown') : categoryNames(row.categories);
   return (
@@ -151,7 +160,9 @@ function Terms({ row, unread }: { row: GrantRow; unread: UnreadByShare }) {
           row.purpose !== '' && { label: t('patient.sharing.why'), value: purposeName(row.purpose) },
         ]}
       />
-      <ConsultReplies grant={row.id} name={nameOf(row)} isRunning={isRunning} unread={unread[row.id]} />
+      {[...(row.earlier ?? []), row].map(({ id }) => (
+        <ConsultReplies key={id} grant={id} name={nameOf(row)} isRunning={isRunning} unread={unread[id]} />
+      ))}
     </>
   );
 }

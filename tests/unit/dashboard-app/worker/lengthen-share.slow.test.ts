@@ -1,0 +1,99 @@
+import { expect, it } from 'vitest';
+import { DAY_MS } from '#base';
+import { toHex } from '#crypto';
+import { monthAt } from '#client/clinical';
+import { setMarks } from '../../../../client/sdk/records/marks/marks.ts';
+import { foldLengthened } from '../../../../dashboard/app/pages/sharing/lengthened-shares.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { releasedClientOf } from '../../../support/released-programs.ts';
+import { failureCode, openClinic } from '../../sdk/support/clinic.ts';
+import { allergyFixture, fakeWorkerContext } from './helpers.ts';
+
+const CATEGORIES = ['allergy', 'medication', 'vital-signs', 'procedure'];
+const operation = (text: string, performedDateTime: string) => ({
+  resourceType: 'Procedure',
+  status: 'completed',
+  code: { text },
+  performedDateTime,
+});
+
+it.each([
+  ['some months, with new entries', { isLimited: true, includeNew: true }, 'Latex,Later,Recent'],
+  ['some months, without new entries', { isLimited: true, includeNew: false }, 'Latex,Recent'],
+  ['the whole history, for treatment', { mayTreat: true }, 'Latex,Later,Recent,Old'],
+])(
+  'a lengthened share of %s opens the same after its first end',
+  async (_, { isLimited, ...more }, words) => {
+    const { network, maria, bob } = await openClinic();
+    const [chart, own, today] = [
+      maria.chart(),
+      fakeWorkerContext(maria),
+      () => new Date(network.timeMs).toISOString(),
+    ];
+    await chart.create(allergyFixture('Latex'));
+    await chart.create(operation('Old', '2015-03-01'));
+    await chart.create(operation('Recent', today()));
+    const secret = await chart.create(operation('Secret', today()));
+    const months = isLimited ? { months: [monthAt(network.timeMs), 'all'] } : {};
+    const terms = { delegate: bob.keys.id, categories: CATEGORIES, ...months, ...more };
+    const first = await chart.share({ ...terms, expiresAtMs: network.timeMs + 7 * DAY_MS });
+    const { parts } = (await chart.shares())[0];
+    const grants = parts.map(({ id }) => id);
+    await setMarks(
+      maria,
+      { patient: maria.keys.id, records: [secret.recordId], mark: 'evidence', grants },
+      {},
+    );
+
+    const input = {
+      grant: toHex(first.grant),
+      expiresAtMs: network.timeMs + 90 * DAY_MS,
+      submission: 'once',
+    };
+    await patientCalls['share.lengthenShare'](own, input);
+    await patientCalls['share.lengthenShare'](own, input);
+    const [row, ...others] = foldLengthened(await patientCalls['patient.listGrants'](own));
+    expect(others).toEqual([]);
+    expect(row).toMatchObject({
+      expiresAtMs: input.expiresAtMs,
+      mayTreat: 'mayTreat' in more,
+      earlier: [{ id: input.grant }],
+    });
+
+    network.commit([], network.timeMs + 60 * DAY_MS);
+    await chart.create(operation('Later', today()));
+    const [{ grant }] = await chart.shares();
+    for (const reader of [network.client(bob.keys), await releasedClientOf('0.7.0', network, bob.keys)]) {
+      const found = JSON.stringify(
+        (await reader.chart({ grant }).search()).entries.map(({ resource }) => resource),
+      );
+      expect(
+        ['Latex', 'Later', 'Recent', 'Old', 'Secret'].filter((word) => found.includes(`"${word}"`)).join(),
+      ).toBe(words);
+    }
+    expect(await failureCode(chart.lengthenShare({ grant, expiresAtMs: input.expiresAtMs }))).toBe(
+      'input-invalid',
+    );
+    expect(
+      await failureCode(chart.lengthenShare({ grant: first.grant, expiresAtMs: input.expiresAtMs })),
+    ).toBe('not-found');
+  },
+);
+
+it('a longer share that opens less keeps a row of its own, and one for research cannot be lengthened', async () => {
+  const { network, maria, bob } = await openClinic();
+  const share = (days: number, more: object) =>
+    maria.chart().share({
+      delegate: bob.keys.id,
+      categories: ['allergy'],
+      expiresAtMs: network.timeMs + days * DAY_MS,
+      ...more,
+    });
+  await share(7, { months: ['2015-03', 'all'] });
+  await share(14, { months: ['all'] });
+  const { grant } = await share(7, { purpose: 'HRESCH' });
+  const rows = foldLengthened(await patientCalls['patient.listGrants'](fakeWorkerContext(maria)));
+  expect(rows.map(({ mayLengthen }) => mayLengthen)).toEqual([false, true, true]);
+  const expiresAtMs = network.timeMs + 30 * DAY_MS;
+  expect(await failureCode(maria.chart().lengthenShare({ grant, expiresAtMs }))).toBe('input-invalid');
+});
