@@ -67,6 +67,22 @@ beforeAll(async () => {
     medicationCodeableConcept: { text: 'Warfarin 5 mg' },
   });
   records.condition = await add({ resourceType: 'Condition', code: { text: 'Gout' } });
+  // A result to review, whose row has the form for a comment.
+  await add({
+    resourceType: 'Observation',
+    status: 'final',
+    category: [
+      {
+        coding: [
+          { system: 'http://terminology.hl7.org/CodeSystem/observation-category', code: 'laboratory' },
+        ],
+      },
+    ],
+    code: { text: 'Ferritin' },
+    effectiveDateTime: new Date().toISOString(),
+    valueQuantity: { value: 900, unit: 'ug/L' },
+    referenceRange: [{ high: { value: 300, unit: 'ug/L' } }],
+  });
   const share = await alice.sharing.grant({
     patient,
     delegate: bob.keys.id,
@@ -177,7 +193,7 @@ function everyForm(): FormVisit[] {
   /** The forms that need an entry to act on. */
   const edited: Record<string, string> = { resolve: records.condition, refute: records.condition };
   // Skip the import form: it holds only files and answers about them, which cannot be restored from a draft.
-  const kinds = Object.keys(CHART_FORMS).filter((kind) => kind !== 'import');
+  const kinds = Object.keys(CHART_FORMS).filter((kind) => kind !== 'import' && kind !== 'wishes');
   const paths = kinds.map((kind) => `${chart}?form=${kind}${edited[kind] ? `&record=${edited[kind]}` : ''}`);
   return [
     ...[...paths, `${chart}?form=drug&record=${records.drug}`].map((path): FormVisit => ({
@@ -185,6 +201,7 @@ function everyForm(): FormVisit[] {
       path,
     })),
     { who: 'patient', path: '/patient/records?form=reading' },
+    { who: 'patient', path: '/patient/records?form=wishes' },
     ...Object.values(PAGE_FORMS).map((visit) => visit(ids)),
   ];
 }

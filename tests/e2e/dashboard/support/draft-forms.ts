@@ -29,6 +29,14 @@ export interface FormVisit {
  * missing here.
  */
 export const PAGE_FORMS: Readonly<Record<string, (ids: FormIds) => FormVisit>> = {
+  'alerts/comment-dialog.tsx': () => ({
+    who: 'doctor',
+    path: '/doctor',
+    async reveal(page) {
+      for (const key of ['urgent.review.show', 'urgent.comment'] as const)
+        await page.getByRole('button', { name: uiText(key) }).click();
+    },
+  }),
   'common/confirm-dialog.tsx': () => ({
     who: 'doctor',
     path: '/doctor/requests',
@@ -63,6 +71,11 @@ export const PAGE_FORMS: Readonly<Record<string, (ids: FormIds) => FormVisit>> =
     path: '/researcher/ask',
     texts: { protocol: 'PHR-2026-001', cards: patient, until: `${new Date().getFullYear() + 2}-06-01` },
     steps: 3,
+  }),
+  'sharing/lengthen-button.tsx': () => ({
+    who: 'doctor',
+    path: '/doctor/delegations',
+    reveal: (page) => page.getByRole('button', { name: uiText('sharing.lengthen') }).click(),
   }),
   'sharing/share-form.tsx': () => ({ who: 'patient', path: '/patient/sharing/new' }),
 };
