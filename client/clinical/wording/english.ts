@@ -169,6 +169,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'above-therapeutic': 'above the therapeutic range',
   'below-therapeutic': 'below the therapeutic range',
   'local-test': 'local test',
+  'borrowed-range': 'by the range of another result, {date}',
   'flagged-by-name': 'test unconfirmed, flagged as if it were {test}',
   'specimen-rejected': 'specimen rejected',
   unchecked: 'not checked for alerts: {reason}',

@@ -162,6 +162,7 @@ export const recordDisplayAr: DisplayMessages = {
   'above-therapeutic': 'أعلى من النطاق العلاجي',
   'below-therapeutic': 'أقل من النطاق العلاجي',
   'local-test': 'فحص برمز محلي',
+  'borrowed-range': 'بحسب نطاق نتيجة أخرى، {date}',
   'flagged-by-name': 'نوع الفحص غير مؤكد، وُضعت العلامة بافتراض أنه {test}',
   'specimen-rejected': 'العينة مرفوضة',
   unchecked: 'لم تُفحص للتنبيهات: {reason}',
