@@ -78,7 +78,8 @@ export function convertDosage(dosage: JsonObject, dates: DateRule): Dosage {
       Object.keys(dosage).some((name) => name.startsWith('maxDose')) ||
       at(dosage, 'timing', 'event') !== undefined ||
       (at(dosage, 'timing', 'code') !== undefined && (schedule ?? cells.period) === undefined) ||
-      (has(/^dose|^text$/) && row.dose === undefined) ||
+      (has(/^dose/) && row.dose === undefined) ||
+      (dosage['text'] !== undefined && row.dose === undefined && (given === dosage || rate === undefined)) ||
       (given !== dosage && dosage['text'] !== undefined && dosage['timing'] === undefined) ||
       (has(/^rate/) && rate === undefined) ||
       Object.keys(source).some((name) => size(source, name) > size(repeat, name)),

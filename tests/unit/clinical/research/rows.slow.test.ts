@@ -317,6 +317,19 @@ it.each([
     order({ dosageInstruction: [{ asNeededBoolean: true, timing: { code: { text: 'Alternate days' } } }] }),
     { dosage: 'partial' },
   ],
+  [
+    'medicines',
+    order({
+      dosageInstruction: [
+        {
+          text: '5 mg twice a day',
+          timing: { repeat: { frequency: 2 } },
+          doseAndRate: [{ type: { text: 'ordered' } }],
+        },
+      ],
+    }),
+    { dosage: 'partial' },
+  ],
   ['omissions', observation('80288-4', { valueString: 'Drowsy' }), { reason: 'free-text', entries: '1' }],
   [
     'conditions',
