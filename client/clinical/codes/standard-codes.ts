@@ -63,7 +63,7 @@ const TERMINOLOGIES = inverted({
   mdc: 'urn:iso:std:iso:11073:10101 urn:oid:2.16.840.1.113883.6.24 MDC',
 });
 
-const terminologyOf = (system: string): string | undefined =>
+export const terminologyOf = (system: string): string | undefined =>
   TERMINOLOGIES.get(
     system.startsWith(HL7_SYSTEM)
       ? system.slice(system.lastIndexOf(':') + 1)

@@ -5,19 +5,11 @@ import { createRecordContext, displayResource, type Phrase, type ResourceDisplay
 import { FINDING_KEYWORD, needsFindingKeyword } from '../meaning/sections.ts';
 import { containedKeyResults } from '../meaning/contained-results.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
-import {
-  isObject,
-  lookupOwn,
-  objectsOf,
-  resourceTypeOf,
-  textOf,
-  type JsonObject,
-  type Resource,
-} from '../resource.ts';
+import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { wordsOf } from '../wording/tokenizer.ts';
 import { isUnreadColumns, rowKeywordOf } from '../fhir/unread-columns.ts';
 import { addresseeKeywords } from './addressees.ts';
-import { CLINICAL } from './code-systems.ts';
+import { CODED_KEYWORD, CODED_TYPES, codePrefixOf } from './code-systems.ts';
 
 /**
  * Maximum keywords per record. Each becomes a search tag, and an anchor allows 64 tags per record
@@ -97,8 +89,8 @@ function translationsOf(primitive: unknown): string[] {
 }
 
 function collectCoding(coding: JsonObject, found: Found): void {
-  const code = textOf(coding['code']);
-  const prefix = lookupOwn(CLINICAL, textOf(coding['system']) ?? '');
+  const code = textOf(coding['code'])?.trim();
+  const prefix = codePrefixOf(textOf(coding['system']) ?? '');
   if (prefix === undefined || code === undefined) return;
   found.codes.add(`${prefix}:${code}`);
   const display = textOf(coding['display']);
@@ -112,7 +104,7 @@ function collect(value: unknown, member: string, depth: number, found: Found): v
     const codings = objectsOf(object['coding']);
     for (const coding of codings) collectCoding(coding, found);
     if (codings.length === 0) collectCoding(object, found);
-    const isClinical = codings.some((c) => Object.hasOwn(CLINICAL, textOf(c['system']) ?? ''));
+    const isClinical = codings.some((c) => codePrefixOf(textOf(c['system']) ?? '') !== undefined);
     if (CONCEPTS.has(member) && (isClinical || codings.length === 0)) {
       const text = textOf(object['text']);
       if (text !== undefined) found.texts.add(text);
@@ -187,6 +179,8 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
   const max = Math.min(context.keywordsMax ?? KEYWORDS_MAX, KEYWORDS_MAX);
   const room = max - named.length - Math.min(texts.length, WORDS_BESIDE_SAMPLES);
   const buckets = bucketKeywords(resource, display, room);
+  // A vital sign needs no mark, because its buckets show which code it may have.
+  if (CODED_TYPES.includes(type) && buckets.length === 0) named.push(CODED_KEYWORD);
   if (type === 'Observation' && buckets.length === 0) buckets.push(EARLIER_INDEXED_KEYWORD);
   // The marker follows the buckets, so it is lost if any of them is. Samples have no room to spare for it.
   if (type === 'Observation' && !buckets.some((one) => one.startsWith('span:')))

@@ -77,7 +77,7 @@ export async function getSmoking(context: WorkerContext, input: ChartRef) {
   const chart = await requireReadAccess(context, input);
   const { records: source } = chartOf(chart);
   // Without `isByPeople`, the search would fetch years of a sensor's log.
-  const query = { keywords: ['type:Observation', `loinc:${SMOKING_CODE}`], isByPeople: true };
+  const query = { keywords: ['type:Observation'], anyOf: [`loinc:${SMOKING_CODE}`], isByPeople: true };
   const found = await source.find(query, chart.options);
   const opened = await source.openAvailable(
     found.hits.filter((hit) => !isReplaced(hit)),
