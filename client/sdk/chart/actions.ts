@@ -30,6 +30,7 @@ import { ClientError, errorFor } from '#node/api';
 import { readKeyRecords } from '../reading/checkpoint/checked-reading.ts';
 import { keyContext } from '../reading/checkpoint/short-reading.ts';
 import type { OpenedRecord } from '../records/store/open-record.ts';
+import { originalOf } from '../records/store/refiled.ts';
 import { isDate, prepareResource } from '../records/store/resources.ts';
 import type { UploadedRecord } from '../records/store/seal-and-upload.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
@@ -57,6 +58,11 @@ export interface ChangeInit extends SubmissionKey {
   /** `YYYY-MM-DD`, or a time with its zone. It cannot be in the future. Default: now. */
   readonly date?: string | undefined;
   readonly reason?: string | undefined;
+  /**
+   * The newest block when the list was read. The change is refused with `entry-outdated` if it would also replace an
+   * entry that somebody else has written since, such as a second prescription of the medicine.
+   */
+  readonly seenHeight?: number | undefined;
 }
 
 export interface ChangeRequest extends ChangeInit {
@@ -97,7 +103,16 @@ export async function changeEntry(
       typeof target === 'string'
         ? target
         : await openVersionToChange(context.records, target.id, target.seen, options);
-    return await planChange(context, patient, opened, request, options);
+    const revisions = await planChange(context, patient, opened, request, options);
+    const others = revisions.flatMap(({ before }) =>
+      before && before !== opened ? originalOf(before.hit) : [],
+    );
+    const { seenHeight = Infinity } = request;
+    if (
+      others.some(({ height, writer }) => height > seenHeight && !equalBytes(writer, context.client.keys.id))
+    )
+      throw errorFor('entry-outdated');
+    return revisions;
   };
   return await write(context, { patient, key, content }, plan, options);
 }

@@ -212,9 +212,11 @@ export class Alerts {
    * `settling` takes the codes of an adult's pulse (`8867-4`) and glucose (`15074-8`): their brief episodes then go to the results
    * to review once they have ended. No clinician has reviewed the bounds of a brief episode.
    *
+   * Pass the `height` of `limits` as `seenHeight`, so that another doctor's later change is not overwritten.
+   *
    * @example
    * await doctor.alerts.setLimits(patient, { limits: { '8867-4': { low: 45, high: 110 } }, silenceHours: 24 });
-   * @throws ClientError `input-invalid`, `no-access`
+   * @throws ClientError `input-invalid`, `no-access`; `contended` (`limits-changed`)
    */
   async setLimits(
     patient: Uint8Array,
@@ -223,6 +225,7 @@ export class Alerts {
       readonly silenceHours?: number | null;
       readonly settling?: readonly string[];
       readonly saturationScale?: 1 | 2;
+      readonly seenHeight?: number | undefined;
     },
     options: CallOptions = {},
   ): Promise<Submitted> {

@@ -105,6 +105,8 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
     [SILENCE]: String(view.silenceHours ?? ''),
     settling: view.settling.join(' '),
     scale: String(view.saturationScale),
+    // A submitted draft keeps every value as it was shown, and so must keep this.
+    seenHeight: String(view.height),
   });
   const { values: typed, bind } = form;
   const { limits, problems } = parseLimits(typed, defaults);
@@ -147,6 +149,7 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
         limits,
         silenceHours,
         settling,
+        seenHeight: Number(typed['seenHeight']),
         saturationScale: typed['scale'] === '2' ? (2 as const) : (1 as const),
       })}
       onSent={() =>

@@ -49,8 +49,12 @@ const isChosen = ({ why }: LeftOut): boolean => why === 'removed' || why === 'en
 /** Lets a doctor arrange, resume and end cover for all patients at once. */
 export function Page() {
   const state = useCall('team.getCoverOverview', undefined);
-  const arrange = useAction('team.arrangeCover', { isComplete: ({ leftOut }) => leftOut.every(isChosen) });
-  const end = useAction('team.endAllCover', { isComplete: (leftOut) => leftOut.length === 0 });
+  const arrange = useAction('team.arrangeCover', {
+    isComplete: ({ leftOut, otherEnds }) => leftOut.every(isChosen) && otherEnds.length === 0,
+  });
+  const end = useAction('team.endAllCover', {
+    isComplete: (leftOut) => leftOut.every(({ why }) => why === 'shared'),
+  });
   /** Keep the result of the last run: it says why a patient was skipped, which the ledger does not record. */
   const [result, setResult] = useState<Arrangement>();
   const [ended, setEnded] = useState<{ doctor: string; leftOut: LeftOut[] }>();
@@ -194,9 +198,11 @@ function ArrangementPanel(props: {
   onRestored: () => void;
 }) {
   const { arrangement } = props;
-  const { doctor, isActive, untilMs, covered, inTeam, leftOut, isNamed } = arrangement;
+  const { doctor, isActive, untilMs, covered, otherEnds, inTeam, leftOut, isNamed } = arrangement;
   const name = personNameText(arrangement.name, doctor);
-  const canResume = isActive && leftOut.some(({ why }) => why === 'pending' || typeof why !== 'string');
+  const canResume =
+    isActive &&
+    (otherEnds.length > 0 || leftOut.some(({ why }) => why === 'pending' || typeof why !== 'string'));
   const [asked, setAsked] = useState<LeftOut>();
   const titleOf = ({ person, id }: LeftOut): string =>
     `${t('doctor.cover.restore')}: ${patientNameText(person, id)}`;
@@ -213,7 +219,7 @@ function ArrangementPanel(props: {
           <Notice tone="halt" title={t('doctor.cover.inactive', { name })} />
         ) : (
           <Notice
-            tone={leftOut.length === 0 ? 'good' : 'halt'}
+            tone={leftOut.length > 0 ? 'halt' : otherEnds.length > 0 ? 'wait' : 'good'}
             title={
               leftOut.length === 0
                 ? t('doctor.cover.all')
@@ -223,6 +229,9 @@ function ArrangementPanel(props: {
             {covered === 0 ? null : (
               <p>{t('doctor.cover.covered', { patients: covered, date: dateText(untilMs) })}</p>
             )}
+            {otherEnds.map(({ untilMs: endMs, patients }) => (
+              <p key={endMs}>{t('doctor.cover.other-end', { patients, date: dateText(endMs) })}</p>
+            ))}
             {inTeam === 0 ? null : <p>{t('doctor.cover.in-team', { patients: inTeam, name })}</p>}
           </Notice>
         )}

@@ -56,6 +56,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
     confirmedWarning: '',
     when: null as string | null,
   });
+  const height = useInitialCall('entry.getHeight', undefined);
   const { name, dose, dropsInstructions, reason, when } = form.values;
   const isSameDose = dose.trim() === '' || (dose.trim() === entry?.dosage?.dose && !dropsInstructions);
   const isMedicine = action === 'stop' || action === 'dose';
@@ -100,6 +101,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         date: changeDate(when, nowMs),
         submission,
         wasUncorrected: correction === undefined,
+        seenHeight: height.kind === 'ready' ? height.value : undefined,
       })}
       onSent={(written) => {
         const title = t(isBeside ? 'entry.change.beside.done' : `entry.change.${action}.done`);
@@ -113,11 +115,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
       working={t('design.commit.waiting')}
     >
       {entry?.read ? (
-        <p>
-          <strong>{resourceTitleText(entry.read)}</strong>
-          <br />
-          {resourceValueText(entry.read)}
-        </p>
+        <Subject read={entry.read} />
       ) : (
         <TextField
           {...form.bind('name')}
@@ -150,6 +148,14 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
 /** A change dated today includes the time, so that restarting the medicine later today does not conflict with it. */
 const changeDate = (when: string | null, nowMs: number): string =>
   when === null || when === dateOrToday(null, nowMs) ? timeOrNow(null, nowMs) : when;
+
+const Subject = ({ read }: { read: NonNullable<RecordView['read']> }) => (
+  <p>
+    <strong>{resourceTitleText(read)}</strong>
+    <br />
+    {resourceValueText(read)}
+  </p>
+);
 
 interface DoseFieldsProps {
   form: Pick<FormState<{ dose: string; dropsInstructions: boolean }>, 'values' | 'set' | 'bind'>;

@@ -29,7 +29,11 @@ export function CoverPanel({ patient }: { patient: string }) {
                           action="end-cover"
                           subject={{ id, name }}
                           call="team.endCover"
-                          input={{ patient, doctor: id }}
+                          input={{
+                            patient,
+                            doctor: id,
+                            seen: rows.flatMap((row) => (row.id === id ? row.by : [])),
+                          }}
                           onDone={state.reload}
                         />
                       ) : null

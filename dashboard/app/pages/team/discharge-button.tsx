@@ -10,6 +10,7 @@ import { alertValueText } from '../alerts/alert-value.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { Download } from '../patient/prepare-download.tsx';
+import { ReferralDetails } from './referral.tsx';
 
 interface DischargeProps {
   patient: string;
@@ -50,17 +51,22 @@ function DischargeDialog({ patient, team, action, name, onClose }: DischargeProp
         </CallResult>
       </Dialog>
     );
-  const { seen, isLastCare } = state.value;
+  const { seen, care, referral, isLastCare } = state.value;
   return (
     <ConfirmDialog
       title={title}
       call="team.discharge"
-      input={{ patient, team, seen }}
-      action={seen.length === 0 ? title : t('urgent.open.anyway')}
+      input={{ patient, team, seen, care }}
+      action={seen.length === 0 && referral === null ? title : t('urgent.open.anyway')}
       onClose={onClose}
       onDone={() => navigate('/doctor/patients')}
     >
       <p>{t(`team.${action}.text`, { name })}</p>
+      {referral === null ? null : (
+        <Notice tone="halt" title={t('team.discharge.referral')}>
+          <ReferralDetails referral={referral} />
+        </Notice>
+      )}
       {isLastCare ? <OpenWork patient={patient} view={state.value} /> : null}
       <p>{t('team.discharge.copy')}</p>
       {isReceptionist() ? null : <Download patient={patient} isSummary={false} />}

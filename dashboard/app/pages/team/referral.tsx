@@ -68,12 +68,14 @@ export function ReferralActions(props: {
   name: string;
   onDone: (outcome: ReferralOutcome) => void;
 }) {
-  const { patient, team, isReturned, isHandover } = props.referral;
+  const { patient, team, isReturned, isHandover, requestHeight } = props.referral;
+  const shown = { patient, team, seenHeight: requestHeight };
   const label = t(isReturned ? 'team.referral.dismiss' : 'team.referral.accept');
   const close = useAction(isReturned ? 'team.dismissReferral' : 'team.acceptReferral', { title: label });
-  const [isDeclining, setDeclining] = useState(false);
+  // The dialog hides a request that arrives while it is open.
+  const [declining, setDeclining] = useState<typeof shown>();
   const run = async (): Promise<void> => {
-    if (await close.run({ patient, team })) props.onDone(isReturned ? 'dismissed' : 'accepted');
+    if (await close.run(shown)) props.onDone(isReturned ? 'dismissed' : 'accepted');
   };
   return (
     <>
@@ -96,24 +98,24 @@ export function ReferralActions(props: {
           <Button
             kind="secondary"
             label={`${t('team.referral.decline')}: ${props.name}`}
-            onClick={() => setDeclining(true)}
+            onClick={() => setDeclining(shown)}
           >
             {t('team.referral.decline')}
           </Button>
         )}
       </div>
-      {isDeclining ? (
+      {declining ? (
         <ConfirmDialog
           title={`${t('team.referral.decline')}: ${props.name}`}
           call="team.declineReferral"
-          input={{ patient, team, reason: '' }}
+          input={{ ...declining, reason: '' }}
           action={t('team.referral.decline.action')}
           reason={{
             label: t('team.referral.reason'),
             hint: t('team.referral.reason.hint'),
             missing: t('team.referral.reason.missing'),
           }}
-          onClose={() => setDeclining(false)}
+          onClose={() => setDeclining(undefined)}
           onDone={() => props.onDone('declined')}
         >
           <p>{t('team.referral.decline.text')}</p>

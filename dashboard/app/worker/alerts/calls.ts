@@ -96,6 +96,8 @@ export interface LimitsView {
   saturationScale: 1 | 2;
   /** The number of devices that have not received the limits. */
   unreached: number;
+  /** Pass it to `setLimits` as `seenHeight`. */
+  height: number;
 }
 
 async function getLimits(context: WorkerContext, input: { patient: string }): Promise<LimitsView> {
@@ -111,6 +113,7 @@ async function getLimits(context: WorkerContext, input: { patient: string }): Pr
     settling = [],
     saturationScale = 1,
     unreached,
+    height = 0,
   } = await client.alerts.limits(patient, once);
   const defaults = defaultLimits(birthDate, Date.now(), local);
   return {
@@ -121,6 +124,7 @@ async function getLimits(context: WorkerContext, input: { patient: string }): Pr
     saturationScale,
     birthDate,
     unreached: unreached.length,
+    height,
   };
 }
 
@@ -160,6 +164,7 @@ export const alertCalls = {
       silenceHours: number | null;
       saturationScale?: 1 | 2;
       settling?: string[];
+      seenHeight?: number;
     },
   ) => {
     const { client, patient, options } = await requireInCharge(context, input.patient);

@@ -36,6 +36,7 @@ export const entryCalls = {
     (module) => module.correctReading,
   ),
   'entry.keepCopy': keepCopy,
+  'entry.getHeight': lazyCall(actions, (module) => module.getHeight),
   'entry.changeEntry': lazyCall(actions, (module) => module.changeEntry),
   'entry.answerCorrection': lazyCall(actions, (module) => module.answerCorrection),
   'entry.confirmMedication': lazyCall(actions, (module) => module.confirmMedication),

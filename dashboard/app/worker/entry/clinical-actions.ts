@@ -16,13 +16,19 @@ export interface ChangeInput extends RecordLocator, FormInput {
   dropsInstructions?: boolean;
   /** The form showed the entry without a patient's correction. If it has one now, the change is refused. */
   wasUncorrected?: boolean;
+  /** From `getHeight`, when the form was opened. */
+  seenHeight?: number | undefined;
+}
+
+export async function getHeight({ signedIn, signal }: WorkerContext): Promise<number> {
+  return (await signedIn().client.head({ signal })).height;
 }
 
 export async function changeEntry(context: WorkerContext, input: ChangeInput): Promise<WriteResult> {
   const { action, record, name, date, reason, dose, dropsInstructions = false } = input;
   const access = await requireFormAccess(context, input);
   const [chart, { options }] = [chartOf(access), access];
-  const change = { date, reason: reason.trim(), key: input.submission };
+  const change = { date, reason: reason.trim(), key: input.submission, seenHeight: input.seenHeight };
   const seen = () => ({ id: parseHexId(record), ...(input.wasUncorrected && { hit: { amendedBy: null } }) });
   const medicine = record === '' ? name : seen();
   const [written] = await (action === 'stop'

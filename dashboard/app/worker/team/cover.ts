@@ -3,10 +3,19 @@
  * patients.
  */
 import { equalBytes, fromHex, toHex } from '#crypto';
-import { positionsOf, readCovers, rightOf, rulesAt } from '#consensus/ledger';
+import {
+  positionsOf,
+  readCovers,
+  rightOf,
+  rulesAt,
+  standing,
+  type Get,
+  type Moment,
+} from '#consensus/ledger';
 import {
   byPersonName,
   ClientError,
+  errorFor,
   followState,
   isInCharge,
   loadNames,
@@ -38,9 +47,9 @@ export interface LeftOut {
   person: PatientIdentityView;
   /**
    * `rules`: home doctors cannot name cover yet. `keys`: the doctor lacks the patient's keys. `pending`: the
-   * change was not tried or did not finish.
+   * change was not tried or did not finish. `shared`: ending this cover would end somebody else's too.
    */
-  why: 'rules' | 'keys' | 'pending' | Ending | SerializedError;
+  why: 'rules' | 'keys' | 'pending' | 'shared' | Ending | SerializedError;
 }
 
 /** One colleague's cover, as recorded on the ledger. */
@@ -53,6 +62,8 @@ export interface Arrangement {
   isNamed: boolean;
   untilMs: number;
   covered: number;
+  /** The patients who are covered until another day, because a change of the last day did not finish. Earliest first. */
+  otherEnds: { untilMs: number; patients: number }[];
   /** The number of patients whose home team also includes the colleague. They need no cover. */
   inTeam: number;
   leftOut: LeftOut[];
@@ -87,7 +98,9 @@ export async function arrangeCover(context: WorkerContext, terms: Terms): Promis
   const { client } = context.signedIn();
   const index = await careIndex(context);
   const statusOf = await readStatus(context, index, terms);
-  const pending = index.patients.filter((one) => needsCover(one) && statusOf(one) === 'pending');
+  const pending = index.patients.filter(
+    (one) => needsCover(one) && ['pending', 'other-end'].includes(statusOf(one)),
+  );
   const init = { doctors: [parseHexId(terms.doctor)], untilMs: terms.untilMs };
   const named = new Set(coveredBy(index, terms.doctor).map(({ id }) => id));
   const options = { signal: context.signal };
@@ -116,14 +129,41 @@ export const restoreCover = transaction(({ client, options }, input: Terms & { p
 /** Ends all cover that this doctor gave the colleague, and returns the patients for whom that failed. */
 export async function endAllCover(context: WorkerContext, input: { doctor: string }): Promise<LeftOut[]> {
   const { client } = context.signedIn();
+  const options = { signal: context.signal };
   const covered = coveredBy(await careIndex(context), input.doctor);
-  const failures = await forEachPatient(context, covered, (patient) =>
-    client.guardians.endCover(patient, parseHexId(input.doctor), { signal: context.signal }),
+  const me = toHex(client.keys.id);
+  const shared = await followState(
+    client,
+    (get, block) =>
+      new Set(
+        covered.filter(({ id }) => endsOtherCover(get, block, { ...input, patient: id, me, seen: [] })),
+      ),
+    options,
+  );
+  const failures = await forEachPatient(
+    context,
+    covered.filter((one) => !shared.has(one)),
+    (patient) => client.guardians.endCover(patient, parseHexId(input.doctor), options),
   );
   return covered.flatMap((one) => {
-    const why = failures.get(one.id);
+    const why = shared.has(one) ? 'shared' : failures.get(one.id);
     return why === undefined ? [] : { id: one.id, person: personOf(one), why };
   });
+}
+
+/** Whether ending a doctor's cover also ends one that was named by somebody other than the user and those in `seen`. */
+function endsOtherCover(
+  get: Get,
+  block: Moment,
+  { patient, doctor, me, seen }: DoctorDeparture & { me: string; seen: readonly string[] },
+): boolean {
+  const hasOther = readCovers(get, fromHex(patient)).some(
+    (one) =>
+      toHex(one.doctor) === doctor && block.timeMs < one.untilMs && ![me, ...seen].includes(toHex(one.by)),
+  );
+  return (
+    hasOther && (doctor === me || standing(get, fromHex(patient), fromHex(me), block).acts.has('end-access'))
+  );
 }
 
 const runningCovers = ({ facts }: CarePatient) =>
@@ -145,7 +185,7 @@ const isOwnPatient = ({ facts: { own } }: CarePatient): boolean =>
 const needsCover = (one: CarePatient): boolean =>
   !one.facts.isClosed && (isOwnPatient(one) || homeTeamOf(one) !== undefined);
 
-type Status = 'covered' | 'in-team' | 'rules' | 'keys' | 'pending' | Ending;
+type Status = 'covered' | 'other-end' | 'in-team' | 'rules' | 'keys' | 'pending' | Ending;
 
 async function readStatus(
   context: WorkerContext,
@@ -168,7 +208,7 @@ async function readStatus(
   const mayHomeDoctor = rules >= (rightOf('home-doctor', 'name-cover')?.since ?? 1);
   const statusOf = (patient: CarePatient): Status => {
     const cover = runningCovers(patient).find((one) => one.doctor === doctor);
-    if (cover?.hasKeys && cover.untilMs === untilMs) return 'covered';
+    if (cover?.hasKeys) return cover.untilMs === untilMs ? 'covered' : 'other-end';
     const homeTeam = homeTeamOf(patient);
     if (cover === undefined && sharedTeams.has(homeTeam ?? '')) return 'in-team';
     if (homeTeam === undefined) return isInCharge(patient) ? 'pending' : 'keys';
@@ -197,7 +237,10 @@ async function describe(context: WorkerContext, index: CareIndex, terms: Terms):
     .filter(needsCover)
     .map((patient) => ({ patient, status: statusOf(patient) }));
   const missing = statuses.flatMap(({ patient, status }) =>
-    status === 'covered' || status === 'in-team' ? [] : { patient, why: status },
+    status === 'covered' || status === 'other-end' || status === 'in-team' ? [] : { patient, why: status },
+  );
+  const ends = statuses.flatMap(({ patient, status }) =>
+    status === 'other-end' ? runningCovers(patient).filter((one) => one.doctor === doctor) : [],
   );
   await nameEach(
     context,
@@ -211,6 +254,9 @@ async function describe(context: WorkerContext, index: CareIndex, terms: Terms):
     isNamed: coveredBy(index, doctor).length > 0,
     untilMs,
     covered: statuses.filter(({ status }) => status === 'covered').length,
+    otherEnds: [...Map.groupBy(ends, (one) => one.untilMs)]
+      .map(([endMs, { length }]) => ({ untilMs: endMs, patients: length }))
+      .toSorted((a, b) => a.untilMs - b.untilMs),
     inTeam: statuses.filter(({ status }) => status === 'in-team').length,
     leftOut: missing
       .map(({ patient, why }) => ({ id: patient.id, person: personOf(patient), why }))
@@ -289,7 +335,17 @@ export async function listCover(context: WorkerContext, input: { patient: string
   };
 }
 
-export const endCover = transaction(async ({ client, options }, input: DoctorDeparture) => {
-  await requireOtherCarer({ client, options }, input);
-  return await client.guardians.endCover(parseHexId(input.patient), parseHexId(input.doctor), options);
-});
+/** `seen`: those who had named this doctor in the list that was shown. */
+export const endCover = transaction(
+  async ({ client, options }, input: DoctorDeparture & { seen?: string[] }) => {
+    const { seen } = input;
+    const me = toHex(client.keys.id);
+    if (
+      seen &&
+      (await followState(client, (get, block) => endsOtherCover(get, block, { ...input, me, seen }), options))
+    )
+      throw errorFor('cover-changed');
+    await requireOtherCarer({ client, options }, input);
+    return await client.guardians.endCover(parseHexId(input.patient), parseHexId(input.doctor), options);
+  },
+);

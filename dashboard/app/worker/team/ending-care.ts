@@ -1,6 +1,13 @@
 /** The pages end a patient's last care only after showing what is left without an owner. */
 import { toHex } from '#crypto';
-import { errorFor, followState, isLastCarer, type WorkItem } from '#client/sdk';
+import {
+  errorFor,
+  followState,
+  isLastCarer,
+  storedReferral,
+  type StoredReferral,
+  type WorkItem,
+} from '#client/sdk';
 import type { AlertView } from '../alerts/alert-view.ts';
 import { urgentView } from '../alerts/worklist.ts';
 import { parseHexId } from '../directory.ts';
@@ -19,19 +26,23 @@ export interface DischargeView {
   complete: boolean;
   /** Identifies everything that this view shows. Pass it to `discharge`. */
   seen: string[];
+  /** The referral that waits for this team's answer. A discharge returns it to its sender. */
+  referral: StoredReferral | null;
+  /** Changes with each admission or referral to the team. Pass it to `discharge` too. */
+  care: string;
 }
 
 export async function getDischarge(
   { client, options: { signal } }: Caller,
   { patient, team }: PeriodInput,
 ): Promise<DischargeView> {
-  const { items, devices, ...check } = await client.worklist.beforeDischarge(
-    parseHexId(patient),
-    parseHexId(team),
-    { signal },
-  );
+  const [{ items, devices, ...check }, care] = await Promise.all([
+    client.worklist.beforeDischarge(parseHexId(patient), parseHexId(team), { signal }),
+    readTeamCare(client, { patient, team }, signal),
+  ]);
   return {
     ...check,
+    ...care,
     items: items.map((item) => ({
       id: item.id,
       kind: item.kind,
@@ -47,12 +58,33 @@ export async function getDischarge(
   };
 }
 
-/** Checks again, so that a result that arrived while the dialog was open is not dropped unseen. */
+async function readTeamCare(
+  client: Caller['client'],
+  { patient: id, team }: PeriodInput,
+  signal: AbortSignal,
+): Promise<Pick<DischargeView, 'referral' | 'care'>> {
+  const patient = parseHexId(id);
+  const [{ periods }, { scope }] = await Promise.all([
+    client.carePeriods.of(patient, { signal }),
+    client.care.standing(patient, { signal }),
+  ]);
+  const period = periods.find((one) => toHex(one.team) === team);
+  const { referrals = [] } =
+    scope === null ? {} : await client.referrals.list({ patient }, { signal, reports: 'openings' });
+  const waiting = referrals.find((one) => toHex(one.team) === team && one.status === 'waiting');
+  return {
+    referral: waiting ? storedReferral(waiting) : null,
+    care: [period?.height, period?.consentedAtMs, waiting?.requestHeight].join(),
+  };
+}
+
+/** Checks again, so that a result, an admission or a referral that arrived while the dialog was open is not dropped unseen. */
 export const discharge = departure(
-  async (caller, { seen = [], ...period }: PeriodInput & { seen?: string[] }) => {
+  async (caller, { seen = [], care, ...period }: PeriodInput & { seen?: string[]; care?: string }) => {
     const now = await getDischarge(caller, period);
     if (now.needsClinician) throw errorFor('clinician-discharges');
-    if (!now.seen.every((id) => seen.includes(id))) throw errorFor('open-work');
+    if (!now.seen.every((id) => seen.includes(id)) || (care ?? now.care) !== now.care)
+      throw errorFor('open-work');
     return await caller.client.carePeriods.end(
       parseHexId(period.patient),
       parseHexId(period.team),

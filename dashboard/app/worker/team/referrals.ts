@@ -21,6 +21,7 @@ export interface ReferralRow extends StoredReferral {
 interface ReferralInput {
   patient: string;
   team: string;
+  seenHeight?: number | undefined;
 }
 
 const idsOf = ({ patient, team }: ReferralInput) => ({
@@ -90,9 +91,11 @@ export async function writeReferral(
   return { height: (await client.referrals.send(referral, options)).height };
 }
 
+const seenOf = (input: ReferralInput) => ({ ...idsOf(input), seenHeight: input.seenHeight });
+
 export async function acceptReferral(context: WorkerContext, input: ReferralInput): Promise<true> {
   const { client, options } = callerOf(context);
-  await client.referrals.accept(idsOf(input), options);
+  await client.referrals.accept(seenOf(input), options);
   return true;
 }
 
@@ -101,12 +104,12 @@ export async function declineReferral(
   input: ReferralInput & { reason: string },
 ): Promise<true> {
   const { client, options } = callerOf(context);
-  await client.referrals.decline({ ...idsOf(input), reason: input.reason }, options);
+  await client.referrals.decline({ ...seenOf(input), reason: input.reason }, options);
   return true;
 }
 
 export async function dismissReferral(context: WorkerContext, input: ReferralInput): Promise<true> {
   const { client, options } = callerOf(context);
-  await client.referrals.dismiss(idsOf(input), options);
+  await client.referrals.dismiss(seenOf(input), options);
   return true;
 }

@@ -291,6 +291,7 @@ it("the cover page reports only its last action's failure", async () => {
     isNamed: true,
     covered: 0,
     inTeam: 0,
+    otherEnds: [],
     leftOut,
   };
   worker.answer('team.getCoverOverview', { patients: 0, arrangements: [arrangement] });
