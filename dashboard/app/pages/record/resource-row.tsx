@@ -61,7 +61,7 @@ export function ResourceTitle({ read }: { read: ResourceDisplayView }) {
 
 /** Tags that say why a resource is void, or which values are abnormal. */
 export function ResourceTags({
-  read: { struck, flags, unchecked, correction },
+  read: { struck, flags, borrowedRemark, unchecked, correction },
 }: {
   read: ResourceDisplayView;
 }) {
@@ -69,7 +69,9 @@ export function ResourceTags({
     <>
       {struck === null ? null : <Tag>{formatPhrase(struck)}</Tag>}
       {correction === undefined ? null : <Tag>{t('record.corrected')}</Tag>}
-      <ResultFlags flags={flags} /> <UncheckedNote reason={unchecked} />
+      <ResultFlags flags={flags} />{' '}
+      {borrowedRemark === undefined ? null : <span class="soft small">{formatPhrase(borrowedRemark)} </span>}
+      <UncheckedNote reason={unchecked} />
     </>
   );
 }

@@ -2,6 +2,7 @@ import { fromHex, toHex } from '#crypto';
 import { isReplaced, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
 import { loadDisplayContext } from '../record/display-context.ts';
 import { allowingGaps, findHits, openHits, openVersions } from '../record/find-and-open.ts';
+import { borrowedFlags, openLenders } from '../record/measurements/borrowed-flags.ts';
 import { requireReadAccess } from '../record/resolve-access.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
@@ -81,13 +82,15 @@ export async function openResultsToReview(
           read: resourceDisplayView(report, displayContext),
         });
     }
+    await openLenders(chart, opened, displayContext);
+    const judge = borrowedFlags(chart, opened, displayContext);
     const found = opened.flatMap((record) => {
       const resource = parseRecordResource(record);
       if (!resource) return [];
       return {
         id: toHex(record.hit.recordId),
         grant,
-        read: resourceDisplayView(resource, displayContext),
+        read: judge(toHex(record.hit.recordId), resourceDisplayView(resource, displayContext)),
         isCorrected: isReplaced(record.hit) || successors.has(toHex(record.hit.recordId)),
         report: reports.get(parentsOf(resource, displayContext).at(-1)),
       };

@@ -40,6 +40,7 @@ import { foldReports, openUnreadColumns, withUnchecked } from './report-parts.ts
 import { recordFacts, type RecordFacts } from './resource-view.ts';
 import type { ChartMatches, SearchNotes } from './search.ts';
 import type { TextCoverageView } from './text-matches.ts';
+import { borrowedFlags } from './measurements/borrowed-flags.ts';
 import type { SampledRow } from './measurements/sampled-rows.ts';
 import { dropPartialDay, takeWholeDays } from './day-paging.ts';
 
@@ -313,6 +314,8 @@ export async function recordRows(
     excerpt: noteExcerpt(parseRecordResource(record), displayContext),
     series: series?.get(toHex(record.hit.recordId)) ?? null,
   }));
+  const judge = borrowedFlags(chart, [...entries.keys()], displayContext);
+  for (const row of rows) row.read &&= judge(row.id, row.read);
   const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
   return rows.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
 }

@@ -56,6 +56,7 @@ import {
   resourceDisplayView,
   type RecordFacts,
 } from './resource-view.ts';
+import { borrowedFlags, openLenders } from './measurements/borrowed-flags.ts';
 import { openRelatedResults } from './related-results.ts';
 import { openReportParts, openUnreadColumns } from './report-parts.ts';
 import { proofAtHeight, withUnavailable, type ProofView } from './proof.ts';
@@ -141,7 +142,13 @@ export async function recordView(
   await openRelatedResults(tolerant, [opened], { withPanels: true });
   const displayContext = await loadDisplayContext(chart, [opened, ...behind, ...counterparts]);
   const { isOwn, writerName } = writerFacts(chart, author);
-  const facts = recordFacts(chart.client, opened, displayContext);
+  await openLenders(chart, [opened], displayContext);
+  const judge = borrowedFlags(chart, [opened, ...behind], displayContext);
+  const factsOf = (record: OpenedRecord): Omit<RecordFacts, 'writerName'> => {
+    const { read, ...rest } = recordFacts(chart.client, record, displayContext);
+    return { ...rest, read: read && judge(rest.id, read) };
+  };
+  const facts = factsOf(opened);
   // The ledger shows that the entry was corrected, even if the correction cannot be opened.
   const correction = toHex(hit.upheld?.recordId ?? new Uint8Array());
   if (facts.read && tolerant.unavailable?.has(correction)) facts.read.correction = correction;
@@ -169,7 +176,7 @@ export async function recordView(
     range: parsed && statedRange(parsed, displayContext.language),
     summary: patientSummaryView(opened) ?? null,
     attachments,
-    behind: behind.map((one) => recordFacts(chart.client, one, displayContext)),
+    behind: behind.map(factsOf),
     alsoSent: [
       ...(await loadAlsoSent(chart, opened, behind)),
       ...(parsed && isObject(json) ? unshownElements(json, parsed, displayContext) : []),

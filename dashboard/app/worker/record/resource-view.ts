@@ -65,6 +65,8 @@ export interface ResourceDisplayView {
   reading?: PlainReading;
   parts: readonly DisplayPart[];
   flags: readonly ResultFlag[];
+  /** Set if the flags rest on another result's range, and says so. */
+  borrowedRemark?: Phrase;
   unchecked?: UncheckedReason;
   time: Phrase;
   /** The date under which lists show it, at its original precision; empty if there is none. */

@@ -15,9 +15,10 @@ export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocat
   const state = useCall('record.getTrend', { ...chartRef, record });
   return (
     <CallResult state={state}>
-      {({ sign, found, histories, isComplete }) => (
+      {({ sign, found, hasOtherRanges, histories, isComplete }) => (
         <>
           <MeasurementPlots found={found} />
+          {hasOtherRanges && found.length > 0 ? <p class="soft small">{t('record.results.band')}</p> : null}
           {histories.map((history, i) => (
             <History key={i} history={history} base={base} />
           ))}

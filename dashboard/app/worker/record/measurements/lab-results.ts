@@ -43,8 +43,10 @@ export interface LabValueView {
 
 /** A test's current result. */
 export interface LabResultView extends LabValueView {
-  /** The test: a key for it, its name, and its normal range, of which an open side is infinite. */
+  /** The test: a key for it, its name, and the range that this result was judged by, of which an open side is infinite. */
   course: { code: string; name: Phrase; range?: [number, number] };
+  /** Set if the range is borrowed, and `status` does not say so: the date of the result that has it. */
+  rangeFrom?: Phrase;
   /** Its `status` is empty unless it is preliminary or doubtful. */
   previous?: LabValueView;
 }
@@ -72,16 +74,16 @@ export function labResultViews(
     .filter(({ resource }) => isListedResult(resource, displayContext));
   return labResultSeries(results, displayContext)
     .flatMap((series) => {
-      const { test, unit, name, range } = series;
-      const course: LabResultView['course'] = { code: `${test} ${unit}`, name };
-      if (range) course.range = [range[0] ?? -Infinity, range[1] ?? Infinity];
+      const course = { code: `${series.test} ${series.unit}`, name: series.name };
       return series.current.map((result): LabResultView => {
+        const { range, rangeFrom, borrowedRemark, isConverted } = result;
+        const view: LabResultView = { ...valueView(result), course };
         // The range is shown without a unit, so it must not stand beside a value in another one.
-        const view = {
-          ...valueView(result),
-          ...(range && { reading: undefined }),
-          course: result.isConverted ? { code: course.code, name } : course,
-        };
+        if (range && !isConverted) {
+          view.reading = undefined;
+          view.course = { ...course, range: [range[0] ?? -Infinity, range[1] ?? Infinity] };
+          if (rangeFrom && !borrowedRemark) view.rangeFrom = rangeFrom;
+        }
         const previous = previousResult(series, result);
         if (previous === undefined || !isGapless(previous.fromMs, series.results)) return view;
         const isPlain = isSettledResult(previous, displayContext);
@@ -97,6 +99,8 @@ export interface TrendView {
   sign: string;
   /** Plots of the full history of each test that has more than one numeric result. */
   found: SeriesView[];
+  /** Whether a plot's band is not the own range of each of its results. */
+  hasOtherRanges?: boolean;
   /** The tests that have more than one result, with all of them as reported, newest first. */
   histories: { name: Phrase; results: LabValueView[] }[];
   isComplete: boolean;
@@ -145,6 +149,12 @@ export async function getTrend(chart: ChartWithGaps, input: { record: string }):
       .flat()
       .map((series) => labResultPlot(series, nowMs))
       .filter(({ timesMs }) => timesMs.length > 1),
+    hasOtherRanges: tests
+      .flat()
+      .some(
+        ({ range, results }) =>
+          range && results.some((one) => one.rangeFrom ?? String(one.range) !== String(range)),
+      ),
     histories: tests
       .map((units) => ({ name: units[0]?.name ?? '', results: resultsOf(units) }))
       .filter(({ results }) => results.length > 1),

@@ -1,0 +1,88 @@
+import { expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import {
+  createRecordContext,
+  ENGLISH_DISPLAY_MESSAGES,
+  labResultSeries,
+  renderPhrase,
+} from '#client/clinical';
+import { openResultsToReview } from '../../../../dashboard/app/worker/alerts/results-to-review.ts';
+import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { benchWorkerContext as pageOf } from '../../../bench/dashboard/worker-context.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
+
+const text = (phrase = '') => renderPhrase(phrase, ENGLISH_DISPLAY_MESSAGES);
+const range = (low, high, more = {}) => ({
+  referenceRange: [{ low: { value: low }, high: { value: high }, ...more }],
+});
+const potassium = (effectiveDateTime, value, { comparator, ...more } = {}) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  category: [{ coding: [{ code: 'laboratory' }] }],
+  code: { coding: [{ system: 'http://loinc.org', code: '2823-3' }] },
+  effectiveDateTime,
+  valueQuantity: { value, unit: 'mmol/L', comparator },
+  ...more,
+});
+const USUAL = [3.5, 5.1];
+
+it.each([
+  [5.9, {}, ['high'], USUAL],
+  [3.2, {}, ['low'], USUAL],
+  [5.1, {}, [], USUAL],
+  [5.9, { comparator: '<' }, [], USUAL],
+  [5.1, { comparator: '>' }, ['high'], USUAL],
+  [7, {}, ['critical', 'high'], USUAL],
+  [5.5, range(4, 5.6), [], [4, 5.6]],
+  [5.5, { interpretation: [{ coding: [{ code: 'N' }] }] }, [], undefined],
+  [4.2, { interpretation: [{ coding: [{ code: 'H' }] }] }, ['high'], undefined],
+])('a potassium of %d with %j has the flags %j beside the range %j', (value, more, flags, shown) => {
+  const resources = [potassium('2026-01-05', 4, range(...USUAL)), potassium('2026-02-05', value, more)];
+  const records = resources.map((resource, i) => ({
+    recordId: `${i}`,
+    writer: '',
+    isAmended: false,
+    resource,
+  }));
+  const [{ current }] = labResultSeries(records, createRecordContext(resources, { nowMs: Date.now() }));
+  expect([current[0].flags, current[0].range]).toEqual([flags, shown]);
+});
+
+it('marks a patient’s result by an earlier range in every view, says so, and lists it for review', async () => {
+  using world = await World.open();
+  const pat = await world.as('pat');
+  await world.assign('alice');
+  const patient = toHex(world.patient);
+  await pat.chart().create(potassium('2025-03-04', 4.2, range(...USUAL)));
+  const effective = new Date(world.now).toISOString().slice(0, 10);
+  const entry = { kind: 'result', test: 'Potassium', value: 5.9, unit: 'mmol/L', flag: '', effective };
+  const { id: record } = await entryCalls['entry.addChartEntry'](pageOf(pat, 'patient'), {
+    patient: '',
+    entry,
+  });
+  const isMarked = (flags, remark) =>
+    expect([flags, text(remark)]).toEqual([
+      ['high'],
+      expect.stringMatching(/range of another result, .*2025/),
+    ]);
+  const device = async () => pageOf(await world.fresh('alice'));
+
+  const page = await device();
+  const { results } = await recordCalls['record.getLatestMeasurements'](page, { patient });
+  const shown = results.find((one) => one.record === record);
+  expect(shown.course.range).toEqual(USUAL);
+  isMarked(shown.flags, shown.status);
+  const { rows } = await recordCalls['record.buildRecordList'](page, { patient, count: 1 });
+  const { found } = await recordCalls['record.getTrend'](page, { patient, record });
+  expect([...found[0].lines[0].levels]).toEqual([0, 1]);
+
+  const { items } = await (await world.as('alice')).worklist.list({ kinds: ['results'] });
+  const review = await openResultsToReview(await device(), {
+    patient,
+    records: items[0].records.map((id) => toHex(id)),
+  });
+  const own = await recordCalls['record.recordView'](await device(), { patient, record });
+  for (const { read } of [rows.find(({ id }) => id === record), review.results[0], own])
+    isMarked(read.flags, read.borrowedRemark);
+});
