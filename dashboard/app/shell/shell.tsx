@@ -1,4 +1,5 @@
-import { useEffect, useRef } from 'preact/hooks';
+import type { ComponentType } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { LinkDialog } from '../pages/openid/link-dialog.tsx';
 import { RouterView } from '../router/router-view.tsx';
 import { networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
@@ -6,7 +7,7 @@ import { accountErasure } from '../state/account-erasure.ts';
 import { actingFor } from '../state/profile.ts';
 import { lastPerson, session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
-import { t } from '../i18n/translate.ts';
+import { t, withDeferredTexts } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
 import { shellDialog } from '../state/shell-dialog.ts';
 import { UrgentBanner } from './urgent-banner.tsx';
@@ -118,6 +119,7 @@ export function Shell() {
         {ward === '' ? null : <ProfileBanner key={`${person} ${ward}`} ward={ward} />}
         <NetworkBanner />
         {isActive ? <UrgentBanner /> : null}
+        {isActive && role === 'patient' ? <LazyAdviceBanner key={`advice ${person}`} ward={ward} /> : null}
         {isActive ? <AlertBanner /> : null}
         <div class="frame">
           <SectionMenu menu={menu} />
@@ -141,6 +143,17 @@ export function Shell() {
       {isActive && role !== 'patient' ? <LinkDialog key={person} account={now.person.name} /> : null}
     </>
   );
+}
+
+/** The home page has the advice itself, so the banner loads when the patient first leaves it. */
+function LazyAdviceBanner({ ward }: { ward: string }) {
+  const [module, setModule] = useState<{ AdviceBanner: ComponentType<{ ward: string }> }>();
+  const path = currentPath.value;
+  useEffect(() => {
+    if (module === undefined && path !== '/' && path !== '/patient')
+      withDeferredTexts(import('./advice-banner.tsx')).then(setModule, () => undefined);
+  }, [path]);
+  return module === undefined ? null : <module.AdviceBanner ward={ward} />;
 }
 
 function Footer() {

@@ -1,4 +1,6 @@
 import './alerts.css';
+import { signal } from '@preact/signals';
+import { useLayoutEffect } from 'preact/hooks';
 import { LevelTag, List, ListRow, Literal, Notice, Panel } from '../../design/index.ts';
 import { recentTimeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
@@ -11,6 +13,9 @@ import { Ago, alertValueText } from './alert-value.tsx';
 import { EpisodeLines } from './episode-lines.tsx';
 import { textFor } from '../patient/ward-text.ts';
 import { LoadFailure } from '../common/load-failure.tsx';
+
+/** How many panels of urgent advice the page has. The banner stands in for them elsewhere. */
+export const advicePanels = signal(0);
 
 interface PatientAlertsProps {
   /** Empty for the reader's own record; a guardian passes the ward's id. */
@@ -54,6 +59,7 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
       {open.length === 0 || only === 'rest' ? null : (
         <div class="urgent-box" role="alert" ref={records === undefined ? null : reveal}>
           <Panel title={titled(t('urgent.patient.title'))} icon="urgent">
+            <CountAdvice />
             <AlertRows alerts={open} />
             <SugarAdvice patient={patient} alerts={open} />
             <p>
@@ -95,7 +101,16 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
   );
 }
 
-const isOpen = ({ seenBy, isSettled }: View['alerts'][number]): boolean => seenBy === null && !isSettled;
+function CountAdvice() {
+  useLayoutEffect(() => {
+    advicePanels.value += 1;
+    return () => void (advicePanels.value -= 1);
+  }, []);
+  return null;
+}
+
+export const isOpen = ({ seenBy, isSettled }: View['alerts'][number]): boolean =>
+  seenBy === null && !isSettled;
 
 /** The advice after a clinician has acknowledged an urgent value. Renders nothing if none has. */
 export function SeenAdvice({ patient, alerts }: { patient: string; alerts: View['alerts'] }) {

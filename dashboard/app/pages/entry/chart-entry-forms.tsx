@@ -35,7 +35,16 @@ function EntryForm<V>(
       call="entry.addChartEntry"
       check={props.check}
       input={(submission, nowMs) => ({ ...chartRef, entry: props.entry(nowMs), submission })}
-      onSent={(written) => props.onSaved(<SavedNotice written={written} {...summary} />, props.next)}
+      onSent={(written, { entry }) =>
+        props.onSaved(
+          <SavedNotice
+            written={written}
+            readingsOf={entry.kind === 'result' ? props.chart : undefined}
+            {...summary}
+          />,
+          props.next,
+        )
+      }
       action={t('entry.save')}
       working={t('design.commit.waiting')}
     >

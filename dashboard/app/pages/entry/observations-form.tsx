@@ -28,7 +28,6 @@ import { useDraft, type FormState } from '../../state/use-draft.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import type { ObservationsInput, TypedReading } from '../../worker/record/measurements/add-observations.ts';
 import type { ObservationValue } from '../../worker/record/measurements/observation-sets.ts';
-import { PatientAlerts } from '../alerts/patient-alerts.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import { isNowOrPast, NowField, timeOrNow } from '../common/now-field.tsx';
@@ -261,7 +260,7 @@ function Confirmation(props: {
           isPending={'pending' in written}
           score={'pending' in written ? undefined : written.news2}
         />
-        <SavedNotice written={written} title={t('patient.reading.recorded', { time })} />
+        <SavedNotice written={written} readingsOf={chart} title={t('patient.reading.recorded', { time })} />
       </>
     );
   }
@@ -270,8 +269,7 @@ function Confirmation(props: {
   return (
     <>
       {question}
-      {'pending' in written ? null : <PatientAlerts patient={input.patient} records={written.records} />}
-      <SavedNotice written={written} title={t('patient.reading.added')}>
+      <SavedNotice written={written} readingsOf={chart} title={t('patient.reading.added')}>
         <Link to={`${chart.base}/series/${series}`}>{t('patient.reading.see')}</Link>
       </SavedNotice>
     </>
