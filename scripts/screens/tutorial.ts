@@ -132,7 +132,7 @@ async function review({ signIn, capture }: TutorialDriver): Promise<void> {
   await select(ove, 'Sharing', 'Who has seen my data');
   for (const line of [
     /Berg shared with Bob/,
-    /Whitfield’s app searched .* opened/,
+    /Whitfield looked at your record/,
     /Solberg searched .* opened/,
   ])
     await ove.getByText(line).first().waitFor();

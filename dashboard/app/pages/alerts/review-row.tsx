@@ -4,6 +4,7 @@ import { categoryNames } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useReportedView } from '../../state/use-reported-view.ts';
 import { chartPath } from '../../state/worklist.ts';
 import type { ResultsToReview } from '../../worker/alerts/results-to-review.ts';
 import type { ChartWork } from '../../worker/alerts/worklist.ts';
@@ -78,6 +79,7 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
   const { patient } = chart;
   const { records, grants, sinceMs } = review;
   const state = useCall('doctor.openResultsToReview', { patient, records, grants, sinceMs });
+  useReportedView({ patient, ...(grants[0] !== undefined && { grant: grants[0] }) }, state);
   return (
     <CallResult state={state}>
       {({ results, settled, left }) => (

@@ -20,7 +20,14 @@ import { minuteText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { automaticChecks, groupIntoVisits } from '../../worker/patient/visits.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
-import { actorText, auditEntryText, isViewingEntry, recipientFacts, visitText } from './audit-text.ts';
+import {
+  actorText,
+  auditEntryText,
+  isByApp,
+  isViewingEntry,
+  recipientFacts,
+  visitText,
+} from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { personNameText } from '../common/name-text.ts';
@@ -172,7 +179,7 @@ const ROLES = ['doctor', 'staff', 'researcher', 'auditor'] as const;
 
 /** One audit entry, or a visit's entries under their summary. */
 function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
-  const [newest] = rows;
+  const newest = rows.find(({ isView }) => isView) ?? rows[0];
   if (newest === undefined) return null;
   const role = ROLES.find((one) => one === newest.actorRole);
   return (
@@ -196,6 +203,7 @@ function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
             <Literal>{newest.actorHome}</Literal>
           </span>
         )}
+        {isByApp(newest) ? <span>{t('patient.accesses.automatic')}</span> : null}
         {recipientFacts(newest).map(({ label, text }) => (
           <span key={label}>
             {t('patient.recipient.label', { label })} <Literal>{text}</Literal>

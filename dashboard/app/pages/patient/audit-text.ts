@@ -32,15 +32,21 @@ const isReading = ({ kind, action }: AuditEntryView): boolean =>
   kind === 'access.search' ||
   (kind === 'access.report' && (action === 'open' || action === 'search'));
 
-/** A clinician's app also opens entries by itself, to check them, so the log cannot say that a person looked. */
+/** The app of a clinician or a guardian also reads by itself, so such an entry does not say that a person looked. */
+export const isByApp = (row: AuditEntryView): boolean =>
+  isReading(row) &&
+  !row.isView &&
+  !row.isOwn &&
+  !row.recipient &&
+  ['doctor', 'staff', 'patient'].includes(row.actorRole);
+
 const readerText = (row: AuditEntryView): string =>
-  !row.isOwn && !row.recipient && ['doctor', 'staff'].includes(row.actorRole)
-    ? t('patient.accesses.app', { name: actorText(row) })
-    : actorText(row);
+  isByApp(row) ? t('patient.accesses.app', { name: actorText(row) }) : actorText(row);
 
 /** An audit entry as a sentence. */
 export function auditEntryText(row: AuditEntryView): string {
-  const name = isReading(row) ? readerText(row) : actorText(row);
+  const name = readerText(row);
+  if (row.isView) return textFor(row.ward, 'patient.accesses.viewed', { name });
   const subject = row.team?.name ?? (row.subject === '' ? '' : personNameText(row.subjectName, row.subject));
   const variant = row.kind === 'key.request' && row.team !== null ? 'team' : row.action;
   const names = [row.act, variant === '' ? row.kind : `${row.kind}.${variant}`];
@@ -53,6 +59,7 @@ export function auditEntryText(row: AuditEntryView): string {
 /** The entries of one visit as a sentence. */
 export function visitText(newest: AuditEntryView, visit: readonly AuditEntryView[]): string {
   const { records, hasSearch } = summarizeVisit(visit);
+  if (newest.isView) return auditEntryText(newest);
   if (!hasSearch || records.length === 0) return auditEntryText({ ...newest, records });
   return textFor(newest.ward, 'patient.accesses.visit', { name: readerText(newest), count: records.length });
 }

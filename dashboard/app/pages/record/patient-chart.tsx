@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import { GapNotice, outdatedOf, OutdatedResult, ProofStatus, Tabs } from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
+import { useReportedView } from '../../state/use-reported-view.ts';
 import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { BannerView, KeyInformationView } from '../../worker/record/key-information.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
@@ -66,6 +67,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   const [isWhole, setWhole] = useState(false);
   useWatchedChart(chart.chartRef);
   const state = useCall('record.getKeyInformation', { ...chart.chartRef, ...(isWhole && { isWhole }) });
+  useReportedView(chart.chartRef, state);
   const calls = useOverviewCalls(chart, state, !isSummary);
   const isLong = useIsReadingLongLog(state);
   const letters = state.kind === 'ready' ? state.value.resultLetters : undefined;

@@ -1,6 +1,12 @@
 import { equalBytes, toHex } from '#crypto';
 import { isSameId } from '#consensus/ledger';
-import { isLineScope, recordedBy, type DisclosureRecipient, type NumberedAuditLine } from '#client/sdk';
+import {
+  findChartViews,
+  isLineScope,
+  recordedBy,
+  type DisclosureRecipient,
+  type NumberedAuditLine,
+} from '#client/sdk';
 import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { lookUpTeams, type TeamName } from '../team/teams.ts';
@@ -27,6 +33,8 @@ export interface AuditEntryView {
   actorRole: string;
   /** Name of the institution. */
   actorHome: string;
+  /** Whether the entry says that a person opened the chart. */
+  isView: boolean;
   /** Whether the user is the actor. */
   isOwn: boolean;
   /** Hex id of the reader's ward; empty in the reader's own history. */
@@ -96,7 +104,8 @@ export async function describeAuditEntries(
 ): Promise<AuditEntryView[]> {
   const { client, patient, options } = chart;
   const ids = rows.flatMap(({ actor, subject }) => [actor, subject]);
-  const [recipients, who, teamOf] = await Promise.all([
+  const [views, recipients, who, teamOf] = await Promise.all([
+    findChartViews(client, rows, options),
     client.audit.recipients(patient, rows, options),
     lookUpPeople(client, ids, options),
     lookUpTeams(
@@ -126,6 +135,7 @@ export async function describeAuditEntries(
       actorName: nameOf(actor),
       actorRole: who(actor).role,
       actorHome: who(actor).home,
+      isView: views.has(toHex(row.transaction)),
       isOwn: actor === reader,
       ward: own === reader ? '' : own,
       subject,

@@ -6,6 +6,9 @@ import type { AuditEntryView } from './audit-entries.ts';
  */
 const VISIT_MS = 30 * MINUTE_MS;
 
+/** A page reports its view after the readings that it needs, which take at most about this long. */
+const LOADING_MS = 2 * MINUTE_MS;
+
 const isOpening = ({ kind, action }: AuditEntryView): boolean =>
   /^access\.(request|reportopen)$/.test(kind + action);
 const isSearch = ({ kind, action }: AuditEntryView): boolean =>
@@ -13,7 +16,7 @@ const isSearch = ({ kind, action }: AuditEntryView): boolean =>
 
 /**
  * Groups one person's searches and openings into visits, newest first. Every other act, such as printing, has a row of its
- * own. One team's `checks` form a group until another entry comes between them.
+ * own. The readings around a person's view stay apart from those that her app made by itself. One team's `checks` form a group until another entry comes between them.
  */
 export function groupIntoVisits(
   rows: readonly AuditEntryView[],
@@ -22,6 +25,11 @@ export function groupIntoVisits(
   const visits: AuditEntryView[][] = [];
   const latest = new Map<string, AuditEntryView[]>();
   const runs = new Map<string, AuditEntryView[]>();
+  const views = rows.filter(({ isView }) => isView);
+  const isViewed = ({ actor, timeMs }: AuditEntryView): boolean =>
+    views.some(
+      (one) => one.actor === actor && timeMs >= one.timeMs - LOADING_MS && timeMs < one.timeMs + VISIT_MS,
+    );
   for (const row of rows) {
     if (checks.has(row.position)) {
       const run = runs.get(row.subject) ?? [];
@@ -34,7 +42,7 @@ export function groupIntoVisits(
       visits.push([row]);
       continue;
     }
-    const key = `${row.actor}/${JSON.stringify(row.recipient)}`;
+    const key = `${row.actor}/${isViewed(row)}/${JSON.stringify(row.recipient)}`;
     const visit = latest.get(key);
     const sinceMs = (visit?.at(-1)?.timeMs ?? Number.POSITIVE_INFINITY) - row.timeMs;
     if (visit !== undefined && sinceMs < VISIT_MS) visit.push(row);

@@ -64,6 +64,10 @@ export const recordCalls = {
     (module) => module.saveStoredFile,
   ),
   ...outboxCalls,
+  'record.reportViewed': lazyCall(
+    () => import('./chart-viewed.ts'),
+    (module) => module.reportViewed,
+  ),
   'record.reportPrinted': reportPrinted,
   'record.countPendingAuditEntries': countPendingAuditEntries,
 };

@@ -54,6 +54,7 @@ const BACKGROUND_CALLS: ReadonlySet<CallName> = new Set([
   'doctor.watchOpenings',
   'live.follow',
   'live.watchChart',
+  'record.reportViewed',
 ]);
 
 export const hasPendingCalls = (): boolean =>

@@ -159,7 +159,7 @@ describe('a guardian', () => {
     // Opening the identity and the reading counts as one visit, however many steps it took.
     await page
       .locator('.line-title', {
-        hasText: /^ROTH, Gwen .*opened 2 of/,
+        hasText: /^ROTH, Gwen .*looked at your record/,
       })
       .waitFor();
     await page.context().close();

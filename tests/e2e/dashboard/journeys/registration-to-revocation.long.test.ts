@@ -159,7 +159,7 @@ describe('from registration to revocation', () => {
       name: uiText('patient.act.access.request', { name: 'Bob Whitfield’s app', count: 1 }),
     });
     await activate(
-      of(maria).getByText(uiText('patient.accesses.visit', { name: 'Bob Whitfield’s app', count: 1 })),
+      of(maria).locator('summary', { hasText: uiText('patient.accesses.viewed', { name: 'Bob Whitfield' }) }),
     );
     await activate(line);
     await of(maria)

@@ -284,7 +284,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     auditor.listRefusals auditor.listEmergencySearches administrator.listUntagged
     record.countPendingAuditEntries doctor.watchOpenings contact.getConsult patient.lastImport restart.*
     lost desk.listArrivals desk.listKeptEnrolments desk.forgetEnrolment desk.markHomeNoticesSeen
-    team.acknowledgeCardUses doctor.loadChartScripts`,
+    team.acknowledgeCardUses doctor.loadChartScripts entry.getHeight`,
   'runs until it is aborted; live/start.slow.test.ts limits an idle chart': 'live.*',
   'follows what changed; job-budgets.ts and live/news.slow.test.ts limit it': 'news.*',
   'reads one entry or file by its id': `
@@ -300,7 +300,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'writes as one of WRITES does, or one entry by its id': `
     alerts.acknowledge alerts.setEmails alerts.setLimits outbox phone.set login.linkLogin login.unlink
     entry.addChartEntry entry.changeEntry entry.answerCorrection entry.confirmMedication entry.keepCopy entry.correctReading
-    entry.saveHistoryEntry entry.setDetails
+    entry.saveHistoryEntry entry.setDetails record.reportViewed
     entry.cancelAppointment contact.markRead contact.dismissMessages contact.sendConsultNote patient.uploadDocument
     patient.setUploadPaused patient.eraseUnfinishedUpload patient.undoBrowserImport patient.importFile
     patient.refuseRequest patient.acceptDoctor patient.requestReopening patient.dismissReopening

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { Chips, EmptyState, GapNotice, Link, PageLayout, ProofStatus } from '../../../design/index.ts';
 import type { PageProps } from '../../../router/route.ts';
 import { useCall } from '../../../state/use-call.ts';
+import { useReportedView } from '../../../state/use-reported-view.ts';
 import { useWatchedChart } from '../../../state/use-watched-chart.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { dateText } from '../../../i18n/format.ts';
@@ -29,6 +30,7 @@ export function Page({ parameters }: PageProps) {
   const period = chosen ?? 'month';
   useWatchedChart(chart.chartRef);
   const state = useCall('record.loadSeriesPlots', { ...chart.chartRef, code, days: PERIOD_DAYS[period] });
+  useReportedView(chart.chartRef, state);
   const title =
     code === 'all' ? t('record.series.all') : measurementName(PRESSURES.includes(code) ? '85354-9' : code);
   const choices = PERIODS.map((value) => ({ value, label: t(`record.series.period.${value}`) }));

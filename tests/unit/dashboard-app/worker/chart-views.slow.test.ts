@@ -1,0 +1,60 @@
+import { expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { loadAuditEntries } from '../../../../dashboard/app/worker/patient/audit-entries.ts';
+import { groupIntoVisits } from '../../../../dashboard/app/worker/patient/visits.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
+import { benchWorkerContext as pageOf } from '../../../bench/dashboard/worker-context.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
+import { releasedClient } from '../../../support/released-programs.ts';
+
+it('says that a person looked only if her page reported it, as a key holder or through a share', async () => {
+  using world = await World.open();
+  const pat = await world.as('pat');
+  await world.assign('alice');
+  await world.write('pat', 'allergy', 'zqlatex');
+  const [patient, grant] = [world.patient, await world.share('pat', 'bob')];
+  const viewers = async () => {
+    const { rows } = await loadAuditEntries(ownChartAccess(pageOf(pat, 'patient')), 100);
+    return rows.flatMap(({ isView, actor }) => (isView ? actor : []));
+  };
+  const readers = [
+    ['alice', { patient }, { patient: toHex(patient) }],
+    ['bob', { grant }, { patient: '', grant: toHex(grant) }],
+  ];
+  for (const [name, target] of readers)
+    for (const client of [await world.as(name), await releasedClient('0.7.0', world, name)]) {
+      expect((await client.chart(target).search({ type: 'AllergyIntolerance' })).entries).toHaveLength(1);
+      await client.worklist.list();
+    }
+  expect(await viewers()).toEqual([]);
+
+  for (const [name, , chartRef] of readers) {
+    const page = pageOf(await world.as(name));
+    await recordCalls['record.getKeyInformation'](page, chartRef);
+    for (let i = 0; i < 2; i++) await recordCalls['record.reportViewed'](page, chartRef);
+  }
+  expect(await viewers()).toEqual([toHex(await world.id('bob')), toHex(await world.id('alice'))]);
+  const older = await releasedClient('0.7.0', world, 'pat');
+  expect((await older.audit.whoHasSeen(patient)).lines).toHaveLength(
+    (await pat.audit.whoHasSeen(patient)).lines.length,
+  );
+});
+
+it('keeps hours of automatic checks out of the visit in their middle', () => {
+  const rows = [0, 20, 40, 59, 60, 80, 100, 120]
+    .map((minute) => ({
+      position: minute,
+      timeMs: minute * 60_000,
+      actor: 'bob',
+      kind: 'access.report',
+      action: 'open',
+      isView: minute === 60,
+    }))
+    .toReversed();
+  expect(groupIntoVisits(rows).map((visit) => visit.map(({ position }) => position))).toEqual([
+    [120, 100],
+    [80, 60, 59],
+    [40, 20, 0],
+  ]);
+});
