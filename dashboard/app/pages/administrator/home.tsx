@@ -32,6 +32,7 @@ export function Page() {
       <CallResult state={home} what={t('administrator.reading')}>
         {(now) => {
           const mine = now.waiting - now.waitingForOthers;
+          const secondApprovals = now.actsToApprove + now.halfApproved;
           const isQuiet =
             mine +
               now.actsToApprove +
@@ -67,8 +68,8 @@ export function Page() {
                   },
                   {
                     label: t('team.pending.title'),
-                    value: now.actsToApprove,
-                    isWaiting: now.actsToApprove > 0,
+                    value: secondApprovals,
+                    isWaiting: secondApprovals > 0,
                     to: '/administrator/pending',
                   },
                   {

@@ -65,7 +65,7 @@ export function PatientTable(props: PatientTableProps) {
   const needsRecord = (row: ListedPatient): boolean =>
     isWard || (row.person.name === '' && row.teams.some(({ team }) => clinical.has(team)));
   const { read, isUnlocked, banners } = useWardRows(mayOpenRecords ? shown.filter(needsRecord) : []);
-  const { observed, onView, latest } = useLatestValues(mayOpenRecords && isUnlocked);
+  const { observed, followed, onView, latest } = useLatestValues(mayOpenRecords && isUnlocked);
   const failure = [banners, latest].find((one) => one.kind === 'failed');
   const isReadable = (row: ListedPatient): boolean =>
     isTreated(row) || row.teams.some(({ team, scope }) => clinical.has(team) && scope !== 'summary');
@@ -90,7 +90,11 @@ export function PatientTable(props: PatientTableProps) {
     cell: (row) =>
       isReadable(row) ? (
         <div class="ward-cell">
-          <Observations latest={observed.get(row.id)} onView={(isInView) => onView(row.id, isInView)} />
+          <Observations
+            latest={observed.get(row.id)}
+            isFollowed={followed.includes(row.id)}
+            onView={(isInView) => onView(row.id, isInView)}
+          />
           <RowMark patient={row.id} state={latest} />
         </div>
       ) : (
@@ -134,19 +138,23 @@ export function PatientTable(props: PatientTableProps) {
           ...(team === undefined ? [{ label: t('doctor.column.reason'), cell: reasons }] : []),
         ]}
       />
-      {pages === 1 ? null : (
-        <div class="actions">
-          <Button kind="secondary" disabled={page === 1} onClick={() => setWanted(page - 1)}>
-            {t('team.list.previous')}
-          </Button>
-          <span>{t('team.list.page', { page, pages })}</span>
-          <Button kind="secondary" disabled={page === pages} onClick={() => setWanted(page + 1)}>
-            {t('team.list.next')}
-          </Button>
-        </div>
-      )}
+      {pages === 1 ? null : <Pager page={page} pages={pages} onChange={setWanted} />}
       {hasValues ? <p class="soft small">{t('team.list.lead')}</p> : null}
     </>
+  );
+}
+
+function Pager({ page, pages, onChange }: { page: number; pages: number; onChange: (page: number) => void }) {
+  return (
+    <div class="actions">
+      <Button kind="secondary" disabled={page === 1} onClick={() => onChange(page - 1)}>
+        {t('team.list.previous')}
+      </Button>
+      <span>{t('team.list.page', { page, pages })}</span>
+      <Button kind="secondary" disabled={page === pages} onClick={() => onChange(page + 1)}>
+        {t('team.list.next')}
+      </Button>
+    </div>
   );
 }
 
@@ -209,7 +217,7 @@ function useLatestValues(mayLoad: boolean) {
     wanted.filter((id) => lacksValues(observed.get(id))),
     reloadRows,
   );
-  return { observed, onView, latest };
+  return { observed, followed: latest.kind === 'ready' ? wanted : [], onView, latest };
 }
 
 const lacksValues = (latest: LatestObservations | undefined): boolean =>

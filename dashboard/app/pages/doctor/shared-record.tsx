@@ -51,7 +51,9 @@ function Share({ share }: { share: SharedChartView }) {
       {[share, ...others].map((one) => (
         <Terms key={one.id} share={one} statesLimit={one === firstWhole} />
       ))}
-      {isRunning ? <UnsharedSections categories={categories} /> : null}
+      {isRunning ? (
+        <UnsharedSections categories={categories} patient={{ born: share.person.born, sex: share.sex }} />
+      ) : null}
     </div>
   );
   return isRunning ? (

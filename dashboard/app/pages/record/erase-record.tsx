@@ -1,5 +1,5 @@
 import '../common/common.css';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { Button, CheckboxesField, FocusOnMount, Link, Notice, Time } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { ALERTS_PATH } from '../../state/tasks.ts';
@@ -17,16 +17,23 @@ import { OtherReadings } from './other-readings.tsx';
 export function EraseRecord({
   chart,
   view,
+  onAsking,
   onDone,
 }: {
   chart: ChartLocation;
   view: RecordView;
+  /** Told whether the dialog is open. */
+  onAsking: (isAsking: boolean) => void;
   onDone: (result: ErasureView) => void;
 }) {
   const { reader, chartRef } = chart;
   const check = useAction('patient.eraseEntry');
   const [plan, setPlan] = useState<ErasureView>();
   const [includeShared, setIncludeShared] = useState(false);
+  useLayoutEffect(() => {
+    onAsking(plan !== undefined);
+    return () => onAsking(false);
+  }, [plan]);
   if (reader !== 'patient' && reader !== 'guardian') return null;
   const entry = { patient: chartRef.patient, record: view.id, corrects: view.read?.corrects };
   const ask = async (): Promise<void> => {

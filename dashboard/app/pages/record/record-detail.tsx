@@ -2,7 +2,7 @@ import './record.css';
 import './document.css';
 import './key-information.css';
 import { authorNamePhrase } from '#client/clinical';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import {
   DownloadButton,
   GapNotice,
@@ -21,6 +21,7 @@ import {
 } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useReportedView } from '../../state/use-reported-view.ts';
 import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { ErasureView } from '../../worker/patient/erase.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
@@ -54,7 +55,13 @@ import { isStaff } from '../../state/session.ts';
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   useWatchedChart(chart.chartRef);
-  const state = useCall('record.recordView', { ...chart.chartRef, record: parameters['id'] ?? '' });
+  const current = useCall('record.recordView', { ...chart.chartRef, record: parameters['id'] ?? '' });
+  const [isErasing, setErasing] = useState(false);
+  // An erasure removes the entry before its call ends. Until then, the dialog says what is happening.
+  const shown = useRef(current);
+  if (!isErasing || current.kind !== 'failed') shown.current = current;
+  const state = shown.current;
+  useReportedView(chart.chartRef, state);
   const [erasure, setErasure] = useState<{ record: string; result: ErasureView }>();
   if (erasure !== undefined && erasure.record === parameters['id'])
     return (
@@ -70,6 +77,7 @@ export function Page({ parameters }: PageProps) {
           <Opened
             record={record}
             chart={chart}
+            onErasing={setErasing}
             onErased={(result) => setErasure({ record: record.id, result })}
           />
         )}
@@ -87,10 +95,12 @@ const RESULT_TYPES: ReadonlySet<string | undefined> = new Set(['Observation', 'D
 function Opened({
   record,
   chart,
+  onErasing,
   onErased,
 }: {
   record: RecordView;
   chart: ChartLocation;
+  onErasing: (isErasing: boolean) => void;
   onErased: (result: ErasureView) => void;
 }) {
   const { read } = record;
@@ -148,7 +158,7 @@ function Opened({
           <RecordActions chart={chart} view={record} read={read} />
         )}
         <WithholdRecord chart={chart} view={record} />
-        <EraseRecord key={record.id} chart={chart} view={record} onDone={onErased} />
+        <EraseRecord key={record.id} chart={chart} view={record} onAsking={onErasing} onDone={onErased} />
       </div>
       <Technical record={record} />
     </>

@@ -23,15 +23,18 @@ function useSending(requests: readonly Request[], onFinished: () => void) {
   const isMounted = useSignal(true);
   const sendRest = async (): Promise<void> => {
     const sender = lastPerson.peek()?.id;
+    let isAnySent = results.some((result) => typeof result === 'number');
     for (const request of requests.slice(results.length)) {
       if (lastPerson.peek()?.id !== sender) throw new CallError({ code: 'no-keys', facts: {} });
       const result = await call('researcher.sendStudyRequest', request).then(
         ({ height }) => height,
         (error: CallError) => (isOfThePatient(error) && isMounted.peek() ? error : Promise.reject(error)),
       );
+      isAnySent ||= typeof result === 'number';
       setResults((before) => [...before, result]);
     }
-    onFinished();
+    // Only an invitation stores the study, so its draft stays until one is sent.
+    if (isAnySent) onFinished();
   };
   const goOn = (): void => {
     setStopped(undefined);

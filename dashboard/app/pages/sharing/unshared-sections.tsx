@@ -1,12 +1,38 @@
-import { unsharedSections } from '#client/clinical';
+import { ageInYears, unsharedSections } from '#client/clinical';
+import { categoryName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** Names the sections of the key information that a share lacks. It follows from the terms, so it reveals no entry. */
-export function UnsharedSections({ categories }: { categories: readonly string[] }) {
-  const names = unsharedSections(categories).map((section) => formatPhrase({ word: `section.${section}` }));
-  if (!categories.includes('survey')) names.push(t('sharing.sections.survey'));
+/** The clinical categories that no section of the key information stands for. */
+const RECORDS = ['document', 'imaging', 'laboratory', 'vital-signs', 'encounter', 'care-plan'];
+/** The ages at which a missing questionnaire may hide a pregnancy. */
+const PREGNANCY_YEARS = [9, 60] as const;
+
+interface Patient {
+  born: string;
+  sex: string | undefined;
+}
+
+function mayBePregnant({ born, sex }: Patient): boolean {
+  const years = ageInYears(born, Date.now()) ?? PREGNANCY_YEARS[0];
+  return sex !== 'male' && years >= PREGNANCY_YEARS[0] && years <= PREGNANCY_YEARS[1];
+}
+
+/** Names what a share lacks. It follows from the terms, so it reveals no entry. */
+export function UnsharedSections({
+  categories,
+  patient,
+}: {
+  categories: readonly string[];
+  patient?: Patient;
+}) {
+  const names = [
+    ...RECORDS.filter((one) => !categories.includes(one)).map(categoryName),
+    ...unsharedSections(categories).map((section) => formatPhrase({ word: `section.${section}` })),
+  ];
+  if (!categories.includes('survey'))
+    names.push(patient && mayBePregnant(patient) ? t('sharing.sections.survey') : categoryName('survey'));
   return names.length === 0 ? null : (
     <p class="soft small">{t('sharing.sections.unshared', { names: listText(names) })}</p>
   );

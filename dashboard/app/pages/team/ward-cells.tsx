@@ -16,9 +16,12 @@ const Loading = () => <span class="soft">{t('design.loading')}</span>;
 /** The latest values with their age. `onView` reports when the cell scrolls into or out of view. */
 export function Observations(props: {
   latest: LatestObservations | undefined;
+  /** Whether `latest` is kept current. Paper also has the rows that are out of view. */
+  isFollowed: boolean;
   onView: (isInView: boolean) => void;
 }) {
   const { latest, onView } = props;
+  const isCurrent = props.isFollowed && latest !== undefined;
   const cell = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const observer = new IntersectionObserver((changes) => onView(changes.at(-1)?.isIntersecting === true));
@@ -30,13 +33,16 @@ export function Observations(props: {
   }, []);
   return (
     <div ref={cell} class="latest-cell">
-      {latest === undefined ? (
-        <Loading />
-      ) : typeof latest === 'string' ? (
-        <span class="soft">{t(`team.list.observations.${latest}`)}</span>
-      ) : (
-        <Values {...latest} />
-      )}
+      {isCurrent ? null : <span class="print-only">{t('team.list.observations.unprinted')}</span>}
+      <div class={isCurrent ? undefined : 'no-print'}>
+        {latest === undefined ? (
+          <Loading />
+        ) : typeof latest === 'string' ? (
+          <span class="soft">{t(`team.list.observations.${latest}`)}</span>
+        ) : (
+          <Values {...latest} />
+        )}
+      </div>
     </div>
   );
 }

@@ -16,6 +16,8 @@ export interface AdministratorHome {
   waiting: number;
   /** The number of pending applications that the signed-in administrator has already voted on. */
   waitingForOthers: number;
+  /** The number of pending applications that only other administrators have approved so far. */
+  halfApproved: number;
   emergenciesToCountersign: number;
   emergenciesToReview: number;
   proposalsToReview: number;
@@ -56,6 +58,7 @@ export async function getAdministratorHome(context: WorkerContext): Promise<Admi
     institution: name,
     waiting: waiting.people.length + waiting.more,
     waitingForOthers: waiting.people.filter(({ approvals }) => isMine(approvals)).length,
+    halfApproved: waiting.people.filter(({ approvals }) => approvals.length > 0 && !isMine(approvals)).length,
     emergenciesToCountersign: emergencies.concerns.filter(({ may }) => may.countersign).length,
     emergenciesToReview: emergencies.concerns.filter(({ may }) => may.review).length,
     proposalsToReview: proposals.filter((proposal) => !hasVoted(client, proposal)).length,

@@ -28,6 +28,8 @@ export interface SharedGrant {
   patient: string;
   /** The patient's identity as given by the issuer; empty if it was not given. */
   person: PatientIdentityView;
+  /** A FHIR gender, if the issuer gave it. */
+  sex: string | undefined;
   /** The issuer's covering message. */
   message: string;
   issuer: string;
@@ -124,6 +126,7 @@ export async function shareRow(
     id: toHex(grant.id),
     patient,
     person: known.get(patient) ?? identity,
+    sex: letter.sex,
     message: letter.message,
     issuer: issuer.id,
     issuerName: issuer.name,

@@ -1,5 +1,12 @@
 import { equalBytes, toHex } from '#crypto';
-import { readNextSequence, readPerson, readRecordCounts, readWriters, type Get } from '#consensus/ledger';
+import {
+  readChartHead,
+  readNextSequence,
+  readPerson,
+  readRecordCounts,
+  readWriters,
+  type Get,
+} from '#consensus/ledger';
 import {
   followState,
   loadCachedView,
@@ -42,7 +49,7 @@ export async function unreadMessages(
   const [marks, starts, { records, timeMs }] = await Promise.all([
     loadReadMarks(client),
     loadStarts(client),
-    followState(client, (get, block) => ({ ...block, records: countRecords(get, patient) }), { signal }),
+    followState(client, (get, block) => ({ ...block, records: countChanges(get, patient) }), { signal }),
   ]);
   const mark = termMark(client, id);
   const last = marks.get(mark) ?? { height: 0, records: 0, unread: 0 };
@@ -75,6 +82,10 @@ function loadStarts(client: PhrClient): Promise<Map<string, number>> {
   knownStarts.set(client, starts);
   return starts;
 }
+
+/** A number that rises whenever a message may have been written or erased. */
+const countChanges = (get: Get, patient: Uint8Array): number =>
+  countRecords(get, patient) + readChartHead(get, patient).erasures;
 
 /** A number that rises whenever a clinician writes. Earlier rules keep no total, so every writer's lane is proven. */
 const countRecords = (get: Get, patient: Uint8Array): number =>
