@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompressSync, gzipSync } from 'node:zlib';
 import { DIST, loadAssets, servedFiles, SERVICE_WORKER_PATH } from './assets.ts';
 import { createBuildManifest } from './build-manifest.ts';
-import { assertNoCycle, recordChunks, type Chunks } from './build-chunks.ts';
+import { assertNoCycle, LOADED_TOGETHER, recordChunks, type Chunks } from './build-chunks.ts';
 import { GUIDE_FILES, RENDER_GUIDES } from './build-guides.ts';
 import { withBuildLock } from './build-lock.ts';
 
@@ -159,9 +159,15 @@ async function bundleApp(outDir: string): Promise<Chunks> {
     codeSplitting: {
       groups: [
         { name: 'core', tags: ['$initial' as const], test: (id: string) => !id.endsWith(WORKER_SOURCE) },
+        ...Object.entries(LOADED_TOGETHER).map(([name, sources]) => ({
+          name,
+          test: (id: string) => sources.some((source) => id.endsWith(`/${source}`)),
+        })),
       ],
     },
   };
+  // Timings are only noise here, and a group is meant to hold modules that import each other on demand.
+  const checks = { pluginTimings: false, ineffectiveDynamicImport: false };
   await build({
     configFile: false,
     root: join(DASHBOARD, 'app'),
@@ -173,7 +179,7 @@ async function bundleApp(outDir: string): Promise<Chunks> {
       format: 'es',
       plugins: () => [OMIT_ERROR_SENTENCES, recordChunks(ROOT, chunks)],
       // By default, a worker's scripts keep the annotations that only bundlers read.
-      rollupOptions: { output: { ...output, comments: { annotation: false } } },
+      rollupOptions: { output: { ...output, comments: { annotation: false } }, checks },
     },
     build: {
       outDir,
@@ -185,8 +191,7 @@ async function bundleApp(outDir: string): Promise<Chunks> {
       cssCodeSplit: true,
       modulePreload: { polyfill: false },
       reportCompressedSize: false,
-      // Plugin timing warnings are only noise here.
-      rollupOptions: { output, checks: { pluginTimings: false } },
+      rollupOptions: { output, checks },
     },
   });
   return chunks;
@@ -198,7 +203,7 @@ function shellOf(outDir: string, chunks: Chunks): string[] {
   const named = [...html.matchAll(/(?:src|href)="\/(assets\/[^"]+)"/g)].map(([, name = '']) => name);
   const found = new Set<string>();
   const start = SHELL_SOURCES.flatMap((source) => {
-    const scripts = Object.keys(chunks).filter((name) => chunks[name]?.entry === source);
+    const scripts = Object.keys(chunks).filter((name) => chunks[name]?.modules.includes(source));
     if (scripts.length === 0) throw new Error(`the offline shell lacks the script of ${source}`);
     return scripts;
   });

@@ -9,7 +9,6 @@ import openid from './en/openid.json' with { type: 'json' };
 import proposals from './en/proposals.json' with { type: 'json' };
 import researcher from './en/researcher.json' with { type: 'json' };
 import urgent from './en/urgent.json' with { type: 'json' };
-import transactionKinds from './en/transaction-kinds.json' with { type: 'json' };
 
 /** The English texts that any page may show, including the titles of all routes. */
 export const commonTexts = {
@@ -24,5 +23,4 @@ export const commonTexts = {
   ...proposals,
   ...researcher,
   ...urgent,
-  ...transactionKinds,
 };

@@ -16,6 +16,7 @@ import publicPages from './en/public.json' with { type: 'json' };
 import record from './en/record.json' with { type: 'json' };
 import sharing from './en/sharing.json' with { type: 'json' };
 import team from './en/team.json' with { type: 'json' };
+import transactionKinds from './en/transaction-kinds.json' with { type: 'json' };
 import vitals from './en/vitals.json' with { type: 'json' };
 
 /** Why an import skipped a row. The pages use the same texts as the command line. */
@@ -42,6 +43,7 @@ export const deferredTexts = {
   ...record,
   ...sharing,
   ...team,
+  ...transactionKinds,
   ...vitals,
   ...rejectReasons,
 };

@@ -1,28 +1,26 @@
-import './restart-notice.css';
 import { useEffect, useState } from 'preact/hooks';
-import { Button, ErrorMessage, Literal, Notice, Table, Time } from '../design/index.ts';
-import { categoryName } from '../i18n/clinical-names.ts';
-import { timeText } from '../i18n/format.ts';
-import { t } from '../i18n/translate.ts';
-import { transactionKindText } from '../pages/common/transaction-kind-text.ts';
+import { withDeferredTexts } from '../i18n/translate.ts';
 import { onClientEvent } from '../state/live.ts';
-import { useAction } from '../state/use-action.ts';
-import type { OutputOf } from '../worker/calls.ts';
 import { call } from '../worker/rpc/call.ts';
+import type { Report, RestartReport } from './restart-report.tsx';
 
 const RETRY_MS = 30_000;
-const ROWS_SHOWN = 5;
-
-type Report = NonNullable<OutputOf<'restart.getReport'>>;
 
 /** Shows on every page which changes a network restart has undone, until the user dismisses it. */
 export function RestartNotice() {
   const [report, setReport] = useState<Report | null>(null);
+  const [script, setScript] = useState<{ RestartReport: typeof RestartReport }>();
   useEffect(() => {
     const ended = new AbortController();
     let timer: number | undefined;
+    // Restarts are rare, so the report's script and texts are not part of the first load.
+    const load = async (): Promise<void> => {
+      const next = await call('restart.getReport', { all: false }, { signal: ended.signal });
+      if (next !== null) setScript(await withDeferredTexts(import('./restart-report.tsx')));
+      setReport(next);
+    };
     const check = (): void =>
-      void call('restart.getReport', { all: false }, { signal: ended.signal }).then(setReport, () => {
+      void load().catch(() => {
         if (!ended.signal.aborted) timer = window.setTimeout(check, RETRY_MS);
       });
     const unsubscribe = onClientEvent(({ kind }) => kind === 'restart' && check());
@@ -32,83 +30,5 @@ export function RestartNotice() {
       window.clearTimeout(timer);
     };
   }, []);
-  return report === null ? null : <ReportNotice report={report} onChange={setReport} />;
-}
-
-function ReportNotice({ report, onChange }: { report: Report; onChange: (next: Report | null) => void }) {
-  const [dismissal, scan] = [useAction('restart.dismiss'), useAction('restart.getReport')];
-  const [isScanned, setScanned] = useState(false);
-  const { term, restarts, lostRecords, toRedo, repeated, isTruncated } = report;
-  const dismiss = async (): Promise<void> => {
-    if ((await dismissal.run({ term })) === true) onChange(null);
-  };
-  const scanAll = async (): Promise<void> => {
-    const scanned = await scan.run({ all: true });
-    if (!scanned) return;
-    onChange({ ...report, lostRecords: scanned.lostRecords });
-    setScanned(true);
-  };
-  const changeRows = (changes: Report['toRedo']): Row[] =>
-    changes.map((change) => ({ ...change, what: transactionKindText(change.kind) }));
-  return (
-    <section class="restart-notice no-print" aria-label={t('restart.title')}>
-      <Notice tone={lostRecords.length + toRedo.length > 0 ? 'halt' : 'wait'} title={t('restart.title')}>
-        {restarts.map(({ sinceMs, timeMs }) => (
-          <p key={timeMs}>{t('restart.span', { from: timeText(sinceMs), to: timeText(timeMs) })}</p>
-        ))}
-        <Rows
-          caption={t('restart.records')}
-          rows={lostRecords.map((one) => ({ ...one, what: recordKind(one) }))}
-        />
-        <Rows caption={t('restart.redo')} rows={changeRows(toRedo)} />
-        <Rows caption={t('restart.repeated')} rows={changeRows(repeated)} />
-        {toRedo.some(({ kind }) => kind === 'card.set') ? <p>{t('restart.card')}</p> : null}
-        {isTruncated ? <p>{t('restart.truncated')}</p> : null}
-        <p>{t('restart.elsewhere')}</p>
-        {isScanned ? (
-          <p role="status">{t(lostRecords.length > 0 ? 'restart.scanned' : 'restart.scanned.none')}</p>
-        ) : null}
-        <ErrorMessage error={dismissal.error ?? scan.error} />
-        <div class="actions">
-          <Button kind="secondary" isBusy={scan.isRunning} onClick={() => void scanAll()}>
-            {t('restart.scan')}
-          </Button>
-          <Button kind="secondary" isBusy={dismissal.isRunning} onClick={() => void dismiss()}>
-            {t('restart.dismiss')}
-          </Button>
-        </div>
-      </Notice>
-    </section>
-  );
-}
-
-function recordKind({ category, isFilePart }: Report['lostRecords'][number]): string {
-  if (isFilePart) return t('restart.file-part');
-  return category === undefined ? t('restart.record') : categoryName(category);
-}
-
-interface Row {
-  what: string;
-  title?: string;
-  names: string[];
-  savedAtMs: number;
-}
-
-function Rows({ caption, rows }: { caption: string; rows: readonly Row[] }) {
-  if (rows.length === 0) return null;
-  const what = ({ what: kind, title }: Row) => (title === undefined ? kind : <Literal>{title}</Literal>);
-  const who = ({ names }: Row) => <Literal>{names.join(' · ')}</Literal>;
-  return (
-    <Table
-      caption={caption}
-      rows={rows.map((row, key) => ({ ...row, key }))}
-      keyOf={({ key }) => String(key)}
-      pageSize={ROWS_SHOWN}
-      columns={[
-        { label: t('restart.what'), cell: what, isHead: true },
-        ...(rows.some(({ names }) => names.length > 0) ? [{ label: t('restart.who'), cell: who }] : []),
-        { label: t('restart.when'), cell: ({ savedAtMs }) => <Time atMs={savedAtMs} /> },
-      ]}
-    />
-  );
+  return report && script ? <script.RestartReport report={report} onChange={setReport} /> : null;
 }

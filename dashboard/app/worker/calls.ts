@@ -6,7 +6,6 @@ import { fetchedScript } from './rpc/lazy-call.ts';
 import { draftCalls } from './browser-store/drafts.ts';
 import { entryCalls } from './entry/calls.ts';
 import { liveCalls } from './live.ts';
-import { loginCalls } from './logins.ts';
 import { newsCalls } from './news.ts';
 import { patientCalls } from './patient/calls.ts';
 import { phoneCalls } from './phones.ts';
@@ -20,7 +19,6 @@ const commonCalls = {
   ...draftCalls,
   ...entryCalls,
   ...liveCalls,
-  ...loginCalls,
   ...messagingCalls,
   ...newsCalls,
   ...recordCalls,

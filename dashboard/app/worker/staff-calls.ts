@@ -2,6 +2,7 @@ import { administratorCalls } from './administrator/calls.ts';
 import { auditorCalls } from './auditor/calls.ts';
 import { deskCalls } from './desk/calls.ts';
 import { doctorCalls } from './doctor/calls.ts';
+import { loginCalls } from './logins.ts';
 import { researcherCalls } from './researcher/calls.ts';
 import { teamCalls } from './team/calls.ts';
 
@@ -11,6 +12,7 @@ export const staffCalls = {
   ...auditorCalls,
   ...deskCalls,
   ...doctorCalls,
+  ...loginCalls,
   ...researcherCalls,
   ...teamCalls,
 };

@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import type { Page, Request } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { fromBase64Url, toHex } from '#crypto';
@@ -9,9 +10,11 @@ import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './s
 import {
   BACKGROUND_SOURCES,
   BundleGraph,
+  DOCTOR_FILES_MAX,
   HOME_BYTES_MAX,
   HOME_LATER_SOURCES,
   HOME_SOURCES,
+  SIGN_IN_ROUND_TRIPS_MAX,
 } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
 import { uiText } from './support/ui-text.ts';
 import { potassium } from '../../unit/sdk/worklist/support.ts';
@@ -373,6 +376,51 @@ describe('when the node is unreachable', () => {
     await page.getByRole('heading', { level: 1, name: uiText('shell.footer.verify') }).waitFor();
     await page.getByText(uiText('shell.away.title')).waitFor({ state: 'detached' });
     await again.dashboard.stop();
+    await context.close();
+  });
+});
+
+/**
+ * Answers the API's requests in round trips: those that wait are answered together once no further one has come for a
+ * moment. The trips after `max` are held until `release`.
+ */
+async function limitRoundTrips(page: Page, max: number) {
+  const trips: string[][] = [];
+  const released = Promise.withResolvers<void>();
+  let gathering: Promise<void> | undefined;
+  await page.context().route(/\/api\/v1\/(?!events)/, async (route, request) => {
+    if (gathering === undefined) trips.push([]);
+    trips.at(-1)?.push(new URL(request.url()).pathname);
+    await (gathering ??=
+      trips.length > max ? released.promise : setTimeout(400).then(() => void (gathering = undefined)));
+    await route.continue();
+  });
+  return { trips, release: released.resolve };
+}
+
+describe('a doctor’s first visit', () => {
+  it('signs in within the budget of round trips, and then fetches few scripts and styles', async () => {
+    const { page, context } = await all.fixture.window({ serviceWorkers: 'block' });
+    const prepared = context.waitForEvent('requestfinished', (request) => request.url().endsWith('/genesis'));
+    await page.goto('/');
+    await page.getByLabel(uiText('public.sign-in.name')).fill('alice');
+    await page.getByLabel(uiText('public.sign-in.passphrase')).fill(PATIENT_PASSPHRASE);
+    await prepared;
+    const received = countTransfers(page);
+    const { trips, release } = await limitRoundTrips(page, SIGN_IN_ROUND_TRIPS_MAX);
+    await page.keyboard.press('Enter');
+    await page.waitForURL('**/doctor').catch(() => expect.fail(`still waiting after ${trips.join(' → ')}`));
+    // Without her profile, which is the last request, a sign-in would end with her account name.
+    expect(await page.getByRole('banner').innerText(), trips.join(' → ')).toContain('Alice Berg');
+    release();
+    await context.unrouteAll({ behavior: 'wait' });
+    // Her home page fetches the scripts of a chart, and the chart shows that none was missing.
+    await page.getByText(uiText('urgent.today.none'), { exact: true }).waitFor();
+    await navigateInApp(page, `/doctor/patients/${toHex(all.maria.keys.id)}`);
+    await page.getByRole('tabpanel').waitFor();
+    await eventually(() => page.locator('.loading').count()).toBe(0);
+    const files = [...received.keys()].filter((name) => /\.(js|css)$/.test(name));
+    expect(files.length, files.join(' ')).toBeLessThanOrEqual(DOCTOR_FILES_MAX);
     await context.close();
   });
 });

@@ -36,9 +36,7 @@ export interface HardenedSecrets {
 export interface HardeningContext {
   readonly api: NodeHttpClient;
   readonly backend: Backend;
-  /**
-   * Returns the connection that proves the membership. It is called only after an institution has answered.
-   */
+  /** Returns the connection that proves the membership. */
   connect(): Connection | Promise<Connection>;
 }
 
@@ -59,6 +57,12 @@ export async function hardenPassphrase(
 ): Promise<HardenedSecrets> {
   const item = blindSecrets(backend, secrets);
   const json = { blinded: toHex(item.blinded), isNew, ...(waitsForAll && { waitsForAll }) };
+  // The members are proven meanwhile. That may fail at a node that is cut off, and matters only if somebody answers.
+  const proving = (async () => {
+    const connection = await connect();
+    return { connection, roster: await readRoster(connection, options) };
+  })();
+  proving.catch(() => undefined);
   let answer;
   try {
     const use = isNew ? 'renewing' : 'no-session';
@@ -68,9 +72,8 @@ export async function hardenPassphrase(
     throw error instanceof ClientError && error.api?.code === 'not-found' ? noOtherInstitution() : error;
   }
   if (answer.answers.length === 0) throw noOtherInstitution();
-  const connection = await connect();
+  const { connection, roster } = await proving;
   const { chainId, nodeId } = connection;
-  const roster = await readRoster(connection, options);
   verifyNodeId(connection, roster, answer.hostSignature);
   const members = roster.filter(({ id, isMember }) => isMember && toHex(id) !== nodeId);
   const verified = answer.answers.flatMap((one) => {

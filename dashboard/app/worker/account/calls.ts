@@ -44,6 +44,11 @@ export const accountCalls = {
     return { grantThresholdMin: grantThresholdLeast(genesis, validators.length) };
   },
 
+  /** Fetches the network's description and the passphrase's hash function while the person types. */
+  'account.prepareSignIn': async ({ signal }: WorkerContext): Promise<void> => {
+    await Promise.all([getServingNode(signal), import('@noble/hashes/argon2.js')]);
+  },
+
   /** state/fast-crypto.ts decides when. */
   'account.loadFastCrypto': loadFastCrypto,
 

@@ -81,8 +81,7 @@ export async function activateAccount(
   const refusal = from === 'sign-in' ? await openAccountSession(client, signal) : undefined;
   if (refusal?.kind === 'closed' && refusal.state === 'revoked') await clearKeyringCache(keys);
   if (refusal !== undefined) return refusal;
-  const chart = await client.people.myself({ signal });
-  await loadInstitutions(client, { signal });
+  const [chart] = await Promise.all([client.people.myself({ signal }), loadInstitutions(client, { signal })]);
   if (chart === undefined || chart.role === 'device' || chart.role === 'node') return { kind: 'unknown' };
   const [name, account, isReceptionist] = await Promise.all([
     profileName(client, chart, signal),

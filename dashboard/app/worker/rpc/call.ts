@@ -50,6 +50,7 @@ export function call<N extends CallName>(
 /** The calls for whose end no page waits. */
 const BACKGROUND_CALLS: ReadonlySet<CallName> = new Set([
   'account.loadFastCrypto',
+  'account.prepareSignIn',
   'doctor.loadChartScripts',
   'doctor.watchOpenings',
   'live.follow',
@@ -60,13 +61,8 @@ const BACKGROUND_CALLS: ReadonlySet<CallName> = new Set([
 export const hasPendingCalls = (): boolean =>
   [...pendingCalls.values()].some(({ name }) => !BACKGROUND_CALLS.has(name));
 
-/** Starts the worker unless it is running. The first call does this too, but then has to wait for the script. */
-export function startWorker(): Worker {
-  return (worker ??= start());
-}
-
 function send(message: ToWorker): void {
-  startWorker().postMessage(message);
+  (worker ??= start()).postMessage(message);
 }
 
 function start(): Worker {

@@ -8,7 +8,12 @@ import { DIST, loadAssets } from '../../../../dashboard/assets.ts';
  * included, on a slow line. It leaves out `HOME_LATER_SOURCES` and `BACKGROUND_SOURCES`, and catches a heavy feature
  * that is imported statically by mistake. docs/BENCHMARKS.md has the current figure.
  */
-export const HOME_BYTES_MAX = 480_000;
+export const HOME_BYTES_MAX = 471_000;
+
+/** The scripts and styles that a new browser fetches after a doctor's sign-in, including those of a chart. */
+export const DOCTOR_FILES_MAX = 20;
+/** The requests that a sign-in with a passphrase waits for, one after another. */
+export const SIGN_IN_ROUND_TRIPS_MAX = 6;
 
 export const WORKER_SOURCE = 'dashboard/app/worker/worker.ts';
 /** Entry points that the start page needs. */
@@ -60,6 +65,13 @@ export class BundleGraph {
       waiting.push(...chunk.imports);
     }
     return found;
+  }
+
+  /** The source with this end of its path. @throws Error if a file was renamed, or several match */
+  sourceEnding(end: string): string {
+    const found = [...this.sourcesIn(Object.keys(this.#chunks))].filter((id) => id.endsWith(`/${end}`));
+    if (found.length !== 1) throw new Error(`${found.length} sources of the build end with ${end}`);
+    return found[0];
   }
 
   /** Scripts that import the script of this source. */

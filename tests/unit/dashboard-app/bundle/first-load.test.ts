@@ -1,13 +1,16 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { LOADED_TOGETHER } from '../../../../dashboard/build-chunks.ts';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
 import {
   BACKGROUND_BYTES_MAX,
   BACKGROUND_SOURCES,
   BundleGraph,
+  DOCTOR_FILES_MAX,
   HOME_BYTES_MAX,
   HOME_LATER_SOURCES,
   HOME_SOURCES,
   START_SOURCES,
+  WORKER_SOURCE,
 } from './bundle-graph.ts';
 
 const PASSWORD_LIST = 'dashboard/app/pages/public/passphrase-blocklist.ts';
@@ -31,6 +34,20 @@ describe('the first load', () => {
   it('is followed by the WebAssembly, which has a budget of its own', () => {
     const added = bytesFor([...HOME_SOURCES, ...BACKGROUND_SOURCES]) - bytesFor(HOME_SOURCES);
     expect(added).toBeLessThanOrEqual(BACKGROUND_BYTES_MAX);
+  });
+
+  it('is followed by few files after a doctor’s sign-in', () => {
+    const start = path.filesFor([...START_SOURCES, WORKER_SOURCE]);
+    const listed = Object.values(LOADED_TOGETHER)
+      .flat()
+      .map((end) => path.sourceEnding(end));
+    const all = path.filesFor([...listed, ...BACKGROUND_SOURCES, 'dashboard/app/i18n/catalogue-en-staff.ts']);
+    expect(all.difference(start).size).toBeLessThanOrEqual(DOCTOR_FILES_MAX);
+  });
+
+  it('is followed by no clinician’s script on a patient’s home page', () => {
+    const files = [...path.filesFor(HOME_LATER_SOURCES)];
+    expect(files.filter((name) => /\/(?:clinician|sharing)\./.test(name))).toEqual([]);
   });
 
   it('includes no cryptography on the start page', () => {
@@ -59,6 +76,7 @@ describe('the first load', () => {
     'client/sdk/reading/checkpoint/upkeep.ts',
     'client/sdk/reading/emergency/summary-composer.ts',
     'client/clinical/import/open-records.ts',
+    'dashboard/app/shell/restart-report.tsx',
     'docs/PATIENTS.md',
     'node_modules/lean-qr/index.mjs',
   ])('leaves out %s, which is loaded on demand', (source) => {

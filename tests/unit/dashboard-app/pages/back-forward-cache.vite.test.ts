@@ -1,7 +1,5 @@
 import { afterAll, expect, it, vi } from 'vitest';
-import { startWorker } from '../../../../dashboard/app/worker/rpc/call.ts';
-
-vi.mock('../../../../dashboard/app/trusted-types.ts', () => ({ trustedScriptUrl: String }));
+import { call } from '../../../../dashboard/app/worker/rpc/call.ts';
 
 afterAll(() => vi.unstubAllGlobals());
 
@@ -14,9 +12,10 @@ it('stops the worker of a page that enters the back/forward cache, and reloads t
     'Worker',
     class extends EventTarget {
       terminate = terminate;
+      postMessage = vi.fn();
     },
   );
-  startWorker();
+  void call('outbox.count', undefined);
   fire('pageshow', false);
   expect(reload).not.toHaveBeenCalled();
   fire('pagehide', true);

@@ -7,7 +7,13 @@ import { arabicCatalogue, recordDisplayAr } from '../../../../dashboard/app/i18n
 import { englishCatalogue as englishPages } from '../../../../dashboard/app/i18n/catalogue-en.ts';
 import { dateText, minuteText, numberText } from '../../../../dashboard/app/i18n/format.ts';
 import { pseudo } from '../../../../dashboard/app/i18n/pseudo-locale.ts';
-import { chooseLanguage, hasTranslation, language, t } from '../../../../dashboard/app/i18n/translate.ts';
+import {
+  chooseLanguage,
+  hasTranslation,
+  language,
+  loadDeferredTexts,
+  t,
+} from '../../../../dashboard/app/i18n/translate.ts';
 import type { Catalogue, TranslationText } from '../../../../dashboard/app/i18n/types.ts';
 import { matchesName } from '../../../../dashboard/app/i18n/name-match.ts';
 
@@ -87,7 +93,8 @@ describe('the translations', () => {
     expect(found.filter((key) => !proofs.test(key))).toEqual(['refusal.height-wrong', 'news2.finding.voice']);
   });
 
-  it('describes every kind of transaction', () => {
+  it('describes every kind of transaction', async () => {
+    await loadDeferredTexts();
     expect(TRANSACTION_KINDS.filter((kind) => transactionKindText(kind) === kind)).toEqual([]);
     expect(transactionKindText('no.such-kind')).toBe('no.such-kind');
   });
