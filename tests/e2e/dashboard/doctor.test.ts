@@ -337,7 +337,10 @@ describe('a doctor in charge', () => {
     await stranger.getByLabel(uiText('public.verify.file')).setInputFiles(file(readFileSync(receipt)));
     await stranger.getByText(uiText('public.verify.holds', { name })).waitFor();
     // The page names the institutions that a stranger finds by verifying the receipt.
-    const named = await bob.getByText(uiText('doctor.opened.institutions')).innerText();
+    const named = await bob
+      .locator('summary', { hasText: 'opened through' })
+      .innerText()
+      .then((line) => line.replace(/^.*opened through/, ''));
     const proven = await stranger.locator('.summary').innerText();
     const institutionsIn = (text: string) => text.match(/north|east|south|west/g)?.toSorted();
     expect(institutionsIn(named)).toEqual(institutionsIn(proven));

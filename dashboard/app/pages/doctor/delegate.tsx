@@ -8,6 +8,7 @@ import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
+import { KeyParts } from '../sharing/key-parts.tsx';
 import { ShareForm } from '../sharing/share-form.tsx';
 import { PatientPicker } from './patient-picker.tsx';
 import type { PeopleChoices } from '../../worker/people/choices.ts';
@@ -108,6 +109,7 @@ function Shared({ patient, name }: SharedProps) {
   return (
     <FocusOnMount>
       <Notice tone="good" title={t('doctor.delegate.done')} text={t('doctor.delegate.done.text', { name })}>
+        <KeyParts />
         <div class="actions">
           <Link to={`/doctor/patients/${patient}`} kind="primary">
             {t('entry.back')}

@@ -7,6 +7,7 @@ import type { DoctorRequest } from '../../worker/doctor/requests.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { StudyInvitation } from '../sharing/invitation.tsx';
+import { KeyParts } from '../sharing/key-parts.tsx';
 import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
 
 /** Lists requests for records. Open requests to this doctor can be answered here. */
@@ -124,7 +125,13 @@ function RequestItem({
 
 function InvitationButton({ id, about }: { id: string; about: string }) {
   const [step, setStep] = useState<'closed' | 'open' | 'accepted' | 'declined'>('closed');
-  if (step === 'accepted' || step === 'declined') return <p role="status">{t(`study.${step}`)}</p>;
+  if (step === 'accepted' || step === 'declined')
+    return (
+      <div role="status">
+        <p>{t(`study.${step}`)}</p>
+        {step === 'accepted' ? <KeyParts /> : null}
+      </div>
+    );
   return (
     <div class="actions">
       <Button onClick={() => setStep('open')}>{t('study.read')}</Button>

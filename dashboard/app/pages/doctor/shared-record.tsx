@@ -14,10 +14,12 @@ import { exactMonthsText } from '../sharing/share-period.ts';
 import { UnsharedSections } from '../sharing/unshared-sections.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
-import { issuerText, PrintButton, ShareReceipts } from '../record/receipts.tsx';
+import { issuerText, PrintButton, proxiesOf, Receipts, useOpenings } from '../record/receipts.tsx';
 import { ShareEndedNotice } from '../record/access-guard.tsx';
 import { WholeHistory } from '../record/measurements/latest-coverage.tsx';
 import { AddMenu } from '../entry/add-menu.tsx';
+
+const PROXIES_NAMED_MAX = 10;
 
 /**
  * A shared record of another doctor's patient. It is opened through the institutions, and each opening has a
@@ -45,11 +47,20 @@ function Share({ share }: { share: SharedChartView }) {
   const count = useUnreadConsults()[grant] ?? 0;
   const consultPanel = () => <ConsultPanel grant={grant} name={issuerText(share)} isRunning={isRunning} />;
   const label = count === 0 ? t('doctor.granted.reply') : t('clinical.unread', { count });
+  const opened = useOpenings(grant, isRunning);
+  const proxies = proxiesOf(opened);
+  // An opening may rest on any of several shares, and a long list would not fit. The receipts then name the proxies.
+  const areProxiesNamed = others.length === 0 && proxies.length <= PROXIES_NAMED_MAX;
   const firstWhole = [share, ...others].find(({ isWholeHistory }) => isWholeHistory);
   const terms = (
     <div class="share-terms">
       {[share, ...others].map((one) => (
-        <Terms key={one.id} share={one} statesLimit={one === firstWhole} />
+        <Terms
+          key={one.id}
+          share={one}
+          statesLimit={one === firstWhole}
+          proxies={areProxiesNamed ? proxies : []}
+        />
       ))}
       {isRunning ? (
         <UnsharedSections categories={categories} patient={{ born: share.person.born, sex: share.sex }} />
@@ -75,7 +86,7 @@ function Share({ share }: { share: SharedChartView }) {
         }
         tabs={[{ id: 'advice', label, content: consultPanel }]}
       />
-      <ShareReceipts grant={grant} known={share} />
+      <Receipts {...{ share, opened, areProxiesNamed }} />
     </WholeHistory.Provider>
   ) : (
     <>
@@ -86,8 +97,16 @@ function Share({ share }: { share: SharedChartView }) {
   );
 }
 
-/** One line with the share's issuer and end, which opens its purpose and scope. The issuer's message stays in view. */
-function Terms({ share, statesLimit }: { share: SharedGrant; statesLimit: boolean }) {
+/** One line with the share's issuer, end and proxies, which opens its purpose and scope. The issuer's message stays in view. */
+function Terms({
+  share,
+  statesLimit,
+  proxies,
+}: {
+  share: SharedGrant;
+  statesLimit: boolean;
+  proxies: string[];
+}) {
   const { home, issuerContact, message, purpose, expiresAtMs, periods, state } = share;
   const scope = share.isWholeHistory
     ? [
@@ -101,6 +120,7 @@ function Terms({ share, statesLimit }: { share: SharedGrant; statesLimit: boolea
     state === 'revoked' || state === 'keys-changed'
       ? t(`sharing.state.${state}`)
       : t('doctor.granted.ends', { time: minuteText(expiresAtMs) }),
+    ...(proxies.length === 0 ? [] : [t('doctor.granted.through', { names: listText(proxies) })]),
   ];
   return (
     <>

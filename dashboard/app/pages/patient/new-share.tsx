@@ -7,6 +7,7 @@ import { ActionStatus } from '../common/action-status.tsx';
 import type { PageProps } from '../../router/route.ts';
 import { chartLocation } from '../record/chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { KeyParts } from '../sharing/key-parts.tsx';
 import { ShareForm } from '../sharing/share-form.tsx';
 import { textFor } from './ward-text.ts';
 import { currentQuery } from '../../router/location.ts';
@@ -54,6 +55,7 @@ function Shared({ list, patient }: { patient: string; list: string }) {
   return (
     <FocusOnMount>
       <Notice tone="good" title={textFor(patient, 'patient.share.done')}>
+        <KeyParts />
         <p>
           <Link to={list}>{textFor(patient, 'access.link')}</Link>
         </p>

@@ -22,6 +22,7 @@ import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { StudyInvitation, type InvitationAnswer } from '../sharing/invitation.tsx';
+import { KeyParts } from '../sharing/key-parts.tsx';
 import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
@@ -75,6 +76,7 @@ function InvitationPage({ request: { id, ward, status, from, fromName, home } }:
         height={answer?.height}
         what={t(answer?.isAccepted ? 'study.accepted' : 'study.declined')}
       />
+      {answer?.isAccepted ? <KeyParts /> : null}
       {answer === undefined && status !== 'open' ? (
         <p>{t(status === 'granted' ? 'study.accepted' : 'study.declined')}</p>
       ) : null}

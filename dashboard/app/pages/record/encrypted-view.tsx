@@ -2,27 +2,76 @@ import './document.css';
 import { Link, Literal, PageLayout, Panel, ProofStatus, SummaryList } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { EncryptedView } from '../../worker/record/record-view.ts';
+import type { EncryptedView, RecordView } from '../../worker/record/record-view.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { CallResult } from '../common/call-result.tsx';
 import { chartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
+import { ResourceTitle, TaggedValue } from './resource-row.tsx';
+
+const TEXT_LENGTH_MAX = 300;
 
 /** Shows a record as the institutions store it, encrypted, beside its readable form. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const id = parameters['id'] ?? '';
   const state = useCall('record.encryptedView', { ...chart.chartRef, record: id });
+  const readable = useCall('record.recordView', { ...chart.chartRef, record: id });
   return (
     <PageLayout title={t('record.node.title')} lead={t('record.node.lead')} isWide>
       <RecordAccessGuard state={state} chart={chart}>
-        {(view) => <Sealed view={view} />}
+        {(view) => (
+          <>
+            <div class="grid is-halves">
+              <Panel title={t('record.node.readable')}>
+                <CallResult state={readable}>{(record) => <Readable record={record} />}</CallResult>
+              </Panel>
+              <Panel title={t('record.node.cipher')}>
+                <pre class="source cipher" dir="ltr" tabIndex={0} translate={false}>
+                  {view.cipherHex.replaceAll(/.{8}/g, '$& ')}
+                </pre>
+              </Panel>
+            </div>
+            <Sealed view={view} />
+          </>
+        )}
       </RecordAccessGuard>
       <p>
         <Link to={`${chart.base}/records/${id}`}>{t('design.back')}</Link>
       </p>
     </PageLayout>
+  );
+}
+
+/** The entry's line, or the name of its file. A document's text is cut short, as its bytes are. */
+function Readable({ record: { read, file, attachments } }: { record: RecordView }) {
+  const text = attachments[0]?.text ?? '';
+  return (
+    <div class="stack">
+      <h3>
+        {read === null ? (
+          <Literal>{file?.title || t('clinical.untitled')}</Literal>
+        ) : (
+          <ResourceTitle read={read} />
+        )}
+      </h3>
+      {read === null ? null : (
+        <>
+          <div class="readable-value">
+            <TaggedValue read={read} />
+          </div>
+          <p class="soft">{formatPhrase(read.time)}</p>
+        </>
+      )}
+      {text === '' ? null : (
+        <p class="said">
+          <Literal>{text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}…` : text}</Literal>
+        </p>
+      )}
+    </div>
   );
 }
 
@@ -42,10 +91,6 @@ function Sealed({ view }: { view: EncryptedView }) {
             { label: t('record.node.slots'), value: t('record.node.slots.text', { count: view.slots }) },
           ]}
         />
-        <h3>{t('record.node.cipher')}</h3>
-        <pre class="source" dir="ltr" tabIndex={0} translate={false}>
-          {rowsOfHex(view.cipherHex)}
-        </pre>
       </Panel>
       <Panel title={t('record.node.ledger')}>
         <SummaryList
@@ -66,10 +111,4 @@ function Sealed({ view }: { view: EncryptedView }) {
       </Panel>
     </>
   );
-}
-
-/** 32 bytes per row, in groups of four. */
-function rowsOfHex(hex: string): string {
-  const groups = hex.match(/.{1,8}/g) ?? [];
-  return groups.map((group, i) => `${group}${i % 8 === 7 ? '\n' : ' '}`).join('');
 }

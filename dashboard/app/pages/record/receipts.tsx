@@ -15,12 +15,30 @@ export const issuerText = ({ issuer, issuerName, patient, person }: SharedGrant)
  * Shown below every page of a share: what has been opened so far. In print it also names the share, the
  * reader and the time.
  */
-export function ShareReceipts({ grant, known }: { grant: string; known?: SharedGrant }) {
-  // The worker takes a repeated call for a reload, and proves the screen's entries again.
-  const loaded = useCall('doctor.getSharedGrant', { grant }, known === undefined);
-  const share = loaded.kind === 'ready' ? loaded.value : known;
-  const opened = useCall('doctor.watchOpenings', { grant });
-  if (share === undefined || opened.kind !== 'ready' || opened.value.count === 0) return null;
+export function ShareReceipts({ grant }: { grant: string }) {
+  const share = useCall('doctor.getSharedGrant', { grant });
+  const opened = useOpenings(grant);
+  return share.kind === 'ready' ? <Receipts share={share.value} opened={opened} /> : null;
+}
+
+/** The openings under a share since the sign-in. Undefined until there is one. */
+export function useOpenings(grant: string, isWanted = true): OpeningReceipts | undefined {
+  const state = useCall('doctor.watchOpenings', { grant }, isWanted);
+  return state.kind === 'ready' && state.value.count > 0 ? state.value : undefined;
+}
+
+/** The institutions that have acted as proxies, in alphabetical order. */
+export const proxiesOf = (opened: OpeningReceipts | undefined): string[] =>
+  [...new Set(opened?.receipts.flatMap(({ institutions }) => institutions))].toSorted();
+
+/** `ShareReceipts` for a page that has loaded the share and its openings itself. */
+export function Receipts(props: {
+  share: SharedGrant;
+  opened: OpeningReceipts | undefined;
+  areProxiesNamed?: boolean;
+}) {
+  const { share, opened, areProxiesNamed = false } = props;
+  if (opened === undefined) return null;
   // Reading the signal renews the time below when printing starts.
   void isPrinting.value;
   const { home, threshold } = share;
@@ -34,9 +52,13 @@ export function ShareReceipts({ grant, known }: { grant: string; known?: SharedG
           <Literal>{personNameText(reader?.name ?? '', reader?.id ?? '')}</Literal> ·{' '}
           {t('doctor.granted.sheet.printed')} <Time atMs={Date.now()} />. {t('doctor.granted.sheet.limit')}
         </p>
-        <p>{t('doctor.opened.block', { height: opened.value.height })}</p>
+        <p>{t('doctor.opened.block', { height: opened.height })}</p>
       </div>
-      <ReceiptsPanel opened={opened.value} text={t('doctor.opened.line', { threshold })} />
+      <ReceiptsPanel
+        opened={opened}
+        text={t('doctor.opened.line', { count: threshold })}
+        areProxiesNamed={areProxiesNamed}
+      />
     </>
   );
 }
@@ -45,9 +67,10 @@ export function ShareReceipts({ grant, known }: { grant: string; known?: SharedG
  * How many records were opened through the institutions, with their receipts. `text` says what the patient is
  * told.
  */
-export function ReceiptsPanel({ opened, text }: { opened: OpeningReceipts; text: string }) {
+export function ReceiptsPanel(props: { opened: OpeningReceipts; text: string; areProxiesNamed?: boolean }) {
+  const { opened, text } = props;
   const { count, receipts, liars, refusals } = opened;
-  const institutions = [...new Set(receipts.flatMap((receipt) => receipt.institutions))].toSorted();
+  const institutions = props.areProxiesNamed ? [] : proxiesOf(opened);
   return (
     <Notice tone={count === 0 ? 'wait' : 'plain'} title={t('doctor.opened.title', { count })}>
       <p>{count === 0 ? t('doctor.opened.nothing') : text}</p>

@@ -8,9 +8,10 @@ import { measureText } from './cohort.tsx';
 
 type Trend = OutputOf<'researcher.exportStudy'>['trends'][number];
 
-/** Plots one measure of the cohort over time. */
-export function CohortPlot({ trends }: { trends: readonly Trend[] }) {
-  const [chosen, setChosen] = useState('0');
+/** Plots one measure of the cohort over time. It starts with the one that the study's title names, if there is one. */
+export function CohortPlot({ trends, title }: { trends: readonly Trend[]; title: string }) {
+  const isInTitle = ({ name }: Trend): boolean => name !== '' && wordsOf(title).includes(wordsOf(name));
+  const [chosen, setChosen] = useState(String(Math.max(0, trends.findIndex(isInTitle))));
   const trend = trends[Number(chosen)];
   const series = useMemo(() => (trend === undefined ? [] : [seriesOf(trend)]), [trend]);
   if (trend === undefined) return null;
@@ -31,6 +32,12 @@ export function CohortPlot({ trends }: { trends: readonly Trend[] }) {
     </div>
   );
 }
+
+const wordsOf = (text: string): string =>
+  ` ${text
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\d]+/gu, ' ')
+    .trim()} `;
 
 function seriesOf({ code, name, unit, points }: Trend): PlotSeries {
   const label = measureText(code, name);

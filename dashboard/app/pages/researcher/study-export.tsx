@@ -29,10 +29,12 @@ const DATES = ['years', 'moved', 'times'] as const;
 /** Opens the shared records through the institutions, removes Safe Harbor identifiers, and computes k. */
 export function StudyExportPanel({
   protocol,
+  title,
   count,
   hasWithdrawals,
 }: {
   protocol: string;
+  title: string;
   count: number;
   hasWithdrawals: boolean;
 }) {
@@ -77,14 +79,14 @@ export function StudyExportPanel({
       <ErrorMessage error={run.error} onRetry={start} />
       {made === undefined ? null : (
         <FocusOnMount>
-          <ExportResult made={made} name={protocol.replaceAll('/', '-')} />
+          <ExportResult made={made} title={title} name={protocol.replaceAll('/', '-')} />
         </FocusOnMount>
       )}
     </Panel>
   );
 }
 
-function ExportResult({ made, name }: { made: Exported; name: string }) {
+function ExportResult({ made, title, name }: { made: Exported; title: string; name: string }) {
   const file = (ending: string, mediaType: string, bytes: Blob) => () =>
     Promise.resolve({ name: name + ending, mediaType, bytes });
   const { k, persons } = made;
@@ -142,7 +144,7 @@ function ExportResult({ made, name }: { made: Exported; name: string }) {
         </DownloadButton>
       </div>
       <p class="soft">{t('researcher.export.key.text')}</p>
-      <CohortPlot trends={made.trends} />
+      <CohortPlot trends={made.trends} title={title} />
       <SummaryList rows={rowsOf(made)} />
       {made.omissions.length === 0 ? null : <Omissions rows={made.omissions} />}
       <Cohort rows={made.rows} />

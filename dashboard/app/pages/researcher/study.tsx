@@ -93,6 +93,7 @@ function StudyDetails({ study }: { study: Study }) {
       <StudyExportPanel
         key={protocol}
         protocol={protocol}
+        title={study.title}
         count={count('taking-part')}
         hasWithdrawals={terms !== undefined && count('withdrawn') > 0}
       />

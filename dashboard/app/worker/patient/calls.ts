@@ -59,6 +59,10 @@ export const patientCalls = {
     () => import('../sharing/left-out.ts'),
     (module) => module.listLeftOut,
   ),
+  'share.getKeyParts': lazyCall(
+    () => import('../sharing/key-parts.ts'),
+    (module) => module.getKeyParts,
+  ),
   'share.listOtherShares': lazyCall(otherShares, (module) => module.listOtherShares),
   'share.lengthenShare': async (context: WorkerContext, { patient, ...input }: WriteTarget & LengthenInput) =>
     lengthenShare(await requireWriteAccess(context, patient), input),

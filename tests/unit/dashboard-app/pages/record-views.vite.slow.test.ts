@@ -90,7 +90,8 @@ it('stamps a printed share with the time of printing', async () => {
   onTestFinished(() => (now.mockRestore(), void (isPrinting.value = false)));
   const known = { issuer: 'a', issuerName: 'Alice', home: 'North', threshold: 2 };
   worker.answer('doctor.watchOpenings', { count: 1, height: 1, receipts: [], liars: [], refusals: [] });
-  await show(ShareReceipts, { grant: '1', known });
+  worker.answer('doctor.getSharedGrant', known);
+  await show(ShareReceipts, { grant: '1' });
   now.mockReturnValue(Date.UTC(2021, 5, 15));
   await settle(() => (isPrinting.value = true));
   expect(textOf()).toContain('Jun-2021');
