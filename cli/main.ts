@@ -17,7 +17,7 @@ const SQLITE_VERSION_MIN = '3.51.3';
 /**
  * The composition root, and the only place that imports every package. They are loaded only for `phr start`.
  */
-const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
+const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage, sampleAccountsFile }) => {
   // Loaded first, because it explains why a system cannot load the add-on that the node also imports.
   const backend = await loadNativeBackend();
   const [dashboards, { systemClock }, { createLogger }, { createNode }, { DiskSpace }] = await Promise.all([
@@ -82,6 +82,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     ...(config.api.publicOrigin === undefined ? {} : { publicOrigin: config.api.publicOrigin }),
     accountsFile: dataLayout(config.dataDir).accounts,
     localCodes,
+    sampleAccountsFile,
     gatewayAccount: config.gatewayAccount,
     ...(config.mail && { mail: config.mail }),
     ...(openid && { openid }),

@@ -132,6 +132,12 @@ export const MISSING_PAGE: Asset = {
   ),
 };
 
+/** Read for each request, because the devnet lists its people after the nodes have started. An empty devnet has none. */
+export function readSampleAccounts(file: string): Asset {
+  const bytes = existsSync(file) ? readFileSync(file) : Buffer.from('[]');
+  return { type: 'application/json; charset=utf-8', bytes };
+}
+
 /** Sends a built file in an encoding that the browser accepts. */
 export function sendAsset(ctx: Context, status: number, asset: Asset): void {
   ctx.status = status;

@@ -102,6 +102,8 @@ export interface DashboardOptions {
   accountsFile?: string;
   /** The institution's file of local codes, which the pages apply to the results that they write. */
   localCodes?: Uint8Array | undefined;
+  /** On a development network, the file in which the devnet may list accounts for the sign-in form to offer. */
+  sampleAccountsFile?: string | undefined;
   /** The hex id of the account under which the institution's gateway runs. */
   gatewayAccount?: string | undefined;
   /** Settings for e-mail notifications; without them no mail is sent. */

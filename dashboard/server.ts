@@ -4,6 +4,7 @@ import Koa from 'koa';
 import type { Context, Middleware, Next } from 'koa';
 import { fromHex } from '#crypto';
 import { API_PREFIX, ROUTES, type NodeStatus } from '#node/api';
+import { SAMPLE_ACCOUNTS_PATH } from '#node/api/sample-accounts.ts';
 import {
   GatewayRelay,
   OUTSIDE_SCOPE,
@@ -26,6 +27,7 @@ import {
   ASSETS_PREFIX,
   loadAssets,
   MISSING_PAGE,
+  readSampleAccounts,
   sendAsset,
   SERVICE_WORKER_PATH,
   type Assets,
@@ -506,6 +508,9 @@ class RequestRouter {
   #servePage(ctx: Context): void {
     if (ctx.path.startsWith(`${API_PREFIX}/`)) throw new ServiceError('not-found');
     if (isUnsafeMethod(ctx.method)) throw new HttpError('method-refused', {}, { Allow: 'GET, HEAD' });
+    const { sampleAccountsFile } = this.#options;
+    if (ctx.path === SAMPLE_ACCOUNTS_PATH && sampleAccountsFile !== undefined)
+      return sendAsset(ctx, 200, readSampleAccounts(sampleAccountsFile));
     const assets = this.#assets;
     const file = assets?.files.get(ctx.path);
     if (file !== undefined) {

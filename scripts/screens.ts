@@ -14,7 +14,12 @@ import { startAppGateway } from './devnet/hospital/services.ts';
 import { stopNodes } from './devnet/processes/lifecycle.ts';
 import { planDevnet } from './devnet/plan.ts';
 import { findFreeBasePort } from './devnet/ports.ts';
-import { seededAccounts, type SeededAccount } from './devnet/scenario/accounts.ts';
+import {
+  offerSampleAccounts,
+  sampleAccounts,
+  seededAccounts,
+  type SeededAccount,
+} from './devnet/scenario/accounts.ts';
 import { playScenario } from './devnet/scenario/scenario.ts';
 import { requireDevnetState } from './devnet/state-file.ts';
 import { startDevnet } from './devnet/commands/up.ts';
@@ -22,7 +27,7 @@ import { SCREENSHOTS, type Screenshot } from './screens/shots.ts';
 import { compressPng } from './screens/compress-png.ts';
 import { DESK, openWindow, SETTLED_TIMEOUT_MS } from './screens/open-window.ts';
 import { SCREENS_FOLDER, shownPictures, unusedPictures } from './screens/shown-pictures.ts';
-import { followTutorial, TUTORIAL_ACCOUNTS } from './screens/tutorial.ts';
+import { followTutorial } from './screens/tutorial.ts';
 
 const PICTURE_BYTES_MAX = 160 * 1024;
 const PHONE = { width: 390, height: 844 };
@@ -155,7 +160,7 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
   // The tutorial comes last, because it changes the scenario.
   if (!wanted.test('tutorial')) return;
   await followTutorial({
-    signIn: (name) => openWindow(browser, accountOf(name), true),
+    open: () => openWindow(browser, accountOf('ove-lindqvist'), false),
     run: runInShell,
     async capture(page, name, from) {
       if (!isWanted(`tutorial/${name}.png`)) return;
@@ -184,8 +189,12 @@ try {
     await ensureBuilt();
     const plan = planDevnet({ seed: 'screens', nodes: 4, basePort: await findFreeBasePort(4, 18_000) });
     await startDevnet(dataDir, plan, { fresh: true, io, hasHospital: true });
-    const signingIn = [...SCREENSHOTS.flatMap(({ who }) => who ?? []), ...TUTORIAL_ACCOUNTS];
+    const signingIn = [
+      ...SCREENSHOTS.flatMap(({ who }) => who ?? []),
+      ...sampleAccounts(plan).map(({ name }) => name),
+    ];
     await playScenario('clinic', { dataDir, plan, io, nowMs: Date.now(), signingIn });
+    offerSampleAccounts(dataDir, plan);
     await startAppGateway({ dataDir, plan, io });
   }
   const accounts = seededAccounts(requireDevnetState(dataDir).plan, 'clinic');

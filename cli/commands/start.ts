@@ -1,4 +1,6 @@
 import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { SAMPLE_ACCOUNTS_PATH } from '#node/api/sample-accounts.ts';
 import { dataLayout, loadConfig, requireSameNetworkKind, type Config } from '#node/config';
 import { CONFIG_OPTION, EXIT, UsageError, type Command } from '../command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts';
@@ -15,6 +17,8 @@ export interface NodeStartInputs {
   /** The node's 32-byte root key. */
   nodeRoot: Uint8Array;
   lineage: KeyLineage | undefined;
+  /** The devnet's list of sample accounts. Only a development network's genesis gives a node one; no setting does. */
+  sampleAccountsFile?: string;
 }
 
 export interface RunningNode {
@@ -77,6 +81,8 @@ export function readNodeStartInputs(configFile: string): NodeStartInputs {
   const config = loadConfig(configFile);
   const genesis = readGenesisFile(config.genesisFile);
   const key = readNodeKeyFile(config.nodeKeyFile);
-  requireSameNetworkKind(config, { genesis: isDevnetGenesis(genesis), nodeKey: key.devnet });
-  return { config, genesis, nodeRoot: key.root, lineage: key.lineage };
+  const isDevnet = isDevnetGenesis(genesis);
+  requireSameNetworkKind(config, { genesis: isDevnet, nodeKey: key.devnet });
+  const sample = isDevnet && { sampleAccountsFile: join(dirname(config.genesisFile), SAMPLE_ACCOUNTS_PATH) };
+  return { config, genesis, nodeRoot: key.root, lineage: key.lineage, ...sample };
 }

@@ -3,7 +3,7 @@ import type { Command } from '#cli';
 import { runDevnetCommandLine } from '../devnet/commands/index.ts';
 import { NETWORK_OPTIONS, startScenario, watch } from '../devnet/commands/up.ts';
 import { stopNodes } from '../devnet/processes/lifecycle.ts';
-import { clinicInvitation } from '../devnet/scenario/accounts.ts';
+import { clinicInvitation, sampleAccounts } from '../devnet/scenario/accounts.ts';
 import { pagesUrl } from './api-proxy.ts';
 import { startPageServer } from './page-server.ts';
 
@@ -17,11 +17,12 @@ const devCommand: Command = {
   async run({ options, io }) {
     const { dataDir, plan } = await startScenario('clinic', options, io);
     const port = plan.basePort + PORT_OFFSET;
-    const stopPages = await startPageServer(plan.nodes, port).catch(async (error: unknown) => {
+    const nodes = plan.nodes.map((node) => ({ ...node, dashboardUrl: pagesUrl(node, port) }));
+    const accounts = sampleAccounts({ ...plan, nodes });
+    const stopPages = await startPageServer(plan.nodes, port, accounts).catch(async (error: unknown) => {
       await stopNodes(dataDir);
       throw error;
     });
-    const nodes = plan.nodes.map((node) => ({ ...node, dashboardUrl: pagesUrl(node, port) }));
     io.out(`\n${clinicInvitation({ ...plan, nodes })}\n`);
     io.out(`Port ${port} serves every institution's pages with hot reload.\n`);
     try {

@@ -1,10 +1,11 @@
 /** Serves the pages from their sources, with hot reload and source maps, in front of unchanged nodes. */
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type RequestListener } from 'node:http';
 import { join } from 'node:path';
 import prefresh from '@prefresh/vite';
 import { createServer as createVite, type Plugin } from 'vite';
 import { RENDER_GUIDES } from '#dashboard/build';
+import { SAMPLE_ACCOUNTS_PATH, type SampleAccount } from '#node/api/sample-accounts.ts';
 import { ROOT } from '../devnet/entry-points.ts';
 import type { NodePlan } from '../devnet/plan.ts';
 import { apiProxy } from './api-proxy.ts';
@@ -25,6 +26,7 @@ const REPLACE_MODULES: Plugin = {
 export async function startPageServer(
   nodes: readonly NodePlan[],
   port: number,
+  accounts: readonly SampleAccount[] = [],
 ): Promise<() => Promise<void>> {
   // Vite's own server would end the process on SIGTERM, before the nodes have stopped.
   const server = createServer();
@@ -45,7 +47,11 @@ export async function startPageServer(
     server.close().closeAllConnections();
     await vite.close();
   };
-  server.on('request', apiProxy(nodes, port, vite.middlewares));
+  const servePage: RequestListener = (request, response) => {
+    if (request.url === SAMPLE_ACCOUNTS_PATH) response.end(JSON.stringify(accounts));
+    else vite.middlewares(request, response);
+  };
+  server.on('request', apiProxy(nodes, port, servePage));
   try {
     await once(server.listen(port, '127.0.0.1'), 'listening');
   } catch (error) {

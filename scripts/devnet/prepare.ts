@@ -9,6 +9,7 @@ import {
   type Genesis,
   type Institution,
 } from '#consensus/ledger';
+import { SAMPLE_ACCOUNTS_PATH } from '#node/api/sample-accounts.ts';
 import { createNodeKeyFile } from '#node/node-key.ts';
 import type { ConfigInput } from '#node/config';
 import { peerIdFromSeed } from '#node/network/peer-key.ts';
@@ -124,7 +125,14 @@ export function requireNotRunning(dataDir: string): void {
 
 /** The files and folders that a devnet creates in its directory, besides its state file and its services' folders. */
 function ownEntries(plan: DevnetPlan): string[] {
-  return ['genesis.cbor', 'compile-cache', 'traffic', 'people', ...plan.nodes.map(({ name }) => name)];
+  return [
+    'genesis.cbor',
+    'compile-cache',
+    'traffic',
+    'people',
+    basename(SAMPLE_ACCOUNTS_PATH),
+    ...plan.nodes.map(({ name }) => name),
+  ];
 }
 
 /** Call it before the devnet first uses these names, because `reset` deletes them. @throws DevnetError `data-foreign` */

@@ -5,8 +5,6 @@
 import { readFileSync } from 'node:fs';
 import type { Locator, Page } from 'playwright-core';
 
-export const TUTORIAL_ACCOUNTS = ['ove-lindqvist', 'alice-berg', 'bob-whitfield', 'henrik-solberg'] as const;
-
 const TUTORIAL = readFileSync(new URL('../../docs/TUTORIAL.md', import.meta.url), 'utf8');
 /** The tutorial's blocks of shell commands, in order. */
 export const TUTORIAL_COMMANDS = [...TUTORIAL.matchAll(/^```sh\n([^`]*)\n```$/gm)].map(
@@ -19,7 +17,8 @@ const LABELS = new Set(
 const NEW_DOSE = 'Two tablets in the morning';
 
 interface TutorialDriver {
-  signIn: (account: (typeof TUTORIAL_ACCOUNTS)[number]) => Promise<Page>;
+  /** Opens north's start page in a new browser profile. */
+  open: () => Promise<Page>;
   /** Runs commands in a shell that has `phr`, and returns their output. */
   run: (commands: string) => Promise<string>;
   /** Saves a picture of the page, which begins at `from` if that is given. */
@@ -34,8 +33,8 @@ export async function followTutorial(driver: TutorialDriver): Promise<void> {
   await review(driver);
 }
 
-async function sendReading({ signIn, run }: TutorialDriver): Promise<void> {
-  const ove = await signIn('ove-lindqvist');
+async function sendReading({ open, run }: TutorialDriver): Promise<void> {
+  const ove = await signIn(await open(), 'Ove Lindqvist');
   await select(ove, 'Record', 'Devices');
   await ove.getByRole('radio', { name: 'HC Webhook' }).check();
   await select(ove, 'Agree and connect');
@@ -46,11 +45,12 @@ async function sendReading({ signIn, run }: TutorialDriver): Promise<void> {
   await signOut(ove);
 }
 
-async function viewEncryptedCopy({ signIn, capture }: TutorialDriver): Promise<Page> {
-  const alice = await signIn('alice-berg');
+async function viewEncryptedCopy({ open, capture }: TutorialDriver): Promise<Page> {
+  const alice = await signIn(await open(), 'Alice Berg');
   await alice.getByRole('link', { name: /Heart rate 162/ }).click();
   await select(alice, 'View the encrypted copy');
-  await alice.getByText('Start of the encrypted content').waitFor();
+  for (const text of ['Start of the encrypted content', /^162/])
+    await alice.getByRole('main').getByText(text).first().waitFor();
   await capture(alice, 'encrypted');
   return alice;
 }
@@ -67,14 +67,15 @@ async function share(alice: Page, { capture }: TutorialDriver): Promise<void> {
   await alice.getByText(/^Checking which key information/).waitFor({ state: 'hidden' });
   await capture(alice, 'share');
   await select(alice, 'Share now');
-  await alice.getByText('Records shared').first().waitFor();
+  await alice.getByText('4 institutions each hold one part').waitFor();
   await signOut(alice);
 }
 
-async function stopNode({ signIn, run, capture }: TutorialDriver): Promise<Page> {
-  const bob = await signIn('bob-whitfield');
+async function stopNode({ open, run, capture }: TutorialDriver): Promise<Page> {
+  const bob = await signIn(await open(), 'Bob Whitfield');
   await openUrgentPatient(bob);
   await bob.getByRole('tabpanel').getByText('apixaban').waitFor();
+  await bob.locator('summary', { hasText: 'opened through' }).waitFor();
   await select(bob, 'Network');
   await bob.getByText('4 of 4 institutions voting').waitFor();
   await run(commandWith('fault kill'));
@@ -95,9 +96,9 @@ async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promis
   await select(bob, 'Home');
   await openUrgentPatient(bob);
   await select(bob, 'Search');
-  await bob.getByLabel('Search this record').fill('metoprolol dose');
+  await bob.getByLabel('Search this record').fill('metoprolol');
   await bob.keyboard.press('Enter');
-  await bob.getByRole('heading', { name: /metoprolol dose/ }).waitFor();
+  await bob.getByRole('heading', { name: /^1 .* for “metoprolol”/ }).waitFor();
   await capture(bob, 'find');
   await bob
     .getByRole('tabpanel')
@@ -115,8 +116,8 @@ async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promis
   await run(commandWith('fault restart'));
 }
 
-async function exportStudy({ signIn, capture }: TutorialDriver): Promise<void> {
-  const henrik = await signIn('henrik-solberg');
+async function exportStudy({ open, capture }: TutorialDriver): Promise<void> {
+  const henrik = await signIn(await open(), 'Henrik Solberg');
   await henrik.getByRole('link', { name: 'Night-time heart rate after 50' }).click();
   await henrik.getByRole('button', { name: 'Export data for 3 patients' }).click();
   await henrik.getByRole('row', { name: /Male 1951 Heart rate.* 162$/ }).waitFor();
@@ -124,8 +125,8 @@ async function exportStudy({ signIn, capture }: TutorialDriver): Promise<void> {
   await henrik.context().close();
 }
 
-async function review({ signIn, capture }: TutorialDriver): Promise<void> {
-  const ove = await signIn('ove-lindqvist');
+async function review({ open, capture }: TutorialDriver): Promise<void> {
+  const ove = await signIn(await open(), 'Ove Lindqvist');
   for (const text of [NEW_DOSE, /(?:acknowledged|seen) by Bob Whitfield/i])
     await ove.getByRole('main').getByText(text).first().waitFor();
   await capture(ove, 'news');
@@ -162,6 +163,12 @@ async function select(page: Page, ...labels: string[]): Promise<void> {
 async function openUrgentPatient(page: Page): Promise<void> {
   const row = page.getByRole('listitem').filter({ hasText: 'Heart rate 162' });
   await row.getByRole('link', { name: /Lindqvist/i }).click();
+}
+
+async function signIn(page: Page, person: string): Promise<Page> {
+  await page.getByRole('button', { name: person }).click();
+  await page.waitForURL(/\/(?:patient|doctor|researcher)$/);
+  return page;
 }
 
 async function signOut(page: Page): Promise<void> {

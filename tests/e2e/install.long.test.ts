@@ -76,15 +76,13 @@ it.each(['a packed file', 'a git URL'])(
     };
     // The tutorial says to add this option if the ports are in use.
     const port = await findFreeBasePort(4, 27_400);
-    const listed = await run(TUTORIAL_COMMANDS[0]!.replace('\n', ` --port ${port}\n`));
+    const invitation = await run(`${TUTORIAL_COMMANDS[0]} --port ${port}`);
     const accounts: SeededAccount[] = JSON.parse(await shell.run('phr devnet accounts --json'));
+    const ove = accounts.find(({ name }) => name === 'ove-lindqvist')!;
+    expect(invitation).toContain(`Open ${ove.url} and select a person`);
     await followTutorial({
       run,
-      signIn(name) {
-        const account = accounts.find((one) => one.name === name)!;
-        expect(listed).toContain(account.passphrase);
-        return openWindow(browser, account, true);
-      },
+      open: () => openWindow(browser, ove, false),
       capture: async (page) =>
         expect(await page.locator('.failure, .not-loaded').allInnerTexts()).toEqual([]),
     });

@@ -38,7 +38,7 @@ import { requireFreePorts } from '../ports.ts';
 import { DATA_DEFAULT, genesisFile, prepareDevnet, removeDevnet, requireNotRunning } from '../prepare.ts';
 import { processState } from '../processes/process-table.ts';
 import { waitReady } from '../processes/readiness.ts';
-import { clinicInvitation } from '../scenario/accounts.ts';
+import { clinicInvitation, offerSampleAccounts } from '../scenario/accounts.ts';
 import { playScenario, requireHomes, scenarioNamed } from '../scenario/scenario.ts';
 import { shellQuote } from '../shell-quote.ts';
 import { readDevnetState, requireDevnetState } from '../state-file.ts';
@@ -80,7 +80,7 @@ and is kept by a later "up".`,
     const place = data === undefined ? '' : ` --data ${/^[\w./:\\-]+$/.test(data) ? data : shellQuote(data)}`;
     if (hasHospital)
       io.out(
-        `\n${clinicInvitation(plan)}\nIf your browser cannot find that address, open ${plan.nodes[0]?.apiUrl ?? ''} instead.\nTo list all accounts, run "${DEVNET_COMMAND} accounts${place}".\n`,
+        `\n${clinicInvitation(plan)}\nIf your browser cannot find that address, open ${plan.nodes[0]?.apiUrl ?? ''} instead.\nTo list all accounts with their passphrases, run "${DEVNET_COMMAND} accounts${place}".\n`,
       );
     if (options.flag('detach')) {
       io.out(`running in the background; stop it with "${DEVNET_COMMAND} down${place}"\n`);
@@ -106,6 +106,7 @@ export async function startScenario(
   try {
     await playScenario(scenario, { dataDir, plan, io, nowMs: Date.now() });
     if (hasHospital) {
+      offerSampleAccounts(dataDir, plan);
       await startFhirServers({ dataDir, plan, io });
       await startAppGateway({ dataDir, plan, io });
     }

@@ -1,8 +1,18 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { nobleBackend, toHex } from '#crypto';
+import { SAMPLE_ACCOUNTS_PATH, type SampleAccount } from '#node/api/sample-accounts.ts';
 import type { DevnetPlan, Scenario } from '../plan.ts';
 import { seededPassphrase, seededPersonKeys } from '../seeded-keys.ts';
 import { CLINIC_PEOPLE, clinicAdministrators, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioCast } from './cast.ts';
+
+const MAIN_PEOPLE = [
+  ['ove-lindqvist', 'patient'],
+  ['alice-berg', 'doctor'],
+  ['bob-whitfield', 'doctor'],
+  ['henrik-solberg', 'researcher'],
+] as const;
 
 /** An account that can sign in. DEV ONLY. */
 export interface SeededAccount {
@@ -34,16 +44,33 @@ export function seededAccounts(plan: DevnetPlan, scenario: Scenario): SeededAcco
   }));
 }
 
-/** Tells a new user where to sign in, both as a doctor and as one of that doctor's patients. */
+/** The tutorial's people, whom the sign-in form offers with one click. */
+export function sampleAccounts(plan: DevnetPlan): SampleAccount[] {
+  const all = seededAccounts(plan, 'clinic');
+  return MAIN_PEOPLE.flatMap(([account, role]) =>
+    all
+      .filter(({ name }) => name === account)
+      .map(({ name, passphrase, person, institution, url }) => ({
+        name,
+        passphrase,
+        person,
+        role,
+        institution,
+        url,
+      })),
+  );
+}
+
+/** Puts the main people on the sign-in form of every node, which looks for this file beside its genesis. */
+export function offerSampleAccounts(dataDir: string, plan: DevnetPlan): void {
+  writeFileSync(join(dataDir, SAMPLE_ACCOUNTS_PATH), JSON.stringify(sampleAccounts(plan)));
+}
+
+/** Tells a new user where to sign in, and as whom. */
 export function clinicInvitation(plan: DevnetPlan): string {
-  const accounts = seededAccounts(plan, 'clinic').filter(({ name }) =>
-    ['alice-berg', 'ove-lindqvist'].includes(name),
-  );
-  const rows = accounts.map(
-    ({ role, name, passphrase }) =>
-      `  as a ${role.padEnd(9)}account name: ${name.padEnd(15)}passphrase: ${passphrase}\n`,
-  );
-  return `The sample clinic is ready. Open ${accounts[0]?.url ?? ''} and sign in:\n\n${rows.join('')}`;
+  const accounts = sampleAccounts(plan);
+  const rows = accounts.map(({ person, role, institution }) => `  ${person}, a ${role} at ${institution}\n`);
+  return `The sample clinic is ready. Open ${accounts[0]?.url ?? ''} and select a person to sign in:\n\n${rows.join('')}`;
 }
 
 /** Formats the accounts as a table for the terminal. */

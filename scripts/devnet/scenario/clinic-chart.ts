@@ -35,6 +35,14 @@ const SYNTHEA: Readonly<Record<string, string>> = {
 };
 /** Billing resources are omitted: no page shows them, and they make up a fifth of a Synthea bundle. */
 const LEFT_OUT = new Set(['Claim', 'ExplanationOfBenefit']);
+/** The invented town of each institution. */
+const TOWNS: Readonly<Record<string, string>> = {
+  north: 'Northwick',
+  east: 'Eastholm',
+  south: 'Southmere',
+  west: 'Westcombe',
+};
+const STREETS = ['Mill Lane', 'Harbour Road', 'Orchard Close', 'Station Street', 'Birch Avenue'];
 /** This year's visits, in days before the last reading. */
 const VISITS = [301, 214, 122, 48, 6];
 
@@ -69,6 +77,7 @@ const subjectOf = ({ account }: ClinicPerson): string => `Patient/${account}`;
 
 function patientOf(person: ClinicPerson): Authored<'Patient'> {
   const { account, given, family, birthDate, gender } = person;
+  const house = seededDraws(`address/${account}`).between(1, 90);
   return {
     resourceType: 'Patient',
     id: account,
@@ -76,7 +85,9 @@ function patientOf(person: ClinicPerson): Authored<'Patient'> {
     name: [{ use: 'official', family, given: [given] }],
     ...(gender === undefined ? {} : { gender }),
     ...(birthDate === undefined ? {} : { birthDate }),
-    address: [{ city: `${person.home[0]?.toUpperCase()}${person.home.slice(1)}`, country: 'XX' }],
+    address: [
+      { line: [`${house} ${STREETS[house % STREETS.length]}`], city: TOWNS[person.home] ?? person.home },
+    ],
   };
 }
 

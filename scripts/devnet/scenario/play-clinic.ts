@@ -206,6 +206,9 @@ async function playCharts({ cast, plan, report, signal }: ScenarioContext): Prom
       await cast.client(writer).records.upload({ patient, records: entries }, { signal });
       if (account === DISCHARGED)
         await cast.client(writer).chart({ patient }).import(dischargeSummary(person, plan.endMs), { signal });
+      // These entries stand for years of history, so her home page must not announce them as today's news.
+      await cast.waitForHeight(account, (await cast.client(writer).head({ signal })).height, signal);
+      await own.news.markSeen(await own.news.list({}, { signal }));
       return records.length;
     }),
   );

@@ -9,6 +9,12 @@ import { NodeKeyError, readNodeKeyFile } from '../../../node/node-key.ts';
 import { lockDirectory, openJournal, openLedgerStore } from '#storage';
 import { checkNode, exitCodeForFindings, readNodeStartInputs, type StartNode } from '#cli';
 import { publicKeysToText } from '../../../cli/membership/institution-entry.ts';
+import { SAMPLE_ACCOUNTS_PATH } from '../../../node/api/sample-accounts.ts';
+import { planDevnet } from '../../../scripts/devnet/plan.ts';
+import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
+import { offerSampleAccounts } from '../../../scripts/devnet/scenario/accounts.ts';
+import { seededPassphrase } from '../../../scripts/devnet/seeded-keys.ts';
+import { startTestDashboard } from '../dashboard/harness.ts';
 import { phr } from './run-phr.ts';
 
 const cleanups: (() => void)[] = [];
@@ -198,6 +204,55 @@ async function readyNode(): Promise<{ directory: string; config: string }> {
   writeFileSync(join(directory, 'genesis.cbor'), readFileSync(join(cwd, 'genesis.cbor')));
   return { directory, config: join(directory, 'config.json') };
 }
+
+describe('the sample clinic’s one-click sign-in', () => {
+  const plan = planDevnet({ seed: 'demo', nodes: 4, basePort: 7400 });
+
+  /** Asks a server that was started with the inputs of this configuration for its sample accounts. */
+  async function askForAccounts(config: string) {
+    const { sampleAccountsFile } = readNodeStartInputs(config);
+    const { ask, dashboard } = await startTestDashboard({ options: { sampleAccountsFile } });
+    const answer = await ask({ path: SAMPLE_ACCOUNTS_PATH });
+    await dashboard.stop();
+    return answer;
+  }
+
+  it('is offered by a devnet once its clinic has been set up', async () => {
+    const dataDir = scratch();
+    await prepareDevnet(dataDir, plan);
+    const config = join(dataDir, 'north', 'config.json');
+    expect((await askForAccounts(config)).json()).toEqual([]);
+    offerSampleAccounts(dataDir, plan);
+    expect((await askForAccounts(config)).json()).toMatchObject([
+      { name: 'ove-lindqvist', institution: 'north', passphrase: seededPassphrase('demo', 'ove-lindqvist') },
+      { name: 'alice-berg', institution: 'north' },
+      { name: 'bob-whitfield', institution: 'east' },
+      { name: 'henrik-solberg', institution: 'east' },
+    ]);
+  });
+
+  it('is turned on by no setting of a real node, even with the devnet’s file in place', async () => {
+    const { directory, config } = await readyNode();
+    offerSampleAccounts(directory, plan);
+    expect((await askForAccounts(config)).status).toBe(404);
+    const real = JSON.parse(readFileSync(config, 'utf8'));
+    const devnet = scratch();
+    await prepareDevnet(devnet, plan);
+    offerSampleAccounts(devnet, plan);
+    const file = join(directory, SAMPLE_ACCOUNTS_PATH);
+    for (const [settings, code] of [
+      [{ devnet: true }, 'devnet-mismatch'],
+      [{ devnet: true, nodeKeyFile: join(devnet, 'north', 'node.key') }, 'devnet-mismatch'],
+      [{ genesisFile: genesisFile(devnet) }, 'devnet-mismatch'],
+      [{ devnet: true, genesisFile: genesisFile(devnet) }, 'devnet-mismatch'],
+      [{ sampleAccountsFile: file }, 'config-invalid'],
+      [{ api: { ...real.api, sampleAccountsFile: file } }, 'config-invalid'],
+    ]) {
+      writeFileSync(config, JSON.stringify({ ...real, ...settings }));
+      await expect(askForAccounts(config)).rejects.toMatchObject({ code });
+    }
+  });
+});
 
 describe('start', () => {
   it('starts the node with its inputs, and stops it on request', async () => {

@@ -1,10 +1,12 @@
 import './start.css';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { Icon, Link, List, ListRow, Notice, Panel } from '../../design/index.ts';
 import { accountErasure } from '../../state/account-erasure.ts';
+import { networkStatus } from '../../state/network.ts';
 import { session } from '../../state/session.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { redirectAfterSignIn } from './after-sign-in.ts';
+import { linkedAccountName } from './sample-accounts.tsx';
 import { UnlockForm } from './unlock-form.tsx';
 
 const BENEFITS = [
@@ -23,9 +25,16 @@ const LINKS = [
 /** The node's start page, with the sign-in form. Signed-in users are redirected. */
 export function Page() {
   const now = session.value;
+  // A link to one of the sample clinic's people does not lead to whoever was signed in before.
+  const arrived = useRef(now).current;
+  const isReplaced =
+    now === arrived &&
+    now.kind === 'signed-in' &&
+    networkStatus.value?.devnet !== false &&
+    ![null, now.person.account].includes(linkedAccountName());
   useEffect(() => {
-    if (now.kind === 'signed-in') redirectAfterSignIn({ kind: 'in', person: now.person });
-  }, [now.kind]);
+    if (now.kind === 'signed-in' && !isReplaced) redirectAfterSignIn({ kind: 'in', person: now.person });
+  }, [now.kind, isReplaced]);
   useEffect(() => () => (accountErasure.value = undefined), []);
   return (
     <div class="start">

@@ -12,12 +12,13 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { loadFastCryptoIfCheap } from '../../state/fast-crypto.ts';
-import { call, startWorker } from '../../worker/rpc/call.ts';
+import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { supportsPasskeys, usePasskey } from '../account/webauthn.ts';
 import { ProviderSignIn } from '../openid/provider-sign-in.tsx';
 import { PasskeyTrouble } from './passkey-trouble.tsx';
+import { SampleAccounts } from './sample-accounts.tsx';
 
 export type UnlockFormResult = OutputOf<'account.unlock'>;
 
@@ -42,14 +43,15 @@ export function UnlockForm(props: UnlockFormProps) {
     setResult(next);
     if (next !== undefined) props.onResult?.(next);
   };
-  const submit = async (): Promise<void> => {
+  const byPassphrase = async (given: { name: string; passphrase: string }): Promise<void> => {
     const found = [
-      ...fieldErrorIf(name.trim() === '', 'account-name', t('public.sign-in.name.missing')),
-      ...fieldErrorIf(passphrase === '', 'passphrase', t('public.sign-in.passphrase.missing')),
+      ...fieldErrorIf(given.name.trim() === '', 'account-name', t('public.sign-in.name.missing')),
+      ...fieldErrorIf(given.passphrase === '', 'passphrase', t('public.sign-in.passphrase.missing')),
     ];
     setProblems(found);
     passkey.forget();
-    if (found.length === 0) done(await unlock.run({ kind: 'passphrase', name, passphrase }));
+    if (found.length === 0)
+      done(await unlock.run({ kind: 'passphrase', name: given.name, passphrase: given.passphrase }));
   };
   const byPasskey = async (): Promise<void> => {
     setProblems([]);
@@ -57,11 +59,16 @@ export function UnlockForm(props: UnlockFormProps) {
   };
 
   // The worker loads while the person types, after the form has been painted.
-  useEffect(() => void startWorker(), []);
+  useEffect(() => void call('account.prepareSignIn', undefined).catch(() => undefined), []);
   useEffect(loadFastCryptoIfCheap, []);
   useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => setWaiting('unknown')), []);
   return (
-    <Form onSubmit={submit} problems={problems}>
+    <Form onSubmit={() => byPassphrase({ name, passphrase })} problems={problems}>
+      <SampleAccounts
+        only={props.account}
+        isBusy={unlock.isRunning}
+        onChoose={(one) => void byPassphrase(one)}
+      />
       <ProviderSignIn
         unlockError={unlock.error}
         onPasskey={supportsPasskeys() ? () => void byPasskey() : undefined}
