@@ -66,7 +66,8 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
       )}
       {!isDoctor && conversation?.isOpen ? (
         <p>
-          <Link to={formPath(chart.base, 'document')}>{t('contact.upload')}</Link>{' '}
+          <Link to={formPath(chart.base, 'document')}>{t('contact.upload')}</Link>
+          <br />
           <span class="soft">{t('contact.upload.hint')}</span>
         </p>
       ) : null}

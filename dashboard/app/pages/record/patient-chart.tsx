@@ -144,7 +144,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
         <Workspace
           key={open.key}
           {...{ chart, open }}
-          name={banner?.name}
+          name={showsBanner(chart) ? banner?.name : undefined}
           banner={
             <OutdatedResult.Provider value={outdatedOf(state)}>
               {banner && <ChartBanner {...{ banner, chart }} />}

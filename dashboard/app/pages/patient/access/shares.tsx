@@ -25,8 +25,9 @@ import { AccessRow, AskFirst, ReadsTag, RemainingAccess, type SectionProps } fro
 /** Lists the shares with doctors and studies. `height` is the block of the last change made on the page. */
 export function Shares({ ward, list, onDone, height }: SectionProps & { height: number | undefined }) {
   const unread = useUnreadConsults();
+  const hasNewStudies = (taskCounts.value[`${patientBase(ward)}/sharing/studies`] ?? 0) > 0;
   useEffect(() => {
-    if ((taskCounts.value[`${patientBase(ward)}/sharing/studies`] ?? 0) > 0)
+    if (hasNewStudies)
       call('study.markEnrolmentsSeen', { patient: ward }).then(refreshTaskCounts, () => undefined);
   }, [ward, areTasksCounted()]);
   return (
@@ -39,7 +40,10 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
               key={(row.earlier[0] ?? row).id}
               name={nameOf(row)}
               status={row.obstacle ? <ReadsTag reads={null} obstacle={row.obstacle} /> : untilText(row)}
-              needsAttention={[row, ...row.earlier].some(({ id }) => (unread[id] ?? 0) > 0)}
+              needsAttention={
+                [row, ...row.earlier].some(({ id }) => (unread[id] ?? 0) > 0) ||
+                (hasNewStudies && Boolean(row.invitation))
+              }
               facts={<Facts row={row} hasEnd={row.obstacle !== null} />}
               actions={
                 <>

@@ -75,11 +75,17 @@ function Vital({ vital, all, base }: { vital: VitalView; all: readonly VitalView
       <span class="soft">
         <ReadingTime reading={vital} isDayOnly={isOld(vital)} />{' '}
         {origin === 'sensed' ? (
-          <span role="img" aria-label={t('record.origin.sensed')} title={t('record.origin.sensed')}>
+          <span
+            class="no-print"
+            role="img"
+            aria-label={t('record.origin.sensed')}
+            title={t('record.origin.sensed')}
+          >
             <Icon name="device" />
           </span>
         ) : null}
       </span>
+      {origin === 'sensed' ? <span class="soft print-only">{t('record.origin.sensed')}</span> : null}
       {doubted === 0 ? null : (
         <span class="soft">{formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}</span>
       )}
