@@ -239,12 +239,13 @@ async function raise(
 
 type CallFault = 'short-writes' | 'failed-write' | 'failed-sync' | 'failed-read' | 'lossy-sync';
 
-async function failCalls({ fault: { kind, count }, targets, wait }: Injection<CallFault>): Promise<void> {
+async function failCalls({ fault, targets, wait }: Injection<CallFault>): Promise<void> {
+  const { kind, count } = fault;
   for (const target of targets) {
     target.hasFailingDisk ||= kind !== 'short-writes';
     // A node cannot tell one failed read from a bad sector.
     target.isDamaged ||= kind === 'failed-read';
-    target.machine.disk.countDown(kind, count);
+    target.machine.disk.countDown(kind, count, 'files' in fault ? fault.files : 'all');
   }
   await wait();
   for (const { machine } of targets) machine.disk.countDown(kind, 0);

@@ -14,7 +14,7 @@ import type { Chain } from './chain.ts';
 import { LocalData } from './local-data.ts';
 import type { Machine } from './machine.ts';
 import { currentProcess, loop, type Process } from './platform/event-loop.ts';
-import type { PowerCut } from './schedule.ts';
+import type { StartCut } from './schedule.ts';
 import { Service } from './service.ts';
 import { describeError, type Trace } from './trace.ts';
 
@@ -22,6 +22,8 @@ export const KEY_SEED = 'sim';
 export const backend = await createNativeBackend();
 
 const BACKUP_INTERVAL_SECONDS = 10;
+/** How long after a start its power cut may still come. */
+const START_MS = 5_000;
 
 /** The events in a node's log that show a recovery. */
 const RECOVERIES: Readonly<Record<string, string>> = {
@@ -69,7 +71,7 @@ export class Member {
   /** The node's failures since it last committed a block. */
   failures: string[] = [];
   /** A power cut for the node's next start. */
-  cutAtStart: PowerCut | undefined;
+  cutAtStart: StartCut | undefined;
   readonly #trace: Trace;
   readonly #chain: Chain;
   #serving: { process: Process; status: () => NodeStatus } | undefined;
@@ -82,8 +84,7 @@ export class Member {
     this.#chain = chain;
     this.#trace = trace;
     this.node = new Service(machine, () => {
-      if (this.cutAtStart) machine.armPowerCut(this.cutAtStart, 'a start');
-      this.cutAtStart = undefined;
+      this.#armStartCut();
       return machine.phr(['start'], { startNode: (inputs) => this.#watch(() => this.#createNode(inputs)) });
     });
     const backupArgs = ['--backup', machine.backupDir, '--interval', String(BACKUP_INTERVAL_SECONDS)];
@@ -113,6 +114,15 @@ export class Member {
   async stop(): Promise<() => void> {
     const releases = await Promise.all([this.node.stop(), this.backup.stop()]);
     return () => releases.forEach((release) => release());
+  }
+
+  #armStartCut(): void {
+    const cut = this.cutAtStart;
+    if (cut === undefined) return;
+    const { starts = 1 } = cut;
+    this.cutAtStart = starts > 1 ? { ...cut, starts: starts - 1 } : undefined;
+    const cancel = this.machine.armPowerCut(cut, 'a start');
+    loop.at(loop.nowMs + START_MS, cancel);
   }
 
   /** Composes a node as cli/main.ts does, but without the lenient clock guard of a development network. */

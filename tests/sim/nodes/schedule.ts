@@ -1,6 +1,6 @@
 /** A schedule is plain data, so that it can be printed, shrunk and stored. Nodes are numbered from 0. */
 import { DAY_MS } from '#base';
-import type { Trigger } from './platform/disk.ts';
+import type { Files, Trigger } from './platform/disk.ts';
 import type { Survival } from './platform/unsynced.ts';
 import { Random } from './random.ts';
 
@@ -16,6 +16,16 @@ export interface CommandCut extends PowerCut {
   readonly unattendedMs?: number;
 }
 
+export interface StartCut extends PowerCut {
+  /** The number of starts in a row that it hits; one by default. */
+  readonly starts?: number;
+}
+
+interface FailedCall {
+  readonly count: number;
+  readonly files?: Files;
+}
+
 export type DamagedPart = (typeof DAMAGED_PARTS)[number];
 const DAMAGED_PARTS = ['chain', 'database', 'state', 'blocks', 'accounts', 'journal', 'backup'] as const;
 
@@ -25,12 +35,12 @@ interface Damage {
   readonly choice: number;
   /** Whether the operator learns of it from the system, before the node reports it. */
   readonly isNoticed?: boolean;
-  readonly atStart?: PowerCut;
+  readonly atStart?: StartCut;
 }
 
 /** The settings of each kind of fault or event. faults.ts says what they do. */
 export interface FaultSettings {
-  power: PowerCut & { readonly atStart?: PowerCut };
+  power: PowerCut & { readonly atStart?: StartCut };
   kill: { readonly count: number };
   stop: object;
   pause: object;
@@ -43,17 +53,17 @@ export interface FaultSettings {
   'slow-disk': { readonly syncMs: number };
   'full-disk': object;
   'short-writes': { readonly count: number };
-  'failed-write': { readonly count: number };
-  'failed-sync': { readonly count: number };
-  'failed-read': { readonly count: number };
-  'lossy-sync': { readonly count: number };
+  'failed-write': FailedCall;
+  'failed-sync': FailedCall;
+  'failed-read': FailedCall;
+  'lossy-sync': FailedCall;
   'flipped-bit': Damage;
   'bad-sector': Damage;
   'cut-file': Damage;
   'lost-file': Damage;
   'lost-disk': {
     readonly part: '' | 'blocks' | 'ledger' | 'journal' | 'accounts';
-    readonly atStart?: PowerCut;
+    readonly atStart?: StartCut;
   };
   rollback: object;
   restore: object;
@@ -123,6 +133,8 @@ const LOSSES = [
 
 const LASTING = ['power', 'power', 'power', 'partition', 'pause', 'clock', 'slow-disk'] as const;
 
+const afterRename = (count: number): PowerCut => ({ trigger: 'rename', count, survives: 'sizes' });
+
 class Drawing {
   readonly random: Random;
   readonly founders: number;
@@ -152,9 +164,17 @@ class Drawing {
     return { trigger, count, survives: random.pick(['none', 'prefix', 'sectors', 'sizes']) };
   }
 
-  cutAtStart(probability: number, operationsMax: number): { atStart?: PowerCut } {
+  cutAtStart(probability: number, operationsMax: number): { atStart?: StartCut } {
     const triggers = ['operation', 'operation', 'rename'] as const;
-    return this.random.chance(probability) ? { atStart: this.cut(triggers, operationsMax) } : {};
+    if (!this.random.chance(probability)) return {};
+    return { atStart: this.random.chance(0.3) ? { ...afterRename(1), starts: 5 } : this.cut(triggers, operationsMax) };
+  }
+
+  /** Most calls are on the journal and the chain, so half of the faults wait for other files. */
+  failedCall(countMax: number): FailedCall {
+    const { random } = this;
+    if (random.chance(0.5)) return { count: random.logUniform(1, countMax) };
+    return { count: random.between(1, 3), files: random.pick(['state', 'database', 'accounts', 'blocks', 'backup']) };
   }
 
   damage(): Damage & { nodes: number[] } {
@@ -190,8 +210,11 @@ class Drawing {
     const { random } = this;
     const draw = (): CommandCut => ({
       ...this.cut(['operation', 'rename', 'rename'], 200),
-      ...(random.chance(0.6) && { unattendedMs: random.logUniform(3_000, 40_000) }),
+      ...(random.chance(0.4) && { unattendedMs: random.logUniform(2_000, 20_000) }),
     });
+    // A sweep visits the states between a command's renames, whether the command resumes or begins again.
+    const sweep = [1, 1, 1, 2, 3, 4, 5, 6].map((count) => ({ ...draw(), ...afterRename(count) }));
+    if (random.chance(0.4)) return sweep;
     return Array.from({ length: 6 }, () => (random.chance(0.5) ? draw() : null));
   }
 }
@@ -225,10 +248,10 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
   'slow-disk': (d) => ({ nodes: d.someNodes(), syncMs: d.random.logUniform(20, 3_000) }),
   'full-disk': (d) => ({ nodes: d.someNodes() }),
   'short-writes': (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 300) }),
-  'failed-write': (d) => ({ nodes: d.nodes(1), count: d.random.logUniform(1, 100) }),
-  'failed-sync': (d) => ({ nodes: d.nodes(1), count: d.random.logUniform(1, 20) }),
-  'failed-read': (d) => ({ nodes: [d.victim], count: d.random.logUniform(1, 100) }),
-  'lossy-sync': (d) => ({ nodes: [d.victim], count: d.random.logUniform(1, 20) }),
+  'failed-write': (d) => ({ nodes: d.nodes(1), ...d.failedCall(100) }),
+  'failed-sync': (d) => ({ nodes: d.nodes(1), ...d.failedCall(20) }),
+  'failed-read': (d) => ({ nodes: [d.victim], ...d.failedCall(100) }),
+  'lossy-sync': (d) => ({ nodes: [d.victim], ...d.failedCall(20) }),
   'flipped-bit': (d) => d.damage(),
   'bad-sector': (d) => d.damage(),
   'cut-file': (d) => d.damage(),

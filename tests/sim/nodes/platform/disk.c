@@ -17,17 +17,20 @@
 
 enum { DISKS_MAX = 16, FILES_MAX = 16384, BAD_SECTORS_MAX = 32, PAGE = 4096 };
 
-// Each countdown fires once, when it reaches zero. The first five stop the disk. Keep the order of disk.ts.
-enum { OPERATION, VOTE, RENAME, BACKUP, TOMBSTONE, READ, WRITE, SYNC, LOSSY_SYNC, SHORT_WRITES, COUNTDOWNS };
+// Each countdown fires once, when it reaches zero. The first four stop the disk. Keep the order of disk.ts.
+enum { OPERATION, BEFORE_SYNC, AFTER_SYNC, RENAME, READ, WRITE, SYNC, LOSSY_SYNC, SHORT_WRITES, COUNTDOWNS };
+
+// A countdown counts only the calls on paths that contain its part. Keep the order of disk.ts.
+static const char *PARTS[] = {"", "/backup/", "journal.log", ".deleted", "state.pages", "ledger.sqlite", "/accounts/", "/blocks/"};
 
 typedef struct {
   FILE *log;
-  long countdowns[COUNTDOWNS];
+  struct { long left, part; } countdowns[COUNTDOWNS];
   int isStopped, isFull;
   struct { long inode, page; } badSectors[BAD_SECTORS_MAX];
 } Disk;
 
-typedef struct { Disk *disk; long inode; int isDsync, isBackup, isTombstone; } File;
+typedef struct { Disk *disk; long inode; int isDsync, parts; } File;
 
 static Disk disks[DISKS_MAX];
 static File files[FILES_MAX];
@@ -55,14 +58,29 @@ static File *fileOf(int fd, struct stat *status) {
   return files[fd].disk = NULL, NULL;
 }
 
-static int isBackup(const char *path) { return strstr(path, "/backup/") != NULL; }
-static int fires(Disk *disk, int countdown) { return disk->countdowns[countdown] > 0 && !--disk->countdowns[countdown]; }
+// The bit set of the parts that a path contains.
+static int partsOf(const char *path) {
+  int parts = 0;
+  for (unsigned i = 0; i < sizeof PARTS / sizeof *PARTS; i++) parts |= !!strstr(path, PARTS[i]) << i;
+  return parts;
+}
+
+// Counts a call, and says whether the countdown was running.
+static int counts(Disk *disk, int countdown, int parts) {
+  if (disk->countdowns[countdown].left == 0 || !(parts >> disk->countdowns[countdown].part & 1)) return 0;
+  return disk->countdowns[countdown].left--, 1;
+}
+
+static int fires(Disk *disk, int countdown, int parts) {
+  return counts(disk, countdown, parts) && disk->countdowns[countdown].left == 0;
+}
+
 static int inject(Disk *disk, const char *fault, int code) { return fprintf(disk->log, "fault %s\n", fault), fail(code); }
 
 // Counts one change to the disk, and says whether the disk has stopped.
-static int refuses(Disk *disk, int isOfBackup) {
+static int refuses(Disk *disk, int parts) {
   if (isFrozen) return 1;
-  if (fires(disk, OPERATION) || (isOfBackup && fires(disk, BACKUP))) disk->isStopped = 1;
+  if (fires(disk, OPERATION, parts)) disk->isStopped = 1;
   return disk->isStopped;
 }
 
@@ -92,13 +110,12 @@ static int findBadSector(File *file, long from, long to) {
 
 static int syncFile(File *file) {
   Disk *disk = file->disk;
-  if (file->isTombstone && fires(disk, TOMBSTONE)) disk->isStopped = 1;
-  if (refuses(disk, file->isBackup)) return fail(EIO);
-  if (fires(disk, SYNC)) return inject(disk, "failed-sync", EIO);
-  if (fires(disk, LOSSY_SYNC)) return fprintf(disk->log, "drop %ld\n", file->inode), inject(disk, "lossy-sync", EIO);
+  if (fires(disk, BEFORE_SYNC, file->parts)) disk->isStopped = 1;
+  if (refuses(disk, file->parts)) return fail(EIO);
+  if (fires(disk, SYNC, file->parts)) return inject(disk, "failed-sync", EIO);
+  if (fires(disk, LOSSY_SYNC, file->parts)) return fprintf(disk->log, "drop %ld\n", file->inode), inject(disk, "lossy-sync", EIO);
   fprintf(disk->log, "sync %ld\n", file->inode);
-  // Only the vote journal is opened with O_DSYNC.
-  if (file->isDsync && fires(disk, VOTE)) disk->isStopped = 1;
+  if (fires(disk, AFTER_SYNC, file->parts)) disk->isStopped = 1;
   return 0;
 }
 
@@ -110,14 +127,13 @@ static ssize_t writeAt(int fd, const void *bytes, long length, long offset) {
     Disk *disk = file->disk;
     long from = offset >= 0 ? offset : fcntl(fd, F_GETFL) & O_APPEND ? status.st_size : lseek(fd, 0, SEEK_CUR);
     long room = (status.st_size + PAGE - 1) / PAGE * PAGE - from;
-    if (refuses(disk, file->isBackup)) return fail(EIO);
-    if (fires(disk, WRITE)) return inject(disk, "failed-write", EIO);
+    if (refuses(disk, file->parts)) return fail(EIO);
+    if (fires(disk, WRITE, file->parts)) return inject(disk, "failed-write", EIO);
     if (disk->isFull && length > room) {
       if (room <= 0) return inject(disk, "full-disk", ENOSPC);
       length = room;
     }
-    if (length > 1 && disk->countdowns[SHORT_WRITES] > 0) {
-      disk->countdowns[SHORT_WRITES]--;
+    if (length > 1 && counts(disk, SHORT_WRITES, file->parts)) {
       length /= 2;
       inject(disk, "short-write", 0);
     }
@@ -135,7 +151,7 @@ static ssize_t readAt(int fd, void *bytes, long length, long offset) {
   File *file = fileOf(fd, &status);
   if (file) {
     long from = offset >= 0 ? offset : lseek(fd, 0, SEEK_CUR);
-    if (fires(file->disk, READ)) return inject(file->disk, "failed-read", EIO);
+    if (fires(file->disk, READ, file->parts)) return inject(file->disk, "failed-read", EIO);
     int bad = findBadSector(file, from, from + length < status.st_size ? from + length : status.st_size);
     if (bad >= 0 && (length = file->disk->badSectors[bad].page * PAGE - from) <= 0)
       return inject(file->disk, "unreadable-sector", EIO);
@@ -152,7 +168,7 @@ int ftruncate64(int fd, off64_t size) {
   struct stat status;
   File *file = fileOf(fd, &status);
   if (!file) return syscall(SYS_ftruncate, fd, size);
-  if (refuses(file->disk, file->isBackup)) return fail(EIO);
+  if (refuses(file->disk, file->parts)) return fail(EIO);
   logChange("truncate", file, fd, size, status.st_size > size ? status.st_size : size, status.st_size);
   for (int i; (i = findBadSector(file, size + PAGE - 1, LONG_MAX)) >= 0;) file->disk->badSectors[i].inode = 0;
   return syscall(SYS_ftruncate, fd, size) ? -1 : (touch(fd), 0);
@@ -219,12 +235,12 @@ int open64(const char *path, int flags, ...) {
   Disk *disk = diskOf(path);
   int writes = disk && (flags & O_ACCMODE) != O_RDONLY;
   int creates = disk && flags & O_CREAT && !inodeOf(path);
-  if (creates && refuses(disk, isBackup(path))) return fail(EIO);
+  if (creates && refuses(disk, partsOf(path))) return fail(EIO);
   // Logging a write needs to read the file.
   int fd = syscall(SYS_openat, AT_FDCWD, path, writes ? (flags & ~(O_ACCMODE | O_TRUNC | O_SYNC)) | O_RDWR : flags, mode);
   if (fd < 0) return fd;
   if (fd >= FILES_MAX) abort();
-  files[fd] = (File){disk, disk ? inodeOf(path) : 0, flags & O_DSYNC, isBackup(path), !!strstr(path, ".deleted")};
+  files[fd] = (File){disk, disk ? inodeOf(path) : 0, flags & O_DSYNC, partsOf(path)};
   if (creates) {
     logCreation(disk, "create", path);
     touch(fd);
@@ -238,7 +254,7 @@ int open(const char *path, int flags, ...) __attribute__((alias("open64")));
 
 int mkdir(const char *path, mode_t mode) {
   Disk *disk = diskOf(path);
-  if (disk && !inodeOf(path) && refuses(disk, isBackup(path))) return fail(EIO);
+  if (disk && !inodeOf(path) && refuses(disk, partsOf(path))) return fail(EIO);
   if (syscall(SYS_mkdirat, AT_FDCWD, path, mode)) return -1;
   if (disk) logCreation(disk, "create", path);
   return 0;
@@ -246,7 +262,7 @@ int mkdir(const char *path, mode_t mode) {
 
 int link(const char *from, const char *to) {
   Disk *disk = diskOf(to);
-  if (disk && refuses(disk, isBackup(to))) return fail(EIO);
+  if (disk && refuses(disk, partsOf(to))) return fail(EIO);
   if (syscall(SYS_linkat, AT_FDCWD, from, AT_FDCWD, to, 0)) return -1;
   if (disk) logCreation(disk, "link", to);
   return 0;
@@ -255,21 +271,21 @@ int link(const char *from, const char *to) {
 int unlink(const char *path) {
   Disk *disk = diskOf(path);
   if (!disk || countEntries(path) >= 0) return syscall(SYS_unlinkat, AT_FDCWD, path, 0);
-  return refuses(disk, isBackup(path)) ? fail(EIO) : discard(disk, "delete", path);
+  return refuses(disk, partsOf(path)) ? fail(EIO) : discard(disk, "delete", path);
 }
 
 int rmdir(const char *path) {
   Disk *disk = diskOf(path);
   if (!disk || countEntries(path) != 0) return syscall(SYS_unlinkat, AT_FDCWD, path, AT_REMOVEDIR);
-  return refuses(disk, isBackup(path)) ? fail(EIO) : discard(disk, "delete", path);
+  return refuses(disk, partsOf(path)) ? fail(EIO) : discard(disk, "delete", path);
 }
 
 int rename(const char *from, const char *to) {
   Disk *disk = diskOf(from);
   if (!disk || !inodeOf(from) || countEntries(to) > 0) return syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
-  if (refuses(disk, isBackup(from))) return fail(EIO);
+  if (refuses(disk, partsOf(from))) return fail(EIO);
   if ((inodeOf(to) && discard(disk, "replace", to)) || move(disk, "rename", from, to)) return -1;
-  if (fires(disk, RENAME)) disk->isStopped = 1;
+  if (fires(disk, RENAME, partsOf(from))) disk->isStopped = 1;
   return 0;
 }
 
@@ -296,7 +312,8 @@ int access(const char *path, int mode) {
   Disk *disk = &disks[n];
   if (!strcmp(command, "time")) now = (struct timespec){a, b};
   else if (!strcmp(command, "is-stopped")) return disk->isStopped ? 0 : fail(ENOENT);
-  else if (!strcmp(command, "countdown")) disk->countdowns[a] = b;
+  else if (!strcmp(command, "countdown")) disk->countdowns[a].left = b;
+  else if (!strcmp(command, "part")) disk->countdowns[a].part = b;
   else if (!strcmp(command, "resume")) disk->isStopped = 0;
   else if (!strcmp(command, "full")) disk->isFull = a;
   else if (!strcmp(command, "bad-sector")) addBadSector(disk, a, b);

@@ -6,18 +6,23 @@ import { PAGE_BYTES, Unsynced, type Losses, type Survival } from './unsynced.ts'
 /** The folder that holds all simulated disks. */
 export const ROOT = process.env['SIM_ROOT']!;
 
-/** What the disk counts until it stops: any change, a synced vote, a rename, a change to the backups, or a tombstone that is about to be synced. */
-export type Trigger = (typeof TRIGGERS)[number];
-const TRIGGERS = ['operation', 'vote', 'rename', 'backup', 'tombstone'] as const;
-const COUNTDOWNS = [
-  ...TRIGGERS,
-  'failed-read',
-  'failed-write',
-  'failed-sync',
-  'lossy-sync',
-  'short-writes',
-] as const;
+const STOPS = ['operation', 'before-sync', 'after-sync', 'rename'] as const;
+const COUNTDOWNS = [...STOPS, 'failed-read', 'failed-write', 'failed-sync', 'lossy-sync', 'short-writes'] as const;
 type Countdown = (typeof COUNTDOWNS)[number];
+
+/** The files whose calls a countdown counts. */
+export type Files = (typeof FILES)[number];
+const FILES = ['all', 'backup', 'journal', 'tombstones', 'state', 'database', 'accounts', 'blocks'] as const;
+
+/** What the disk counts until it stops. */
+export type Trigger = keyof typeof TRIGGERS;
+const TRIGGERS = {
+  operation: ['operation', 'all'],
+  rename: ['rename', 'all'],
+  backup: ['operation', 'backup'],
+  vote: ['after-sync', 'journal'],
+  tombstone: ['before-sync', 'tombstones'],
+} as const;
 
 const send = (command: string, disk = 0, a = 0, b = 0): boolean =>
   fs.existsSync(`/sim-disk/${command} ${disk} ${a} ${b}`);
@@ -80,7 +85,8 @@ export class Disk {
   arm(trigger: Trigger, count: number, onStopped: () => void): () => void {
     this.#disarm();
     this.#onStopped = onStopped;
-    this.countDown(trigger, count);
+    const [countdown, files] = TRIGGERS[trigger];
+    this.countDown(countdown, count, files);
     return () => {
       if (this.#onStopped === onStopped && !this.hasStopped) this.#disarm();
     };
@@ -95,7 +101,8 @@ export class Disk {
   }
 
   /** Makes the nth call of a kind fail, or shortens the next n writes. Zero cancels. */
-  countDown(countdown: Countdown, count: number): void {
+  countDown(countdown: Countdown, count: number, files: Files = 'all'): void {
+    send('part', this.#number, COUNTDOWNS.indexOf(countdown), FILES.indexOf(files));
     send('countdown', this.#number, COUNTDOWNS.indexOf(countdown), count);
   }
 
@@ -118,7 +125,7 @@ export class Disk {
 
   #disarm(): void {
     this.#onStopped = undefined;
-    for (const trigger of TRIGGERS) this.countDown(trigger, 0);
+    for (const countdown of STOPS) this.countDown(countdown, 0);
     send('resume', this.#number);
   }
 
