@@ -21,6 +21,8 @@ const SHA2_256 = 0x12;
 const DIGEST_BYTES = 32;
 const CID_BYTES = 4 + DIGEST_BYTES;
 const PREFIX_BYTES_MAX = 4;
+/** The smallest unit that a disk writes atomically. */
+const ATOMIC_BYTES = 512;
 /**
  * Maximum number of bytes that a scan hashes without finding a valid section. A damaged block may be full of
  * bytes that look like sections, so beyond this limit the scan trusts their length prefixes.
@@ -87,6 +89,19 @@ export function decodeSection(data: Buffer): Section | undefined {
 }
 
 const isIntact = ({ key, bytes }: Section): boolean => sha256Hex(bytes) === key;
+
+/**
+ * Whether a power cut can explain these broken bytes, which start at `offset` in their file. An append can extend a
+ * file without writing all of its sectors, which then read as zeros.
+ */
+export function isTorn(bytes: Uint8Array, offset: number): boolean {
+  for (let at = 0; at < bytes.length;) {
+    const end = at + ATOMIC_BYTES - ((offset + at) % ATOMIC_BYTES);
+    if (bytes.subarray(at, end).every((byte) => byte === 0)) return true;
+    at = end;
+  }
+  return false;
+}
 
 /** The well-formed section at `at`, whose hash is not checked. */
 export function parseSection(data: Buffer, at: number, base: number): Section | undefined {

@@ -5,6 +5,7 @@ import type { DamageListener } from '../damage.ts';
 import {
   encodeSections,
   inBatches,
+  isTorn,
   PACK_HEADER,
   scanPack,
   sectionLength,
@@ -162,6 +163,11 @@ export class PackSet {
         pack.bytes = gap.offset;
         if (this.#isWriter) await pack.settle(pack.bytes);
       }
+      // The sectors of an append reach the disk in any order, so intact sections may follow a torn one.
+      const holes = gaps.filter(
+        ({ offset, length }) => mayBeTorn && isTorn(tail.subarray(offset - base, offset - base + length), offset),
+      );
+      if (this.#isWriter && holes.length > 0) await pack.addTombstones(holes);
       if (this.#isWriter) await this.markDamaged(pack, gaps);
     } catch (error) {
       pack.bytes = base;

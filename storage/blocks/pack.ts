@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib';
 import { syncDirectory } from '../files/durable-file.ts';
 import { isMissing, isUnreadable } from '../files/file-errors.ts';
 import type { JournalDisk } from '../journal/journal.ts';
-import type { Range, Section } from './pack-format.ts';
+import { isTorn, type Range, type Section } from './pack-format.ts';
 import type { RemotePacks } from './remote-packs.ts';
 import { StorageError } from '../storage-error.ts';
 
@@ -21,8 +21,6 @@ const TOMBSTONE_BYTES = 40;
 /** Reads and writes up to this size are synchronous, because that is cheaper than using the thread pool. */
 const INLINE_BYTES_MAX = 128 * 1024;
 const SECTOR_BYTES = 4096;
-/** The smallest unit that a disk writes atomically. */
-const ATOMIC_BYTES = 512;
 
 const [read, write] = [promisify(fs.read), promisify(fs.write)];
 
@@ -183,7 +181,7 @@ export class Pack {
         dead.set(list.readUInt32BE(at + 32), list.toString('hex', at, at + 32));
       else bad.push(at);
     }
-    return { dead, hasBadEntry: bad.length > 0, isDamaged: bad.some((at) => !isTorn(list, at)) };
+    return { dead, hasBadEntry: bad.length > 0, isDamaged: bad.some((at) => !isTorn(list.subarray(at, at + TOMBSTONE_BYTES), at)) };
   }
 
   async addTombstones(tombstones: readonly Tombstone[]): Promise<void> {
@@ -256,15 +254,6 @@ export class Pack {
     }
     if (position === 0) await syncDirectory(dirname(file));
   }
-}
-
-/** An append can extend a file without writing all of its sectors, which then read as zeros. */
-function isTorn(list: Buffer, at: number): boolean {
-  const end = at + TOMBSTONE_BYTES;
-  const split = Math.min(end, at - (at % ATOMIC_BYTES) + ATOMIC_BYTES);
-  return [list.subarray(at, split), list.subarray(split, end)].some(
-    (part) => part.length > 0 && part.every((byte) => byte === 0),
-  );
 }
 
 /** Reads a range. Bad sectors read as zeros, so that only the blocks in them are lost. */

@@ -437,6 +437,21 @@ describe('damaged files', () => {
   });
 
   it.each([
+    ['a sector that was never written', (bytes: Buffer) => bytes.fill(0, 0, 512), 0],
+    ['a flipped bit', (bytes: Buffer) => bytes.fill(bytes[400]! ^ 1, 400, 401), 1],
+  ])('tells a torn append from damage when intact blocks follow: %s', async (_name, spoil, reports) => {
+    const directory = scratchDirectory();
+    await using writer = await open(directory);
+    await writer.putBatch(blocksOf(4));
+    const crashed = snapshotOf(directory);
+    const [file] = packFiles(crashed);
+    writeFileSync(file!, spoil(readFileSync(file!)));
+    await using store = await open(crashed);
+    await store.compact();
+    expect([store.quarantined, await store.has(blockOf(3).cid)]).toEqual([reports, true]);
+  });
+
+  it.each([
     ['a row that vanished', (directory: string) => loseRow(directory, 2), [3]],
     ['a tombstone', (directory: string) => flipBit(`${packFiles(directory)[0]}.deleted`, 35), [3]],
     [
