@@ -40,10 +40,16 @@ export function damageBehind(error: unknown): Damage | undefined {
  * such as "no such column" means a damaged schema.
  */
 const SQLITE_DAMAGE_CODES = new Set([1, 11, 18, 26]);
+/** IOERR_READ and IOERR_CORRUPTFS. SQLite reports a bad sector as CORRUPT only while it runs a statement. */
+const SQLITE_UNREADABLE_CODES = new Set([266, 8458]);
 
-/** Turns SQLite's report of a malformed database into a `DamageError`, and returns other errors unchanged. */
+export const isDatabaseUnreadable = (error: unknown): boolean =>
+  error instanceof Error && 'errcode' in error && SQLITE_UNREADABLE_CODES.has(Number(error.errcode));
+
+/** Turns SQLite's report of a malformed or unreadable database into a `DamageError`, and returns other errors unchanged. */
 export function asDatabaseDamage(error: unknown, file: string, part: Damage['part'] = 'indexes'): unknown {
   if (!(error instanceof Error)) return error;
+  if (isDatabaseUnreadable(error)) return new DamageError({ part, file, place: 'unreadable' }, error);
   const isMalformed = 'errcode' in error && SQLITE_DAMAGE_CODES.has(Number(error.errcode) & 0xff);
   // node:sqlite throws this for an integer beyond 2^53, which we never store.
   const isOutOfRange = 'code' in error && error.code === 'ERR_OUT_OF_RANGE';

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { crc32 } from 'node:zlib';
+import { isDatabaseUnreadable } from '../damage.ts';
 import type { Range } from './pack-format.ts';
 import { checksumOf, type Row } from '../sqlite/row-checksum.ts';
 
@@ -18,7 +19,7 @@ const LOCATION_BYTES = 15;
 
 /** ERROR, READONLY, CORRUPT, TOOBIG, CONSTRAINT and NOTADB (https://www.sqlite.org/rescode.html). */
 const DAMAGE_CODES = new Set([1, 8, 11, 18, 19, 26]);
-const [SQLITE_IOERR_READ, SQLITE_READONLY, SQLITE_CANTOPEN] = [266, 8, 14];
+const [SQLITE_READONLY, SQLITE_CANTOPEN] = [8, 14];
 
 /** Pages are small because keys are hashes, so each saved row dirties a separate page. */
 const SCHEMA = `
@@ -42,9 +43,7 @@ const sqliteCode = (error: unknown): number =>
   error instanceof Error && 'errcode' in error ? Number(error.errcode) : 0;
 
 export const isIndexDamage = (error: unknown): boolean =>
-  error instanceof IndexDamage ||
-  DAMAGE_CODES.has(sqliteCode(error) & 0xff) ||
-  sqliteCode(error) === SQLITE_IOERR_READ;
+  error instanceof IndexDamage || DAMAGE_CODES.has(sqliteCode(error) & 0xff) || isDatabaseUnreadable(error);
 
 /**
  * Whether an error means that SQLite needs write access to recover the database, as a reader finds after the

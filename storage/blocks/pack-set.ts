@@ -165,7 +165,8 @@ export class PackSet {
       }
       // The sectors of an append reach the disk in any order, so intact sections may follow a torn one.
       const holes = gaps.filter(
-        ({ offset, length }) => mayBeTorn && isTorn(tail.subarray(offset - base, offset - base + length), offset),
+        ({ offset, length }) =>
+          mayBeTorn && isTorn(tail.subarray(offset - base, offset - base + length), offset),
       );
       if (this.#isWriter && holes.length > 0) await pack.addTombstones(holes);
       if (this.#isWriter) await this.markDamaged(pack, gaps);

@@ -181,7 +181,11 @@ export class Pack {
         dead.set(list.readUInt32BE(at + 32), list.toString('hex', at, at + 32));
       else bad.push(at);
     }
-    return { dead, hasBadEntry: bad.length > 0, isDamaged: bad.some((at) => !isTorn(list.subarray(at, at + TOMBSTONE_BYTES), at)) };
+    return {
+      dead,
+      hasBadEntry: bad.length > 0,
+      isDamaged: bad.some((at) => !isTorn(list.subarray(at, at + TOMBSTONE_BYTES), at)),
+    };
   }
 
   async addTombstones(tombstones: readonly Tombstone[]): Promise<void> {

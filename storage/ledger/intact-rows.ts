@@ -1,6 +1,7 @@
 /** Reads a damaged ledger database. A malformed page ends a scan, but a lookup can reach the rows beyond it. */
 import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
-import { asDatabaseDamage, DamageError } from '../damage.ts';
+import { pathToFileURL } from 'node:url';
+import { asDatabaseDamage, DamageError, isDatabaseUnreadable } from '../damage.ts';
 import { CHECKED_TABLES, isRowIntact, type CheckedTable, type Row } from '../sqlite/row-checksum.ts';
 import { afterPrefix } from './private-rows.ts';
 import { decodeRows, type PrivateRow } from './row-log.ts';
@@ -12,11 +13,33 @@ const LOG_ENTRIES_MAX = 2 ** 19;
 
 type Visit = (row: Row) => unknown;
 
-/** Without `writable_schema`, SQLite reads nothing from a file that was cut short or has a malformed schema. */
+/**
+ * Opens a database to salvage its rows. If its write-ahead log is unreadable, the database is read without it. If its
+ * own first sector is, it counts as empty.
+ */
 export function openDamagedDatabase(file: string): DatabaseSync {
-  const database = new DatabaseSync(file, { defensive: false });
-  database.exec('PRAGMA writable_schema = ON');
-  return database;
+  return (
+    openIfReadable(file) ??
+    openIfReadable(new URL('?immutable=1', pathToFileURL(file))) ??
+    new DatabaseSync(':memory:')
+  );
+}
+
+function openIfReadable(location: string | URL): DatabaseSync | undefined {
+  let database: DatabaseSync | undefined;
+  try {
+    database = new DatabaseSync(location, { defensive: false });
+    // Without this, SQLite reads nothing from a file that was cut short or has a malformed schema.
+    database.exec('PRAGMA writable_schema = ON');
+    // This reads the log and the first page.
+    database.exec('PRAGMA schema_version');
+    return database;
+  } catch (error) {
+    if (isDatabaseUnreadable(error)) return void database?.close();
+    // Other damage shows again in the scans, which read around it.
+    if (database === undefined) throw error;
+    return database;
+  }
 }
 
 /** Replays the intact writes to the given namespaces, oldest first. A write may be repeated. */

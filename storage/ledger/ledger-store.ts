@@ -410,8 +410,9 @@ export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): 
   removeCopy(join(directory, COMPACTED_FILE));
   // Set a busy timeout, because a backup or check briefly locks the database when it opens or closes it.
   const file = join(directory, DATABASE_FILE);
-  const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
+  using onFailure = new DisposableStack();
   try {
+    const database = onFailure.use(new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS }));
     database.exec(`PRAGMA page_size = ${PAGE_BYTES}`);
     database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA trusted_schema = OFF;');
     // On macOS, a plain fsync leaves the data in the drive's cache. On other systems these pragmas have no
@@ -420,9 +421,10 @@ export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): 
     database.exec('PRAGMA secure_delete = ON');
     migratePageSize(database);
     migrate(database);
-    return new SqliteLedgerStore(database, file, init);
+    const store = new SqliteLedgerStore(database, file, init);
+    onFailure.move();
+    return store;
   } catch (error) {
-    database.close();
     const cause = reported(error, directory, init.onDamage);
     throw cause instanceof StorageError ? cause : new StorageError('read-failed', { cause });
   }

@@ -14,9 +14,11 @@ import type { DamagedPart, Fault } from './schedule.ts';
 
 const FILES: Readonly<Record<DamagedPart, string>> = {
   chain: 'ledger/chain-*.log',
-  database: 'ledger/ledger.sqlite{,-wal}',
+  database: 'ledger/ledger.sqlite',
+  wal: 'ledger/ledger.sqlite-wal',
   state: 'ledger/state.pages',
-  blocks: 'blocks/**/*.{car,deleted,sqlite,sqlite-wal}',
+  packs: 'blocks/packs/*.{car,deleted}',
+  index: 'blocks/index.sqlite{,-wal}',
   accounts: 'accounts/accounts.sqlite',
   journal: 'journal/journal.log',
   backup: '../../backup/continuous/{ledger,blocks,accounts}/**/*.{car,log,pages,sqlite}',
@@ -28,7 +30,7 @@ const LEAF_PAGE = 0x0a;
 type FileFault = Fault<'flipped-bit' | 'bad-sector' | 'cut-file' | 'lost-file'>;
 
 /** Returns a description of the damage; undefined if the member has no such file. */
-export function damageFile(member: Member, { kind, part, choice }: FileFault): string | undefined {
+export function damageFile(member: Member, { kind, part, choice, offset }: FileFault): string | undefined {
   const { dataDir, disk } = member.machine;
   const random = new Random(choice);
   // The damage hits what is on the disk, so no power cut may undo it.
@@ -40,7 +42,7 @@ export function damageFile(member: Member, { kind, part, choice }: FileFault): s
     const file = random.pick(files);
     const bytes = fs.readFileSync(file);
     const lastUsed = bytes.findLastIndex((byte) => byte !== 0);
-    const at = random.between(0, Math.max(0, lastUsed));
+    const at = offset ?? random.between(0, Math.max(0, lastUsed));
     const sector = at - (at % PAGE_BYTES);
     switch (kind) {
       case 'flipped-bit':

@@ -27,12 +27,24 @@ interface FailedCall {
 }
 
 export type DamagedPart = (typeof DAMAGED_PARTS)[number];
-const DAMAGED_PARTS = ['chain', 'database', 'state', 'blocks', 'accounts', 'journal', 'backup'] as const;
+const DAMAGED_PARTS = [
+  'chain',
+  'database',
+  'wal',
+  'state',
+  'packs',
+  'index',
+  'accounts',
+  'journal',
+  'backup',
+] as const;
 
 interface Damage {
   readonly part: DamagedPart;
   /** Seeds the choice of a file and a place in it. */
   readonly choice: number;
+  /** Overrides that place. */
+  readonly offset?: number;
   /** Whether the operator learns of it from the system, before the node reports it. */
   readonly isNoticed?: boolean;
   readonly atStart?: StartCut;
@@ -167,22 +179,28 @@ class Drawing {
   cutAtStart(probability: number, operationsMax: number): { atStart?: StartCut } {
     const triggers = ['operation', 'operation', 'rename'] as const;
     if (!this.random.chance(probability)) return {};
-    return { atStart: this.random.chance(0.3) ? { ...afterRename(1), starts: 5 } : this.cut(triggers, operationsMax) };
+    return {
+      atStart: this.random.chance(0.3) ? { ...afterRename(1), starts: 5 } : this.cut(triggers, operationsMax),
+    };
   }
 
   /** Most calls are on the journal and the chain, so half of the faults wait for other files. */
   failedCall(countMax: number): FailedCall {
     const { random } = this;
     if (random.chance(0.5)) return { count: random.logUniform(1, countMax) };
-    return { count: random.between(1, 3), files: random.pick(['state', 'database', 'accounts', 'blocks', 'backup']) };
+    return {
+      count: random.between(1, 3),
+      files: random.pick(['state', 'database', 'accounts', 'blocks', 'backup']),
+    };
   }
 
   damage(): Damage & { nodes: number[] } {
     const { random } = this;
     return {
       nodes: [this.victim],
-      part: random.pick([...DAMAGED_PARTS, 'chain', 'database', 'database']),
+      part: random.pick([...DAMAGED_PARTS, 'chain', 'database', 'packs']),
       choice: random.uint32(),
+      ...(random.chance(0.15) && { offset: 0 }),
       isNoticed: random.chance(0.5),
       ...this.cutAtStart(0.5, 100),
     };

@@ -7,7 +7,14 @@ import { PAGE_BYTES, Unsynced, type Losses, type Survival } from './unsynced.ts'
 export const ROOT = process.env['SIM_ROOT']!;
 
 const STOPS = ['operation', 'before-sync', 'after-sync', 'rename'] as const;
-const COUNTDOWNS = [...STOPS, 'failed-read', 'failed-write', 'failed-sync', 'lossy-sync', 'short-writes'] as const;
+const COUNTDOWNS = [
+  ...STOPS,
+  'failed-read',
+  'failed-write',
+  'failed-sync',
+  'lossy-sync',
+  'short-writes',
+] as const;
 type Countdown = (typeof COUNTDOWNS)[number];
 
 /** The files whose calls a countdown counts. */
