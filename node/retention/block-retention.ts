@@ -23,6 +23,8 @@ const LEAVING = 'leaving';
 const FORGETTING = 'forgetting';
 /** Present while deleted data may remain in the database's log. */
 const UNSCRUBBED = 'unscrubbed';
+/** header digest | block digest -> CID. Body blocks whose erased header a backup has deleted before a restore. */
+export const ORPHANED_BODIES = 'orphaned-bodies';
 const TO_DO = [LEAVING, FORGETTING];
 
 const NONE = new Uint8Array(0);
@@ -205,7 +207,22 @@ export class BlockRetention {
       store.delete(ALL_READ, HEIGHT);
       this.#unreadFrom = undefined;
     }
+    if (!this.#isRecalled) this.#adoptOrphanedBodies();
     this.#isRecalled = true;
+  }
+
+  /** Each header stands in as its body's owner. Nothing is marked as erased before every other header has been read. */
+  #adoptOrphanedBodies(): void {
+    const { references } = this.#init;
+    for (const rows of this.#pages(ORPHANED_BODIES))
+      for (const [key, link] of rows) {
+        const owner = key.slice(0, ID_BYTES);
+        this.#write([
+          ...references.link(owner, owner, [CID.decode(link)], REFERENCE_KIND.body),
+          [LEAVING, owner, owner],
+          [ORPHANED_BODIES, key, null],
+        ]);
+      }
   }
 
   /** The last height that has been processed. */

@@ -15,6 +15,7 @@ import { dataLayout } from '#node/config';
 import { HISTORY_NAMESPACES, LOCAL_NAMESPACES } from '#node/ledger/local-rows.ts';
 import { excessRefusalRows } from '#node/proxy/refusal-log.ts';
 import { BlockReferences, ERASED } from '#node/retention/block-references.ts';
+import { ORPHANED_BODIES } from '#node/retention/block-retention.ts';
 import { ERASURE_STAMPS } from '#node/retention/erasure-stamps.ts';
 import { errorCode } from '#node/runtime/logger.ts';
 import { expiredConsultRows } from '#node/services/consult-store.ts';
@@ -42,6 +43,7 @@ import { ledgerSteps, runSteps } from '../check/damage.ts';
 import { changedHistoryRows, changedLocalRows, rowsOf, type RowSource } from './changed-rows.ts';
 import { copyNodeAccounts, copyNodeLedger, damagedSourceError } from './create.ts';
 import { areIndexesDue, fingerprintPacks, writeHints } from './hints.ts';
+import { listOrphanedBodies } from './orphaned-bodies.ts';
 import { advancePages, discardDamagedPages } from './pages.ts';
 import {
   findBackupManifest,
@@ -158,7 +160,7 @@ async function copyIndexes(init: Update, work: ProgressContext): Promise<Continu
   const manifest = await copyChanges({ ...init, rereads: false, ignoresStamps: true }, work);
   work.show?.(() => 'copying the indexes');
   try {
-    rows.copyTo(dataLayout(directory).ledger, [...LOCAL_NAMESPACES, ERASURE_STAMPS, ERASING]);
+    rows.copyTo(dataLayout(directory).ledger, [...LOCAL_NAMESPACES, ERASURE_STAMPS, ERASING, ORPHANED_BODIES]);
   } catch (error) {
     const isSource =
       error instanceof DamageError && dirname(error.damage.file) === dataLayout(dataDir).ledger;
@@ -373,9 +375,11 @@ async function replaceLedger(
   });
   const damage = await runSteps(ledgerSteps(staged), work);
   if (damage) throw damagedSourceError(damage);
+  const copy = openLedgerStore(staged);
+  await listOrphanedBodies(copy, store, ERASED).finally(() => copy.close());
   await dropErased(store, staged, { keepsAttachments });
   mkdirSync(to, { recursive: true, mode: 0o700 });
-  salvageRows(to, staged, HISTORY_NAMESPACES);
+  salvageRows(to, staged, [...HISTORY_NAMESPACES, ORPHANED_BODIES]);
   // Delete the write-ahead log of the damaged database, so that it is never replayed into the new one.
   rmSync(join(to, `${DATABASE_FILE}-wal`), { force: true });
   renameSync(join(staged, DATABASE_FILE), join(to, DATABASE_FILE));
@@ -405,6 +409,7 @@ async function extendLedger(
       copy.writeSoon(isErasure ? [row, [ERASING, row[1], NONE]] : [row]);
     }
     copy.write([]);
+    await listOrphanedBodies(copy, store, ERASING);
     for (const [digest] of rowsOf(copy, ERASING)) {
       show?.(() => 'deleting erased records');
       signal?.throwIfAborted();

@@ -30,7 +30,9 @@ import {
   readContinuousBackup,
 } from '../../../node/backup/backup-log.ts';
 import { answerBlockRequest, sealBlockRequest } from '../../../node/backup/block-request.ts';
+import { recordFailedBackup } from '../../../node/backup/failed-backups.ts';
 import { BlockReferences, REFERENCE_KIND } from '../../../node/retention/block-references.ts';
+import { ORPHANED_BODIES } from '../../../node/retention/block-retention.ts';
 import { withErasureStamps } from '../../../node/retention/erasure-stamps.ts';
 import { backend, node } from '../ledger/consortium.ts';
 import { NOVEMBER, openClinic, type Clinic } from '../sdk/support/clinic.ts';
@@ -219,6 +221,24 @@ describe('a continuous backup', () => {
       expect(ledger.range('advice-boxes', new Uint8Array(0), 9)).toEqual([[utf8('new'), utf8('note')]]);
     }
   });
+
+  it.each(['extended', 'replaced'])(
+    'tells a restored node the body of an erased record that it never held, if the ledger is %s',
+    async (how) => {
+      const [, erased] = [await write(), await write()];
+      await update();
+      erase(erased);
+      if (how === 'replaced') recordFailedBackup(files.dataDir, directory, true);
+      await update();
+      recordFailedBackup(files.dataDir, directory, true);
+      await update();
+      await updateContinuousBackup({ ...init(), nowMs: DAY_MS });
+      using ledger = openLedgerReader(join((await restore()).dataDir, 'ledger'));
+      expect(ledger.range(ORPHANED_BODIES, new Uint8Array(0), 9).map(([, link]) => link)).toEqual([
+        decodeRecordHeader(clinic.network.everStored(erased)!).bodyCid.bytes.slice(),
+      ]);
+    },
+  );
 
   it('takes the node’s indexes each night, unless they are damaged', async () => {
     const [old, fresh] = [utf8('an old row'), utf8('a fresh row')];

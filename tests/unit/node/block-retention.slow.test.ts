@@ -19,7 +19,7 @@ import { decodeTransaction, genesisState, readCheckpoint } from '#consensus/ledg
 import type { PhrClient } from '#client/sdk';
 import { bodyBlocks } from '../../../node/replication/record-dag.ts';
 import { BlockReferences } from '../../../node/retention/block-references.ts';
-import { BlockRetention } from '../../../node/retention/block-retention.ts';
+import { BlockRetention, ORPHANED_BODIES } from '../../../node/retention/block-retention.ts';
 import { HeliaBlockstore, PinDatastore } from '../../../node/network/helia-stores.ts';
 import { withoutErasedRecords } from '../../../node/retention/late-copies.ts';
 import { PENDING_UPLOAD_TTL_MS, PendingUploads } from '../../../node/retention/pending-uploads.ts';
@@ -241,6 +241,23 @@ describe('block retention', () => {
     await node.seen(live.header);
     await offer(foreign.header, foreign.header);
     expect(await node.holds(live.body)).toBe(true);
+  });
+
+  test('the bodies that a backup lists as orphaned are deleted, unless a live record links them', async () => {
+    const [erased, live] = [await upload(), await upload()];
+    const node = await openNode(clinic, [erased.header, live.header]);
+    await clinic.maria.erasure.erase(clinic.maria.keys.id, [erased.recordId]);
+    await node.follow();
+    await node.put(live.header);
+    const bodies = [erased.body, live.body];
+    const stored = async () => (await Promise.all(bodies.map(node.parts().read))).map(Boolean);
+    expect(await stored()).toEqual([true, true]);
+    for (const { multihash, bytes } of bodies)
+      node.parts().store.put(ORPHANED_BODIES, concatBytes(erased.header.multihash.digest, multihash.digest), bytes);
+    await node.restart();
+    // A restore deletes the marker which says that every header has been read.
+    node.parts().store.update('bodies-read', [[utf8('height'), null]]);
+    await expect.poll(async () => [node.settled(), await stored()]).toEqual([true, [false, true]]);
   });
 
   test('garbage collection by Helia deletes only expired uploads, even after a restart', async () => {
