@@ -40,8 +40,11 @@ export function damageBehind(error: unknown): Damage | undefined {
  * such as "no such column" means a damaged schema.
  */
 const SQLITE_DAMAGE_CODES = new Set([1, 11, 18, 26]);
-/** IOERR_READ and IOERR_CORRUPTFS. SQLite reports a bad sector as CORRUPT only while it runs a statement. */
-const SQLITE_UNREADABLE_CODES = new Set([266, 8458]);
+/**
+ * IOERR_READ, IOERR_SHORT_READ and IOERR_CORRUPTFS. SQLite reports a bad sector or a missing page as CORRUPT only if a
+ * statement reads it through the page cache, which large values bypass.
+ */
+const SQLITE_UNREADABLE_CODES = new Set([266, 522, 8458]);
 
 export const isDatabaseUnreadable = (error: unknown): boolean =>
   error instanceof Error && 'errcode' in error && SQLITE_UNREADABLE_CODES.has(Number(error.errcode));

@@ -48,16 +48,19 @@ it.each([
   expect(counts).toEqual([ROWS - lost, ROWS]);
 });
 
-it('a database that was cut short keeps the rows before the cut', () => {
+it.each([
+  ['between two pages', 600, 4 * PAGE_BYTES],
+  ['inside a large value', 20_000, PAGE_BYTES - 8],
+])('a database that was cut short %s keeps the rows before the cut', (_place, valueBytes, lostBytes) => {
   const [directory, salvaged, merged] = [scratchDirectory(), scratchDirectory(), scratchDirectory()];
   const store = openLedgerStore(directory);
   store.commit({ height: 1, block: uint32(1), certificate: uint32(1), changes: [] });
   store.put('notes', uint32(1), uint32(1));
   while (!store.scrub());
-  for (let i = 0; i < 20; i += 1) store.put('index', uint32(i), new Uint8Array(600));
+  for (let i = 0; i < 20; i += 1) store.put('index', uint32(i), new Uint8Array(valueBytes));
   store.close();
   const file = join(directory, DATABASE_FILE);
-  truncateSync(file, statSync(file).size - 4 * PAGE_BYTES);
+  truncateSync(file, statSync(file).size - lostBytes);
   Array.from(salvageLedger(directory, salvaged, { ...OPTIONS, accepts: () => true }));
   openLedgerStore(merged).close();
   salvageRows(directory, merged, OPTIONS.keep);
