@@ -31,7 +31,7 @@ export class Queue<T> {
     let i = 0;
     for (;;) {
       let least = i;
-      for (const child of [2 * i + 1, 2 * i + 2]) {
+      for (let child = 2 * i + 1; child <= 2 * i + 2; child += 1) {
         if (child < this.#heap.length && this.#before(child, least)) least = child;
       }
       if (least === i) return;
@@ -41,11 +41,14 @@ export class Queue<T> {
   }
 
   #before(i: number, j: number): boolean {
-    const [a, b] = [this.#heap[i]!, this.#heap[j]!];
+    const a = this.#heap[i]!;
+    const b = this.#heap[j]!;
     return a.at === b.at ? a.order < b.order : a.at < b.at;
   }
 
   #swap(i: number, j: number): void {
-    [this.#heap[i], this.#heap[j]] = [this.#heap[j]!, this.#heap[i]!];
+    const moved = this.#heap[i]!;
+    this.#heap[i] = this.#heap[j]!;
+    this.#heap[j] = moved;
   }
 }

@@ -1,5 +1,5 @@
 /** Plays many seeds, confirms and shrinks their failures, and sums up what really happened. */
-import { writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { noCounts, type Counts, type Outcome, type Topic } from './outcome.ts';
@@ -28,7 +28,13 @@ export interface CampaignOptions {
   readonly profile?: Profile | undefined;
   readonly keepGoing?: boolean | undefined;
   readonly shrink?: boolean | undefined;
+  /** A file that gets one line of JSON for each seed. */
+  readonly log?: string | undefined;
   readonly print: (line: string) => void;
+}
+
+interface LogEntry extends Outcome {
+  readonly seed: number;
 }
 
 export class Summary {
@@ -39,8 +45,17 @@ export class Summary {
   #withOperator = 0;
   #simulatedSeconds = 0;
 
-  add({ counts, simulatedSeconds }: Outcome): void {
+  /** Sums up the logs of earlier campaigns. */
+  static ofLogs(files: readonly string[]): Summary {
+    const summary = new Summary();
+    for (const line of files.flatMap((file) => readFileSync(file, 'utf8').split('\n').filter(Boolean)))
+      summary.add(JSON.parse(line) as LogEntry);
+    return summary;
+  }
+
+  add({ seed, failure, counts, simulatedSeconds }: LogEntry): void {
     this.schedules += 1;
+    if (failure) this.failedSeeds.push(seed);
     this.#simulatedSeconds += simulatedSeconds;
     if (hasOperator(counts)) this.#withOperator += 1;
     for (const topic of Object.keys(HEADINGS) as Topic[])
@@ -62,7 +77,8 @@ export class Summary {
     });
     const total =
       `${this.schedules} schedules, ${this.#withOperator} with an operator's commands, ` +
-      `${Math.round(this.#simulatedSeconds / 60)} simulated minutes: ${this.failedSeeds.length} failed`;
+      `${Math.round(this.#simulatedSeconds / 60)} simulated minutes: ${this.failedSeeds.length} failed` +
+      this.failedSeeds.map((seed) => `, seed ${seed}`).join('');
     return [...tables, '', total].join('\n');
   }
 }
@@ -96,10 +112,10 @@ export async function runCampaign(options: CampaignOptions): Promise<Summary> {
       if (!outcome.failure)
         print(`seed ${seed} passes in a fresh process, but after other seeds it ${first}`);
     }
-    summary.add(outcome);
+    summary.add({ seed, ...outcome });
+    if (options.log) appendFileSync(options.log, `${JSON.stringify({ seed, ...outcome })}\n`);
     print(`seed ${seed} (${profileOf(seed)}): ${verdictOf(outcome)}`);
     if (!outcome.failure) continue;
-    summary.failedSeeds.push(seed);
     const failing = { schedule, failure: outcome.failure };
     print(saveFailure(options.shrink === false ? failing : await shrink(failing)));
     if (!options.keepGoing) break;

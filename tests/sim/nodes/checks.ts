@@ -1,4 +1,5 @@
 /** The checks at the end of a schedule, once every fault is over. Each returns its first failure. */
+import fs from 'node:fs';
 import { join } from 'node:path';
 import { EXIT } from '#cli';
 import { connect, TRUST_NODE, type PhrClient } from '#client/sdk';
@@ -11,6 +12,7 @@ import type { Scene } from './faults.ts';
 import type { Passkey, SavedRecord } from './history.ts';
 import { backend, type Member } from './member.ts';
 import type { Failure, Property } from './outcome.ts';
+import { bypassingDisks } from './platform/disk.ts';
 import type { Person } from './person.ts';
 import { describeError } from './trace.ts';
 import { CATEGORY } from './workload.ts';
@@ -18,6 +20,8 @@ import { CATEGORY } from './workload.ts';
 /** How long the network may take to save again, and to become healthy, with its operators' help. */
 export const SAVE_MS = 180_000;
 export const HEALTH_MS = 400_000;
+
+const LEFTOVERS = ['{restore-*,ledger-repaired}', '{accounts,ledger}/{*.part,rebuilt.sqlite}'];
 
 type Check = (scene: Scene) => Promise<Failure | undefined>;
 
@@ -215,8 +219,8 @@ const checkDisks: Check = async ({ cluster: { members, history, trace } }) => {
       }
       if (state !== 'erased') continue;
       for (const { member, has } of stores.filter((one) => one.has(header!) || one.has(body!))) {
-        // "A record's body stays if its header cannot be found anywhere", as after damage or a restore.
-        if (!has(header!) && (member.isDamaged || member.wasRestored)) excused.add(`${member.name} ${name}`);
+        // "A record's body stays if its header cannot be found anywhere", as after damage.
+        if (!has(header!) && (member.isDamaged || member.hadLossyRestore)) excused.add(`${member.name} ${name}`);
         else return failure('erased-stays-gone', `${member.name} stores a part of ${name}`);
       }
       // "So does its body, unless this node never held the record."
@@ -244,6 +248,33 @@ const checkBackups: Check = async ({ cluster, operators }) => {
   return undefined;
 };
 
+/** Erasure does not reach a copy that an interrupted repair or restore has left in the data directory. */
+const checkLeftovers: Check = async ({ cluster }) => {
+  const look = (): string | undefined => {
+    for (const { name, machine } of cluster.members) {
+      const [found] = bypassingDisks(() => fs.globSync(LEFTOVERS, { cwd: machine.dataDir })).toSorted();
+      if (found !== undefined) return `${name} keeps ${found}`;
+    }
+    return undefined;
+  };
+  return failure('no-leftovers', await lastingProblem(SAVE_MS, look, 2_000));
+};
+
+/** A node may not read a file that it has spoilt for a long time, so `phr check` reads them all. */
+const checkFiles: Check = async ({ cluster: { members, schedule, trace }, operators }) => {
+  await Promise.all(members.map((member) => member.stop()));
+  for (const [i, member] of members.entries()) {
+    if (member.isDamaged || !(member.hasFailingDisk || i === schedule.seed % members.length)) continue;
+    const { code, output } = await operators.run(member, ['check']);
+    if (code !== EXIT.ok) return failure('files-verify', `${member.name}: ${output}`);
+    trace.count('work', 'checked: data directories');
+  }
+  return undefined;
+};
+
+/** The checks after each fault of a stepwise schedule, before a later fault can excuse a loss. */
+export const STEP_CHECKS: readonly Check[] = [checkHealth, checkNotes, checkRefusals];
+
 export const FINAL_CHECKS: readonly Check[] = [
   checkHealth,
   checkSavingEverywhere,
@@ -253,5 +284,7 @@ export const FINAL_CHECKS: readonly Check[] = [
   checkRefusals,
   checkPasskeys,
   checkDisks,
+  checkLeftovers,
   checkBackups,
+  checkFiles,
 ];

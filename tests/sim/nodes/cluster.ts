@@ -13,11 +13,8 @@ import { KEY_SEED, Member } from './member.ts';
 import { bypassingDisks } from './platform/disk.ts';
 import { loop, sleep } from './platform/event-loop.ts';
 import { network } from './platform/sockets.ts';
-import type { FaultKind, Schedule } from './schedule.ts';
+import type { Schedule } from './schedule.ts';
 import type { Trace } from './trace.ts';
-
-/** A node compares clocks by the statements of the others, so delayed messages can also make it warn. */
-const CLOCK_FAULTS: readonly FaultKind[] = ['clock', 'days', 'delay', 'pause', 'partition', 'line'];
 
 export const planOf = (nodes: number) => planDevnet({ seed: KEY_SEED, nodes, basePort: 24_000 });
 const geneses = new Map<string, Uint8Array>();
@@ -76,7 +73,7 @@ export class Cluster {
     });
     network.hostsByPort.set(plan.peerPort, machine).set(plan.apiPort, machine);
     const member = new Member(machine, this.chain, this.trace);
-    member.mayBlameClock = this.schedule.faults.some(({ kind }) => CLOCK_FAULTS.includes(kind));
+    member.mayBlameClock = this.institutions.some((one) => one.mayBlameClock);
     this.institutions.push(member);
     return member;
   }

@@ -6,6 +6,7 @@ import { dataLayout } from '#node/config';
 import { PAGE_BYTES as DATABASE_PAGE_BYTES } from '../../../storage/ledger/ledger-schema.ts';
 import { storedBlocks } from '../../support/packs.ts';
 import type { Cluster } from './cluster.ts';
+import { bytesLostWith } from './lost-pages.ts';
 import type { Member } from './member.ts';
 import { bypassingDisks } from './platform/disk.ts';
 import { overwrite, PAGE_BYTES, replaceContents } from './platform/unsynced.ts';
@@ -24,8 +25,7 @@ const FILES: Readonly<Record<DamagedPart, string>> = {
   backup: '../../backup/continuous/{ledger,blocks,accounts}/**/*.{car,log,pages,sqlite}',
 };
 
-/** The first byte of an SQLite page that holds whole rows of a table without row ids. */
-const LEAF_PAGE = 0x0a;
+const JOURNAL_MAGIC = 'PHRJ';
 
 type FileFault = Fault<'flipped-bit' | 'bad-sector' | 'cut-file' | 'lost-file'>;
 
@@ -54,13 +54,17 @@ export function damageFile(member: Member, { kind, part, choice, offset }: FileF
         disk.addBadSector(file, at);
         break;
       case 'cut-file': {
-        const size = Math.max(sector, bytes.length - DATABASE_PAGE_BYTES * random.between(1, 4));
+        // Logs end in preallocated zeros, which nobody would miss.
+        const usedPages = Math.ceil((lastUsed + 1) / DATABASE_PAGE_BYTES);
+        const size = offset ?? Math.max(0, usedPages - random.between(1, 4)) * DATABASE_PAGE_BYTES;
         allowLoss(member, file, size, bytes.length);
         replaceContents(file, bytes.subarray(0, size));
         break;
       }
       case 'lost-file':
-        allowLoss(member, file, 0, bytes.length);
+        // A node that has no journal knows that it may have forgotten votes.
+        if (part === 'journal') member.isDamaged = true;
+        else allowLoss(member, file, 0, bytes.length);
         fs.rmSync(file);
     }
     return `${relative(dataDir, file)} at byte ${at} of ${bytes.length}`;
@@ -76,15 +80,12 @@ export function allowLoss(member: Member, file: string, from: number, to: number
     return localData.loseBackup();
   }
   member.isDamaged = true;
-  if (name.startsWith('journal/')) member.mayForgetVotes = true;
+  // "A journal that has lost its end, or whose last entry is damaged", looks like one after a power cut.
+  if (name.startsWith('journal/')) member.mayForgetVotes ||= to > fs.readFileSync(file).lastIndexOf(JOURNAL_MAGIC);
   if (name.startsWith('accounts/')) localData.damageAccounts();
   if (name === 'ledger/ledger.sqlite-wal') localData.damageLedger();
   if (name !== 'ledger/ledger.sqlite') return;
-  const bytes = fs.readFileSync(file);
-  for (let at = from - (from % DATABASE_PAGE_BYTES); at < to; at += DATABASE_PAGE_BYTES) {
-    const page = bytes.subarray(at, at + DATABASE_PAGE_BYTES);
-    localData.damageLedger(page[0] === LEAF_PAGE ? page : undefined);
-  }
+  localData.damageLedger(bytesLostWith(file, from, to));
 }
 
 /** Deletes a folder of a machine's data directory, or all of it. The machine must be off. */

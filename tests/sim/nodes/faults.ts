@@ -18,6 +18,9 @@ const TRIGGER_WAIT_MS = 12_000;
 /** A node must report syncs that have been this slow for this long. */
 const SLOW_DISK = { syncMs: 1_500, forMs: 40_000 };
 
+/** How long delayed messages are still under way, or still count, after the delay has ended. */
+const DELAY_ECHO_MS = 15_000;
+
 export interface Scene {
   readonly cluster: Cluster;
   readonly workload: Workload;
@@ -72,7 +75,11 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
     await wait();
     await oneByOne(await Promise.all(stops));
   },
-  async stop({ targets, wait }) {
+  async stop({ fault: { afterBlocks }, targets, target, workload, wait }) {
+    if (afterBlocks !== undefined) {
+      void workload.saveAndErase(target, [400, 400]);
+      await nextBlocks(target, afterBlocks);
+    }
     const starts = await Promise.all(targets.map((target) => target.node.stop()));
     await wait();
     await oneByOne(starts);
@@ -96,8 +103,11 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
   /** Records are saved and erased while a line is down, so their copies arrive after the erasure. */
   'late-copy': ({ fault, targets, target, workload }) =>
     raise(linksOf(targets, targets), 'cuts', 1, () => workload.saveAndErase(target, [400, fault.bytes])),
-  delay: ({ cluster, fault, targets, wait }) =>
-    raise(linksOf(targets, cluster.institutions), 'delayMs', fault.byMs, wait),
+  async delay({ cluster: { institutions }, fault: { byMs, forMs }, targets, wait }) {
+    const untilMs = loop.nowMs + (forMs ?? Infinity) + DELAY_ECHO_MS;
+    for (const member of institutions) member.delayedUntilMs = Math.max(member.delayedUntilMs, untilMs);
+    await raise(linksOf(targets, institutions), 'delayMs', byMs, wait);
+  },
   reset({ targets }) {
     for (const { node } of targets)
       for (const resource of node.running?.process.cleanups.keys() ?? [])
@@ -106,6 +116,7 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
   /** Only one clock is wrong at a time: a quorum that agrees on a wrong time would certify a block with it. */
   async clock({ cluster, fault, target: { machine }, wait }) {
     if (cluster.institutions.some((one) => one.machine.clockOffsetMs !== 0)) return false;
+    for (const member of cluster.institutions) member.mayBlameClock = true;
     machine.clockOffsetMs = fault.byMs;
     await wait();
     return void (machine.clockOffsetMs = 0);
@@ -136,8 +147,8 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
   'flipped-bit': damage,
   'bad-sector': damage,
   /** A repair of the file system cuts or drops a file while the machine is down. */
-  'cut-file': (injection) => reboot(injection.target, () => damage(injection)),
-  'lost-file': (injection) => reboot(injection.target, () => damage(injection)),
+  'cut-file': damageWhileDown,
+  'lost-file': damageWhileDown,
   async 'lost-disk'({ fault: { part, atStart }, target, operators, wait }) {
     const restorePower = target.machine.cutPower('none');
     destroy(target, part);
@@ -181,6 +192,7 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
   async days({ cluster, fault }) {
     const machines = fault.isSwitchedOff ? cluster.institutions.map(({ machine }) => machine) : [];
     const restores = machines.map((machine) => machine.cutPower('prefix'));
+    for (const member of cluster.institutions) member.mayBlameClock ||= !fault.isSwitchedOff;
     loop.epochMs += fault.days * DAY_MS;
     await oneByOne(restores);
   },
@@ -206,6 +218,17 @@ function atTrigger<T>(
     if (trigger === 'vote' || trigger === 'operation') workload.interject(target);
     if (trigger === 'tombstone') void workload.saveAndErase(target, [400, 400]);
   });
+}
+
+/** Resolves while the member is still processing the last of these blocks, or when it has been idle for too long. */
+async function nextBlocks({ blockListeners }: Member, count: number): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let left = count;
+  const listener = (): void => void ((left -= 1) === 0 && resolve());
+  blockListeners.add(listener);
+  await Promise.race([promise, sleep(TRIGGER_WAIT_MS)]);
+  blockListeners.delete(listener);
+  await sleep(loop.random.fraction() * loop.random.pick([0.1, 1, 10]));
 }
 
 async function oneByOne(steps: readonly (() => void)[]): Promise<void> {
@@ -259,6 +282,14 @@ function damage({ cluster, operators, fault, target }: Injection<FileFault>): vo
   cluster.trace.note(target.name, `DAMAGE to ${place}`);
   target.cutAtStart = fault.atStart;
   if (fault.isNoticed && fault.part !== 'backup') operators.requestRepair(target);
+}
+
+async function damageWhileDown(injection: Injection<FileFault>): Promise<void | false> {
+  const { fault, target } = injection;
+  const release = fault.isStopped ? await target.stop() : undefined;
+  const rebooted = reboot(target, () => damage(injection));
+  release?.();
+  return await rebooted;
 }
 
 function expectSlowDiskReport({ trace }: Cluster, member: Member): void {

@@ -72,12 +72,16 @@ export class LocalData {
     for (const item of this.#rows) this.#excuse(item, 'row lost with its ledger');
   }
 
-  /** "A consultation note or refused request in the damaged place", which is `page` if that is known. */
-  damageLedger(page?: Buffer): void {
+  /** "A consultation note or refused request in the damaged place", which is `lost` if that is known. */
+  damageLedger(lost?: Buffer): void {
     this.losses += 1;
     this.#atRisk.add('ledger');
-    for (const item of this.#rows)
-      if (page?.includes(Buffer.from(item.key!)) ?? true) this.#excuse(item, 'row in a damaged place');
+    for (const item of this.#rows) {
+      // A key may be split between two pages.
+      const halves = [item.key!.subarray(0, 16), item.key!.subarray(16)];
+      if (lost === undefined) this.#excuse(item, 'row in a database with a damaged schema or log');
+      else if (halves.some((half) => lost.includes(half))) this.#excuse(item, 'row in a damaged place');
+    }
   }
 
   /** "A change that had not reached the others yet, even a removal." */

@@ -48,7 +48,7 @@ async function play(schedule: Schedule, options: { trace?: true; shrink?: true }
   const outcome = await Player.playAlone(schedule, options.trace && print);
   const { failure } = outcome;
   const summary = new Summary();
-  summary.add(outcome);
+  summary.add({ seed: schedule.seed, ...outcome });
   if (failure === undefined) print(String(summary));
   print(verdictOf(outcome));
   if (failure && options.shrink) print(saveFailure(await shrink({ schedule, failure })));
@@ -72,6 +72,7 @@ const runCommand = program
   .option('--minutes <number>', 'start no schedule after this time', parseMinutes)
   .addOption(new Option('--profile <name>', 'skip the seeds of other profiles').choices(PROFILE_NAMES))
   .option('--keep-going', 'go on after a failure')
+  .option('--log <file>', 'append the outcome of each seed to this file')
   .option('--no-shrink', 'keep a failing schedule as it is')
   .action(run);
 program
@@ -81,5 +82,10 @@ program
   .option('--trace', 'print the faults, the logs of all nodes and what people do')
   .option('--shrink', 'shorten the schedule if it fails')
   .action(play);
+program
+  .command('sum')
+  .description('sum up the logs of earlier runs')
+  .argument('<logs...>', 'files that --log has written')
+  .action((logs: string[]) => print(String(Summary.ofLogs(logs))));
 program.addHelpText('after', () => `\n${runCommand.helpInformation()}`);
 await program.parseAsync();

@@ -6,6 +6,7 @@ import { createNativeBackend } from '#crypto/native';
 import { createDashboard } from '#dashboard';
 import type { NodeStatus } from '#node/api';
 import { dataLayout } from '#node/config';
+import { withSignatureCache } from '#node/consensus/signature-cache.ts';
 import { createNode } from '#node/node.ts';
 import { systemClock } from '#node/runtime/clock.ts';
 import type { Logger } from '#node/runtime/logger.ts';
@@ -19,7 +20,8 @@ import { Service } from './service.ts';
 import { describeError, type Trace } from './trace.ts';
 
 export const KEY_SEED = 'sim';
-export const backend = await createNativeBackend();
+/** All nodes and people share it, so a signature that one has verified costs the others nothing. */
+export const backend = withSignatureCache(await createNativeBackend());
 
 const BACKUP_INTERVAL_SECONDS = 10;
 /** How long after a start its power cut may still come. */
@@ -56,6 +58,7 @@ export class Member {
   readonly localData: LocalData;
   /** The newest block that the node has committed, and must therefore still have. */
   height = 0;
+  startedAtMs = 0;
   /** The height of the continuous backup when it last had every record; undefined without a backup. */
   backupHeight: number | undefined;
   /** Whether a call to its disk was made to fail, so that the node may exit. */
@@ -63,15 +66,20 @@ export class Member {
   /** Whether its files were damaged, so that it may report damage. */
   isDamaged = false;
   isBackupDamaged = false;
-  wasRestored = false;
-  /** Whether its journal was rolled back or damaged, so that it may vote twice. */
+  /** Whether it was restored from a damaged backup. */
+  hadLossyRestore = false;
+  /** Whether its journal was rolled back or has lost its end, so that it may vote twice. */
   mayForgetVotes = false;
-  /** Whether anything in the schedule could make its clock look wrong. */
-  mayBlameClock = true;
+  /** Whether any member's clock has been wrong or has jumped. */
+  mayBlameClock = false;
+  /** The time until which delayed messages may make its clock look wrong. */
+  delayedUntilMs = 0;
   /** The node's failures since it last committed a block. */
   failures: string[] = [];
   /** A power cut for the node's next start. */
   cutAtStart: StartCut | undefined;
+  /** Called after each block that the node commits. */
+  readonly blockListeners = new Set<() => void>();
   readonly #trace: Trace;
   readonly #chain: Chain;
   #serving: { process: Process; status: () => NodeStatus } | undefined;
@@ -120,7 +128,7 @@ export class Member {
     const cut = this.cutAtStart;
     if (cut === undefined) return;
     const { starts = 1 } = cut;
-    this.cutAtStart = starts > 1 ? { ...cut, starts: starts - 1 } : undefined;
+    this.cutAtStart = starts > 1 ? { ...cut, count: cut.count + 1, starts: starts - 1 } : undefined;
     const cancel = this.machine.armPowerCut(cut, 'a start');
     loop.at(loop.nowMs + START_MS, cancel);
   }
@@ -134,6 +142,7 @@ export class Member {
     const node = await createNode({ ...inputs, config, backend, logger, onRestartNeeded });
     const dashboard = createDashboard({
       services: node.services,
+      settings: node.settings,
       backend,
       host: config.api.host,
       port: config.api.port,
@@ -148,6 +157,7 @@ export class Member {
       this.height = event.block.height;
       this.failures = [];
       this.#chain.committed(this.name, event.block);
+      for (const listener of this.blockListeners) listener();
     });
     void node.failure.then((cause) => this.#failed(process, cause));
     return {
@@ -203,13 +213,17 @@ export class Member {
         if (Number(facts['height']) < this.height && !this.isDamaged)
           trace.fail('blocks-stay', `${line} after block ${this.height}`);
         this.localData.started();
+        this.startedAtMs = loop.nowMs;
         break;
       case 'damage-found':
         if (!this.isDamaged) trace.fail('no-false-damage', line);
         if (facts['part'] === 'accounts') this.localData.loseAccounts();
         break;
       case 'problem-found':
-        if (facts['part'] === 'clock' && !this.mayBlameClock) trace.fail('true-advice', line);
+        if (facts['part'] !== 'clock' || this.mayBlameClock) break;
+        // "A line that delays every message by more than half a second causes the same warning."
+        if (loop.nowMs < this.delayedUntilMs) trace.count('exceptions', 'clock warning on a slow line');
+        else trace.fail('true-advice', line);
         break;
       case 'equivocation':
         this.#chain.equivocated(String(facts['validator']));

@@ -29,7 +29,7 @@ interface Result {
 
 export class Operators {
   readonly #cluster: Cluster;
-  readonly #cuts: (CommandCut | null)[];
+  #cuts: (CommandCut | null)[];
   readonly #repairs = new Set<Member>();
   readonly #busy = new Set<Member>();
   /** The members that are waiting for a restore, each with the function that lets its services start again. */
@@ -122,7 +122,7 @@ export class Operators {
       const anyway = member.isBackupDamaged ? ['--anyway', '--own-accounts'] : [];
       const args = ['backup', 'restore', '--backup', backup, '--yes', ...anyway];
       member.height = 0;
-      member.wasRestored = true;
+      member.hadLossyRestore ||= member.isBackupDamaged;
       member.localData.loseAccounts();
       const result = await this.run(member, args, 'a restore');
       if (result.code !== EXIT.ok) return result;
@@ -141,6 +141,7 @@ export class Operators {
     run: () => Promise<Result>,
   ): Promise<void> {
     const cluster = this.#cluster;
+    if (cluster.schedule.repeatsCuts) this.#cuts = [...(cluster.schedule.commandCuts ?? [])];
     for (let failures = 0; ; await sleep(LOOK_MS)) {
       const wasCalm = cluster.activeFaults === 0;
       const { code, output, cut } = await run();

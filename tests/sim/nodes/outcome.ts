@@ -20,6 +20,8 @@ export type Property =
   | 'notes-stay'
   | 'refusals-stay'
   | 'backup-verifies'
+  | 'files-verify'
+  | 'no-leftovers'
   /** The simulator itself has failed. */
   | 'simulator';
 

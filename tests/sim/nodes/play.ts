@@ -1,10 +1,11 @@
 /** Plays one schedule: sets up a network, lets people work through the faults, and checks what is left. */
-import { checkSaving, FINAL_CHECKS, HEALTH_MS, SAVE_MS } from './checks.ts';
+import { checkSaving, FINAL_CHECKS, HEALTH_MS, SAVE_MS, STEP_CHECKS } from './checks.ts';
 import { Cluster, genesisFor, lastingProblem } from './cluster.ts';
 import { allowLoss } from './damage.ts';
 import { inject, type Scene } from './faults.ts';
 import { Operators } from './operator.ts';
 import type { Failure, Outcome } from './outcome.ts';
+import { bypassingDisks } from './platform/disk.ts';
 import { loop, Process, sleep } from './platform/event-loop.ts';
 import { network } from './platform/sockets.ts';
 import { PAGE_BYTES } from './platform/unsynced.ts';
@@ -55,11 +56,11 @@ async function runScenario(cluster: Cluster): Promise<Failure | undefined> {
   const working = workload.run();
 
   const lasting = schedule.faults.find(({ forMs }) => forMs === null);
-  const injections = schedule.isCalm
+  const injections = schedule.pace
     ? []
     : schedule.faults.map((fault) => sleep(fault.atMs).then(() => inject(scene, fault)));
-  const stall = schedule.isCalm ? await injectCalmly(scene) : undefined;
-  if (stall) return stall;
+  const early = schedule.pace && (await PACES[schedule.pace](scene));
+  if (early) return early;
   await Promise.all(
     injections.map((over, i) => (schedule.faults[i] === lasting ? sleep(lasting!.atMs + 15_000) : over)),
   );
@@ -94,7 +95,8 @@ async function setUp({ cluster, workload, operators }: Scene): Promise<void> {
     if (problem !== undefined) throw new Error(`the network does not start: ${problem}`);
   };
   for (const member of members) {
-    member.machine.onDroppedPage = (file, offset) => allowLoss(member, file, offset, offset + PAGE_BYTES);
+    member.machine.onDroppedPage = (file, offset) =>
+      bypassingDisks(() => allowLoss(member, file, offset, offset + PAGE_BYTES));
     member.node.enable();
   }
   await waitFor(() => members.every((member) => member.status()?.networkKey?.settled === 1));
@@ -106,6 +108,24 @@ async function setUp({ cluster, workload, operators }: Scene): Promise<void> {
   await waitFor(() => backedUp.every(({ backupHeight }) => backupHeight !== undefined));
   operators.start();
   void cluster.followReplication();
+}
+
+const PACES = { calm: injectCalmly, stepwise: injectStepwise };
+
+async function injectStepwise(scene: Scene): Promise<Failure | undefined> {
+  const { cluster, workload } = scene;
+  await lastingProblem(SAVE_MS, () => (workload.saves > 1 ? undefined : true), 250);
+  for (const fault of cluster.schedule.faults) {
+    const consulted = await Promise.race([workload.consult().then(() => true), sleep(SAVE_MS)]);
+    if (!consulted) return { property: 'saves-again', detail: cluster.describe() };
+    await sleep(fault.atMs);
+    await inject(scene, fault);
+    for (const check of STEP_CHECKS) {
+      const failure = await check(scene);
+      if (failure) return failure;
+    }
+  }
+  return undefined;
 }
 
 async function injectCalmly(scene: Scene): Promise<Failure | undefined> {

@@ -1,7 +1,8 @@
 /** Starts and talks to a process on the simulated platform. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, renameSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -10,6 +11,27 @@ import { noCounts, type Outcome } from './outcome.ts';
 import type { Schedule } from './schedule.ts';
 
 const here = (file: string): string => join(import.meta.dirname, file);
+
+const CACHE = here('../../../node_modules/.cache/simulated-nodes');
+
+/** With its defaults, Node spends a fifth of a schedule collecting garbage. */
+const SPEED_FLAGS = [
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=768',
+  '--external-memory-accounted-in-global-limit',
+  '--single-threaded-gc',
+  '--no-flush-bytecode',
+  '--use-largepages=silent',
+];
+const MEMORY_DISK = '/dev/shm';
+const MEMORY_DISK_BYTES_MIN = 2 ** 31;
+
+/** File calls are cheaper in memory, but a container's memory disk is usually too small. */
+function scratchFolder(): string {
+  const { bavail = 0, bsize = 0 } = existsSync(MEMORY_DISK) ? statfsSync(MEMORY_DISK) : {};
+  return bavail * bsize >= MEMORY_DISK_BYTES_MIN ? MEMORY_DISK : tmpdir();
+}
 
 export interface Request {
   readonly schedule: Schedule;
@@ -29,31 +51,35 @@ export function findObstacle(): string | undefined {
     : 'the simulated disk needs a C compiler (cc)';
 }
 
+/** Compiles disk.c, unless the cache has this version of it. */
+function buildDiskLibrary(): string {
+  const source = here('platform/disk.c');
+  const library = join(CACHE, `disk-${hash('sha256', readFileSync(source)).slice(0, 16)}.so`);
+  if (existsSync(library)) return library;
+  mkdirSync(CACHE, { recursive: true });
+  execFileSync('cc', ['-O2', '-shared', '-fPIC', '-o', `${library}.${process.pid}`, source]);
+  renameSync(`${library}.${process.pid}`, library);
+  return library;
+}
+
 /**
  * The nodes of all schedules in one process share their libraries' module variables, so a failure counts only once a
  * new player has repeated it.
  */
 export class Player implements AsyncDisposable {
-  readonly #root = realpathSync(mkdtempSync(join(tmpdir(), 'phr-sim-')));
+  readonly #root = realpathSync(mkdtempSync(join(scratchFolder(), 'phr-sim-')));
   readonly #channel: Duplex;
   readonly #replies: AsyncIterator<string>;
   readonly #exit: Promise<unknown[]>;
 
   constructor() {
-    const library = join(this.#root, 'disk.so');
-    execFileSync('cc', ['-O2', '-shared', '-fPIC', '-o', library, here('platform/disk.c')]);
-    const flags = [
-      '--no-warnings',
-      '--max-semi-space-size=64',
-      '--single-threaded-gc',
-      '--import',
-      here('platform/install.ts'),
-    ];
+    const flags = [...SPEED_FLAGS, '--no-warnings', '--import', here('platform/install.ts')];
     const child = spawn(process.execPath, [...flags, here('player-main.ts')], {
       env: {
         NODE_OPTIONS: process.env['SIM_NODE_OPTIONS'],
-        NODE_COMPILE_CACHE: here('../../../node_modules/.cache/simulated-nodes'),
-        LD_PRELOAD: library,
+        NODE_COMPILE_CACHE: CACHE,
+        LD_PRELOAD: buildDiskLibrary(),
+        GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1',
         SIM_ROOT: this.#root,
         TZ: 'UTC',
       },

@@ -17,7 +17,7 @@ export interface CommandCut extends PowerCut {
 }
 
 export interface StartCut extends PowerCut {
-  /** The number of starts in a row that it hits; one by default. */
+  /** The number of starts in a row that it hits, each one count later; one by default. */
   readonly starts?: number;
 }
 
@@ -47,6 +47,8 @@ interface Damage {
   readonly offset?: number;
   /** Whether the operator learns of it from the system, before the node reports it. */
   readonly isNoticed?: boolean;
+  /** Whether a file is cut or lost after a clean stop, and not after a power cut. */
+  readonly isStopped?: boolean;
   readonly atStart?: StartCut;
 }
 
@@ -54,7 +56,8 @@ interface Damage {
 export interface FaultSettings {
   power: PowerCut & { readonly atStart?: StartCut };
   kill: { readonly count: number };
-  stop: object;
+  /** With `afterBlocks`, the node is stopped in the middle of saves and erasures. */
+  stop: { readonly afterBlocks?: number };
   pause: object;
   partition: { readonly way: 'both' | 'in' | 'out' };
   line: object;
@@ -103,12 +106,17 @@ export interface Schedule {
   readonly founders: number;
   /** The average pause between a patient's acts. */
   readonly pauseMs: number;
-  /** Whether each fault waits for a save after the last, whatever its `atMs`. A later restart can hide a stall. */
-  readonly isCalm?: boolean;
+  /**
+   * Makes the faults take turns, because a later one can hide a stall or excuse a loss. A `calm` fault waits for a save
+   * after the last. A `stepwise` one waits for a full recovery, and comes `atMs` after a new consultation.
+   */
+  readonly pace?: 'calm' | 'stepwise';
   /** The nodes whose operators run the backup service. */
   readonly backups?: readonly number[];
   /** The power cuts during the operators' commands, in turn; null lets a command finish. */
   readonly commandCuts?: readonly (CommandCut | null)[];
+  /** Whether each repair and restore meets those cuts from the first one on. */
+  readonly repeatsCuts?: boolean;
   readonly faults: readonly Fault[];
 }
 
@@ -142,6 +150,8 @@ const LOSSES = [
   'lost-disk',
   'rollback',
 ] as const;
+
+const FILE_FAULTS = ['flipped-bit', 'bad-sector', 'cut-file', 'lost-file'] as const;
 
 const LASTING = ['power', 'power', 'power', 'partition', 'pause', 'clock', 'slow-disk'] as const;
 
@@ -202,6 +212,7 @@ class Drawing {
       choice: random.uint32(),
       ...(random.chance(0.15) && { offset: 0 }),
       isNoticed: random.chance(0.5),
+      isStopped: random.chance(0.5),
       ...this.cutAtStart(0.5, 100),
     };
   }
@@ -224,15 +235,22 @@ class Drawing {
     return { ...this.fault(this.random.pick(LASTING), atMs), forMs: null, nodes: [this.victim] };
   }
 
+  /** Cuts after ever later renames, which visit the states between them whether a command resumes or begins again. */
+  sweep(): CommandCut[] {
+    const { random } = this;
+    return [1, 2, 2, 3, 3, 4, 5, 6].map((count) => ({
+      ...afterRename(count),
+      ...(random.chance(0.2) && { unattendedMs: random.logUniform(2_000, 10_000) }),
+    }));
+  }
+
   commandCuts(): (CommandCut | null)[] {
     const { random } = this;
     const draw = (): CommandCut => ({
       ...this.cut(['operation', 'rename', 'rename'], 200),
       ...(random.chance(0.4) && { unattendedMs: random.logUniform(2_000, 20_000) }),
     });
-    // A sweep visits the states between a command's renames, whether the command resumes or begins again.
-    const sweep = [1, 1, 1, 2, 3, 4, 5, 6].map((count) => ({ ...draw(), ...afterRename(count) }));
-    if (random.chance(0.4)) return sweep;
+    if (random.chance(0.4)) return this.sweep();
     return Array.from({ length: 6 }, () => (random.chance(0.5) ? draw() : null));
   }
 }
@@ -244,7 +262,7 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
     ...d.cutAtStart(0.3, 150),
   }),
   kill: (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 60) }),
-  stop: (d) => ({ nodes: d.someNodes() }),
+  stop: (d) => ({ nodes: d.someNodes(), ...(d.random.chance(0.7) && { afterBlocks: d.random.pick([1, 2, 2, 4]) }) }),
   pause: (d) => ({ nodes: d.nodes(1) }),
   partition: (d) => ({
     nodes: d.nodes(d.random.between(1, d.founders >> 1)),
@@ -266,8 +284,8 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
   'slow-disk': (d) => ({ nodes: d.someNodes(), syncMs: d.random.logUniform(20, 3_000) }),
   'full-disk': (d) => ({ nodes: d.someNodes() }),
   'short-writes': (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 300) }),
-  'failed-write': (d) => ({ nodes: d.nodes(1), ...d.failedCall(100) }),
-  'failed-sync': (d) => ({ nodes: d.nodes(1), ...d.failedCall(20) }),
+  'failed-write': (d) => ({ nodes: d.someNodes(), ...d.failedCall(100) }),
+  'failed-sync': (d) => ({ nodes: d.someNodes(), ...d.failedCall(20) }),
   'failed-read': (d) => ({ nodes: [d.victim], ...d.failedCall(100) }),
   'lossy-sync': (d) => ({ nodes: [d.victim], ...d.failedCall(20) }),
   'flipped-bit': (d) => d.damage(),
@@ -312,31 +330,88 @@ const PROFILES = {
     if (random.chance(0.5)) faults.push({ ...cut, nodes: [d.victim] } as Fault);
     return { founders: 4, backups: [d.victim], commandCuts: d.commandCuts(), faults };
   },
+  /** The files that hold a node's own data are damaged one after another, and the power fails during the repairs. */
+  repairs: (random) => {
+    const d = new Drawing(random, 4);
+    const hasBackup = random.chance(0.5);
+    const parts = ['chain', 'chain', 'database', 'database', 'accounts'] as const;
+    const damages = parts.map((part) => ({
+      ...d.fault(random.pick(FILE_FAULTS), random.logUniform(1, 4_000)),
+      part,
+      isNoticed: random.chance(0.8),
+      ...(part === 'chain' && random.chance(0.3) && { offset: 0 }),
+    }));
+    const losses = hasBackup ? [d.fault('restore', 0), d.fault('lost-disk', 0)] : [];
+    const faults = random.shuffled([...damages, ...losses] as Fault[]).slice(0, 5);
+    return {
+      founders: 4,
+      pace: 'stepwise',
+      pauseMs: 40_000,
+      backups: hasBackup ? [d.victim] : [],
+      commandCuts: random.chance(0.6) ? d.sweep() : [],
+      repeatsCuts: true,
+      faults: faults.map((fault) => ({ ...fault, forMs: 1_000 })),
+    };
+  },
+  /** One clock after another is wrong, and is corrected while the nodes are waiting to try something again. */
+  clocks: (random) => {
+    const d = new Drawing(random, 4);
+    const faults = d.nodes(4).flatMap((node, i) => {
+      const atMs = 8_000 + 14_000 * i;
+      const other = d.fault(random.pick(['full-disk', 'line', 'stop', 'power']), atMs - random.between(0, 4_000));
+      const wrongYear = random.chance(0.5) && { byMs: random.between(1, 10) * 365 * DAY_MS };
+      const nodes = [(node + random.between(1, 3)) % 4, ...(other.kind === 'line' ? [node] : [])];
+      return [
+        { ...other, nodes, forMs: random.between(2_000, 8_000) },
+        { ...d.fault('clock', atMs), ...wrongYear, nodes: [node], forMs: random.between(6_000, 13_000) },
+      ];
+    });
+    return { founders: 4, faults };
+  },
+  /** The nodes are restarted in turn, as for an upgrade, in the middle of saves and erasures. */
+  rolling: (random) => {
+    const d = new Drawing(random, 4);
+    const faults = Array.from({ length: 6 }, (_, i) => ({
+      ...d.fault('stop', 1_000 + 5_000 * i),
+      afterBlocks: random.pick([1, 2, 2, 2]),
+      nodes: [i % 4],
+      forMs: 100,
+    }));
+    return { founders: 4, pauseMs: 20_000, faults };
+  },
+  /** Single calls fail in each kind of file, at every node. */
+  'io-errors': (random) => {
+    const d = new Drawing(random, 4);
+    const faults = (['failed-write', 'failed-sync'] as const).flatMap((kind) =>
+      random.shuffled(['state', 'database', 'accounts', 'blocks'] as const).map((files, i) => ({
+        ...d.fault(kind, 2_000 + 7_000 * i),
+        nodes: d.nodes(random.between(2, 4)),
+        count: random.between(1, 2),
+        files,
+        forMs: 6_900,
+      })),
+    );
+    return { founders: 4, pauseMs: 2_000, faults: faults as Fault[] };
+  },
   /** A node is restored or repaired and then restarted while it is cut off, and later loses its accounts. */
   isolated: (random) => {
     const d = new Drawing(random, 4);
     const nodes = [d.victim];
-    const fromMs = random.between(15_000, 30_000);
-    const forMs = random.between(25_000, 50_000);
-    const loss = {
-      ...d.fault(random.pick(['restore', 'flipped-bit', 'cut-file']), fromMs + 1_000),
-      part: 'accounts',
-    };
-    const restart = d.fault(
-      random.pick(['stop', 'kill', 'power']),
-      fromMs + forMs - random.between(0, 8_000),
-    );
+    const fromMs = random.between(8_000, 20_000);
+    const forMs = random.between(15_000, 25_000);
+    const loss = d.fault(random.pick(['restore', 'flipped-bit', 'bad-sector', 'cut-file']), fromMs + 1_000);
+    const restart = { ...d.fault(random.pick(['stop', 'kill', 'power']), fromMs + forMs - 4_000), nodes };
     const faults = [
       { kind: 'partition', atMs: fromMs, forMs, nodes, way: 'both' },
-      loss,
-      { ...restart, forMs: 1_000, nodes },
-      { kind: 'lost-disk', atMs: fromMs + forMs + 45_000, forMs: 1_000, nodes, part: 'accounts' },
+      { ...loss, part: 'accounts', isNoticed: true },
+      { ...restart, forMs: 1_000, trigger: 'operation', count: 1, afterBlocks: undefined },
+      { kind: 'lost-disk', atMs: fromMs + forMs + 35_000, forMs: 1_000, nodes, part: 'accounts' },
     ];
     return {
       founders: 4,
-      pauseMs: 12_000,
+      pauseMs: 20_000,
       backups: nodes,
-      commandCuts: d.commandCuts(),
+      commandCuts: d.commandCuts().slice(0, 1),
       faults: faults as Fault[],
     };
   },
@@ -371,7 +446,7 @@ const PROFILES = {
       nodes: d.nodes(4),
       forMs: random.between(12_000, 40_000),
     }));
-    return { founders: 4, isCalm: true, faults: faults as Fault[] };
+    return { founders: 4, pace: 'calm', faults: faults as Fault[] };
   },
   /** Short power cuts under steady writing, to reach many points in the stores. */
   storm: (random) => {
@@ -396,7 +471,11 @@ export const PROFILE_NAMES = Object.keys(PROFILES) as Profile[];
 
 const WEIGHTS: Record<Profile, number> = {
   mixed: 6,
-  operator: 7,
+  operator: 6,
+  repairs: 4,
+  clocks: 1,
+  rolling: 1,
+  'io-errors': 1,
   isolated: 1,
   disaster: 3,
   members: 2,

@@ -2,18 +2,20 @@
 import { DAY_MS } from '#base';
 import { isLedgerRefusal, verifyReceipt, type PhrClient } from '#client/sdk';
 import { decodeRecordHeader, recordIdOf, sha256, toHex, utf8 } from '#crypto';
-import type { Cluster } from './cluster.ts';
+import { lastingProblem, type Cluster } from './cluster.ts';
 import type { SavedRecord, Share } from './history.ts';
 import { backend, type Member } from './member.ts';
 import { Person } from './person.ts';
-import { after, sleep, wallClockMs } from './platform/event-loop.ts';
+import { after, loop, sleep, wallClockMs } from './platform/event-loop.ts';
 import { Random } from './random.ts';
 import { describeError } from './trace.ts';
 
 export const CATEGORY = 'vital-signs';
 const MONTH = '2026-11';
 const PASSKEYS_MAX = 3;
-/** A node writes its refusals in batches, so "a crash loses the last second". */
+/** Passkeys change more often for this long after a start, while the node may not have heard from the others. */
+const EARLY_MS = 2_500;
+/** A node writes its refusals in batches, so a crash loses "the refused requests of its last second". */
 const REFUSAL_WRITTEN_MS = 2_500;
 
 const nonceOf = (name: string): Uint8Array => sha256(utf8(name));
@@ -25,6 +27,7 @@ export class Workload {
   saves = 0;
   readonly #cluster: Cluster;
   readonly #random: Random;
+  readonly #stopped = Promise.withResolvers<void>();
   #serial = 0;
   #isRunning = true;
 
@@ -61,6 +64,7 @@ export class Workload {
 
   stop(): void {
     this.#isRunning = false;
+    this.#stopped.resolve();
   }
 
   draft(owner: Person, bytes = 400): SavedRecord {
@@ -101,6 +105,11 @@ export class Workload {
     this.save(this.draft(patient), member, patient.onNewDevice()).catch(() => undefined);
   }
 
+  /** Gives the first patient's node new notes and a new refusal. */
+  async consult(): Promise<void> {
+    await this.#share(this.patients[0]!);
+  }
+
   /** Saves records of these sizes from another device, and erases them at once. Each step gets one attempt. */
   async saveAndErase(member: Member, sizes: readonly number[]): Promise<void> {
     const { restarts } = this.#cluster;
@@ -129,7 +138,7 @@ export class Workload {
         const record = this.draft(patient, random.chance(0.06) ? random.logUniform(100_000, 2_200_000) : 400);
         await this.#persist(patient, 'save', (member) => this.save(record, member));
       }
-      await sleep(random.between(0, 2 * schedule.pauseMs));
+      await Promise.race([sleep(random.between(0, 2 * schedule.pauseMs)), this.#stopped.promise]);
     }
   }
 
@@ -264,7 +273,10 @@ export class Workload {
       await this.#try(owner, 'passkey', () =>
         removes ? this.#removePasskey(owner) : this.#addPasskey(owner),
       );
-      await sleep(added.length === 0 ? 500 : this.#random.between(1_000, 14_000));
+      const { startedAtMs } = owner.home;
+      const isEarly = added.length === 0 || loop.nowMs < startedAtMs + EARLY_MS;
+      const isUneventful = (): true | undefined => (this.#isRunning && owner.home.startedAtMs === startedAtMs) || undefined;
+      await lastingProblem(this.#random.between(500, isEarly ? 2_000 : 14_000), isUneventful, 500);
     }
   }
 

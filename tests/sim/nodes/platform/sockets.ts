@@ -231,9 +231,11 @@ export function installSockets(): void {
     listen(this: net.Server, { port }: { port: unknown }, done?: () => void) {
       ports.set(this, Number(port));
       network.listeners.set(Number(port), { server: this, owner: currentProcess()! });
+      // An HTTP server's own listener would start one of Node's real timers.
+      for (const listener of this.listeners('listening'))
+        if (listener.name === 'setupConnectionsTracking') this.off('listening', listener as () => void);
       after(0.1, () => {
-        // An HTTP server would start one of Node's real timers.
-        if (!(this instanceof http.Server)) this.emit('listening');
+        this.emit('listening');
         done?.();
       });
       return this;

@@ -7,7 +7,7 @@ const LIMITS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'node/backup/peer-backup.ts': { ROUND_MS: 15_000 },
   'node/consensus/vote-journal.ts': { JOURNAL_COMPACT_BYTES: 60_000 },
   'node/ledger/ledger-scrub.ts': { REST_MS_MIN: 90_000 },
-  'node/ledger/state-store.ts': { CHANGED_BYTES_MAX: 100_000 },
+  'node/ledger/state-store.ts': { CHANGED_BYTES_MAX: 15_000 },
   'node/replication/scrub.ts': { REST_MS: 60_000 },
   'node/retention/pack-compactor.ts': { INTERVAL_MS: 45_000, RETRY_MS: 20_000 },
   'node/sync/lag-detector.ts': { blocksMin: 8, installMs: 0 },
@@ -19,6 +19,8 @@ const LIMITS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
 };
 
 const LOCKS_MODULE = '/mortice/dist/src/mortice.js';
+/** It throws and catches an error after every message, unless it stops at an empty buffer. */
+const DECODER_MODULE = '/@libp2p/utils/dist/src/length-prefixed-decoder.js';
 
 export function installSourcePatches(): void {
   Object.assign(globalThis, { simulatedLocks: locksByProcess() });
@@ -37,9 +39,10 @@ export function installSourcePatches(): void {
   });
 }
 
-/** Each pattern matches a declaration, and captures the part before its value. */
+/** Each pattern matches an expression, and captures the text before it. */
 function patchesOf(url: string): [RegExp, string][] {
   if (url.endsWith(LOCKS_MODULE)) return [[/(const mutexes = )new Map\(\)/, 'globalThis.simulatedLocks']];
+  if (url.endsWith(DECODER_MODULE)) return [[/(while \()true/, 'this.buffer.byteLength > 0']];
   const limits = Object.entries(LIMITS).find(([file]) => url.endsWith(`/${file}`))?.[1] ?? {};
   return Object.entries(limits).map(([name, value]) => [
     new RegExp(`(const ${name} = |^  ${name}: )[^;,]+`, 'm'),
