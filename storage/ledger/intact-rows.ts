@@ -35,7 +35,10 @@ function openIfReadable(location: string | URL): DatabaseSync | undefined {
     database.exec('PRAGMA schema_version');
     return database;
   } catch (error) {
-    if (isDatabaseUnreadable(error)) return void database?.close();
+    if (isDatabaseUnreadable(error)) {
+      database?.close();
+      return undefined;
+    }
     // Other damage shows again in the scans, which read around it.
     if (database === undefined) throw error;
     return database;

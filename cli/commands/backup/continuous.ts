@@ -160,7 +160,12 @@ async function copyIndexes(init: Update, work: ProgressContext): Promise<Continu
   const manifest = await copyChanges({ ...init, rereads: false, ignoresStamps: true }, work);
   work.show?.(() => 'copying the indexes');
   try {
-    rows.copyTo(dataLayout(directory).ledger, [...LOCAL_NAMESPACES, ERASURE_STAMPS, ERASING, ORPHANED_BODIES]);
+    rows.copyTo(dataLayout(directory).ledger, [
+      ...LOCAL_NAMESPACES,
+      ERASURE_STAMPS,
+      ERASING,
+      ORPHANED_BODIES,
+    ]);
   } catch (error) {
     const isSource =
       error instanceof DamageError && dirname(error.damage.file) === dataLayout(dataDir).ledger;

@@ -14,7 +14,11 @@ import { rowsOf } from './changed-rows.ts';
  * Lists, in the backup's ledger, the bodies that would outlast their erased headers. Call it before those are deleted.
  * @param erased a namespace whose keys are digests of erased blocks
  */
-export async function listOrphanedBodies(copy: LedgerStore, store: BlockStore, erased: string): Promise<void> {
+export async function listOrphanedBodies(
+  copy: LedgerStore,
+  store: BlockStore,
+  erased: string,
+): Promise<void> {
   const references = new BlockReferences(copy);
   for (const [digest] of rowsOf(copy, erased)) {
     const header = linkOfDigest('dag-cbor', digest);

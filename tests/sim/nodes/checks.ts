@@ -220,7 +220,8 @@ const checkDisks: Check = async ({ cluster: { members, history, trace } }) => {
       if (state !== 'erased') continue;
       for (const { member, has } of stores.filter((one) => one.has(header!) || one.has(body!))) {
         // "A record's body stays if its header cannot be found anywhere", as after damage.
-        if (!has(header!) && (member.isDamaged || member.hadLossyRestore)) excused.add(`${member.name} ${name}`);
+        if (!has(header!) && (member.isDamaged || member.hadLossyRestore))
+          excused.add(`${member.name} ${name}`);
         else return failure('erased-stays-gone', `${member.name} stores a part of ${name}`);
       }
       // "So does its body, unless this node never held the record."

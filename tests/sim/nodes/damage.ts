@@ -81,7 +81,8 @@ export function allowLoss(member: Member, file: string, from: number, to: number
   }
   member.isDamaged = true;
   // "A journal that has lost its end, or whose last entry is damaged", looks like one after a power cut.
-  if (name.startsWith('journal/')) member.mayForgetVotes ||= to > fs.readFileSync(file).lastIndexOf(JOURNAL_MAGIC);
+  if (name.startsWith('journal/'))
+    member.mayForgetVotes ||= to > fs.readFileSync(file).lastIndexOf(JOURNAL_MAGIC);
   if (name.startsWith('accounts/')) localData.damageAccounts();
   if (name === 'ledger/ledger.sqlite-wal') localData.damageLedger();
   if (name !== 'ledger/ledger.sqlite') return;

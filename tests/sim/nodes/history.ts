@@ -49,6 +49,8 @@ export interface Passkey {
   readonly label: string;
   readonly prf: Uint8Array;
   state: 'added' | 'removing' | 'removed';
+  /** The node's `LocalData.losses` when it was removed. */
+  lossesAtRemoval?: number;
   item: LocalItem;
 }
 

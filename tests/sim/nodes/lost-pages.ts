@@ -24,13 +24,17 @@ export function bytesLostWith(file: string, from: number, to: number): Buffer | 
   const hit = pages.filter(({ pageno }) => (pageno - 1) * PAGE_BYTES < to && from < pageno * PAGE_BYTES);
   if (hit.some(({ name }) => name === 'sqlite_schema')) return undefined;
   const lost = pages.filter((page) => TABLES.has(page.name) && hit.some((one) => isLostWith(page, one)));
-  return Buffer.concat(lost.map(({ pageno }) => bytes.subarray((pageno - 1) * PAGE_BYTES, pageno * PAGE_BYTES)));
+  return Buffer.concat(
+    lost.map(({ pageno }) => bytes.subarray((pageno - 1) * PAGE_BYTES, pageno * PAGE_BYTES)),
+  );
 }
 
 function isLostWith({ name, path }: Page, damaged: Page): boolean {
   if (name !== damaged.name) return false;
   const [, owner, cell] = /^(.*\/)(\w+\+)/.exec(damaged.path) ?? [];
-  return owner === undefined ? path.startsWith(damaged.path) : path === owner || path.startsWith(owner + cell!);
+  return owner === undefined
+    ? path.startsWith(damaged.path)
+    : path === owner || path.startsWith(owner + cell!);
 }
 
 /** Reads a copy of the database, with its log applied. */

@@ -262,7 +262,10 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
     ...d.cutAtStart(0.3, 150),
   }),
   kill: (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 60) }),
-  stop: (d) => ({ nodes: d.someNodes(), ...(d.random.chance(0.7) && { afterBlocks: d.random.pick([1, 2, 2, 4]) }) }),
+  stop: (d) => ({
+    nodes: d.someNodes(),
+    ...(d.random.chance(0.7) && { afterBlocks: d.random.pick([1, 2, 2, 4]) }),
+  }),
   pause: (d) => ({ nodes: d.nodes(1) }),
   partition: (d) => ({
     nodes: d.nodes(d.random.between(1, d.founders >> 1)),
@@ -358,7 +361,10 @@ const PROFILES = {
     const d = new Drawing(random, 4);
     const faults = d.nodes(4).flatMap((node, i) => {
       const atMs = 8_000 + 14_000 * i;
-      const other = d.fault(random.pick(['full-disk', 'line', 'stop', 'power']), atMs - random.between(0, 4_000));
+      const other = d.fault(
+        random.pick(['full-disk', 'line', 'stop', 'power']),
+        atMs - random.between(0, 4_000),
+      );
       const wrongYear = random.chance(0.5) && { byMs: random.between(1, 10) * 365 * DAY_MS };
       const nodes = [(node + random.between(1, 3)) % 4, ...(other.kind === 'line' ? [node] : [])];
       return [

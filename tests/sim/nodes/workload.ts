@@ -275,7 +275,8 @@ export class Workload {
       );
       const { startedAtMs } = owner.home;
       const isEarly = added.length === 0 || loop.nowMs < startedAtMs + EARLY_MS;
-      const isUneventful = (): true | undefined => (this.#isRunning && owner.home.startedAtMs === startedAtMs) || undefined;
+      const isUneventful = (): true | undefined =>
+        (this.#isRunning && owner.home.startedAtMs === startedAtMs) || undefined;
       await lastingProblem(this.#random.between(500, isEarly ? 2_000 : 14_000), isUneventful, 500);
     }
   }
@@ -299,13 +300,17 @@ export class Workload {
     const { losses } = localData;
     const passkey = history.passkeys.find(({ state }) => state === 'added')!;
     const wraps = await owner.at(owner.home, ({ account }) => account.wraps());
+    // A later loss would excuse this before the final checks.
+    for (const { label, lossesAtRemoval, item } of history.passkeys)
+      if (lossesAtRemoval === localData.losses && item.isAtNode && wraps.some((one) => one.label === label))
+        trace.fail('removed-stays-gone', `${label} is listed again at ${owner.home.name}`);
     const wrap = wraps.find(({ label }) => label === passkey.label);
     if (wrap === undefined && passkey.item.isAtNode) return;
     passkey.state = 'removing';
     if (wrap === undefined) return;
     await owner.at(owner.home, ({ account }) => account.removeWrap(wrap.lookup));
     if (localData.losses !== losses) return;
-    Object.assign(passkey, { state: 'removed', item: localData.changeCredential() });
+    Object.assign(passkey, { state: 'removed', lossesAtRemoval: losses, item: localData.changeCredential() });
     trace.count('work', 'passkeys removed');
     trace.note(owner.name, `removed ${passkey.label}`);
   }

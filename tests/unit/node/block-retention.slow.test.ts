@@ -253,7 +253,9 @@ describe('block retention', () => {
     const stored = async () => (await Promise.all(bodies.map(node.parts().read))).map(Boolean);
     expect(await stored()).toEqual([true, true]);
     for (const { multihash, bytes } of bodies)
-      node.parts().store.put(ORPHANED_BODIES, concatBytes(erased.header.multihash.digest, multihash.digest), bytes);
+      node
+        .parts()
+        .store.put(ORPHANED_BODIES, concatBytes(erased.header.multihash.digest, multihash.digest), bytes);
     await node.restart();
     // A restore deletes the marker which says that every header has been read.
     node.parts().store.update('bodies-read', [[utf8('height'), null]]);
