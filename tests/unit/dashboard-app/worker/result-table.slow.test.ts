@@ -16,23 +16,26 @@ it('the table has every result in its own unit, without those entered in error',
     toHex(maria.keys.id),
     calendarDay(Date.now(), -40),
   ];
-  const add = (test, value, unit, effective) =>
+  const add = (test, value, unit, effective, high?) =>
     entryCalls['entry.addChartEntry'](doctor, {
       patient,
-      entry: { kind: 'result', test, value, unit, effective, flag: '' },
+      entry: { kind: 'result', test, value, unit, effective, high, flag: '' },
     });
-  await add('Creatinine', 1.1, 'mg/dL', '2019-05-06');
-  await add('Creatinine', 140, 'umol/L', day);
+  await add('Creatinine', 1.1, 'mg/dL', '2019-05-06', 1.2);
+  await add('Creatinine', 140, 'umol/L', day, 110);
   await add('Potassium', 4.2, 'mmol/L', day);
   const { id: record } = await add('Potassium', 2.4, 'mmol/L', day);
   await entryCalls['entry.markEnteredInError'](doctor, { patient, record });
   const table = async (isWhole) =>
     (await recordCalls['record.getResultTable'](doctor, { patient, isWhole })).rows.map(
-      ({ name, results }) => [english(name), ...results.map((one) => `${one.day} ${english(one.value)}`)],
+      ({ name, results }) => [
+        english(name),
+        ...results.map((one) => [one.day, english(one.value), ...one.flags, ...(one.range ?? [])].join(' ')),
+      ],
     );
   const year = [
     ['Potassium', `${day} 4.2 mmol/L`],
-    ['Creatinine', `${day} 140 umol/L`],
+    ['Creatinine', `${day} 140 umol/L high -Infinity 110`],
   ];
   expect(await table(false)).toEqual(year);
   expect(await table(true)).toEqual([year[0], [...year[1], '2019-05-06 1.1 mg/dL']]);

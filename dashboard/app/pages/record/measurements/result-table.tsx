@@ -3,11 +3,12 @@ import './observation-table.css';
 import './result-table.css';
 import { useState } from 'preact/hooks';
 import { Button, GapNotice, Literal, Panel } from '../../../design/index.ts';
+import { rangeText } from '../../../design/plot/plot-series.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { clockText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import { useCall } from '../../../state/use-call.ts';
-import type { ResultRow } from '../../../worker/record/measurements/result-table.ts';
+import type { ResultCell, ResultRow } from '../../../worker/record/measurements/result-table.ts';
 import { CallResult } from '../../common/call-result.tsx';
 import type { ChartLocation } from '../chart-location.ts';
 import { PrintButton } from '../receipts.tsx';
@@ -136,8 +137,8 @@ function Results({ rows, title, base }: { rows: readonly ResultRow[]; title: str
   );
 }
 
-/** Several results of one day each have their time, if the report gave one. */
-function Cell({ results, base }: { results: ResultRow['results']; base: string }) {
+/** Each value has its own range, because laboratories differ. Several of one day also have their times. */
+function Cell({ results, base }: { results: readonly ResultCell[]; base: string }) {
   return (
     <td>
       {results.map((result, i) => (
@@ -148,6 +149,11 @@ function Cell({ results, base }: { results: ResultRow['results']; base: string }
           <a href={`${base}/records/${result.record}`}>
             <LabValue result={result} />
           </a>
+          {result.range && (
+            <div class="soft">
+              {t('record.results.range')} <Literal>{rangeText(result.range)}</Literal>
+            </div>
+          )}
         </div>
       ))}
     </td>

@@ -1,6 +1,12 @@
 /** The cumulative table of laboratory results: a row for each test, whose results are labelled with their days. */
 import { toSeriesRecord } from '#client/sdk';
-import { ANALYTES, labResultSeries, type LabResultSeries, type Phrase } from '#client/clinical';
+import {
+  ANALYTES,
+  labResultSeries,
+  type LabResult,
+  type LabResultSeries,
+  type Phrase,
+} from '#client/clinical';
 import { localDay } from '../../../i18n/local-time.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import { openDocumentReports } from '../document-reports.ts';
@@ -11,11 +17,19 @@ import { valueView, type LabValueView } from './lab-results.ts';
 /** The present month and the twelve before it. */
 const YEAR_MONTHS = 13;
 
+export interface ResultCell extends LabValueView {
+  /** The reader's day, as far as the date has one; empty for an undated result. */
+  day: string;
+  hasTime: boolean;
+  /** The result's own range, in its own unit. An open side is infinite. */
+  range?: [number, number];
+}
+
 export interface ResultRow {
   test: string;
   name: Phrase;
-  /** Newest first. `day` is the reader's, as far as the date has one, and is empty for an undated result. */
-  results: (LabValueView & { day: string; hasTime: boolean })[];
+  /** Newest first. */
+  results: ResultCell[];
 }
 
 export async function getResultTable(
@@ -33,14 +47,18 @@ export async function getResultTable(
     name: units[0]?.name ?? '',
     results: units
       .flatMap(({ results }) => results)
-      .map((result) => ({
-        ...valueView(result),
-        day: localDay(result.written ?? ''),
-        hasTime: result.written?.includes('T') === true,
-      }))
+      .map(cellOf)
       .toSorted((a, b) => b.timeMs - a.timeMs),
   }));
   return { rows, proof: withUnavailable(proof, chart) };
+}
+
+function cellOf(result: LabResult): ResultCell {
+  const { written = '', range, rangeFrom, isConverted } = result;
+  const cell = { ...valueView(result), day: localDay(written), hasTime: written.includes('T') };
+  if (range === undefined || rangeFrom !== undefined || isConverted) return cell;
+  // The range has no unit, so the value must not be shown in the reader's.
+  return { ...cell, reading: undefined, range: [range[0] ?? -Infinity, range[1] ?? Infinity] };
 }
 
 /** Known tests come first, in the order of `ANALYTES`, which keeps a panel together. */
