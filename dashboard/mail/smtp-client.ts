@@ -1,7 +1,10 @@
-import { readFile } from 'node:fs/promises';
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
 import os from 'node:os';
+import { callbackify } from 'node:util';
 import type { Transporter } from 'nodemailer';
-import { decodeTextFileLeniently, MINUTE_MS } from '#base';
+import { CodedError, decodeTextFileLeniently, MINUTE_MS } from '#base';
+import { readSideFile } from '#node/services';
 
 /** The institution's own mail relay. */
 export interface MailOptions {
@@ -120,13 +123,24 @@ export async function sendMail(
 }
 
 export const readMailPassword = async ({ passwordFile }: MailOptions): Promise<string> =>
-  passwordFile === undefined ? '' : decodeTextFileLeniently(await readFile(passwordFile)).trim();
+  passwordFile === undefined ? '' : decodeTextFileLeniently(await readSideFile(passwordFile)).trim();
 
 /** The name for EHLO. Without a full host name the library says `[127.0.0.1]`, which some relays refuse. */
 function greetingName({ from }: MailOptions): string {
   const name = os.hostname();
   const isFull = /\.[a-z]/i.test(name) && !/^localhost\.|\.local(?:domain)?$/i.test(name);
   return isFull ? name : from.slice(from.lastIndexOf('@') + 1);
+}
+
+/**
+ * Connects as every other program on the machine does: the library would ask DNS before /etc/hosts. It still
+ * starts TLS itself, and checks the certificate against `host`.
+ */
+async function openSocket({ host, port }: MailOptions): Promise<{ connection: Socket }> {
+  const socket = connect({ host, port, keepAlive: true });
+  const timer = setTimeout(() => socket.destroy(new CodedError('ETIMEDOUT')), GREETING_MS_MAX);
+  await once(socket, 'connect').finally(() => clearTimeout(timer));
+  return { connection: socket };
 }
 
 async function transportFor(options: MailOptions, silenceMs: number): Promise<Transporter> {
@@ -138,6 +152,7 @@ async function transportFor(options: MailOptions, silenceMs: number): Promise<Tr
     name: greetingName(options),
     host,
     port,
+    getSocket: (_options, done) => callbackify(openSocket)(options, done),
     secure: security === 'tls',
     requireTLS: security === 'starttls',
     ignoreTLS: security === 'none',

@@ -47,6 +47,8 @@ export async function diagnoseMail({ mail }: Config, recipient: string | undefin
 
 function remedyFor(code: string): string {
   if (['ENOENT', 'EACCES'].includes(code)) return "Let the node's user read mail.passwordFile.";
+  if (['ENOTFOUND', 'EAI_AGAIN'].includes(code))
+    return 'Check mail.host, which must be in DNS or /etc/hosts.';
   if (code === 'certificate')
     return "Check that the server's certificate is valid for mail.host, and that this machine trusts its authority.";
   if (code === 'EAUTH')

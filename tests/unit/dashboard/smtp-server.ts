@@ -1,4 +1,5 @@
 import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 
 /** How the server handles the next messages. */
 export type SmtpBehavior = 'takes' | 'is-busy' | 'hangs-up' | 'refuses-password';
@@ -24,8 +25,12 @@ export class SmtpServer {
   /** The name in the latest EHLO. */
   greeting = '';
   mood: SmtpBehavior = 'takes';
+  /** If set, the server speaks TLS: from the first byte, or after STARTTLS. */
+  tls: { cert: string; key: string; security: 'tls' | 'starttls' } | undefined;
   readonly #sockets = new Set<Socket>();
-  readonly #server = createServer((socket) => this.#serve(socket));
+  readonly #server = createServer((socket) =>
+    this.#serve(this.tls?.security === 'tls' ? this.#secure(socket) : socket),
+  );
 
   async start(): Promise<number> {
     await new Promise<void>((resolve) => void this.#server.listen(0, '127.0.0.1', resolve));
@@ -37,19 +42,26 @@ export class SmtpServer {
     await new Promise((resolve) => void this.#server.close(resolve));
   }
 
-  #serve(socket: Socket): void {
+  #secure(socket: Socket): TLSSocket {
+    return new TLSSocket(socket, { ...this.tls, isServer: true });
+  }
+
+  #serve(socket: Socket, greets = true): void {
     this.#sockets.add(socket);
     socket.on('close', () => this.#sockets.delete(socket)).on('error', () => socket.destroy());
     if (this.mood === 'hangs-up') return void socket.destroy();
     const say = (line: string): void => void (line === '' ? socket.destroy() : socket.write(`${line}\r\n`));
     const mail = { from: '', to: '', data: undefined as string | undefined };
     let rest = '';
-    say('220 mail.test ESMTP');
+    if (greets) say('220 mail.test ESMTP');
     socket.setEncoding('utf8').on('data', (chunk: string) => {
       const lines = (rest + chunk).split('\r\n');
       rest = lines.pop() ?? '';
       for (const line of lines) {
-        if (mail.data === undefined) this.#command(line, mail, say);
+        if (line === 'STARTTLS' && this.tls) {
+          socket.removeAllListeners('data').write('220 go on\r\n');
+          this.#serve(this.#secure(socket), false);
+        } else if (mail.data === undefined) this.#command(line, mail, say);
         else if (line === '.') {
           this.inbox.push(readMail(mail.from, mail.to, mail.data));
           mail.data = undefined;
