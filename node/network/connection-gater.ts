@@ -12,6 +12,9 @@ export function memberGater(membership: Membership): ConnectionGater {
     denyDialPeer: isStranger,
     // The default gater also filters addresses, but members may have private ones.
     denyDialMultiaddr: () => false,
+    // A peer advertises all its interfaces, whose addresses may be other machines here. With none stored, every
+    // dial by peer id asks the member list.
+    filterMultiaddrForPeer: () => false,
     denyInboundEncryptedConnection: isStranger,
     denyOutboundEncryptedConnection: isStranger,
     denyInboundUpgradedConnection: isStranger,

@@ -1,12 +1,13 @@
-import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
+import type { Connection, IdentifyResult, Libp2p, PeerId } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Libp2pServices } from './libp2p-host.ts';
 import type { KnownMember, NetworkContext } from './membership.ts';
 import type { NodeId } from './network.ts';
 import { errorName } from '../runtime/logger.ts';
 
-/** The number of advertised addresses that is assumed when computing the timeout of a dial attempt. */
-const ADVERTISED_ADDRESSES_MAX = 8;
+const PROVEN_ADDRESSES_MAX = 2;
+const TCP_ADDRESS = /^(\/ip[46]\/[^/]+)\/tcp\/\d+/;
+const LOOPBACK = /^\/(?:ip4\/127\.|ip6\/::1$)/;
 const GOSSIP_PROTOCOL = /^\/meshsub\//;
 
 interface Backoff {
@@ -33,6 +34,8 @@ export class Reconnector {
   readonly #backoff = new Map<string, Backoff>();
   /** Members by the peer id that they connected with, which may since have left the member list. */
   readonly #connected = new Map<string, KnownMember>();
+  /** See `provenAddresses`; by member. */
+  readonly #proven = new Map<string, Multiaddr[]>();
   readonly #dialling = new Set<string>();
   readonly #stopping = new AbortController();
   /** For each member, the heartbeats in a row that found it silent. */
@@ -52,6 +55,7 @@ export class Reconnector {
     const { libp2p } = this.#init;
     libp2p.addEventListener('peer:connect', this.#onConnect);
     libp2p.addEventListener('peer:disconnect', this.#onDisconnect);
+    libp2p.addEventListener('peer:identify', this.#onIdentify);
     // Peers that dialled us while we were starting.
     for (const peer of libp2p.getPeers()) this.#onPeerConnected(peer);
     this.#timer = setInterval(this.tick, this.#init.limits.keepIntervalMs);
@@ -67,6 +71,7 @@ export class Reconnector {
     this.#stopping.abort();
     this.#init.libp2p.removeEventListener('peer:connect', this.#onConnect);
     this.#init.libp2p.removeEventListener('peer:disconnect', this.#onDisconnect);
+    this.#init.libp2p.removeEventListener('peer:identify', this.#onIdentify);
   }
 
   /** Runs one round, which disconnects non-members and dials missing members. */
@@ -81,6 +86,12 @@ export class Reconnector {
   };
 
   readonly #onConnect = (event: CustomEvent<PeerId>): void => this.#onPeerConnected(event.detail);
+
+  readonly #onIdentify = ({ detail }: CustomEvent<IdentifyResult>): void => {
+    const member = this.#init.membership.ofPeer(detail.peerId);
+    if (member)
+      this.#proven.set(member.key, provenAddresses(detail.listenAddrs, detail.connection.remoteAddr));
+  };
 
   readonly #onDisconnect = (event: CustomEvent<PeerId>): void => {
     const member = this.#connected.get(event.detail.toString());
@@ -202,35 +213,41 @@ export class Reconnector {
   }
 
   async #dial(member: KnownMember): Promise<void> {
-    const { libp2p, logger } = this.#init;
     this.#dialling.add(member.key);
-    const named = member.addresses.map((address) => address.encapsulate(`/p2p/${member.peer.toString()}`));
-    try {
-      // Try the institution's registered addresses first. The peer's advertised ones cover all its network
-      // interfaces, including unreachable ones.
-      if (named.length > 0 && (await this.#reach(member, named, named.length))) return;
-      await libp2p.peerStore.merge(member.peer, { multiaddrs: [...member.addresses] });
-      await this.#reach(member, member.peer, ADVERTISED_ADDRESSES_MAX);
-    } catch (error) {
-      logger.debug({ peer: member.key, error: errorName(error) }, 'dial-failed');
-    } finally {
-      this.#dialling.delete(member.key);
-    }
+    const proven = this.#proven.get(member.key) ?? [];
+    const others = proven.filter((one) => !member.addresses.some((address) => address.equals(one)));
+    if (!(await this.#reach(member, member.addresses))) await this.#reach(member, others);
+    this.#dialling.delete(member.key);
   }
 
   /**
    * Dials a member. The timeout grows with the number of addresses, so that an address that drops packets
    * cannot use up the time for the others.
    */
-  async #reach(member: KnownMember, to: PeerId | Multiaddr[], addresses: number): Promise<boolean> {
+  async #reach(member: KnownMember, addresses: readonly Multiaddr[]): Promise<boolean> {
+    if (addresses.length === 0) return false;
     const { libp2p, limits, logger } = this.#init;
-    const limit = AbortSignal.timeout(limits.dialTimeoutMs * (addresses + 1));
+    const limit = AbortSignal.timeout(limits.dialTimeoutMs * (addresses.length + 1));
     try {
-      await libp2p.dial(to, { signal: AbortSignal.any([this.#stopping.signal, limit]) });
+      const suffix = `/p2p/${member.peer.toString()}`;
+      const named = addresses.map((one) => (one.toString().endsWith(suffix) ? one : one.encapsulate(suffix)));
+      await libp2p.dial(named, { signal: AbortSignal.any([this.#stopping.signal, limit]) });
       return true;
     } catch (error) {
       logger.debug({ peer: member.key, error: errorName(error) }, 'dial-failed');
       return this.#stopping.signal.aborted;
     }
   }
+}
+
+/**
+ * The advertised addresses on the IP address at which a member's connection really ends. Unlike its other
+ * interfaces, they are known to lead to that member from here. They keep two members in touch when the registered
+ * addresses of both fail, as when their names no longer resolve.
+ */
+export function provenAddresses(advertised: readonly Multiaddr[], remote: Multiaddr): Multiaddr[] {
+  const hostOf = (address: Multiaddr): string | undefined => TCP_ADDRESS.exec(address.toString())?.[1];
+  const host = hostOf(remote);
+  if (host === undefined || LOOPBACK.test(host)) return [];
+  return advertised.filter((address) => hostOf(address) === host).slice(0, PROVEN_ADDRESSES_MAX);
 }
