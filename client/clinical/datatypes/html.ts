@@ -4,7 +4,7 @@ import { NarrativeLines, type Layout, type NarrativeRow } from './narrative-line
 import { StyleSheet } from './style-sheet.ts';
 
 const BLOCK =
-  /^(?:p|div|h[1-6r]|d[tdl]|pre|blockquote|section|article|aside|main|nav|header|footer|address|center|title|figure|figcaption|fieldset|legend|details|summary|option|textarea)$/;
+  /^(?:p|div|h[1-6r]|d[tdl]|pre|blockquote|section|article|aside|main|nav|header|footer|address|center|title|figure|figcaption|fieldset|legend|details|summary|option|textarea|xmp|plaintext|iframe|noembed|noframes)$/;
 const LIST_ELEMENTS = new Map([
   ['ol', 'list'],
   ['ul', 'list'],
@@ -14,6 +14,10 @@ const LIST_ELEMENTS = new Map([
 const TAG_BODY = /(?<=<)[a-z][\w:.-]*(?:\s+[\w:-]+(?:=(?:"[^"]*"|'[^']*'|[^\s"'<>]+))?){1,32}\s*\/?>/gi;
 /** Matches CDATA, and a `<` that begins no tag, which would swallow the words up to the next one. */
 const LITERAL = /<!\[CDATA\[(.*?)(?:\]\]>|$)|<(?!!--|[!?][^<>]*>|\/?[a-z][\w:.-]*(?:[\s/][^<>]*)?>)/gis;
+/** Matches the tags around a fallback. The parser would take its markup for text, unless the tag has a prefix. */
+const FALLBACK_TAG = /(?<=<\/?)(?:iframe|noembed|noframes)[\s/>]/gi;
+/** The parser reads the contents of these elements as text, and leaves its entities. */
+const RAW_TEXT = /^(?:xmp|plaintext)$/;
 /** Maps each stored character to the drawn one at its position. */
 const glyphs = (stored: string, drawn = stored): Record<string, string> =>
   Object.fromEntries(Array.from(stored, (one, i) => [one, drawn.charAt(i)]));
@@ -35,7 +39,8 @@ export function narrativeRows(html: string, layout: Layout = 'quoted'): Narrativ
   const reader = new HtmlReader(layout);
   let rest = html
     .replaceAll(TAG_BODY, (tag) => tag.replaceAll('<', '&lt;'))
-    .replaceAll(LITERAL, (whole, data?: string) => (data ?? whole).replaceAll('<', '&lt;'));
+    .replaceAll(LITERAL, (whole, data?: string) => (data ?? whole).replaceAll('<', '&lt;'))
+    .replaceAll(FALLBACK_TAG, 'html:$&');
   while (rest !== '') rest = rest.slice(reader.read(rest));
   return reader.lines.rows();
 }
@@ -49,6 +54,7 @@ class HtmlReader {
     readonly font?: string | undefined;
     readonly selectors?: ReadonlySet<string>;
     readonly isHidden?: boolean | undefined;
+    readonly isRaw?: boolean;
   }[] = [];
   readonly #sheet = new StyleSheet();
   readonly #marksPictures: boolean;
@@ -99,13 +105,13 @@ class HtmlReader {
     // A style sheet is not asked, because it may hide a text only in print or until a click.
     const isHidden =
       'hidden' in attributes || /display\s*:\s*none/i.test(style) || this.#elements.at(-1)?.isHidden;
-    this.#elements.push({ name, style: lines.style, font, selectors, isHidden });
+    this.#elements.push({ name, style: lines.style, font, selectors, isHidden, isRaw: RAW_TEXT.test(tag) });
     // A list that counts down gets no numbers, because its length is not known yet.
     const listType = tag === 'ol' && !('reversed' in attributes) ? 'ordered' : '';
     const mapped: Record<string, string> = { ...attributes, listType, styleCode: isStruck ? 'strike' : '' };
     lines.open(name, (key) => mapped[key] ?? '');
     if (/^h\d$/.test(tag)) lines.style = 'title';
-    else if (tag === 'pre') lines.style = 'preformatted';
+    else if (tag === 'pre' || RAW_TEXT.test(tag)) lines.style = 'preformatted';
     else if (tag === 'input' && /^(?:checkbox|radio)$/i.test(type))
       lines.text('checked' in attributes ? ' ☑ ' : ' ☐ ');
     else if (tag === 'option') lines.text('selected' in attributes ? '☑ ' : '☐ ');
@@ -113,8 +119,8 @@ class HtmlReader {
   }
 
   #text(text: string): void {
-    const { name, font = '', isHidden } = this.#elements.at(-1) ?? {};
-    const drawn = asDrawn(text, font);
+    const { name, font = '', isHidden, isRaw } = this.#elements.at(-1) ?? {};
+    const drawn = asDrawn(isRaw ? decodeEntities(text) : text, font);
     if (name === 'style') this.#sheet.add(text);
     else if (name !== 'script')
       this.lines.text(isHidden && drawn.trim() !== '' ? `[hidden: ${drawn}]` : drawn);
@@ -136,6 +142,12 @@ class HtmlReader {
     while (this.#elements.length > at) this.#close();
     while (this.#elements.length < length) this.#elements.push({ name: '', style: undefined });
   }
+}
+
+function decodeEntities(text: string): string {
+  const parts: string[] = [];
+  new Parser({ ontext: (part) => void parts.push(part) }).end(text.replaceAll('<', '&lt;'));
+  return parts.join('');
 }
 
 function asDrawn(text: string, font: string): string {

@@ -93,6 +93,12 @@ describe('the reader of markup', () => {
     ],
     [table('Plan|<ol type=I start=4><li>A<li>B</ol>'), ['Plan | (IV) A / (V) B']],
     ['<pre>Na   K\n     4.1</pre>', ['Na   K', '     4.1']],
+    ['<xmp>Warfarin < 5 mg, <max> 7 &micro;g</xmp>Seen', ['Warfarin < 5 mg, <max> 7 µg', 'Seen']],
+    ['Plan<plaintext>INR <2\nK &lt; 3', ['Plan', 'INR <2', 'K < 3']],
+    ['<textarea>K < 3</textarea><title>Na < 130</title>', ['K < 3', 'Na < 130']],
+    ['<IFRAME src=x><p><s>No</s> K < 3</p></IFRAME>Seen', ['[struck out: No] K < 3', 'Seen']],
+    ['<noembed><b>Latex</b></noembed><noframes><p>Egg &amp; nut</noframes>', ['Latex', 'Egg & nut']],
+    ['<iframe src=x><p>Latex<p>Egg', ['Latex', 'Egg']],
     ['<input type=checkbox>Latex<input type=checkbox checked>Egg', ['☐ Latex ☑ Egg']],
     [
       '<title/><script>a<b</script><!-- <p>x --><p>Seen</p><img src=x>',
