@@ -10,11 +10,12 @@ export function openNodeBucket(
   configFile: string,
   backend: Backend,
   signal?: AbortSignal,
+  secretAccessKey?: () => string | undefined,
 ): PackBucket | undefined {
   const { config, genesis, nodeRoot, lineage } = readNodeStartInputs(configFile);
   const owner = {
     chainId: chainIdOf(decodeGenesis(genesis)),
     nodeId: nodeKeysOf(backend, nodeRoot, lineage).id,
   };
-  return openBucket(config, owner, { signal });
+  return openBucket(config, owner, { signal, ...(secretAccessKey && { secretAccessKey }) });
 }

@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { decodeGenesis } from '#consensus/ledger';
 import {
@@ -7,7 +7,9 @@ import {
   type ContinuousBackupNote,
 } from '#node/backup/backup-log.ts';
 import { forgetFailedBackups } from '#node/backup/failed-backups.ts';
-import { describeDamage, type DamageListener } from '#storage';
+import { readClientSecret } from '#node/client-secret.ts';
+import { dataLayout } from '#node/config';
+import { describeDamage, openLedgerReader, type DamageListener } from '#storage';
 import { EXIT, UsageError, type CommandArgs, type ExitCode } from '../../command.ts';
 import { reasonOf } from '../../errors/reason.ts';
 import { isSameDisk } from '../../files/disks.ts';
@@ -22,6 +24,7 @@ import { countMissing, describeCoverage } from './records.ts';
 import { requireBackupDisk, requireParent } from './target.ts';
 
 export const INTERVAL_SECONDS_DEFAULT = 60;
+const LEDGER_POLL_MS = 1_000;
 
 /**
  * Runs the continuous backup in a separate process from the node, so that a hanging backup disk cannot stall
@@ -34,7 +37,12 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
   const intervalMs =
     1000 * (options.integer('interval', { min: 1, max: 86_400 }) ?? INTERVAL_SECONDS_DEFAULT);
   const backend = await loadNativeBackend();
-  const remote = openNodeBucket(options.requiredPath('config'), backend, io.signal);
+  const remote = openNodeBucket(
+    options.requiredPath('config'),
+    backend,
+    io.signal,
+    config.bucket && secretOf(config.bucket.secretKeyFile),
+  );
   const init = { ...config, remote, directory, genesis: decodeGenesis(genesis) };
   const known = readContinuousBackup(config.dataDir);
   const hasBackupElsewhere = known !== undefined && known.atMs !== null && known.directory !== directory;
@@ -51,6 +59,11 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
     try {
       note = { ...note, isGone: note.atMs !== null && !holdsContinuousBackup(directory) };
       await prepareTarget(config.dataDir, note, options.flag('new'));
+      // The service starts together with its node, which has no block until the other members are up.
+      if (note.atMs === null && !options.flag('once') && !hasFirstBlock(config.dataDir)) {
+        await setTimeout(LEDGER_POLL_MS, undefined, { signal: io.signal });
+        continue;
+      }
       const supply = createNodeSupplier(config, backend, io.signal);
       const { height, missing } = await withProgress(io, false, (work) =>
         updateContinuousBackup({ ...init, nowMs, supply, onDamage }, work),
@@ -80,6 +93,26 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
 }
 
 const exitCodeFor = (missing: number): ExitCode => (missing === 0 ? EXIT.ok : EXIT.degraded);
+
+/** A node opens its journal after its ledger. With a journal, the update itself says why a ledger cannot be read. */
+function hasFirstBlock(dataDir: string): boolean {
+  const { ledger, journal } = dataLayout(dataDir);
+  try {
+    using reader = openLedgerReader(ledger);
+    return reader.height > 0;
+  } catch {
+    return existsSync(journal);
+  }
+}
+
+/** Reads the bucket's secret for each request, so that the backup neither ends without it nor keeps an old one. */
+const secretOf = (file: string) => (): string | undefined => {
+  try {
+    return readClientSecret(file);
+  } catch {
+    return undefined;
+  }
+};
 
 async function prepareTarget(
   dataDir: string,
