@@ -3,6 +3,7 @@ import process from 'node:process';
 import { createProcessIo, EXIT, runCli, type StartNode } from './index.ts';
 import { watchSecret } from '#node/client-secret.ts';
 import { dataLayout } from '#node/config';
+import { exitProcess, shareLookups } from './hanging-calls.ts';
 import { HEAP_FLAGS, needsHeapFlags } from './heap-flags.ts';
 import { exemptLoopbackFromProxy } from './loopback-proxy.ts';
 import { loadNativeBackend } from './native-backend.ts';
@@ -29,6 +30,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage, sample
   ]);
   // Only the node's user may read its files, which hold wrapped keys, pseudonyms and the ledger.
   process.umask(0o077);
+  shareLookups();
   if (config.mail !== undefined || config.api.publicOrigin !== undefined) trustSystemAuthorities();
   const logger = createLogger({ level: config.logLevel, name: config.name });
   const localCodes =
@@ -168,7 +170,7 @@ async function main(): Promise<void> {
     [process.stdout, process.stderr].map((stream) => new Promise((done) => stream.write('', done))),
   );
   // A library's timer or socket must not keep a stopped node's process alive.
-  process.exit();
+  await exitProcess();
 }
 // Not awaited, because a lazily loaded chunk that imports this file would deadlock.
 void main();
