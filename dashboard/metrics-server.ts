@@ -128,6 +128,11 @@ const METRICS: readonly MetricDefinition[] = [
     (s) => s.staffSignIn?.unchecked,
   ],
   [
+    'phr_openid_unsuspended',
+    'active accounts whose users the provider refuses',
+    (s) => s.staffSignIn && (s.staffSignIn.unsuspended?.count ?? 0),
+  ],
+  [
     'phr_disk_sync_seconds',
     'how long the data disk takes to sync a small write',
     (s) => s.disk?.syncMs && s.disk.syncMs / 1000,
@@ -294,7 +299,7 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
 }
 
 function createRegistry(options: MetricsServerOptions): Registry {
-  const { services, freeBytes, mailFigures } = options;
+  const { services, freeBytes, mailFigures, clock } = options;
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
   // Remove the gauges that end in `_total`, a suffix that Prometheus reserves for counters. Their per-type
@@ -336,6 +341,14 @@ function createRegistry(options: MetricsServerOptions): Registry {
   });
   const figures: readonly MetricDefinition[] = [
     ...METRICS,
+    [
+      'phr_openid_unsuspended_seconds',
+      'age of the oldest refusal of an account that is still active',
+      ({ staffSignIn }) => {
+        const nowMs = clock.now();
+        return staffSignIn && (nowMs - (staffSignIn.unsuspended?.sinceMs ?? nowMs)) / 1000;
+      },
+    ],
     [
       'phr_mails_sent',
       'emails accepted by the mail server since the node started',

@@ -4,6 +4,7 @@ import type { OpenIdError, ProviderSession, RelyingParty } from '#node/api/openi
 import { monotonicTime, type Clock, type Logger } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
 import type { Sessions } from '../security/sessions.ts';
+import type { Leavers } from './leavers.ts';
 import type { LoginStore, LoginTimes } from './login-store.ts';
 import type { ProviderHealth } from './provider-health.ts';
 import { ANSWER_REUSE_MS, failureOf, reuseCheck, type Check } from './shared-check.ts';
@@ -49,6 +50,7 @@ interface LoginMonitorInit {
   readonly party: RelyingParty;
   readonly health: ProviderHealth;
   readonly store: LoginStore;
+  readonly leavers: Leavers;
   readonly sessions: Pick<Sessions, 'logins' | 'endUnless'>;
   /** How long after its sign-in a login without a session is still checked. */
   readonly retentionMs: number;
@@ -66,6 +68,8 @@ export class LoginMonitor {
   readonly #logins: Map<string, Login>;
   /** The monotonic time of each login's latest refusal in this process. */
   readonly #lockouts = new Map<string, number>();
+  /** As of the last sweep. */
+  #unsuspended: ReturnType<Leavers['find']>;
   #throttle = { checksMax: Infinity, untilMs: 0 };
   #cancel: (() => void) | undefined;
   #isStopped = false;
@@ -85,7 +89,12 @@ export class LoginMonitor {
         (confirmedAtMs === undefined ? clock.now() - signedInAtMs : monotonicTime(clock) - confirmedAtMs) >
         UNCHECKED_MS,
     );
-    return { ...(fault !== undefined && { fault }), unchecked: late.length };
+    const unsuspended = this.#unsuspended;
+    return {
+      ...(fault !== undefined && { fault }),
+      unchecked: late.length,
+      ...(unsuspended && { unsuspended }),
+    };
   }
 
   start(): void {
@@ -186,6 +195,10 @@ export class LoginMonitor {
       this.#due(idle, IDLE_RECHECK_MS, idleMax),
       monotonicTime(clock) + IDLE_SWEEP_MS_MAX,
       sweep,
+    );
+    if (this.#isStopped) return;
+    this.#unsuspended = this.#init.leavers.find(
+      new Map(this.refusals().map(({ login, atMs }) => [login, atMs])),
     );
     if (sweep.isThrottled && sweep.answered > 0 && checksMax === Infinity)
       this.#throttle = {

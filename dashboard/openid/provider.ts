@@ -11,6 +11,7 @@ import { HttpError } from '../api/errors.ts';
 import type { DashboardOptions, OpenIdOptions } from '../options.ts';
 import { SESSION_ABSOLUTE_MS, type Sessions } from '../security/sessions.ts';
 import { OpenIdCookies } from './cookie.ts';
+import { Leavers } from './leavers.ts';
 import { LoginMonitor } from './login-monitor.ts';
 import { LoginStore } from './login-store.ts';
 import { ProviderHealth } from './provider-health.ts';
@@ -39,6 +40,7 @@ export class OpenIdProvider {
       health: this.health,
       party: this.#party,
       store: new LoginStore(file, services.selfSealer),
+      leavers: new Leavers(services),
       retentionMs: Math.max(SESSION_ABSOLUTE_MS, options.outageHours * HOUR_MS),
       sessions,
       clock,

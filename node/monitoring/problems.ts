@@ -80,6 +80,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     requestsProblem,
     mailProblem,
     signInProblem,
+    leaversProblem,
     pagesProblem,
     backupProblem,
   ]) {
@@ -262,6 +263,13 @@ function signInProblem({ staffSignIn }: NodeStatus): Problem | undefined {
   }
   if (!staffSignIn?.unchecked) return undefined;
   const text = `The sign-in provider has not confirmed some signed-in staff for five minutes (people: ${staffSignIn.unchecked}). Check its rate limit; the log gives its answers under "openid-check-failed". ${meanwhile}`;
+  return { part: 'openid', state: 'warning', text };
+}
+
+function leaversProblem({ staffSignIn }: NodeStatus): Problem | undefined {
+  if (staffSignIn?.unsuspended === undefined) return undefined;
+  const { count, sinceMs } = staffSignIn.unsuspended;
+  const text = `The sign-in provider refuses staff whose accounts are still active (people: ${count}, the first since ${describeTime(sinceMs)}). An administrator finds them under People → Staff sign-in, and suspends those who have left.`;
   return { part: 'openid', state: 'warning', text };
 }
 

@@ -20,6 +20,7 @@ import {
 } from '#consensus/ledger';
 import {
   changedAdministratorKeys,
+  directoryListKeys,
   LOG_BYTES_MAX,
   rosterKeys,
   rosterUpdateKeys,
@@ -86,7 +87,7 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
   backfill: Pick<Backfill, 'progress'>;
   retention: Pick<BlockRetention, 'seen'>;
   recordLog: Pick<RecordLog, 'read'>;
-  directory: Pick<DirectoryService, 'read'>;
+  directory: Pick<DirectoryService, 'read' | 'senders'>;
   pendingUploads: Pick<PendingUploads, 'stage'>;
   disk: Pick<DiskSpace, 'require' | 'hasRoom'>;
   network: Network;
@@ -180,7 +181,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
         { signal },
       );
     },
-    account: (id) => accountOf(get, id, application.head().height),
+    ...accountCalls(init, get),
     recoveredAccount: (keys) => recovered.find(keys),
     ...storeCalls(init),
     refusals: (reader) => init.proxy.refusals(reader),
@@ -453,6 +454,25 @@ function refused({ backfill }: NodeServicesInit, refusal: Refusal): ServiceError
   if (refusal.code === 'nonce-used' && backfill.progress !== undefined)
     return new ServiceError('unavailable', { reason: 'blocks-not-here-yet' });
   return new ServiceError('refused-by-ledger', { refusal: refusal.code, ...refusal.facts });
+}
+
+function accountCalls(
+  init: NodeServicesInit,
+  get: (key: Uint8Array) => Uint8Array | undefined,
+): Pick<NodeServices, 'account' | 'linkedStaff'> {
+  const account: NodeServices['account'] = (id) => accountOf(get, id, init.application.head().height);
+  return {
+    account,
+    linkedStaff: () => {
+      const { directory, nodeId } = init;
+      const lists = LINKABLE_ROLES.map((role) => directory.senders(directoryListKeys.people(nodeId, role)));
+      if (!lists.every((ids) => ids !== undefined)) return undefined;
+      return lists
+        .flat()
+        .flatMap((id) => account(id) ?? [])
+        .filter(({ login }) => typeof login === 'string');
+    },
+  };
 }
 
 function accountOf(

@@ -9,7 +9,7 @@ import {
   type NodeKeys,
 } from '#crypto';
 import { quorum, type ValidatorSet } from '#consensus';
-import { decodeListHead, DIRECTORY_LINES_MAX, directoryRootBytes } from '#node/api';
+import { decodeListHead, decodePersonEvent, DIRECTORY_LINES_MAX, directoryRootBytes } from '#node/api';
 import { sleep, type Clock } from '../runtime/clock.ts';
 import { VERSIONS_MAX, type DirectoryLists, type DirectoryVersion } from '../indexes/directory-lists.ts';
 import { ServiceError, type DirectoryQuery, type DirectoryResult } from './service-types.ts';
@@ -85,6 +85,13 @@ export class DirectoryService {
         return lists.read(list, Math.max(0, end - lines), end);
       }),
     };
+  }
+
+  /** The senders of a whole list, for this node's own use. Undefined while the lists are being built. */
+  senders(list: Uint8Array): Uint8Array[] | undefined {
+    const { lists } = this.#init;
+    if (lists.newest() === undefined) return undefined;
+    return lists.read(list, 0, Infinity).lines.map((line) => decodePersonEvent(line).sender);
   }
 
   /** The newest signed version. Signatures are collected once for each block. */

@@ -106,6 +106,8 @@ export interface NodeServices {
   ): Promise<void>;
   /** The person or enrolled device with this id, at the newest height. */
   account(id: Uint8Array): LedgerAccount | undefined;
+  /** The staff of this institution whose accounts are linked to a login; undefined while the lists are being built. */
+  linkedStaff(): LedgerAccount[] | undefined;
   /** The person whose recovered or replaced keys have this hash (`personIdOf`). */
   recoveredAccount(keys: Uint8Array): Uint8Array | undefined;
   /**

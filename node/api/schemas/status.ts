@@ -151,9 +151,16 @@ export const statusSchema = z.object({
   mailServer: z.optional(z.object({ fault: z.optional(z.string()) })),
   /**
    * Present if the node has an OpenID provider. `fault` is the error code while it cannot be used. `unchecked`
-   * counts the signed-in users whom it has not confirmed for five minutes.
+   * counts the signed-in users whom it has not confirmed for five minutes. `unsuspended` counts the active accounts
+   * whose users it refuses, and has the time of the oldest refusal.
    */
-  staffSignIn: z.optional(z.object({ fault: z.optional(z.string()), unchecked: integer })),
+  staffSignIn: z.optional(
+    z.object({
+      fault: z.optional(z.string()),
+      unchecked: integer,
+      unsuspended: z.optional(z.object({ count: integer, sinceMs: integer })),
+    }),
+  ),
   /**
    * Versions of the ledger rules: in force for the next block, the newest supported here, and a scheduled
    * change.

@@ -207,6 +207,10 @@ export class FakeServices implements NodeServices {
     return this.accounts.get(Buffer.from(id).toString('hex'));
   }
 
+  linkedStaff(): LedgerAccount[] {
+    return [...this.accounts.values()].filter(({ login }) => typeof login === 'string');
+  }
+
   putBlocks(blocks: { codec: 'raw' | 'dag-cbor'; bytes: Uint8Array }[]): Promise<CID[]> {
     this.#note('putBlocks', blocks);
     const cids = blocks.map(({ codec, bytes }) => linkOf(codec, bytes));

@@ -101,6 +101,18 @@ describe('health', () => {
       200,
       'openid',
     ],
+    [
+      'a leaver is not suspended',
+      { staffSignIn: { unchecked: 0, unsuspended: { count: 1, sinceMs: 5 } } },
+      200,
+      'openid',
+    ],
+    [
+      'its certificate is unreadable',
+      { unusableSettings: [{ setting: 'api.tls', code: 'certificate-unreadable' }] },
+      200,
+      'setting',
+    ],
     ['the checks of staff are late', { staffSignIn: { unchecked: 2 } }, 200, 'openid'],
   ])("reflects the node's actual state when %s", async (_, fields, code, part) => {
     services.current = services.statusWith(4, fields);

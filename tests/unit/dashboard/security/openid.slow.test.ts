@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { WRAP_KINDS, type OpenIdStatus } from '#node/api';
+import { WRAP_KINDS, type NodeStatus, type OpenIdStatus } from '#node/api';
 import { parseConfig } from '#node/config';
 import { diagnoseOpenId } from '../../../../cli/commands/doctor/openid.ts';
 import { IDLE_RECHECK_MS, RECHECK_MS } from '../../../../dashboard/openid/login-monitor.ts';
@@ -219,6 +219,19 @@ describe('a disabled user', () => {
     expect(outcomeOf(await refusals(maria))).toBe('forbidden');
     services.addAccount(admin, 'active', { role: 'administrator', home: idOf('east') });
     expect(outcomeOf(await refusals(admin))).toBe('forbidden');
+  });
+
+  it('is reported until her account is suspended', async () => {
+    const browser = await linked();
+    const reported = async () => {
+      node.clock.advance(RECHECK_MS);
+      return (await browser.get('/status/details')).json<NodeStatus>().staffSignIn?.unsuspended;
+    };
+    expect(await reported()).toBeUndefined();
+    provider.disable('alice');
+    await eventually(reported).toEqual({ count: 1, sinceMs: expect.any(Number) });
+    services.addAccount(alice, 'suspended', { ...services.account(alice.id), state: 'suspended' });
+    await eventually(reported).toBeUndefined();
   });
 
   it('lets a disabled user raise an objection, but nothing else', async () => {
