@@ -11,9 +11,15 @@ import { loadNativeBackend } from '../native-backend.ts';
 import { obtainPassphrase } from '../passphrase.ts';
 import { trustSystemAuthorities } from '../system-authorities.ts';
 import { whenAborted } from '../wait.ts';
+import type { ServedCertificate } from '#node/services/served-certificate.ts';
 import { openCertificate } from '../servers/certificate.ts';
 import { requireServerUser } from '../servers/layout.ts';
-import { backupMonitor, gatewayMonitor, readMetricsAddress } from '../servers/monitoring.ts';
+import {
+  backupMonitor,
+  certificateMonitor,
+  gatewayMonitor,
+  readMetricsAddress,
+} from '../servers/monitoring.ts';
 import { serverOfflineStore } from '../servers/offline-store.ts';
 import { ServerBackup } from '../servers/server-backup.ts';
 
@@ -64,7 +70,7 @@ export async function runGateway(args: CommandArgs): Promise<ExitCode> {
 export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCode> {
   const { options, io } = args;
   const { InstitutionGateway } = await loadGateway();
-  const { certificateExpiresAtMs, ...listener } = listenerOptions(args);
+  const listener = listenerOptions(args);
   const metricsAddress = readMetricsAddress(options);
   const init = {
     ...commonOptions(args),
@@ -78,7 +84,11 @@ export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Prom
   using backup = await ServerBackup.open(server, io);
   const client = await connectPerson(args, { offlineStore: serverOfflineStore(server, io) }, whenNodeAnswers);
   const institution = await whenNodeAnswers(() => InstitutionGateway.open({ ...init, client }));
-  const parts = [gatewayMonitor(institution, certificateExpiresAtMs), backupMonitor('gateway', backup)];
+  const parts = [
+    gatewayMonitor(institution, listener.tls),
+    certificateMonitor('--tls-cert', listener.tls),
+    backupMonitor('gateway', backup),
+  ];
   const metrics =
     metricsAddress &&
     new (await import('#client/fhir')).MetricsServer({ ...metricsAddress, kind: 'gateway', client, parts });
@@ -115,12 +125,10 @@ function commonOptions(args: CommandArgs) {
   };
 }
 
-export function listenerOptions({ options, io }: CommandArgs): Pick<
-  InstitutionGatewayInit,
-  'publicUrl' | 'host' | 'tls'
-> & {
-  certificateExpiresAtMs?: () => number;
-} {
+export function listenerOptions({
+  options,
+  io,
+}: CommandArgs): Pick<InstitutionGatewayInit, 'publicUrl' | 'host'> & { tls?: ServedCertificate } {
   const url = URL.parse(options.requiredText('public-url'));
   if (url === null || !isSecureOrigin(url) || url.href !== `${url.origin}/`)
     throw new UsageError(
@@ -140,7 +148,7 @@ export function listenerOptions({ options, io }: CommandArgs): Pick<
   const tls = openCertificate({ certificate, key }, io);
   if (!tls.current.covers(url.hostname))
     throw new UsageError('--tls-cert is not a certificate for the host in --public-url');
-  return { publicUrl: url.origin, host, tls, certificateExpiresAtMs: () => tls.current.expiresAtMs };
+  return { publicUrl: url.origin, host, tls };
 }
 
 function brokerOptions({ options }: CommandArgs): { mqttUrl?: string; mqttPassword?: string } {

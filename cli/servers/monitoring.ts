@@ -2,6 +2,7 @@
 import { isIP } from 'node:net';
 import type { Metric, Monitored } from '#client/fhir';
 import type { InstitutionGateway } from '#client/gateway';
+import type { ServedCertificate } from '#node/services/served-certificate.ts';
 import { UsageError } from '../command.ts';
 import type { Options } from '../options.ts';
 import type { ServerKind } from './layout.ts';
@@ -54,9 +55,31 @@ export function backupMonitor(kind: ServerKind, backup: ServerBackup | undefined
   };
 }
 
+/** Reports a renewal that cannot be used, under the name of a node's metric. */
+export function certificateMonitor(
+  option: string,
+  certificate: Pick<ServedCertificate, 'fault'> | undefined,
+): Monitored {
+  return {
+    metrics: () => [
+      [
+        'phr_setting_unusable',
+        '1 while the server cannot use the file that this option names',
+        () => ({ [option]: Number(certificate?.fault !== undefined) }),
+        'setting',
+      ],
+    ],
+    problems() {
+      if (certificate?.fault === undefined) return [];
+      const text = `The files of ${option} cannot be used (${certificate.fault}). The server keeps its certificate, but cannot start again until they are repaired.`;
+      return [{ state: 'warning', text }];
+    },
+  };
+}
+
 export function gatewayMonitor(
   institution: InstitutionGateway,
-  certificateExpiresAtMs: (() => number) | undefined,
+  certificate: ServedCertificate | undefined,
 ): Monitored {
   const metrics: Metric[] = [
     [
@@ -65,11 +88,11 @@ export function gatewayMonitor(
       () => institution.failingEnrolments,
     ],
   ];
-  if (certificateExpiresAtMs !== undefined)
+  if (certificate !== undefined)
     metrics.push([
       'phr_gateway_certificate_end_seconds',
       "when the gateway's certificate expires, Unix time",
-      () => certificateExpiresAtMs() / 1000,
+      () => certificate.current.expiresAtMs / 1000,
     ]);
   return {
     metrics: () => metrics,

@@ -19,6 +19,7 @@ export type OutcomeIssueCode =
   | 'too-costly'
   | 'conflict'
   | 'incomplete'
+  | 'suppressed'
   | 'transient'
   | 'timeout'
   | 'throttled'

@@ -27,6 +27,7 @@ import {
   validateOperation,
 } from './handlers/operations.ts';
 import { history, instanceHistory, read, search } from './handlers/read-handlers.ts';
+import type { Monitored } from './metrics-server.ts';
 import { isSupportedType } from './search/parameters.ts';
 import {
   SubscriptionManager,
@@ -44,7 +45,7 @@ export interface FhirRouterInit extends FhirRepository {
   readonly scopes?: string;
   readonly version: string;
   /** Settings for notifying subscribers. */
-  readonly notify?: Pick<SubscriptionManagerInit, 'origins' | 'store' | 'pollMs' | 'onOff'>;
+  readonly notify?: Pick<SubscriptionManagerInit, 'origins' | 'store' | 'pollMs' | 'onOff' | 'onGap'>;
   /** Called with errors that occur in the background. */
   onFailure(this: void, error: unknown): void;
 }
@@ -65,6 +66,11 @@ export class FhirRouter {
     this.#most = scopes === undefined ? AccessScopes.whole : new AccessScopes(scopes);
     this.#exports = new BulkExports(repository);
     this.#subscriptions = new SubscriptionManager({ ...notify, onFailure, repository });
+  }
+
+  /** Reports the subscriptions that fail or have a gap. */
+  get monitor(): Monitored {
+    return this.#subscriptions;
   }
 
   /** Loads the stored subscriptions and starts delivering to those that `authority` still allows. */

@@ -22,8 +22,8 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: The node cannot use {{ $labels.setting }}. It still votes, but that part fails now or at its next start.
-          action: Run phr status, which names the cause. The node recovers without a restart.
+          summary: The file or port of {{ $labels.setting }} cannot be used. That part fails now, or at the next start.
+          action: For a node, run phr status; for a server, open /readyz on its metrics port. Both name the cause, and recover without a restart.
       - alert: PhrForked
         expr: phr_forked == 1
         labels: { severity: page }
@@ -105,6 +105,12 @@ groups:
         annotations:
           summary: The OpenID provider confirms signed-in staff too slowly, so a disabled user is locked out late.
           action: Look for openid-check-failed in the log. Allow one token request a minute for each signed-in user.
+      - alert: PhrStaffNotSuspended
+        expr: phr_openid_unsuspended_seconds > 24 * 3600
+        labels: { severity: ticket }
+        annotations:
+          summary: The OpenID provider has refused somebody for a day, whose account still has its teams and patients.
+          action: Have an administrator open People, then Staff sign-in, and suspend whoever has left. Anybody else only needs to sign in again.
       - alert: PhrClockJumped
         expr: phr_clock_paused == 1
         for: 1m
@@ -288,6 +294,19 @@ groups:
         annotations:
           summary: The FHIR server cannot reach its node, save HL7 messages or keep up with them.
           action: Open /readyz on its metrics port, which names the problem.
+      - alert: PhrFhirSubscriptionFails
+        expr: phr_fhir_subscriptions_failing > 0
+        for: 15m
+        labels: { severity: page }
+        annotations:
+          summary: A subscription's notifications are not being delivered. Those about a patient who leaves meanwhile are lost.
+          action: Read Subscription?status=error, and bring the receiver back. Delete a subscription that is no longer used.
+      - alert: PhrFhirSubscriptionGap
+        expr: phr_fhir_subscriptions_with_gap > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: Access to a patient ended before her last changes were delivered to a subscriber.
+          action: Read Subscription?status=error for the period. Check the copies of the patients who left then, and acknowledge the gap as FHIR.md says.
       - alert: PhrHl7SenderSilent
         # Set the time for each sender, for example with {sender="LAB NORTH"}, if some are quiet at night.
         expr: time() - phr_hl7_last_message_time_seconds > 2 * 3600

@@ -26,7 +26,12 @@ import { logRestarts } from './restart-log.ts';
 import { openTeamAccount } from './team-account.ts';
 import { whenAborted } from '../../wait.ts';
 import { OPTIONS_FILE_OPTION } from '../../options-file.ts';
-import { backupMonitor, METRICS_OPTIONS, readMetricsAddress } from '../../servers/monitoring.ts';
+import {
+  backupMonitor,
+  certificateMonitor,
+  METRICS_OPTIONS,
+  readMetricsAddress,
+} from '../../servers/monitoring.ts';
 import { asServer } from '../../servers/node-wait.ts';
 import { serverOfflineStore } from '../../servers/offline-store.ts';
 import { SERVER_BACKUP_OPTION, ServerBackup } from '../../servers/server-backup.ts';
@@ -149,7 +154,11 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
     ...(url === undefined ? {} : { url }),
     onFailure,
   });
-  const parts = [...(hl7 ? [hl7.monitor] : []), backupMonitor('fhir', backup)];
+  const parts = [
+    ...(hl7 ? [hl7.monitor, certificateMonitor('--hl7-tls-cert', hl7.certificate)] : []),
+    router.monitor,
+    backupMonitor('fhir', backup),
+  ];
   const metrics =
     metricsAddress && new MetricsServer({ ...metricsAddress, client: served.account.clientFor(''), parts });
   const opened = await server.start();
@@ -208,7 +217,9 @@ function subscriptionOptions({ options, io }: CommandArgs) {
   const file = options.path('subscriptions');
   const onOff = (subscription: string, reason: string): void =>
     io.err(jsonLine({ event: 'subscription-off', subscription, reason }));
-  if (file === undefined) return { origins, onOff };
+  const onGap = (subscription: string, patients: number): void =>
+    io.err(jsonLine({ event: 'subscription-gap', subscription, patients }));
+  if (file === undefined) return { origins, onOff, onGap };
   const store = {
     read: (): unknown => (existsSync(file) ? readSmallJsonFile(file, Infinity, '--subscriptions') : []),
     write: (value: unknown) => {
@@ -216,7 +227,7 @@ function subscriptionOptions({ options, io }: CommandArgs) {
       renameSync(`${file}.new`, file);
     },
   };
-  return { origins, store, onOff };
+  return { origins, store, onOff, onGap };
 }
 
 /** The write-only account for the patients who have enrolled this hospital's system as a gateway. */

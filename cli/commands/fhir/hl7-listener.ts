@@ -86,6 +86,7 @@ interface Hl7Options {
 interface Hl7Listener {
   readonly page: StaffPage;
   readonly monitor: Monitored;
+  readonly certificate: ServedCertificate | undefined;
   readonly inbox: Inbox;
   /**
    * @param base the FHIR server's address
@@ -255,6 +256,7 @@ export async function openHl7Listener(
   return {
     page: new QueuePage(feed, init),
     monitor,
+    certificate,
     inbox,
     async start(base) {
       const port = await server.start();

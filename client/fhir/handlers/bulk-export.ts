@@ -5,6 +5,7 @@ import { isShared, type Resource } from '#client/clinical';
 import type { AccessScopes, Principal } from '../auth/access.ts';
 import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import type { ResourceView } from '../account/resource-view.ts';
+import { findChangedStays, reviewStays } from '../account/stays.ts';
 import { parseSince, parseTypes } from '../search/query-parser.ts';
 import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import {
@@ -60,6 +61,8 @@ interface ExportParameters {
    * exported.
    */
   readonly admitted: ReadonlySet<string>;
+  /** The number of patients who left care with changes since `sinceMs`, which the export cannot include. */
+  readonly departed: number;
   readonly warnings: readonly string[];
 }
 
@@ -138,10 +141,16 @@ export class BulkExports {
     caller: FhirRequest,
     files: ExportFiles,
   ): Promise<void> {
-    const { patients, admitted, sinceMs, types, elements, warnings } = asked;
+    const { patients, admitted, departed, sinceMs, types, elements, warnings } = asked;
     const warn = (code: OutcomeIssue['code'], diagnostics: string): Promise<void> =>
       files.add('error', operationOutcome([{ severity: 'warning', code, diagnostics }]));
     for (const warning of warnings) await warn('not-supported', warning);
+    // This is not `incomplete`, because asking again cannot help.
+    if (departed > 0)
+      await warn(
+        'suppressed',
+        `changes since _since may be missing, because access to a patient has ended (patients: ${departed})`,
+      );
     // A patient whose keys have not arrived yet is not listed, and a later `_since` would skip that patient's
     // record.
     if (this.#repository.account.directory?.coverage('person').isComplete === false)
@@ -313,7 +322,7 @@ async function selectPatients(
   { path }: FhirRequest,
   references: readonly string[],
   sinceMs: number,
-): Promise<Pick<ExportParameters, 'patients' | 'admitted'>> {
+): Promise<Pick<ExportParameters, 'patients' | 'admitted' | 'departed'>> {
   const [level, id = ''] = path.split('/');
   const teams = level === 'Group' ? [await requireTeam(records, id)] : await records.teams();
   const stays = teams.flatMap(({ patients }) => patients);
@@ -330,5 +339,14 @@ async function selectPatients(
   const patients = [...(named.size > 0 ? named : members)].filter(
     (one) => changed.has(one) || admitted.has(one),
   );
-  return { patients, admitted };
+  const isAboutAll = sinceMs > 0 && named.size === 0;
+  const team = level === 'Group' ? id : undefined;
+  return { patients, admitted, departed: isAboutAll ? await countDeparted(records, sinceMs, team) : 0 };
+}
+
+async function countDeparted(records: RecordSet, sinceMs: number, team: string | undefined): Promise<number> {
+  const { carers, stays } = await findChangedStays(records, sinceMs - 1);
+  const asked = stays.filter(({ carer }) => (team ?? carer) === carer);
+  const { cutShort } = await reviewStays(records, asked, carers, team === undefined);
+  return new Set(cutShort.map(({ patient }) => patient)).size;
 }

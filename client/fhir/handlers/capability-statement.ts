@@ -85,7 +85,7 @@ const SUBSCRIPTION = {
       valueCanonical: SUBSCRIPTION_TOPIC,
     },
   ],
-  interaction: ['create', 'read', 'search-type', 'delete'].map((code) => ({ code })),
+  interaction: ['create', 'read', 'search-type', 'update', 'delete'].map((code) => ({ code })),
   searchParam: SUBSCRIPTION_PARAMETERS.map(({ name, kind }) => ({ name, type: kind })),
   operation: [
     {

@@ -11,13 +11,15 @@ export interface SubscriptionState {
   readonly status: 'requested' | 'active' | 'error' | 'off';
   /** The number of events since the subscription began. */
   readonly count: number;
+  /** Describes a gap in the notifications. */
+  readonly error: string | undefined;
 }
 
 export type SubscriptionNotificationKind = 'handshake' | 'event-notification' | 'query-status';
 
 /** http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition/backport-subscription-status-r4 */
 export function subscriptionStatus(
-  { subscription, status, count }: SubscriptionState,
+  { subscription, status, count, error }: SubscriptionState,
   kind: SubscriptionNotificationKind,
   events: readonly object[] = [],
 ): Resource {
@@ -32,6 +34,7 @@ export function subscriptionStatus(
       { name: 'type', valueCode: kind },
       { name: 'events-since-subscription-start', valueString: String(count) },
       ...events,
+      ...(error === undefined ? [] : [{ name: 'error', valueCodeableConcept: { text: error } }]),
     ],
   };
 }

@@ -1,18 +1,21 @@
 import { hash, randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { DAY_MS } from '#base';
-import { isObject, type Resource } from '#client/clinical';
+import { isObject, type JsonObject, type Resource } from '#client/clinical';
 import { AccessScopes } from '../auth/access.ts';
-import type { ChartViews } from '../account/chart-cache.ts';
+import type { ChartView, ChartViews } from '../account/chart-cache.ts';
 import { disclose } from '../account/disclosure.ts';
 import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
 import { resourceResponse, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { fhirError, FhirError, isOutage } from '../fhir-error.ts';
+import type { Monitored } from '../metrics-server.ts';
 import { searchset } from '../handlers/response-bundles.ts';
 import { notificationBundle, subscriptionStatus, type SubscriptionState } from './notification-bundle.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
 import { queryPredicate } from '../search/search.ts';
 import { versionViews, type ResourceView } from '../account/resource-view.ts';
+import { describeGap, findGaps, rewind, settle } from './subscription-gaps.ts';
 import { parseSubscription, requestedEndMs, type SubscriptionSettings } from './subscription-parser.ts';
 import { searchSubscriptions } from './subscription-search.ts';
 import { readSubscriptions, type StoredSubscription, type SubscriptionStore } from './subscription-store.ts';
@@ -50,11 +53,13 @@ export interface SubscriptionManagerInit {
   readonly pollMs?: number | undefined;
   /** Called once for each subscription that stops without being deleted by a caller. */
   readonly onOff?: ((id: string, reason: OffReason) => void) | undefined;
+  /** Called when access to this many patients has ended before their changes were delivered. */
+  readonly onGap?: ((id: string, patients: number) => void) | undefined;
   onFailure(error: unknown): void;
 }
 
 /** Notifies subscribers of changes to records, retrying each notification until it is accepted. */
-export class SubscriptionManager {
+export class SubscriptionManager implements Monitored {
   readonly #init: SubscriptionManagerInit;
   readonly #all = new Map<string, StoredSubscription>();
   readonly #stopped = new AbortController();
@@ -83,8 +88,40 @@ export class SubscriptionManager {
     this.#wait();
   }
 
+  metrics(): ReturnType<Monitored['metrics']> {
+    return [
+      [
+        'phr_fhir_subscriptions_with_gap',
+        'subscriptions that may have missed changes, until that is acknowledged',
+        () => this.#counts().withGap,
+      ],
+      [
+        'phr_fhir_subscriptions_failing',
+        'subscriptions whose notifications are not being delivered',
+        () => this.#counts().failing,
+      ],
+    ];
+  }
+
+  problems(): ReturnType<Monitored['problems']> {
+    const { withGap, failing } = this.#counts();
+    const texts = [
+      withGap > 0 && `Subscriptions may have missed changes (${withGap}). Read Subscription?status=error.`,
+      failing > 0 && `Subscriptions are not being delivered (${failing}). Check their receivers.`,
+    ];
+    return texts.flatMap((text) => (text === false ? [] : { state: 'warning', text }));
+  }
+
+  #counts(): { withGap: number; failing: number } {
+    const all = [...this.#all.values()];
+    return {
+      withGap: all.filter(({ gap }) => gap !== undefined).length,
+      failing: all.filter((kept) => kept.status === 'error' && this.#statusOf(kept) !== 'off').length,
+    };
+  }
+
   /**
-   * Creates, reads, lists and deletes subscriptions: http://hl7.org/fhir/R4/subscription.html
+   * Creates, reads, lists, acknowledges and deletes subscriptions: http://hl7.org/fhir/R4/subscription.html
    *
    * @throws FhirError
    */
@@ -102,7 +139,7 @@ export class SubscriptionManager {
     }
     if (id === undefined)
       throw fhirError(405, 'not-supported', 'this method requires a subscription id in the URL');
-    access.require('Subscription', method === 'DELETE' ? 'd' : 'r');
+    access.require('Subscription', method === 'DELETE' ? 'd' : method === 'PUT' ? 'u' : 'r');
     const kept = this.#all.get(id);
     if (kept === undefined || !access.owns(kept.principal) || rest.length > 0)
       throw fhirError(404, 'not-found', 'there is no such subscription');
@@ -111,12 +148,13 @@ export class SubscriptionManager {
       this.#keep();
       return { status: 204 };
     }
+    if (method === 'PUT' && what === undefined) return this.#acknowledge(kept, request);
     const isRead = method === 'GET' || method === 'HEAD' || (method === 'POST' && what === '$status');
     if (!isRead || (what !== undefined && what !== '$status'))
       throw fhirError(
         405,
         'not-supported',
-        'Subscription supports only create, read, search, delete and $status',
+        'Subscription supports only create, read, search, update, delete and $status',
       );
     if (what === undefined) return resourceResponse(this.#toResource(kept));
     const resource = subscriptionStatus(
@@ -124,6 +162,24 @@ export class SubscriptionManager {
       'query-status',
     );
     return searchset([{ fullUrl: `urn:uuid:${String(resource['id'])}`, resource }]);
+  }
+
+  /** Clears a gap. Nothing else can be updated, and the headers stay as they are. */
+  #acknowledge(kept: StoredSubscription, request: FhirRequest): FhirResponse {
+    request.access.require('Subscription', 'r');
+    const [sent, current] = [parseObjectBody(request.body), this.#toResource(kept)];
+    const isRestart = sent['status'] === 'requested' || sent['status'] === 'active';
+    if (!isRestart || !isDeepStrictEqual(settingsOf(sent), settingsOf(current)))
+      throw fhirError(
+        422,
+        'not-supported',
+        'an update can only set the status to "requested": send the subscription as you read it, or create another',
+      );
+    if (sent['error'] !== undefined && sent['error'] !== (current['error'] ?? sent['error']))
+      throw fhirError(409, 'conflict', 'the gap has grown: read the subscription again');
+    delete kept.gap;
+    this.#keep();
+    return resourceResponse(this.#toResource(kept));
   }
 
   async #create(request: FhirRequest): Promise<FhirResponse> {
@@ -194,13 +250,14 @@ export class SubscriptionManager {
     if (!isQuiet || isDue) this.#recheckMs = isQuiet ? Number.POSITIVE_INFINITY : Date.now() + RECHECK_MS;
     this.#seenMs = headMs;
     for (const kept of all) {
-      if (this.#stopped.signal.aborted) return;
+      if (this.#stopped.signal.aborted) break;
       await this.#tell(kept, headMs).catch((error: unknown) => {
         // One subscriber's filter must not hold up the others.
         if (!(error instanceof FhirError)) throw error;
         kept.status = 'error';
       });
     }
+    if (!isQuiet) this.#keep();
   }
 
   /**
@@ -232,7 +289,7 @@ export class SubscriptionManager {
   }
 
   #statusOf(kept: StoredSubscription): SubscriptionState['status'] {
-    return typeof this.#allowed(kept) === 'string' ? 'off' : kept.status;
+    return typeof this.#allowed(kept) === 'string' ? 'off' : notifiedOf(kept).status;
   }
 
   /** Omits the headers, which may contain the receiver's password. */
@@ -241,7 +298,9 @@ export class SubscriptionManager {
     const { header: _, ...channel } = isObject(resource['channel']) ? resource['channel'] : {};
     const meta = { versionId: '1', lastUpdated: new Date(sinceMs).toISOString() };
     const end = new Date(kept.endMs).toISOString();
-    return { ...resource, id, meta, status: this.#statusOf(kept), end, channel };
+    const { error: _sent, ...rest } = resource;
+    const error = describeGap(kept);
+    return { ...rest, id, meta, status: this.#statusOf(kept), ...(error && { error }), end, channel };
   }
 
   /** One record's failure delays only its own notifications. An outage ends the round. */
@@ -259,54 +318,94 @@ export class SubscriptionManager {
     const caller = { access, signal: this.#stopped.signal, base: kept.base, publicBase: kept.base };
     const records = new RecordSet(this.#init.repository, caller);
     const filters = await Promise.all(plan.filters.map((filter) => records.resolve(filter)));
-    const toldErased = new Set(kept.toldErased);
+    rewind(kept, headMs);
+    const { found, isListed } = await findGaps(records, kept, filters, headMs);
+    if (found > 0) {
+      this.#keep();
+      this.#init.onGap?.(kept.id, found);
+    }
+    const changed = new Set(await records.changedSince(kept.checkedMs ?? kept.sinceMs));
+    // A patient whose keys arrived late was not served when the cursor passed her changes.
+    if (isListed) for (const { patient } of kept.owed?.stays ?? []) changed.add(patient);
+    const delivered = new Set<string>();
     let isCaughtUp = true;
-    for (const patient of await records.changedSince(kept.checkedMs ?? kept.sinceMs)) {
-      const own = filters.filter(({ patients }) => patients?.includes(patient) ?? true);
-      if (filters.length > 0 && own.length === 0) continue;
-      const charts = await records.searchable([patient]).catch(this.#skipRecord);
-      records.reload(patient);
-      const chart = charts?.get(patient);
-      // Skip an incomplete view. Its missing records would be older than the delivery cursor when they
-      // arrive, and would never be delivered.
-      if (
-        charts === undefined ||
-        chart?.unavailable ||
-        !(chart?.isComplete === true || chart?.lacksKeys === true)
-      ) {
-        isCaughtUp = false;
-        continue;
+    try {
+      for (const patient of await records.patients()) {
+        const outcome = changed.has(patient)
+          ? await this.#tellAbout(patient, kept, { records, plan, filters })
+          : 'delivered';
+        if (outcome === 'stopped') return;
+        if (outcome === 'delivered') delivered.add(patient);
+        else isCaughtUp = false;
       }
-      const sinceMs = kept.told[patient] ?? kept.sinceMs;
-      // Only the type of an erased resource is known, so filters are tested against the type alone.
-      const erased = (chart.erased ?? []).filter(
-        (view) =>
-          view.updatedMs > kept.sinceMs + 1 &&
-          !toldErased.has(erasureId(view)) &&
-          (own.length === 0 || own.some(({ type }) => type === view.resource.resourceType)),
-      );
-      for (const some of [...blocksOf(erased), ...blocksOf(changesSince(sinceMs, own, { charts, access }))]) {
-        // The subscription can end or be deleted while earlier notifications are in flight.
-        if (this.#stopped.signal.aborted || !this.#all.has(kept.id) || !this.#review(kept)) return;
-        const isReported = await disclose(records, { sent: some, named: [patient] }).then(
-          () => true,
-          unlessRefused,
-        );
-        isCaughtUp &&= isReported === true;
-        if (isReported !== true) break;
-        kept.count += some.length;
-        const isTaken = await this.#send(kept, plan, some);
-        if (!isTaken) kept.count -= some.length;
-        for (const view of isTaken ? some : []) {
-          if (erased.includes(view)) kept.toldErased.push(erasureId(view));
-          else kept.told[patient] = view.updatedMs;
-        }
-        kept.status = isTaken ? 'active' : 'error';
-        this.#keep();
-        if (!isTaken) return;
-      }
+    } finally {
+      settle(kept, delivered, isListed);
     }
     if (isCaughtUp) kept.checkedMs = headMs;
+    // The notification that failed may have become a gap, so only a handshake shows that the receiver is back.
+    if (
+      kept.status === 'error' &&
+      this.#all.has(kept.id) &&
+      this.#review(kept) &&
+      (await this.#send(kept, plan, []))
+    )
+      kept.status = 'active';
+  }
+
+  /** Delivers one patient's changes. After `stopped`, nothing more may be sent in this round. */
+  async #tellAbout(
+    patient: string,
+    kept: StoredSubscription,
+    {
+      records,
+      plan,
+      filters,
+    }: { records: RecordSet; plan: SubscriptionSettings; filters: FhirSearchQuery[] },
+  ): Promise<'delivered' | 'postponed' | 'stopped'> {
+    const own = filters.filter(({ patients }) => patients?.includes(patient) ?? true);
+    if (filters.length > 0 && own.length === 0) return 'delivered';
+    const charts = await records.searchable([patient]).catch(this.#skipRecord);
+    records.reload(patient);
+    const chart = charts?.get(patient);
+    // Skip an incomplete view. Its missing records would be older than the delivery cursor when they
+    // arrive, and would never be delivered.
+    if (
+      charts === undefined ||
+      chart?.unavailable ||
+      !(chart?.isComplete === true || chart?.lacksKeys === true)
+    )
+      return 'postponed';
+    const sinceMs = resumeAfter(kept, patient, chart);
+    const toldErased = new Set(kept.toldErased);
+    // Only the type of an erased resource is known, so filters are tested against the type alone.
+    const erased = (chart.erased ?? []).filter(
+      (view) =>
+        view.updatedMs > kept.sinceMs + 1 &&
+        !toldErased.has(erasureId(view)) &&
+        (own.length === 0 || own.some(({ type }) => type === view.resource.resourceType)),
+    );
+    const changes = changesSince(sinceMs, own, { charts, access: records.caller.access });
+    for (const some of [...blocksOf(erased), ...blocksOf(changes)]) {
+      // The subscription can end or be deleted while earlier notifications are in flight.
+      if (this.#stopped.signal.aborted || !this.#all.has(kept.id) || !this.#review(kept)) return 'stopped';
+      const isReported = await disclose(records, { sent: some, named: [patient] }).then(
+        () => true,
+        unlessRefused,
+      );
+      if (isReported !== true) return 'postponed';
+      kept.count += some.length;
+      const isTaken = await this.#send(kept, plan, some);
+      if (!isTaken) kept.count -= some.length;
+      for (const view of isTaken ? some : []) {
+        if (erased.includes(view)) kept.toldErased.push(erasureId(view));
+        else kept.told[patient] = view.updatedMs;
+      }
+      if (isTaken && !chart.isComplete) (kept.partial ??= {})[patient] ??= sinceMs;
+      kept.status = isTaken ? 'active' : 'error';
+      this.#keep();
+      if (!isTaken) return 'stopped';
+    }
+    return 'delivered';
   }
 
   async #send(
@@ -334,6 +433,24 @@ export class SubscriptionManager {
   #keep(): void {
     this.#init.store?.write([...this.#all.values()]);
   }
+}
+
+/**
+ * The time after which a patient's changes are owed. Once missing keys have arrived, the cursor goes back, because
+ * it has passed the entries that they open. The others are sent a second time.
+ */
+function resumeAfter(kept: StoredSubscription, patient: string, { isComplete }: ChartView): number {
+  const { [patient]: beforeMs, ...others } = kept.partial ?? {};
+  if (isComplete && beforeMs !== undefined) {
+    kept.told[patient] = beforeMs;
+    kept.partial = others;
+  }
+  return kept.told[patient] ?? kept.sinceMs;
+}
+
+/** The elements of a Subscription that decide what is sent, where, and until when. */
+function settingsOf({ criteria, _criteria, channel, end }: JsonObject): unknown[] {
+  return [criteria, _criteria, channel, end];
 }
 
 /**
@@ -384,6 +501,7 @@ const erasureId = ({ patient, key, updatedMs }: ResourceView): string =>
 const addressOf = (base: string, { id }: StoredSubscription): string => `${base}/Subscription/${id}`;
 const notifiedOf = (kept: StoredSubscription): SubscriptionState => ({
   subscription: addressOf(kept.base, kept),
-  status: kept.status,
+  status: kept.gap === undefined ? kept.status : 'error',
   count: kept.count,
+  error: describeGap(kept),
 });

@@ -32,7 +32,20 @@ const keptSchema = z.object({
   toldErased: z.array(z.string()).default([]),
   /** The block time up to which every patient's changes were delivered. */
   checkedMs: z.number().optional(),
+  /** For each patient whose record could be read only in part, the value of `told` before that. */
+  partial: z.record(z.string(), z.number()).optional(),
+  /** The stays that had changed by the block time `atMs`, and whose changes may not be delivered yet. */
+  owed: z
+    .object({
+      atMs: z.number(),
+      carers: z.array(z.string()),
+      stays: z.array(z.object({ patient: z.string(), carer: z.string(), sinceMs: z.number() })),
+    })
+    .optional(),
+  /** The period and the number of stays whose changes may never be delivered, until the subscriber acknowledges it. */
+  gap: z.object({ fromMs: z.number(), toMs: z.number(), count: z.number() }).optional(),
   count: z.number(),
+  /** Whether notifications are being accepted. */
   status: z.enum(['requested', 'active', 'error']),
 });
 export type StoredSubscription = z.infer<typeof keptSchema>;

@@ -7,6 +7,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
@@ -149,6 +150,14 @@ describe('the backup of a FHIR server', () => {
       });
     }
     await (await expectHeld(4)).stop();
+  });
+
+  it('starts on a mount whose every call fails, as a stale one does, and takes results', async () => {
+    renameSync(disk, `${disk}-away`);
+    symlinkSync(disk, disk);
+    const server = await start();
+    await expect.poll(() => server.monitor('readyz'), WAIT).toContain('There is no recent backup');
+    expect(await sendCriticalResult(server.hl7, 4)).toBe('AA');
   });
 
   it('reports a disk that is not mounted, still takes results, and catches up', async () => {

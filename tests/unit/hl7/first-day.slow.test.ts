@@ -593,7 +593,12 @@ it('reports a silent sender across a restart, reports refusals and the backlog, 
     alarm: { isFailing: false },
     certificateExpiresAtMs: () => 1000,
   });
-  const metrics = new MetricsServer({ host: undefined, port: 0, client: server.client, parts: [monitor] });
+  const metrics = new MetricsServer({
+    host: undefined,
+    port: 0,
+    client: server.client,
+    parts: [monitor, server.router.monitor],
+  });
   const base = `http://127.0.0.1:${await metrics.start()}`;
   onTestFinished(() => metrics.stop());
   const text = await (await fetch(`${base}/metrics`)).text();

@@ -3,14 +3,22 @@ import { fromHex, toHex } from '#crypto';
 import {
   duplicatesOf,
   findMember,
+  readAssignment,
+  readAuditCount,
   readCare,
+  readChartHead,
   readCount,
   readItem,
+  readLane,
+  readRecord,
+  readWriters,
   readTeam,
   type Team,
   readPerson,
   runningPeriods,
+  STATE,
   stateKeys,
+  type Get,
   type PatientCare,
   type TransactionKind,
 } from '#consensus/ledger';
@@ -19,6 +27,9 @@ import { uniqueIds } from '../collections.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { decodeAnyCertified } from './certified-blocks.ts';
 import { followState } from './follow-state.ts';
+
+/** The newest lines of an audit log that `readChangesSince` reads. If all are recent, it assumes the worst. */
+const AUDIT_LINES_MAX = 16;
 
 /** The ledger's newest block, and whether the client's account is active in it. */
 export async function readAccountHead(
@@ -110,4 +121,49 @@ export async function readRunningCare(
       return [toHex(patient), { ...care, periods: runningPeriods(care, header?.time ?? 0) }];
     }),
   );
+}
+
+interface ChangesSince {
+  /** Whether a record may have been written or erased. */
+  readonly hasEntries: boolean;
+  /** The client's own assignment: whether it is active, or may have ended since. */
+  readonly assignment: 'active' | 'ended' | undefined;
+}
+
+/** For each patient (hex), what the ledger shows about the time after `sinceMs`. It needs none of her keys. */
+export function readChangesSince(
+  client: NetworkClient,
+  asked: readonly { readonly patient: string; readonly sinceMs: number }[],
+  options: CallOptions,
+): Promise<ChangesSince[]> {
+  return followState(
+    client,
+    (get) =>
+      asked.map(({ patient, sinceMs }) => changesSince(get, fromHex(patient), client.keys.id, sinceMs)),
+    options,
+  );
+}
+
+function changesSince(get: Get, patient: Uint8Array, doctor: Uint8Array, sinceMs: number): ChangesSince {
+  const assignment = readAssignment(get, patient, doctor);
+  const isDuplicate = readCare(get, patient).closure?.reason === 'duplicate';
+  if (assignment?.status === 'active' && !isDuplicate) return { hasEntries: true, assignment: 'active' };
+  const isWritten = readWriters(get, patient)
+    .flatMap((writer) => readLane(get, patient, writer)?.lastRecord ?? [])
+    .map((id) => readRecord(get, id)?.timeMs ?? Infinity)
+    .some((timeMs) => timeMs > sinceMs);
+  const { erasures } = readChartHead(get, patient);
+  const count = erasures > 0 || assignment?.status === 'ended' ? readAuditCount(get, patient) : 0;
+  const lines = Array.from(
+    { length: Math.min(count, AUDIT_LINES_MAX) },
+    (_, i) => STATE.audit.read(get, patient, count - 1 - i) ?? [],
+  ).flat();
+  const before = lines.find(({ timeMs }) => timeMs <= sinceMs);
+  const isErased =
+    lines.some(({ kind, timeMs }) => kind === 'record.erase' && timeMs > sinceMs) ||
+    (before === undefined && count > AUDIT_LINES_MAX && erasures > 0);
+  const hasEnded =
+    assignment?.status === 'active' ||
+    (assignment?.status === 'ended' && assignment.changedHeight > (before?.height ?? 0));
+  return { hasEntries: isWritten || isErased, assignment: hasEnded ? 'ended' : undefined };
 }
