@@ -184,6 +184,7 @@ describe.skipIf(lacks('prometheus') || lacks('openssl'))(
         'phr_hl7_last_message_time_seconds',
         'phr_mail_working',
         'phr_openid_unchecked',
+        'phr_openid_unsuspended_seconds',
         'phr_openid_working',
         'phr_urgent_mails_bounced',
         'phr_urgent_mails_undelivered',
