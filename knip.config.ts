@@ -27,6 +27,6 @@ export default {
   ignoreDependencies: Object.keys(manifest.overrides).filter((name) => name in manifest.devDependencies),
   treatConfigHintsAsErrors: true,
   ignore: ['tests/gates/planted/**'],
-  ignoreBinaries: ['cc', 'weed', 'etcd', 'ipfs', 'openssl', 'phr', 'promtool', 'unshare'],
+  ignoreBinaries: ['cc', 'weed', 'etcd', 'ipfs', 'mkfifo', 'openssl', 'phr', 'promtool', 'unshare'],
   ignoreExportsUsedInFile: true,
 } satisfies KnipConfig;
