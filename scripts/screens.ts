@@ -26,6 +26,7 @@ import { startDevnet } from './devnet/commands/up.ts';
 import { SCREENSHOTS, type Screenshot } from './screens/shots.ts';
 import { compressPng } from './screens/compress-png.ts';
 import { DESK, openWindow, SETTLED_TIMEOUT_MS } from './screens/open-window.ts';
+import { OVERVIEW, takeOverview } from './screens/overview.ts';
 import { SCREENS_FOLDER, shownPictures, unusedPictures } from './screens/shown-pictures.ts';
 import { followTutorial } from './screens/tutorial.ts';
 
@@ -106,7 +107,6 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
   return names;
 }
 
-/** Returns the name and size of the file, for the progress report. */
 async function savePicture(
   page: Page,
   name: string,
@@ -123,14 +123,19 @@ async function savePicture(
   const height = Math.min(heightMax, await page.evaluate(() => document.documentElement.scrollHeight));
   await page.setViewportSize({ ...size, height });
   await from?.evaluate((first, margin) => scrollBy(0, first.getBoundingClientRect().top - margin), MARGIN_PX);
-  const picture = compressPng(await page.screenshot({ animations: 'disabled' }));
+  return writePicture(name, await page.screenshot({ animations: 'disabled' }));
+}
+
+/** Returns the name and size of the file, for the progress report. */
+function writePicture(name: string, screenshot: Buffer): string {
+  const picture = compressPng(screenshot);
   if (picture.length > PICTURE_BYTES_MAX) throw new Error(`${name} has ${picture.length} bytes`);
   mkdirSync(dirname(join(OUT, name)), { recursive: true });
   writeFileSync(join(OUT, name), picture);
   return `${name} ${Math.ceil(picture.length / 1024)} kB`;
 }
 
-/** Runs the tutorial's commands, with a `phr devnet` that acts on this script's network. */
+/** Runs commands, with a `phr devnet` that acts on this script's network. */
 async function runInShell(commands: string): Promise<string> {
   const phr = 'phr() { shift; "$NODE" "$DEVNET" "$@" --data "$DATA"; }';
   const env = {
@@ -155,6 +160,19 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
       const names = await take(page, shot, (name) => accountOf(name).id);
       process.stdout.write(`${names.join(', ')}\n`);
     }
+    await page.context().close();
+  }
+  if (wanted.test('overview') && isWanted(OVERVIEW.file)) {
+    const page = await openWindow(browser, accountOf(OVERVIEW.doctor), true);
+    await waitUntilLoaded(page);
+    const patientId = accountOf(OVERVIEW.patient).id;
+    const picture = await takeOverview({
+      page,
+      patientId,
+      open: (path) => settle(page, path),
+      run: runInShell,
+    });
+    process.stdout.write(`${writePicture(OVERVIEW.file, picture)}\n`);
     await page.context().close();
   }
   // The tutorial comes last, because it changes the scenario.

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { englishCatalogue } from '../../dashboard/app/i18n/catalogue-en.ts';
 import { GENERATED_DOCUMENTS, withGeneratedSections } from '../../scripts/documents/generated-sections.ts';
+import { OVERVIEW } from '../../scripts/screens/overview.ts';
 import { SCREENSHOTS } from '../../scripts/screens/shots.ts';
 import { shownPictures, unusedPictures } from '../../scripts/screens/shown-pictures.ts';
 import { tierOf } from '../../scripts/test-tiers.ts';
@@ -123,7 +124,9 @@ it('docs/screens/ has only pictures that the manual uses', () => {
 });
 
 it('"npm run screens" can regenerate every screenshot in the manual', () => {
-  const pages = [...shownPictures()].filter((path) => !path.startsWith('tutorial/'));
+  const pages = [...shownPictures()].filter(
+    (path) => !path.startsWith('tutorial/') && path !== OVERVIEW.file,
+  );
   const names = new Set(SCREENSHOTS.map(({ name }) => name));
   expect(pages.filter((path) => !names.has(path.replace(/-\d+\.png$/, '')))).toEqual([]);
 });
