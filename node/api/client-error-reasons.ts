@@ -63,7 +63,7 @@ export const CLIENT_ERROR_REASONS = {
     'input-invalid',
     'this document was marked as entered in error; to add it again, give it another title or day',
   ],
-  'limits-changed': ['contended', 'another doctor has changed these limits since they were read'],
+  'limits-changed': ['refused', 'another doctor has changed these limits since they were read'],
   'entry-outdated': ['refused', 'a newer version has replaced this entry'],
   'share-ended': ['refused', 'this share was given before, and has ended; to share again, use a new key'],
   'medicine-stopped': ['refused', 'this medicine was stopped or paused; to start it again, add a new entry'],
@@ -77,7 +77,7 @@ export const CLIENT_ERROR_REASONS = {
     'no-access',
     'nobody would read this message: the patient has no doctor, or no account',
   ],
-  'referral-changed': ['contended', 'another request has joined this referral; read it, and answer again'],
+  'referral-changed': ['refused', 'another request has joined this referral; read it, and answer again'],
   'referral-not-waiting': ['not-found', 'no referral to this team is waiting for this answer'],
 
   // Sharing
@@ -120,7 +120,7 @@ export const CLIENT_ERROR_REASONS = {
   'last-key-holder': ['contended', 'last key holder'],
   'last-carer': ['contended'],
   'open-work': ['contended'],
-  'cover-changed': ['contended'],
+  'cover-changed': ['refused', 'somebody else has also named this doctor as cover'],
   'clinician-discharges': ['no-access'],
   'reader-only': ['no-access'],
   'team-key': ['no-access', 'team key'],

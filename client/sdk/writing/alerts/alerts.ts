@@ -216,7 +216,7 @@ export class Alerts {
    *
    * @example
    * await doctor.alerts.setLimits(patient, { limits: { '8867-4': { low: 45, high: 110 } }, silenceHours: 24 });
-   * @throws ClientError `input-invalid`, `no-access`; `contended` (`limits-changed`)
+   * @throws ClientError `input-invalid`, `no-access`; `refused` (`limits-changed`)
    */
   async setLimits(
     patient: Uint8Array,
