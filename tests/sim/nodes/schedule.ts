@@ -337,14 +337,21 @@ const PROFILES = {
   repairs: (random) => {
     const d = new Drawing(random, 4);
     const hasBackup = random.chance(0.5);
-    const parts = ['chain', 'chain', 'database', 'database', 'accounts'] as const;
-    const damages = parts.map((part) => ({
-      ...d.fault(random.pick(FILE_FAULTS), random.logUniform(1, 4_000)),
+    // Most damage is partial, because a database that is lost whole leaves a repair nothing to keep.
+    const places = [
+      ['chain', FILE_FAULTS],
+      ['chain', FILE_FAULTS],
+      ['database', ['bad-sector', 'bad-sector', 'flipped-bit']],
+      ['database', ['cut-file']],
+      ['accounts', ['bad-sector', 'cut-file', 'flipped-bit']],
+    ] as const;
+    const damages = places.map(([part, kinds]) => ({
+      ...d.fault(random.pick<FaultKind>(kinds), random.logUniform(1, 4_000)),
       part,
       isNoticed: random.chance(0.8),
       ...(part === 'chain' && random.chance(0.3) && { offset: 0 }),
     }));
-    const losses = hasBackup ? [d.fault('restore', 0), d.fault('lost-disk', 0)] : [];
+    const losses = hasBackup ? [d.fault(random.pick(['restore', 'restore', 'lost-disk']), 0)] : [];
     const faults = random.shuffled([...damages, ...losses] as Fault[]).slice(0, 5);
     return {
       founders: 4,
