@@ -381,8 +381,8 @@ describe('when the node is unreachable', () => {
 });
 
 /**
- * Answers the API's requests in round trips: those that wait are answered together once no further one has come for a
- * moment. The trips after `max` are held until `release`.
+ * Answers the API's requests in round trips: a request waits a moment, and is answered with all that came meanwhile.
+ * The trips after `max` are held until `release`.
  */
 async function limitRoundTrips(page: Page, max: number) {
   const trips: string[][] = [];
@@ -392,7 +392,7 @@ async function limitRoundTrips(page: Page, max: number) {
     if (gathering === undefined) trips.push([]);
     trips.at(-1)?.push(new URL(request.url()).pathname);
     await (gathering ??=
-      trips.length > max ? released.promise : setTimeout(400).then(() => void (gathering = undefined)));
+      trips.length > max ? released.promise : setTimeout(1_500).then(() => void (gathering = undefined)));
     await route.continue();
   });
   return { trips, release: released.resolve };

@@ -63,7 +63,7 @@ function Readable({ record: { read, file, attachments } }: { record: RecordView 
           <div class="readable-value">
             <TaggedValue read={read} />
           </div>
-          <p class="soft">{formatPhrase(read.time)}</p>
+          {read.medicine ? null : <p class="soft">{formatPhrase(read.time)}</p>}
         </>
       )}
       {text === '' ? null : (

@@ -1,10 +1,11 @@
 import { fromHex, toHex, type PersonKeys } from '#crypto';
-import type { Person } from '#consensus/ledger';
+import { stateKeys, type Person } from '#consensus/ledger';
 import {
   ClientError,
   createClient,
   unlockAccount,
   withFormerKeys,
+  withView,
   type PhrClient,
   type Unlock,
 } from '#client/sdk';
@@ -145,7 +146,10 @@ async function profileName(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if (chart.status !== 'active') return undefined;
-  const profile = await client.profiles.of(chart, { signal }).catch(() => undefined);
+  const options = withView({ signal });
+  // Opening the profile checks its signer's keys, which are proven while the profile is fetched.
+  client.read([stateKeys.person(chart.id), stateKeys.keyHistory(chart.id)], options).catch(() => undefined);
+  const profile = await client.profiles.of(chart, options).catch(() => undefined);
   return profile === undefined ? undefined : fullName(profile);
 }
 
