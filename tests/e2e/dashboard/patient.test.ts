@@ -134,7 +134,10 @@ describe('adding records', () => {
     await page.getByRole('link', { name: uiText('record.node') }).click();
     await heading(uiText('record.node.title')).waitFor();
     await page.getByText(uiText('record.node.hidden')).waitFor();
-    const seen = await page.locator('main').innerText();
+    const readable = page.getByRole('region', { name: uiText('record.node.readable') });
+    await readable.getByText('Photo of a mole').waitFor();
+    const stored = page.locator('main .panel').filter({ hasNotText: uiText('record.node.readable') });
+    const seen = (await stored.allInnerTexts()).join('\n');
     expect(seen).toContain(toHex(all.maria.keys.id));
     expect(seen).not.toMatch(/mole|Keller|image\/png/i);
   });
