@@ -285,5 +285,6 @@ function sanitizedIo(io: CliIo, hasColors: boolean): CliIo {
     stateDir: io.stateDir,
     cwd: io.cwd,
     signal: io.signal,
+    killAtExit: io.killAtExit,
   };
 }

@@ -29,6 +29,8 @@ export interface CliIo {
   cwd: string;
   /** Aborted on SIGINT or SIGTERM. */
   signal: AbortSignal;
+  /** Makes the process end by SIGKILL. An ordinary exit waits for every thread, even one that a disk has blocked. */
+  readonly killAtExit?: (() => void) | undefined;
 }
 
 export interface Command {

@@ -69,6 +69,8 @@ export class ServerBackup {
   #note: BackupNote;
   #replica: SqliteReplica | undefined;
   #loop: Promise<void> | undefined;
+  /** The number of unfinished tasks that use the backup disk. */
+  #diskTasks = 0;
   /** The digests of the copied files, by their path, inode, size and time. */
   #digests = new Map<string, string>();
   /** The copied files that a renewal has yet to read; undefined between renewals. */
@@ -95,7 +97,7 @@ export class ServerBackup {
       io.err(jsonLine({ event: 'backup-incomplete', message }));
     }
     try {
-      await withTimeout(backup.#checkAtStart(), DISK_TIMEOUT_MS);
+      await withTimeout(backup.#onDisk(backup.#checkAtStart()), DISK_TIMEOUT_MS);
     } catch (error) {
       // A missing backup disk must not keep results from arriving; the first update reports it.
       if (!(error instanceof RestoreNeeded)) return backup;
@@ -129,7 +131,7 @@ export class ServerBackup {
   static start(backup: ServerBackup | undefined, database: SqliteFile | undefined): void {
     if (backup !== undefined) {
       backup.#replica = database && new SqliteReplica(database, join(backup.#directory, DATABASE_COPY));
-      backup.#loop = backup.#run();
+      backup.#loop = backup.#onDisk(backup.#run());
     } else if (database !== undefined) ChangeLog.remove(database);
   }
 
@@ -141,6 +143,13 @@ export class ServerBackup {
 
   [Symbol.dispose](): void {
     this.#unlock();
+    // A hanging disk would otherwise keep a process that serves nothing, and systemd would not restart it.
+    if (this.#diskTasks > 0) this.#io.killAtExit?.();
+  }
+
+  #onDisk(task: Promise<void>): Promise<void> {
+    this.#diskTasks += 1;
+    return task.finally(() => (this.#diskTasks -= 1));
   }
 
   async #run(): Promise<void> {

@@ -29,6 +29,7 @@ export function createProcessIo(stop: AbortController, onOutputError = exitIfRea
     stateDir: stateDirectory(),
     cwd: process.cwd(),
     signal: stop.signal,
+    killAtExit: () => void process.once('exit', () => process.kill(process.pid, 'SIGKILL')),
   };
 }
 
