@@ -58,7 +58,8 @@ Exit codes: 0 records can be saved through this node, and there are at most warn
       else
         io.err(
           `${config.name} does not answer on port ${config.api.port} (${answer.reason})\n` +
-            'If you have just started it, try again in a moment. Otherwise run "phr doctor".\n',
+            'If you have just started it, try again in a moment. Otherwise run "phr doctor",\n' +
+            'and read the log of the service with "sudo journalctl -u phr-node".\n',
         );
       return EXIT.unavailable;
     }

@@ -65,7 +65,7 @@ export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   ],
   EACCES: [
     'The operating system denied this user access.',
-    'Run the command as the user that owns the files. Ports below 1024 need the CAP_NET_BIND_SERVICE capability.',
+    'Run the command as a user that may use this file or folder. If the error names a port below 1024, the service needs the CAP_NET_BIND_SERVICE capability.',
   ],
   EPERM: [
     'The operating system did not permit the operation.',

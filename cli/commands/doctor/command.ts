@@ -10,6 +10,7 @@ import { diagnoseOpenId } from './openid.ts';
 import { diagnosePeers } from './peers.ts';
 import { diagnoseRunningNode } from './running-node.ts';
 import { diagnoseStorage } from './storage.ts';
+import { diagnoseUnits } from './units.ts';
 import type { Diagnostic } from './diagnostic.ts';
 import { printFinding } from '../../terminal/text.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
@@ -23,7 +24,7 @@ export const doctorCommand: Command = {
   name: 'doctor',
   summary: "diagnose problems with a node's setup and suggest fixes",
   description: `
-Checks files, permissions, disk space, damage found, backups, the bucket,
+Checks files, permissions, disk space, damage found, backups, the installed systemd units, the bucket,
 ports, dashboard addresses, the OpenID provider, the mail server, the other members, the clock, the release and the ledger
 rules, whether or not the node is running. It also lists the older programs that newer rules lock out. It changes nothing, and contacts only the addresses in the configuration and
 the genesis. Run it as the node's user.
@@ -65,6 +66,7 @@ async function diagnoseNode(
   return [
     ...diagnostics,
     ...diagnoseStorage(config, self !== undefined),
+    ...diagnoseUnits(configFile),
     diagnostic,
     ...diagnoseCertificate(config),
     ...around.flat(),

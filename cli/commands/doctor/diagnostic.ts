@@ -17,6 +17,7 @@ export interface Diagnostic {
     | 'member'
     | 'admins'
     | 'release'
+    | 'units'
     | Problem['part'];
   state: 'ok' | 'skipped' | 'warning' | 'failed';
   text: string;

@@ -31,7 +31,7 @@ export async function diagnoseApi(
   if (!answer.ok)
     return unanswered(
       `no node answers on port ${port} (${answer.reason})`,
-      'Fix the other problems, then start it. If it stops again, the last line of its log says why.',
+      'Fix the other problems, then start it. If it stops again, the end of its log says why: "sudo journalctl -u phr-node".',
     );
   const { status } = answer;
   if (self === undefined) {

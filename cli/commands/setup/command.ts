@@ -23,7 +23,7 @@ import {
 import { PROMETHEUS_CONFIG } from './prometheus.ts';
 import { setUpServer } from './server.ts';
 import { NGINX_SITE, serviceFiles, writeServiceFiles, type ServiceOptions } from './service-files.ts';
-import { NODE_UNIT } from './systemd-units.ts';
+import { FORMER_TIMERS, NODE_UNIT, UNITS_DIRECTORY } from './systemd-units.ts';
 import { Options, type OptionValues } from '../../options.ts';
 import { shellWord } from '../../terminal/text.ts';
 
@@ -40,8 +40,6 @@ const NEW_NODE_OPTIONS = [
   'tls',
   'trusted-network',
 ];
-/** The timers of release 0.4.0, whose work the backup service now does. */
-const FORMER_TIMERS = ['phr-backup-rotate.timer', 'phr-backup-verify.timer'];
 
 export const setupCommand: Command = {
   name: 'setup',
@@ -263,7 +261,7 @@ function serviceSteps(
       : []),
     `Mount another machine's disk at ${backupDirectory}, list it in /etc/fstab with the option nofail, and let ${user} write to it.`,
     `Check the setup: "phr doctor --config ${shellWord(configFile)}".`,
-    `As root, copy phr-*.service from ${directory} to /etc/systemd/system/, then "systemctl enable --now phr-node phr-backup".`,
+    `As root, run "install -m 644 ${shellWord(directory)}/phr-*.service ${UNITS_DIRECTORY}/", then "systemctl enable --now phr-node phr-backup". If "phr status" gets no answer, read "journalctl -u phr-node".`,
     ...(FORMER_TIMERS.some((name) => existsSync(join(directory, name)))
       ? [
           `Keep ${FORMER_TIMERS.join(' and ')} enabled until you have renewed phr-backup.service, which then does their work.`,

@@ -8,6 +8,7 @@ import { EntryError, publicKeysTextSchema, readJsonFile } from '../../membership
 import { obtainPassphrase, readNewPassphraseFile } from '../../passphrase.ts';
 import { Options } from '../../options.ts';
 import { PEER_PORT_DEFAULT } from '../init.ts';
+import { BACKUP_DIRECTORY_RECOMMENDED } from './systemd-units.ts';
 
 /** The answers that `phr setup` needs for a new node. */
 export interface SetupAnswers {
@@ -128,7 +129,7 @@ export async function promptForBackupDirectory(
   };
   const question = {
     option: 'backup',
-    text: "Where the disk for backups is mounted; it should be another machine's",
+    text: `Where another machine's disk for backups is mounted; the node cannot even read one at ${BACKUP_DIRECTORY_RECOMMENDED}`,
     otherwise: BACKUP_DIRECTORY_DEFAULT,
     faultOf,
   };

@@ -24,9 +24,8 @@ import { API_PORT_DEFAULT } from '../init.ts';
 import { PROMETHEUS_CONFIG, prometheusTargets, targetsFileName } from './prometheus.ts';
 import { promptForBackupDirectory } from './prompts.ts';
 import { currentProgram, writeServiceFiles } from './service-files.ts';
-import { NODE_UNIT, PRIVILEGED_PORT_MAX, serverUnit } from './systemd-units.ts';
+import { NODE_UNIT, PRIVILEGED_PORT_MAX, serverUnit, UNITS_DIRECTORY } from './systemd-units.ts';
 
-const UNITS_DIRECTORY = '/etc/systemd/system';
 const DEFAULTS = {
   fhir: { 'metrics-port': '7491', 'token-file': 'token', subscriptions: 'subscriptions.json' },
   gateway: { 'metrics-port': '7481', data: 'data' },
@@ -79,7 +78,7 @@ export async function setUpServer({ options, io }: CommandContext, kind: ServerK
         ]
       : []),
     `With the backup disk mounted, run as root: "install -d -m 700 -o ${user} ${shellWord(backup)}". That user must be able to enter ${dirname(backup)}.`,
-    `As root, copy ${join(directory, unitName)} to ${UNITS_DIRECTORY}/, then "systemctl enable --now phr-${kind}".`,
+    `As root, run "install -m 644 ${shellWord(join(directory, unitName))} ${UNITS_DIRECTORY}/", then "systemctl enable --now phr-${kind}".`,
     `Copy ${join(directory, targetsName)} beside your Prometheus configuration. That needs the job phr-${kind} from this release's ${PROMETHEUS_CONFIG}.`,
     `Copy the server's settings to an encrypted removable drive: "phr backup key --options ${shellWord(file)} --backup <drive>". Keep its passphrase in another place.`,
   ];

@@ -1,4 +1,9 @@
-/** The systemd units of a node, its backups and the servers beside it. */
+/**
+ * The systemd units of a node, its backups and the servers beside it.
+ *
+ * No sandbox may name a path on the backup disk. systemd looks such a path up before it starts the service, so a
+ * stale or hanging disk would keep the service down; the "-" prefix excuses only a path that does not exist.
+ */
 import { dirname } from 'node:path';
 import { isWithin } from '../../files/disks.ts';
 import { HEAP_FLAGS } from '../../heap-flags.ts';
@@ -31,36 +36,37 @@ interface ServerService extends Service {
 }
 
 export const PRIVILEGED_PORT_MAX = 1023;
+export const UNITS_DIRECTORY = '/etc/systemd/system';
 export const NODE_UNIT = 'phr-node.service';
+export const BACKUP_UNIT = 'phr-backup.service';
+/** The timers of release 0.4.0, whose work the backup service now does. */
+export const FORMER_TIMERS = ['phr-backup-rotate.timer', 'phr-backup-verify.timer'];
+/** Raise this when installed units must be renewed. `phr doctor` reports those with a lower number, or none. */
+export const UNIT_REVISION = 1;
+
+/** A local folder that only holds mount points, so that a sandbox can name it in place of the backup disk. */
+const MOUNT_FOLDER = '/mnt/phr';
+export const BACKUP_DIRECTORY_RECOMMENDED = `${MOUNT_FOLDER}/backup`;
 
 /** The text of a node's units, by file name. */
 export const systemdUnits = (service: NodeService): Record<string, string> => ({
   [NODE_UNIT]: nodeUnit(service),
-  'phr-backup.service': backupUnit(service),
+  [BACKUP_UNIT]: backupUnit(service),
 });
 
-/**
- * The node's unit. It hides the backup disk, so that a faulty node cannot destroy the backups. ProtectSystem
- * alone would leave a disk writable that is mounted after the start; see systemd.exec(5).
- */
+/** The node always restarts, because systemd counts SIGHUP and an outside SIGTERM as clean exits. */
 function nodeUnit(service: NodeService): string {
-  const { program, directories, files, backupDirectory } = service;
-  const [node, script] = program;
-  const holdsNode = [...program, ...directories, ...files].some((path) => isWithin(backupDirectory, path));
-  const hidden = holdsNode
-    ? [`${backupDirectory}/continuous`, `${backupDirectory}/daily`]
-    : [backupDirectory];
-  return `[Unit]
-Description=PHR Mesh node
+  const [node, script] = service.program;
+  return `${heading('node')}
 Wants=network-online.target
 After=network-online.target remote-fs.target
 
 [Service]
 ExecStart=${commandLine([node, ...HEAP_FLAGS, script, 'start', '--config', service.configFile])}
-${sandbox(service, directories)}
-InaccessiblePaths=${hidden.map((path) => quoted(`-${path}`)).join(' ')}
+${sandbox(service)}
+${backupShield(service)}
 ${capabilities(service.hasPrivilegedPort)}
-Restart=on-failure
+Restart=always
 RestartSec=10
 
 [Install]
@@ -70,21 +76,21 @@ WantedBy=multi-user.target
 
 /**
  * The backup starts, stops and restarts with the node, so an update or a restore cannot leave the old process
- * running. The "-" prefix lets it start without its disk, so that it can report that in the node's status.
+ * running. The node's restart waits for that stop, which a hanging disk would prolong without the short timeout.
  */
 function backupUnit(service: NodeService): string {
-  const { program, configFile, directories, backupDirectory } = service;
-  return `[Unit]
-Description=PHR Mesh backups
+  const { program, configFile, backupDirectory } = service;
+  return `${heading('backups')}
 PartOf=${NODE_UNIT}
 After=${NODE_UNIT} remote-fs.target
 
 [Service]
 ExecStart=${commandLine([...program, 'backup', 'run', '--backup', backupDirectory, '--config', configFile])}
-${sandbox(service, [...directories, `-${backupDirectory}`])}
+${sandbox(service, backupDirectory)}
 ${capabilities(false)}
 Nice=10
 IOSchedulingPriority=7
+TimeoutStopSec=10
 Restart=always
 RestartSec=60
 
@@ -96,19 +102,16 @@ WantedBy=${NODE_UNIT}
 /** A server does not stop with the node, because it accepts messages and readings during an outage. */
 export function serverUnit(service: ServerService): string {
   const { kind, program, backup } = service;
-  // The disk is named instead of the directory on it, which may be created after the start.
-  const disk = dirname(backup) === '/' ? backup : dirname(backup);
   const [node, script] = program;
   const words = kind === 'fhir' ? [script, 'fhir'] : [...HEAP_FLAGS, script, 'gateway', 'serve'];
-  return `[Unit]
-Description=PHR Mesh ${kind === 'fhir' ? 'FHIR and HL7 server' : 'gateway for apps'}
+  return `${heading(kind === 'fhir' ? 'FHIR and HL7 server' : 'gateway for apps')}
 Wants=network-online.target
 After=network-online.target remote-fs.target ${NODE_UNIT}
 
 [Service]
 ExecStart=${commandLine([node, ...words, '--options', service.optionsFile])}
 Environment=${quoted(`PHR_STATE_DIR=${service.stateDirectory}`)}
-${sandbox(service, [...service.directories, `-${disk}`])}
+${sandbox(service, dirname(backup))}
 ${capabilities(service.hasPrivilegedPort)}
 LimitCORE=0
 Restart=always
@@ -119,24 +122,56 @@ WantedBy=multi-user.target
 `;
 }
 
+const heading = (subject: string): string => `[Unit]
+Description=PHR Mesh ${subject}
+X-Revision=${UNIT_REVISION}`;
+
 const capabilities = (hasPrivilegedPort: boolean): string =>
   `CapabilityBoundingSet=${hasPrivilegedPort ? 'CAP_NET_BIND_SERVICE\nAmbientCapabilities=CAP_NET_BIND_SERVICE' : ''}`;
 
-function sandbox({ program, user, files }: Service, writable: readonly string[]): string {
+/**
+ * Keeps a faulty node from destroying the backups. An empty file system covers the mount folder. A disk elsewhere
+ * stays readable: ProtectSystem makes it read-only, and MountFlags keeps out a later mount, which would be writable.
+ */
+function backupShield(service: NodeService): string {
+  const holdsNode = pathsOf(service).some((path) => isWithin(MOUNT_FOLDER, path));
+  return isInMountFolder(service.backupDirectory) && !holdsNode
+    ? `TemporaryFileSystem=${MOUNT_FOLDER}:ro`
+    : 'MountFlags=private';
+}
+
+/** @param disk the mount point of the disk to which the service writes backups, if it does */
+function sandbox(service: Service, disk?: string): string {
+  const writable = [...service.directories];
+  let system = 'strict';
   // Home directories must stay visible to the service if any of its files is in one.
-  const isAtHome = [...program, ...writable, ...files].some((path) => /^-?\/(?:home|root)\b/.test(path));
-  return `User=${user}
+  let home = pathsOf(service).some(isAtHome) ? 'read-only' : 'yes';
+  if (disk !== undefined && isInMountFolder(disk)) writable.push(`-${MOUNT_FOLDER}`);
+  else if (disk !== undefined) {
+    // No folder above the disk is known to be local, so only the protections that do not cover it remain.
+    system = /^\/(?:usr|etc)\b/.test(disk) ? 'no' : 'full';
+    if (isAtHome(disk)) home = 'no';
+  }
+  return `User=${service.user}
 ReadWritePaths=${writable.map(quoted).join(' ')}
 UMask=0077
 NoNewPrivileges=yes
-ProtectSystem=strict
-ProtectHome=${isAtHome ? 'read-only' : 'yes'}
+ProtectSystem=${system}
+ProtectHome=${home}
 PrivateTmp=yes
 PrivateDevices=yes
 RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK
 SystemCallFilter=@system-service
 SystemCallErrorNumber=EPERM`;
 }
+
+const pathsOf = ({ program, directories, files }: Service): string[] => [
+  ...program,
+  ...directories,
+  ...files,
+];
+const isAtHome = (path: string): boolean => /^\/(?:home|root)\b/.test(path);
+const isInMountFolder = (path: string): boolean => path.startsWith(`${MOUNT_FOLDER}/`);
 
 const commandLine = (words: readonly string[]): string =>
   words.map((word) => quoted(word.replaceAll('$', '$$$$'))).join(' ');

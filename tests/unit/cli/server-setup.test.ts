@@ -26,14 +26,14 @@ it.each([
     );
     const file = write({ ...options, 'recovery-code-file': undefined });
     writeFileSync(join(folder, 'passphrase'), 'seven quiet lanterns above');
-    const words = ['setup', `--${kind}`, file, '--backup', '/mnt/safe'];
+    const words = ['setup', `--${kind}`, file, '--backup', '/mnt/phr/backup'];
     expect(await phr(words)).toMatchObject({ code: 0, err: '' });
-    expect(JSON.parse(read('options.json'))).toMatchObject({ ...options, backup: `/mnt/safe/${kind}` });
+    expect(JSON.parse(read('options.json'))).toMatchObject({ ...options, backup: `/mnt/phr/backup/${kind}` });
     expect(read(`phr-${kind}.service`)).toContain(` ${command} --options ${file}\n`);
     expect(read(`phr-${kind}.service`).includes(` ${HEAP_FLAGS.join(' ')} `)).toBe(kind === 'gateway');
     // A unit of an earlier release has no flags, so the program adds them.
     expect(needsHeapFlags([...command.split(' '), '--options', file])).toBe(kind === 'gateway');
-    expect(read(`phr-${kind}.service`)).toContain(`User=phr-${kind}\nReadWritePaths=${folder} -/mnt/safe\n`);
+    expect(read(`phr-${kind}.service`)).toContain(`User=phr-${kind}\nReadWritePaths=${folder} -/mnt/phr\n`);
     expect(JSON.parse(read(`phr-${kind}-targets.json`))).toEqual([{ targets: [`127.0.0.1:${port}`] }]);
     expect((await phr(words)).out).toMatch(/^\nNext:/);
   },
@@ -87,12 +87,13 @@ it('a unit hides no file that the settings name', () => {
     user: 'phr',
     configFile: '/var/lib/phr/config.json',
     directories: ['/var/lib/phr'],
-    files: [join('/', 'home', 'acme', 'key.pem'), '/mnt/share/codes.json'],
-    backupDirectory: '/mnt/share',
+    files: [join('/', 'home', 'acme', 'key.pem'), '/mnt/phr/codes.json'],
+    backupDirectory: '/mnt/phr/backup',
     hasPrivilegedPort: true,
   })['phr-node.service'];
   expect(unit).toContain('ProtectHome=read-only\n');
-  expect(unit).toContain('InaccessiblePaths=-/mnt/share/continuous -/mnt/share/daily\n');
+  expect(unit).toContain('MountFlags=private\n');
+  expect(unit).not.toContain('/mnt/phr');
 });
 
 it("a server's key backup has the files that its options name, but nothing that opens its keys", async () => {

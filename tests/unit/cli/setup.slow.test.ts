@@ -187,13 +187,9 @@ describe('the service files', () => {
       hasPrivilegedPort: false,
     };
     const { 'phr-node.service': unit, 'phr-backup.service': backup } = systemdUnits(init);
-    expect(backup).toContain('ReadWritePaths="/srv/our node 100%%" "-/mnt/our backups"\n');
+    expect(backup).toContain(' run --backup "/mnt/our backups" --config ');
     expect(unit).toContain(' /opt/phr start --config "/srv/our node 100%%/config.json"\n');
     expect(unit).toContain('ReadWritePaths="/srv/our node 100%%"\n');
-    expect(unit).toContain('InaccessiblePaths="-/mnt/our backups"\n');
-    expect(systemdUnits({ ...init, backupDirectory: '/srv' })['phr-node.service']).toContain(
-      'InaccessiblePaths=-/srv/continuous -/srv/daily\n',
-    );
     expect(unit).toContain('SystemCallErrorNumber=EPERM');
     expect(unit).toContain('ProtectHome=yes');
     expect(

@@ -1,0 +1,115 @@
+/** Finds installed systemd units that an earlier release wrote. An update replaces the program, but not its units. */
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { shellWord } from '../../terminal/text.ts';
+import {
+  BACKUP_UNIT,
+  FORMER_TIMERS,
+  NODE_UNIT,
+  UNIT_REVISION,
+  UNITS_DIRECTORY,
+} from '../setup/systemd-units.ts';
+import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
+
+interface Unit {
+  readonly name: string;
+  readonly user: string;
+  readonly revision: number;
+  /** The words of its command. */
+  readonly words: readonly string[];
+}
+
+/** Reports on the units of this node, and on those of the servers on its machine. */
+export function diagnoseUnits(configFile: string, directory = UNITS_DIRECTORY): Diagnostic[] {
+  const unreadable: Diagnostic[] = [];
+  const read = (name: string): Unit[] => {
+    const file = join(directory, name);
+    try {
+      return existsSync(file) ? [parseUnit(name, readFileSync(file, 'utf8'))] : [];
+    } catch (error) {
+      const mend = `This check needs to read it: "sudo chmod 644 ${shellWord(file)}".`;
+      unreadable.push({
+        part: 'units',
+        state: 'warning',
+        text: diagnosticFromError('units', error).text,
+        mend,
+      });
+      return [];
+    }
+  };
+  const own = [NODE_UNIT, BACKUP_UNIT].flatMap(read);
+  const findings = [
+    ...diagnoseNodeUnits(own, directory, configFile),
+    ...['fhir', 'gateway'].flatMap((kind) =>
+      read(`phr-${kind}.service`).map((unit) => diagnoseServerUnit(unit, kind, directory)),
+    ),
+  ];
+  return [...unreadable, ...findings];
+}
+
+function diagnoseNodeUnits(units: readonly Unit[], directory: string, configFile: string): Diagnostic[] {
+  const [first] = units;
+  if (first === undefined) return [];
+  if (units.every(isCurrent)) return [current(units)];
+  // The units may run another node of this machine than the one that is being checked.
+  const config = valueOf(first, '--config') ?? configFile;
+  const backup = units.map(backupDiskOf).find((disk) => disk !== undefined);
+  const setup = `--config ${shellWord(config)}${backup === undefined ? '' : ` --backup ${shellWord(backup)}`}`;
+  const finding = outdated(units, { folder: dirname(config), directory, setup, user: first.user });
+  const timers = FORMER_TIMERS.filter((name) => existsSync(join(directory, name)));
+  if (timers.length === 0) return [finding];
+  const removal = `systemctl disable --now ${timers.join(' ')}`;
+  return [{ ...finding, mend: `${finding.mend} The backup service replaces the timers: "${removal}".` }];
+}
+
+function diagnoseServerUnit(unit: Unit, kind: string, directory: string): Diagnostic {
+  const options = valueOf(unit, '--options');
+  if (isCurrent(unit)) return current([unit]);
+  if (options === undefined)
+    return { part: 'units', state: 'skipped', text: `${unit.name} was not written by "phr setup"` };
+  const setup = `--${kind} ${shellWord(options)}`;
+  return outdated([unit], { folder: dirname(options), directory, setup, user: unit.user });
+}
+
+const isCurrent = ({ revision }: Unit): boolean => revision >= UNIT_REVISION;
+const namesOf = (units: readonly Unit[]): string[] => units.map(({ name }) => name);
+const current = (units: readonly Unit[]): Diagnostic =>
+  okDiagnostic('units', `up to date: ${namesOf(units).join(', ')}`);
+
+function outdated(
+  units: readonly Unit[],
+  { folder, directory, setup, user }: Record<'folder' | 'directory' | 'setup' | 'user', string>,
+): Diagnostic {
+  const names = namesOf(units);
+  const files = names.map((name) => shellWord(join(folder, name))).join(' ');
+  const write = `rm -f ${files} && phr setup ${setup} --user ${shellWord(user)}`;
+  const install = `install -b -m 644 ${files} ${shellWord(directory)} && systemctl daemon-reload && systemctl restart ${names.join(' ')}`;
+  return {
+    part: 'units',
+    state: 'warning',
+    text: `from an earlier release, or written by hand: ${namesOf(units.filter((unit) => !isCurrent(unit))).join(', ')}`,
+    safe: 'The services run, but a faulty backup disk or a signal can leave them stopped.',
+    mend: `As ${user}, run "${write}". Then, as root, run "${install}". The old units stay there with "~" after their names; repeat your own changes with "systemctl edit".`,
+  };
+}
+
+function parseUnit(name: string, text: string): Unit {
+  const setting = (key: string): string | undefined =>
+    new RegExp(`^${key}=(.*)$`, 'm').exec(text)?.[1]?.trim();
+  const words = (setting('ExecStart') ?? '').match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? [];
+  return {
+    name,
+    user: setting('User') ?? 'root',
+    revision: Number(setting('X-Revision') ?? 0),
+    words: words.map((word) => word.replace(/^"(.*)"$/, '$1').replaceAll(/\\(.)|([%$])\2/g, '$1$2')),
+  };
+}
+
+const valueOf = ({ words }: Unit, option: string): string | undefined =>
+  words.includes(option) ? words[words.indexOf(option) + 1] : undefined;
+
+/** A unit that runs `phr backup follow` names the continuous backup instead of its disk. */
+function backupDiskOf(unit: Unit): string | undefined {
+  const named = valueOf(unit, '--backup');
+  return named !== undefined && unit.words.includes('follow') ? dirname(named) : named;
+}

@@ -1,0 +1,90 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { diagnoseUnits } from '../../../cli/commands/doctor/units.ts';
+import { serverUnit, systemdUnits } from '../../../cli/commands/setup/systemd-units.ts';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
+
+const FOLDER = '/srv/our node 100%';
+const CONFIG = `${FOLDER}/config.json`;
+
+function unitsFor(disk: string): Record<string, string> {
+  const common = { program: ['/usr/bin/node', '/usr/bin/phr'], files: [], hasPrivilegedPort: false } as const;
+  const server = (kind: 'fhir' | 'gateway'): string =>
+    serverUnit({
+      ...common,
+      kind,
+      user: `phr-${kind}`,
+      directories: [`/srv/${kind}`],
+      optionsFile: `/srv/${kind}/options.json`,
+      stateDirectory: `/srv/${kind}/options.state`,
+      backup: `${disk}/${kind}`,
+    });
+  return {
+    ...systemdUnits({
+      ...common,
+      user: 'phr',
+      directories: [FOLDER],
+      configFile: CONFIG,
+      backupDirectory: disk,
+    }),
+    'phr-fhir.service': server('fhir'),
+    'phr-gateway.service': server('gateway'),
+  };
+}
+
+function diagnose(units: Record<string, string>) {
+  const directory = scratchDirectory();
+  for (const [name, text] of Object.entries(units)) writeFileSync(join(directory, name), text);
+  return diagnoseUnits(CONFIG, directory);
+}
+
+it.each([
+  ['/mnt/phr/backup', 'TemporaryFileSystem=/mnt/phr:ro', 'ProtectSystem=strict\nProtectHome=yes'],
+  ['/mnt/phr', 'MountFlags=private', 'ProtectSystem=full\nProtectHome=yes'],
+  ['/backup', 'MountFlags=private', 'ProtectSystem=full\nProtectHome=yes'],
+  ['/usr/local/backup', 'MountFlags=private', 'ProtectSystem=no\nProtectHome=yes'],
+  [join('/', 'home', 'backup'), 'MountFlags=private', 'ProtectSystem=full\nProtectHome=no'],
+])('no sandbox names a backup disk at %s, and only the node cannot write to it', (disk, shield, writer) => {
+  const { 'phr-node.service': node, ...writers } = unitsFor(disk);
+  for (const unit of [node!, ...Object.values(writers)]) {
+    expect(unit.replace(/^ExecStart=.*/m, '')).not.toContain(disk);
+    expect(unit).toContain('\nRestart=always\n');
+  }
+  expect(node).toContain('\nProtectSystem=strict\n');
+  expect(node).toContain(`\n${shield}\n`);
+  for (const unit of Object.values(writers)) expect(unit).toContain(`\n${writer}\n`);
+});
+
+it('the doctor accepts current units, and says nothing on a machine without any', () => {
+  expect(diagnose(unitsFor('/backup')).map(({ state }) => state)).toEqual(['ok', 'ok', 'ok']);
+  expect(diagnose({})).toEqual([]);
+});
+
+it.each([
+  ['phr-node.service', `As phr, .* phr setup --config '${CONFIG}' --backup '/mnt/\\$our disk' --user phr"`],
+  ['phr-backup.service', 'restart phr-node.service phr-backup.service"'],
+  ['phr-fhir.service', 'As phr-fhir, .* phr setup --fhir /srv/fhir/options.json '],
+  ['phr-gateway.service', 'install -b -m 644 /srv/gateway/phr-gateway.service '],
+])('the doctor finds an earlier %s, and says how to renew it', (name, advice) => {
+  const units = unitsFor('/mnt/$our disk');
+  units[name] = units[name]!.replace(/^X-Revision.*\n/m, '');
+  expect(diagnose(units).filter(({ state }) => state !== 'ok')).toMatchObject([
+    { state: 'warning', text: expect.stringContaining(name), mend: expect.stringMatching(advice) },
+  ]);
+});
+
+it('the doctor finds the disk and the timers of the earliest backup units', () => {
+  const [finding] = diagnose({
+    'phr-node.service': 'ExecStart=/usr/bin/phr start --config /srv/node/config.json\nUser=phr\n',
+    'phr-backup.service': 'ExecStart=/usr/bin/phr backup follow --backup /mnt/safe/continuous\n',
+    'phr-backup-rotate.timer': '',
+  });
+  expect(finding?.mend).toMatch(/--backup \/mnt\/safe --user.*disable --now phr-backup-rotate.timer"/);
+});
+
+it('the doctor reports a unit that it cannot read', () => {
+  const directory = scratchDirectory();
+  mkdirSync(join(directory, 'phr-node.service'));
+  expect(diagnoseUnits(CONFIG, directory)).toMatchObject([{ part: 'units', state: 'warning' }]);
+});
