@@ -1,6 +1,6 @@
 /**
- * Runs the commands of docs/PILOT.md from the packed file and without root, with all clinics on loopback. The SDK
- * stands in for the steps on the pages.
+ * Runs the commands of docs/PILOT.md from the packed file up to a network of four, with all clinics on loopback and
+ * without root; systemd.long.test.ts runs the founding as written. The SDK stands in for the steps on the pages.
  */
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,6 +18,9 @@ const CLINICS = ['north', 'east', 'south', 'west'];
 const FIRST_PORT = 25_460;
 const STEP = { timeout: 600_000 };
 const WAIT = { timeout: 180_000, interval: 500 };
+const START = 'phr start --config node/config.json';
+/** The lines that only prepare a real machine. */
+const SYSTEM_LINE = /^sudo (?:useradd|mount|chown|install .*\/etc\/systemd)/;
 const PASSPHRASE = 'nine lanterns by the river';
 const MARIA = { familyName: 'Keller', givenNames: 'maria', birthDate: '1961-04-12' };
 
@@ -28,7 +31,6 @@ const recoveryCodes = new Map(CLINICS.map((name) => [name, [] as string[]]));
 /** The values of the page's upper-case words. */
 const words: Record<string, string> = {
   TIME: new Date(Date.now() - 60_000).toISOString().replace(/\.\d+/, ''),
-  BACKUP: 'backup',
   DRIVE: 'drive',
 };
 let maria: PhrClient, bob: PhrClient;
@@ -46,7 +48,7 @@ const nodeOf = (name: string) => ({
 const statusOf = async (name: string) =>
   (await (await fetch(`${urlOf(name)}/api/v1/status/details`)).json()) as NodeStatus;
 const printedStatus = async (name: string) =>
-  (await shellOf(name).run('phr status')).out.replaceAll(/\s+/g, ' ');
+  (await shellOf(name).run('phr status --config node/config.json')).out.replaceAll(/\s+/g, ' ');
 const signIn = (name: string, at: string) =>
   connect({ ...nodeOf(at), unlock: { kind: 'passphrase', name, passphrase: PASSPHRASE } });
 const allergy = (text: string) => ({ resourceType: 'AllergyIntolerance', code: { text } });
@@ -56,10 +58,25 @@ function configure(name: string, settings: object): void {
   shellOf(name).write('node/config.json', JSON.stringify({ ...config, ...settings }));
 }
 
+/** Sends a public file from one clinic to another. */
+const send = (file: string, from: string, to: string): void =>
+  shellOf(to).write(file, shellOf(from).read(file));
+
+/** Moves a line into the operator's own folder, where it needs no other user. */
+const withoutRoot = (line: string): string =>
+  line
+    .replace(/^sudo systemctl enable.*/, START)
+    .replace(/^sudo (?:-u phr )?/, '')
+    .replace(' -o phr ', ' ')
+    .replace('npm install -g', '$& --prefix .local')
+    .replaceAll('/var/lib/phr/node', 'node')
+    .replaceAll('/var/lib/phr', 'service')
+    .replaceAll('/mnt/phr', 'mnt');
+
 /** Fills in a line's placeholders and prompts, and gives the clinic its own ports. */
 function commandAt(name: string, line: string): string {
   // An installation is slow and large, so the others use north's.
-  if (line.startsWith('npm install') && name !== 'north') return 'ln -s ../north/.local .local';
+  if (line.includes('npm install') && name !== 'north') return 'ln -s ../north/.local .local';
   const values: Record<string, string> = { ...words, NAME: name, ADDRESS: '127.0.0.1' };
   return line
     .replaceAll(/\b[A-Z]+\b/g, (word) => values[word] ?? word)
@@ -70,8 +87,9 @@ function commandAt(name: string, line: string): string {
 
 async function run(name: string, line: string): Promise<void> {
   const [shell, command] = [shellOf(name), commandAt(name, line)];
-  if (line === 'phr start') return shell.start(command);
-  if (line === 'phr status') await expect.poll(() => statusOf(name), WAIT).toMatchObject({ isReady: true });
+  if (line === START) return shell.start(command);
+  if (line.startsWith('phr status'))
+    await expect.poll(() => statusOf(name), WAIT).toMatchObject({ isReady: true });
   const { code, out, err } = await shell.run(command);
   expect(code, `${name}: ${command}\n${out}${err}`).toBe(0);
   if (line.startsWith('phr keys')) recoveryCodes.get(name)!.push(/recovery code\s+(.+)/.exec(out)![1]!);
@@ -85,7 +103,9 @@ async function run(name: string, line: string): Promise<void> {
 async function follow(heading: string, roles: Record<string, string[]>, runLine = run): Promise<void> {
   const section = PAGE.split(/^## /m).find((text) => text.startsWith(heading))!;
   for (const [, role, block] of section.matchAll(/```sh (\w+)\n([^`]+)\n```/g))
-    for (const name of roles[role!]!) for (const line of block!.split('\n')) await runLine(name, line);
+    for (const name of roles[role!]!)
+      for (const line of block!.split('\n'))
+        if (!SYSTEM_LINE.test(line)) await runLine(name, withoutRoot(line));
 }
 
 /** Signs a clinic's administrators in, and publishes its identity key as their home page does. */
@@ -120,7 +140,8 @@ beforeAll(async () => {
     shells.set(name, shell);
     shell.write(packed!, readFileSync(join(builder.folder, packed!)));
     shell.write('passphrase', PASSPHRASE);
-    await shell.run(`mkdir ${words['BACKUP']}`);
+    await shell.run('mkdir service');
+    await shell.run('export PATH="$HOME/.local/bin:$PATH"');
   }
   builder.remove();
 }, STEP.timeout);
@@ -144,7 +165,7 @@ async function startWithOtherGenesis(): Promise<void> {
     'phr genesis --pilot --network meridian --time 2026-01-01T00:00:00Z --out other north.json east.json',
   );
   east.write('node/genesis.cbor', east.read('other'));
-  east.start('phr start');
+  east.start(START);
   for (const [name, other] of [
     ['north', 'east'],
     ['east', 'north'],
@@ -163,8 +184,11 @@ it('two clinics found a pilot, after one has started with the wrong genesis', ST
   const members = CLINICS.slice(0, 2);
   expect((await shellOf('north').run('id -u')).out).toMatch(/^[1-9]/);
   await follow('Set up each clinic', { each: members });
-  await follow('Found the pilot', { members }, async (name, line) => {
-    if (name === 'east' && line === 'phr start') await startWithOtherGenesis();
+  send('north.json', 'north', 'east');
+  send('east.json', 'east', 'north');
+  await follow('Found the pilot', { members });
+  await follow('Start the node', { each: members, check: members }, async (name, line) => {
+    if (name === 'east' && line === START) await startWithOtherGenesis();
     await run(name, line);
   });
   expect(await printedStatus('north')).toContain('It tolerates no dishonest member');
@@ -187,7 +211,14 @@ it.each(['south', 'west'])('%s joins', STEP, async (name) => {
   const size = CLINICS.indexOf(name);
   words['NEWCOMER'] = name;
   await follow('Set up each clinic', { each: [name] });
-  await follow('Grow to four', { newcomer: [name], north: ['north'], others: CLINICS.slice(1, size) });
+  send('genesis.cbor', 'north', name);
+  const members = CLINICS.slice(0, size);
+  const roles = { newcomer: [name], members, north: ['north'], others: members.slice(1) };
+  await follow('Grow to four', roles, async (at, line) => {
+    if (line.startsWith('phr member admit')) send('application.json', name, at);
+    await run(at, line);
+  });
+  await follow('Start the node', { each: [name], check: [] });
   // An idle network would take a minute for each of the remaining blocks.
   for (let i = 0; (await statusOf('north')).validators.length === size; i++)
     await maria.chart().create({ resourceType: 'Procedure', code: { text: `Dressing ${name} ${i}` } });

@@ -47,7 +47,7 @@ async function type(name: string, line: string): Promise<{ code: number; out: st
   vi.stubEnv('PHR_CONFIG', config);
   vi.stubEnv('PHR_GENESIS', genesisFile(devnet));
   vi.stubEnv('PHR_NODE_URL', urlOf(name));
-  const [, ...words] = line.replaceAll(/ \/(backup|media)\b/g, ` ${scratch}/$1`).split(' ');
+  const [, ...words] = line.replaceAll(/ (?:\/mnt\/phr)?\/(backup|media)\b/g, ` ${scratch}/$1`).split(' ');
   if (words[0] === 'start') startDevnetNode(devnet, name);
   else if (words[1] === 'run')
     follower = phr([...words, '--config', config, '--interval', '1'], { signal: following.signal });
