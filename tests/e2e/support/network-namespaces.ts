@@ -18,7 +18,7 @@ const MADE_TIMEOUT_MS = 20_000;
  * Unix sockets cross network namespaces, so this relay lets the test reach a node that listens on its own
  * loopback.
  */
-const RELAY = `
+export const RELAY = `
 const { connect, createServer } = require('node:net');
 createServer((near) => {
   const far = connect(${API_PORT}, '127.0.0.1');
