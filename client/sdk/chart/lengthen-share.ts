@@ -3,11 +3,11 @@
  * Loaded on demand.
  */
 import { equalBytes, fromHex } from '#crypto';
-import { reshareThreshold } from '#consensus/ledger';
+import { readGrant, reshareThreshold, stateKeys } from '#consensus/ledger';
 import { LIST_CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { uniqueIds } from '../network/collections.ts';
-import { withView } from '../network/ledger/proven-view.ts';
+import { withoutView, withView } from '../network/ledger/proven-view.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
 import { patientToChange, type ChartContext } from '../reading/entries/context.ts';
 import type { GivenShare, ShareTerms } from '../records/sharing/given-shares.ts';
@@ -17,7 +17,14 @@ import type { ShareInit } from '../records/sharing/share-init.ts';
 import { repairChart } from '../writing/repair/repair.ts';
 import type { ChartClient } from './chart-client.ts';
 import { isResearch } from './share-scope.ts';
-import { checkExpiry, patientInLetter, planShare, type SharePlan, type ShareResult } from './share.ts';
+import {
+  checkExpiry,
+  patientInLetter,
+  planShare,
+  revokeShare,
+  type SharePlan,
+  type ShareResult,
+} from './share.ts';
 
 /** The argument of `chart.lengthenShare`. */
 export type LengthenInit = Pick<GivenShare, 'grant'> & Pick<ShareInit, 'expiresAtMs' | 'key'>;
@@ -58,7 +65,13 @@ export async function lengthenShare(
     key,
     input: { grant, expiresAtMs },
   };
-  return { ...(await client.sharing.grantInParts(init, options)), incompleteLists };
+  const second = await client.sharing.grantInParts(init, options);
+  // Whoever stopped the first share meanwhile could not see the second, which must not outlive it.
+  const fresh = withoutView(given);
+  const { get } = await client.read([stateKeys.grant(grant)], fresh);
+  if (readGrant(get, grant)?.revokedHeight === null) return { ...second, incompleteLists };
+  await revokeShare(context, second.grant, fresh);
+  throw new ClientError('not-found', { what: 'a running share' });
 }
 
 async function findShare(context: Context, grant: Uint8Array, options: CallOptions): Promise<KnownShare> {

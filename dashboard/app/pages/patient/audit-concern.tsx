@@ -7,6 +7,7 @@ import type { GrantRow } from '../../worker/patient/sharing.ts';
 import { t } from '../../i18n/translate.ts';
 import { LoadFailure } from '../common/load-failure.tsx';
 import { personNameText } from '../common/name-text.ts';
+import { foldLengthened, type Lengthened } from '../sharing/lengthened-shares.ts';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { patientBase } from '../../router/profile-paths.ts';
 import { textFor } from './ward-text.ts';
@@ -49,8 +50,8 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
     (remedy) => ward === '' || remedy !== 'account' || row.isOwn,
   );
   const grants = useCall('patient.listGrants', { patient: ward });
-  const { asked, ask, height, changed, ...answer } = useConfirmation<GrantRow>(grants.reload);
-  const [running] = splitActiveAndPast(grants.kind === 'ready' ? grants.value : [], changed);
+  const { asked, ask, height, changed, ...answer } = useConfirmation<Lengthened<GrantRow>>(grants.reload);
+  const [running] = splitActiveAndPast(foldLengthened(grants.kind === 'ready' ? grants.value : []), changed);
   const involved = running.filter(({ delegate }) => delegate === row.actor || delegate === row.subject);
   const nameOf = ({ delegateName, delegate }: GrantRow): string => personNameText(delegateName, delegate);
   return (
@@ -90,6 +91,7 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
           name={nameOf(asked)}
           call="patient.revokeShare"
           input={{ grant: asked.id, patient: ward }}
+          earlier={asked.earlier}
           {...answer}
         />
       )}

@@ -54,7 +54,7 @@ export function LengthenButton(props: LengthenProps) {
 
 function LengthenForm({ patient, name, onDone, ...props }: LengthenProps) {
   // The list shows the new share as soon as its first part is given, which must not change the form.
-  const [{ id: grant, expiresAtMs }] = useState(props.share);
+  const [{ id: grant, expiresAtMs, isWholeHistory, includesNew, mayTreat }] = useState(props.share);
   const [min, max] = [calendarDay(expiresAtMs, 1), calendarDay(Date.now(), DAYS_MAX)];
   const proposed = calendarDay(expiresAtMs, DAYS_PROPOSED);
   const form = useDraft(`lengthen:${grant}`, { until: proposed < max ? proposed : max });
@@ -72,6 +72,7 @@ function LengthenForm({ patient, name, onDone, ...props }: LengthenProps) {
       working={t('design.commit.waiting')}
     >
       <p>{t('sharing.lengthen.text', { date })}</p>
+      {isWholeHistory && (includesNew || mayTreat) ? <p>{t('sharing.lengthen.whole')}</p> : null}
       <DateField {...form.bind('until')} label={t('sharing.lengthen.until')} {...{ min, max }} />
     </DraftForm>
   );

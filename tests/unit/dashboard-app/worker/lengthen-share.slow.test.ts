@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { monthAt } from '#client/clinical';
@@ -79,6 +79,20 @@ it.each([
     ).toBe('not-found');
   },
 );
+
+it('a share that is stopped while it is being lengthened stays stopped', async () => {
+  const { network, maria, bob } = await openClinic();
+  const terms = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: network.timeMs + DAY_MS };
+  const { grant } = await maria.chart().share(terms);
+  const give = maria.sharing.grantInParts.bind(maria.sharing);
+  vi.spyOn(maria.sharing, 'grantInParts').mockImplementationOnce(async (...args) => {
+    await maria.chart().revoke(grant);
+    return await give(...args);
+  });
+  const lengthening = maria.chart().lengthenShare({ grant, expiresAtMs: network.timeMs + 30 * DAY_MS });
+  expect(await failureCode(lengthening)).toBe('not-found');
+  expect((await maria.chart().shares()).map(({ state }) => state)).toEqual(['revoked', 'revoked']);
+});
 
 it('a longer share that opens less keeps a row of its own, and one for research cannot be lengthened', async () => {
   const { network, maria, bob } = await openClinic();
