@@ -79,9 +79,8 @@ export function EnrolForm({
     if (found === undefined || !isUnchanged()) return;
     const { matches, unchecked, failure, identifiers, isYearOnly } = found;
     // Checking again cannot settle a year alone, so that warning is shown once.
-    const isNewDoubt = isYearOnly && !warning?.isYearOnly;
-    if (!accepted && (matches.length + unchecked.length > 0 || failure !== null || isNewDoubt))
-      setWarning(found);
+    const isDoubted = failure !== null || (isYearOnly && !warning?.isYearOnly);
+    if (!accepted && (matches.length + unchecked.length > 0 || isDoubted)) setWarning(found);
     else
       proceed.current?.({
         // Unchanged answers resume the failed attempt, which may have reached the ledger.
@@ -105,6 +104,7 @@ export function EnrolForm({
           setWarning(undefined);
         }}
       />
+      <p class="soft small">{t('doctor.find.year.try')}</p>
       <SelectField
         name="sex"
         label={t('administrator.profile.sex')}
