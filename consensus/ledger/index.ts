@@ -122,7 +122,7 @@ export {
   readKeyDealing,
   readNetworkKeys,
 } from './network-key.ts';
-export { caringInstitutions, hasLeftNetwork, hasOnlyCard, isOutsideConsent } from './moves.ts';
+export { caringInstitutions, hasLeftNetwork, hasOnlyCard, isMoveStopped, isOutsideConsent } from './moves.ts';
 export { mayReopenOwn } from './reopening.ts';
 export { isUnlockable, unlockContextOf } from './unlocking.ts';
 export {

@@ -1,22 +1,41 @@
-/** The conditions for moving a patient who has only a card, shared by the rules and by clients. */
+/** The conditions for moving a patient, shared by the rules and by clients. */
 import { equalBytes } from '#crypto';
 import { runningPeriods } from './carers.ts';
 import {
   readCare,
   readGuardians,
+  readGuardianships,
   readInstitution,
   readPerson,
+  readRecovery,
   readTeam,
   RULES,
   rulesAt,
   STATE,
   type Get,
+  type Move,
 } from './schema/index.ts';
 import type { Moment } from './standing.ts';
 
 /** Whether a patient has neither an account nor a guardian, so that only an administrator can ask for her move. */
 export const hasOnlyCard = (get: Get, patient: Uint8Array, timeMs: number): boolean =>
   readCare(get, patient).enrolment !== null && readGuardians(get, patient, timeMs).length === 0;
+
+/** The guardian who made a request, even if his guardianship has ended since. None before rules version 7. */
+export const guardiansBehind = (get: Get, { person, height }: Move): Uint8Array[] =>
+  readGuardianships(get, person)
+    .map(({ guardian }) => guardian)
+    .filter((guardian) =>
+      STATE.wardMoves
+        .read(get, guardian)
+        ?.moves.some((one) => equalBytes(one.patient, person) && one.height === height),
+    );
+
+/** Whether the patient, or the guardian who asked, is suspended or has an open recovery. */
+export const isMoveStopped = (get: Get, move: Move): boolean =>
+  [move.person, ...guardiansBehind(get, move)]
+    .map((id) => ({ person: readPerson(get, id), recovery: readRecovery(get, id) }))
+    .some(({ person, recovery }) => person?.status !== 'active' || recovery?.status === 'open');
 
 /** For the block after the moment. Unlike `isMemberAt`, it does not throw while a client has yet to prove the entry. */
 export const hasLeftNetwork = (get: Get, institution: Uint8Array, { height }: Moment): boolean =>

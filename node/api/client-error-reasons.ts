@@ -164,7 +164,7 @@ export const CLIENT_ERROR_REASONS = {
   'move-not-due': ['refused', 'a patient can be received only three days after the request'],
   'move-stopped': [
     'refused',
-    'a patient cannot move while suspended, or during a claim or recovery of the account',
+    'a patient cannot move while suspended, or during a claim or recovery; the same goes for a guardian who asked',
   ],
   'move-details-needed': [
     'input-invalid',

@@ -4,6 +4,7 @@ import {
   caringInstitutions,
   hasLeftNetwork,
   hasOnlyCard,
+  isMoveStopped,
   isSameId,
   readCare,
   readIdentified,
@@ -192,7 +193,7 @@ async function requireReceivable(
         move: asked,
         office: readPerson(get, keys.id)?.home,
         isDuplicate: readCare(get, patient).closure?.reason === 'duplicate',
-        isRecovering: readRecovery(get, patient)?.status === 'open',
+        isStopped: asked !== undefined && isMoveStopped(get, asked),
         dueMs: asked ? readDueMs(get, asked, block) : 0,
         blockMs: block.timeMs,
       };
@@ -201,7 +202,7 @@ async function requireReceivable(
   );
   if (!person || !move || !isSameId(found.office, move.home))
     throw new ClientError('not-found', { what: 'request to move here' });
-  if (person.status !== 'active' || found.isRecovering) throw errorFor('move-stopped');
+  if (found.isStopped) throw errorFor('move-stopped');
   const aheadMs = Math.max(0, clock.now() - found.blockMs);
   if (found.blockMs + aheadMs < found.dueMs) throw errorFor('move-not-due', { untilMs: found.dueMs });
   return { person, move, isDuplicate: found.isDuplicate, aheadMs };

@@ -4,6 +4,7 @@ import {
   hasLeftNetwork,
   hasOnlyCard,
   readCare,
+  isMoveStopped,
   isSameId,
   RULES,
   rulesAt,
@@ -11,8 +12,6 @@ import {
   readPerson,
   type Get,
   type Person,
-  readRecovery,
-  stateKeys,
   type Move,
 } from '#consensus/ledger';
 import { ClientError, followState, type MoveObstacle, type ProfileInit } from '#client/sdk';
@@ -43,7 +42,7 @@ export interface MoveRow {
   receiveFromMs: number;
   /** The three-day waiting period is over, or the patient's institution has left the network. */
   isDue: boolean;
-  /** Whether the patient is suspended or has an account recovery in progress. Either blocks the move. */
+  /** Whether the patient, or the guardian who asked, is suspended or has an open recovery. Either blocks the move. */
   isStopped: boolean;
 }
 
@@ -91,14 +90,15 @@ export async function listPendingMoves(
     ),
   );
   const { people: ours, older } = await peopleWithEvent(client, home.id, 'move', { ...options, limit });
-  const proven = await client.read(
-    ours.flatMap(({ id }) => [stateKeys.move(id), stateKeys.recovery(id)]),
+  const wishes = await followState(
+    client,
+    (get) =>
+      ours.flatMap((patient) => {
+        const move = readMove(get, patient.id);
+        return move ? openMove(get, move, patient) : [];
+      }),
     options,
   );
-  const wishes = ours.flatMap((patient) => {
-    const move = readMove(proven.get, patient.id);
-    return move ? openMove(move, patient, readRecovery(proven.get, patient.id)) : [];
-  });
   const people = wishes.map(({ person }) => person);
   const who = await lookUpPeople(client, people, options);
   const leaving = wishes.map((move) => row(move, home.id, { name: who(move.person).name, other: move.home }));
@@ -118,18 +118,18 @@ export async function listPendingMoves(
 
 type OpenMove = Move & Pick<MoveRow, 'isStopped'> & { patient: Person };
 
-const openMove = (move: Move, patient: Person, recovery: { status: string } | undefined): OpenMove => ({
+const openMove = (get: Get, move: Move, patient: Person): OpenMove => ({
   ...move,
   patient,
-  isStopped: patient.status !== 'active' || recovery?.status === 'open',
+  isStopped: isMoveStopped(get, move),
 });
 
 /** A patient's open request to move to this institution, with the profile that she sent it. */
 function moveTo(get: Get, home: Uint8Array, id: Uint8Array): OpenMove | undefined {
   const move = readMove(get, id);
   if (move === undefined || !equalBytes(move.home, home)) return undefined;
-  const [patient, recovery] = [readPerson(get, id), readRecovery(get, id)];
-  return patient && openMove(move, { ...patient, profile: move.profile }, recovery);
+  const patient = readPerson(get, id);
+  return patient && openMove(get, move, { ...patient, profile: move.profile });
 }
 
 /** A patient who wants to move here, with the details sent to this institution. */
@@ -145,7 +145,7 @@ export interface MoveDetail extends ApplicantRow {
   askedHeight: number;
   receiveFromMs: number;
   isDue: boolean;
-  /** Whether the patient is suspended or has an account recovery in progress. Either blocks the move. */
+  /** Whether the patient, or the guardian who asked, is suspended or has an open recovery. Either blocks the move. */
   isStopped: boolean;
 }
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import {
+  isMoveStopped,
   MOVE_WINDOW_MS,
   readAudit,
   readAuditCount,
@@ -227,9 +228,13 @@ describe('a request that a guardian made', () => {
     const receipts = cases.map(([name, rules]) => {
       const chain = askedByGwen(rules);
       chain.must('north-admin-1', kind, bodyOf(name, chain));
-      return receipt(chain);
+      return [isMoveStopped(chain.get, readMove(chain.get, maria)), receipt(chain)];
     });
-    expect(receipts).toEqual([code, 'ok', 'ok']);
+    expect(receipts).toEqual([
+      [true, code],
+      [false, 'ok'],
+      [false, 'ok'],
+    ]);
   });
 
   test('does not end with the keys of somebody who did not make it', () => {
