@@ -98,7 +98,7 @@ async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promis
   await select(bob, 'Search');
   await bob.getByLabel('Search this record').fill('metoprolol');
   await bob.keyboard.press('Enter');
-  await bob.getByRole('heading', { name: /^1 .* for “metoprolol”/ }).waitFor();
+  await bob.getByRole('heading', { name: '1 record with “metoprolol”' }).waitFor();
   await capture(bob, 'find');
   await bob
     .getByRole('tabpanel')

@@ -119,7 +119,9 @@ it('a colleague sees and acknowledges an urgent value that arrives after the GP 
   await inspect(away, 'story-urgent');
   await urgent.getByRole('link', { name: /192/ }).click();
   await see(away, /192/);
-  const acknowledge = away.getByRole('button', { name: uiText('urgent.banner.this') });
+  const acknowledge = away.getByRole('button', {
+    name: `${uiText('urgent.acknowledge')}: ${uiText('urgent.banner.this')}`,
+  });
   await acknowledge.click();
   await acknowledge.waitFor({ state: 'detached' });
   await navigateAndWait(away, '/doctor');

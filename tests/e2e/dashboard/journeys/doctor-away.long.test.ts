@@ -127,7 +127,9 @@ describe.each(PATIENTS.slice(0, byTier(1, Infinity)))('a patient with $has', ({ 
     await see(his, uiText('urgent.none'));
     await watch.createResource(resourceOf('urgent', 'Heart rate'), { patient });
     await panelOf(his, 'urgent.title').getByRole('link', { name: /192/ }).click();
-    const acknowledge = his.getByRole('button', { name: uiText('urgent.banner.this') });
+    const acknowledge = his.getByRole('button', {
+      name: `${uiText('urgent.acknowledge')}: ${uiText('urgent.banner.this')}`,
+    });
     await acknowledge.click();
     await acknowledge.waitFor({ state: 'detached' });
   });

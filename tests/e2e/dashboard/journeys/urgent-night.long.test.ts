@@ -121,7 +121,9 @@ describe('an urgent pulse reading at night', () => {
     expect(await axeViolations(coverPage)).toEqual([]);
     await activate(line);
     await coverPage.getByRole('main').getByText(/192/).first().waitFor();
-    const acknowledge = coverPage.getByRole('button', { name: uiText('urgent.banner.this') });
+    const acknowledge = coverPage.getByRole('button', {
+      name: `${uiText('urgent.acknowledge')}: ${uiText('urgent.banner.this')}`,
+    });
     await activate(acknowledge);
     await acknowledge.waitFor({ state: 'detached' });
     await patientPage.getByText(/acknowledged by .*Bob Whitfield/).waitFor();
