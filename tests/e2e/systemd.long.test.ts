@@ -90,6 +90,8 @@ async function servicesAnswer(): Promise<void> {
 /** Sends a signal to the services, and waits until systemd has replaced each process. */
 async function signal(name: string, ...services: string[]): Promise<void> {
   const before = await Promise.all(services.map((service) => north.asRoot(`echo ${mainProcess(service)}`)));
+  // A stopped service has the id 0, which would signal the test's own process group on the host.
+  expect(before.map(Number)).not.toContain(0);
   await north.asRoot(`kill -${name} ${before.map((id) => id.trim()).join(' ')}`);
   for (const [i, service] of services.entries())
     await eventually(`echo ${mainProcess(service)} | grep -vxE '0|${before[i]!.trim()}'`);
