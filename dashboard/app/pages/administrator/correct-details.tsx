@@ -83,6 +83,9 @@ function OwnNameForm({ detail: { id, profile }, onDone }: Props) {
   );
 }
 
+const isClear = ({ matches, isYearOnly }: OutputOf<'administrator.findIdentityMatches'>): boolean =>
+  matches.length === 0 && !isYearOnly;
+
 function PatientForm({ detail, onDone }: Props) {
   const { id, profile } = detail;
   const save = useAction('administrator.correctDetails');
@@ -98,14 +101,14 @@ function PatientForm({ detail, onDone }: Props) {
   const isRenamed = (['family', 'given', 'birthDate'] as const).some(
     (field) => values[field].trim() !== profile?.[field],
   );
-  const isWarned = hasFailed || (found !== undefined && found.matches.length > 0);
+  const isWarned = hasFailed || (found !== undefined && !isClear(found));
   const submit = async (): Promise<void> => {
     const missing = missingIdentityErrors(values, t('administrator.correct.missing'));
     setProblems(missing);
     if (missing.length > 0) return;
     const needsCheck = isRenamed || detail.isUnfindable;
     const answer = needsCheck && !isWarned ? (found ?? (await check.ask())) : found;
-    if (needsCheck && !isWarned && answer?.matches.length !== 0) return;
+    if (needsCheck && !isWarned && !(answer && isClear(answer))) return;
     if (latestMore.current === undefined) return;
     // Name and birth date must be unique within an institution, so a second patient with the same ones gets
     // no identifiers.

@@ -94,5 +94,7 @@ function outcomeText(outcome: Outcome | undefined): string {
   if (outcome.kind === 'unreadable') return t('administrator.untagged.unreadable');
   const names = listText(outcome.institutions);
   if (outcome.kind === 'match') return t('administrator.untagged.match', { names });
-  return names === '' ? t('administrator.untagged.done') : t('administrator.untagged.partly', { names });
+  const done =
+    names === '' ? t('administrator.untagged.done') : t('administrator.untagged.partly', { names });
+  return outcome.isYearOnly ? `${done} ${t('doctor.find.year.compared')}` : done;
 }

@@ -21,7 +21,7 @@ export async function listUntagged(context: WorkerContext, { except } = { except
 
 /** `institutions` lists the institutions with a match or, for `done`, the ones that could not be checked. */
 export type CheckOutcome =
-  | { kind: 'done' | 'match'; institutions: string[] }
+  | { kind: 'done' | 'match'; institutions: string[]; isYearOnly?: true }
   | { kind: 'unreadable' }
   | { kind: 'limit'; limit: IdentityLimit };
 
@@ -42,14 +42,18 @@ export async function finishCheck(context: WorkerContext, input: { id: string })
   const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
   try {
     await client.identities.ensureKey(options);
-    const { matches, unchecked, identifiers, limit } = await client.identities.check(id, identity, options);
+    const { matches, unchecked, identifiers, limit, isYearOnly } = await client.identities.check(
+      id,
+      identity,
+      options,
+    );
     if (matches.length > 0) return { kind: 'match', institutions: names(matches) };
     if (limit !== undefined) return { kind: 'limit', limit };
     await client.people.correct(id, profile, {
       ...options,
       identifiers: await withPilotTags(context, id, identifiers),
     });
-    return { kind: 'done', institutions: names(unchecked) };
+    return { kind: 'done', institutions: names(unchecked), ...(isYearOnly && { isYearOnly }) };
   } catch (error) {
     if (error instanceof ClientError && error.code === 'input-invalid') return { kind: 'unreadable' };
     const limit = limitOfFailure(error);
