@@ -139,7 +139,7 @@ async function review({ open, capture }: TutorialDriver): Promise<void> {
     await ove.getByText(line).first().waitFor();
   await capture(ove, 'audit');
   await select(ove, 'Who can read my record');
-  await ove.locator('summary', { hasText: 'Bob Whitfield' }).first().click();
+  await ove.locator('.access-row summary', { hasText: 'Bob Whitfield' }).first().click();
   await ove.getByRole('button', { name: 'Stop sharing: Bob Whitfield' }).click();
   await ove.locator('dialog[open]').getByRole('button', { name: 'Stop sharing' }).click();
   await ove.getByText('Access updated').first().waitFor();
