@@ -42,8 +42,8 @@ export function ProfileBanner({ ward }: { ward: string }) {
  */
 export function ProfileGuard({ children }: { children: ComponentChildren }) {
   const why = profileIn(currentPath.value) ? refusal.value : undefined;
-  // These two pages open no record, so they work without the keys.
-  const needsKeys = !/\/(sharing|profiles)$/.test(currentPath.value);
+  // These pages open no record, so they work without the keys.
+  const needsKeys = !/\/(sharing|profiles|account)$/.test(currentPath.value);
   if (why === undefined || (why === 'no-keys' && !needsKeys)) return <>{children}</>;
   const isGuardian = why === 'no-keys';
   return (

@@ -1,12 +1,13 @@
 // @vitest-environment happy-dom
 /** The controls and details that the pages show only on request, or leave out. */
 import { expect, it } from 'vitest';
-import { press, screen, show, signIn, textOf, worker } from './dom.ts';
+import { press, screen, show, signIn, textOf, visit, worker } from './dom.ts';
 import { Page as SecurityNotices } from '../../../../dashboard/app/pages/account/alerts.tsx';
 import { AddMenu } from '../../../../dashboard/app/pages/entry/add-menu.tsx';
 import { AccessRow } from '../../../../dashboard/app/pages/patient/access/access-row.tsx';
 import { ChartKeyInformation } from '../../../../dashboard/app/pages/record/key-information.tsx';
 import { ObservationTable } from '../../../../dashboard/app/pages/record/measurements/observation-table.tsx';
+import { ProfileBanner, ProfileGuard } from '../../../../dashboard/app/shell/profile-banner.tsx';
 
 const chartOf = (reader: string) => ({ reader, chartRef: { patient: 'aa' }, base: '/chart' });
 const menu = () => screen.getAllByRole('menuitem').map((item) => textOf(item));
@@ -77,4 +78,18 @@ it('a security notice names a patient whose name cannot be read', async () => {
   worker.answer('account.listAlerts', { alerts: [{ kind: 'suspension', person: 'c8b18e6623' }], names: {} });
   const { text } = await show(SecurityNotices);
   expect(text()).toContain('Patient c8b18e66’s account has been suspended');
+});
+
+it.each([
+  ['sharing', true],
+  ['account', true],
+  ['records', false],
+])('a guardian without keys is let into the ward’s %s: %s', async (page, isOpen) => {
+  const wards = [{ patient: 'ab', patientName: 'Ida', state: 'active', hasKeys: false }];
+  worker.answer('patient.listGuardians', { wards });
+  await visit(`/patient/wards/ab/${page}`);
+  await show(ProfileBanner, { ward: 'ab' });
+  await show(ProfileGuard, { children: 'The page' });
+  expect(textOf()).toContain('Ida');
+  expect(textOf().includes('The page')).toBe(isOpen);
 });
