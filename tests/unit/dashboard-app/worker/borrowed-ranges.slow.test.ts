@@ -36,6 +36,7 @@ it.each([
   [7, {}, ['critical', 'high'], USUAL],
   [5.5, range(4, 5.6), [], [4, 5.6]],
   [5.5, { interpretation: [{ coding: [{ code: 'N' }] }] }, [], undefined],
+  [5.9, { interpretation: [{ coding: [{ code: 'N' }] }], ...range(...USUAL) }, ['high'], USUAL],
   [4.2, { interpretation: [{ coding: [{ code: 'H' }] }] }, ['high'], undefined],
 ])('a potassium of %d with %j has the flags %j beside the range %j', (value, more, flags, shown) => {
   const resources = [potassium('2026-01-05', 4, range(...USUAL)), potassium('2026-02-05', value, more)];
