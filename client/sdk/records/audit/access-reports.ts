@@ -172,6 +172,11 @@ export class AccessReports {
     }
   }
 
+  /** Reports an opening that names no record; see chart-views.ts. @throws ClientError */
+  viewed(patient: Uint8Array, options: CallOptions): Promise<void> {
+    return this.#secure(buildAccessReports(patient, [], 'open'), options);
+  }
+
   /** Commits the lines, without falling back on the queue. @throws ClientError */
   async commit(reports: readonly AccessReport[], options: CallOptions): Promise<void> {
     await Promise.all(reports.map((report) => this.#sender.commit(report, options)));

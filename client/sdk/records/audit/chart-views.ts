@@ -22,14 +22,13 @@ const viewPurpose = (grant: Uint8Array): Uint8Array => purposeCommitment(grant, 
 
 /** Call it only when a person has the chart on screen. @internal */
 export async function reportChartView(
-  client: NetworkClient,
+  client: NetworkClient & {
+    readonly records: { viewed(patient: Uint8Array, options: CallOptions): Promise<void> };
+  },
   { patient, shared }: ChartView,
   options: CallOptions,
 ): Promise<void> {
-  if (shared === undefined) {
-    await client.submit('access.report', { patient, records: [], action: 'open' }, options);
-    return;
-  }
+  if (shared === undefined) return await client.records.viewed(patient, options);
   const { grant, record } = shared;
   const items = [{ record, slot: 0, rekey: 0 }];
   await client.submit('access.request', { grant, items, purpose: viewPurpose(grant) }, options);

@@ -82,6 +82,15 @@ describe('reading somebody else’s record', () => {
 });
 
 describe('reading without a quorum', () => {
+  it('still tells the patient that a person looked', async () => {
+    const { network, patient, doctor, lines } = await scene();
+    network.tampering = { isStopped: true };
+    await recordCalls['record.reportViewed'](benchWorkerContext(doctor), { patient: toHex(patient) });
+    network.tampering = {};
+    await doctor.records.flushReports();
+    expect(await lines('open')).toMatchObject([{ actor: doctor.keys.id, records: [] }]);
+  });
+
   it('stores the audit line encrypted on the device, and sends it once on the next run, even after the assignment has ended', async () => {
     const { network, maria, alice, patient, reportStore, doctor, start, hits, ids, opened } = await scene();
     network.tampering = { isStopped: true };
