@@ -56,6 +56,8 @@ export const askedExit = signal<Exit | undefined>(undefined);
 
 /** Errors that reject the input or the person, so that there is nothing to finish later. */
 const REJECTIONS = /^(?:refused|input-invalid|no-access|forbidden|not-found|open-failed|recovery-code)/;
+/** Conflicts that a check finds before anything is sent. */
+const FAILED_CHECKS: ReadonlySet<string | undefined> = new Set(['open-work', 'last-carer']);
 
 const writer = computed(() => (session.value.kind === 'signed-in' ? session.value.person.id : undefined));
 
@@ -104,8 +106,9 @@ export async function trackWrite<Output>(
     await (init.isComplete?.(output) === false && !isWatched() ? keep('') : dismissWrite(id));
     return output;
   } catch (error) {
-    const { code, what } = error as CallError;
-    const isKnown = init.signal?.aborted || (isWatched() && !init.draft && REJECTIONS.test(code));
+    const { code, reason, what } = error as CallError;
+    const isRejected = REJECTIONS.test(code) || FAILED_CHECKS.has(reason);
+    const isKnown = init.signal?.aborted || (isWatched() && !init.draft && isRejected);
     await (isKnown && writer.peek() === person ? dismissWrite(id) : keep(what));
     throw error;
   } finally {

@@ -38,10 +38,10 @@ const openForm = (name = 'patient.revokeShare') =>
 async function submit(form, input: object = { grant: 'a' }) {
   const done = form.current.run(input);
   const { resolve, reject } = await vi.waitUntil(() => sent.pop(), { interval: 1 });
-  return (code?: string) =>
+  return (code?: string, reason?: string) =>
     act(async () => {
       if (code === undefined) resolve({});
-      else reject(new CallError({ code, facts: {} }));
+      else reject(new CallError({ code, reason, facts: {} }));
       await done;
     });
 }
@@ -106,6 +106,15 @@ describe('a submitted write', () => {
     await form.unmount();
     expect(await states()).toEqual(left);
   });
+
+  it.each(['open-work', 'last-carer'])(
+    'that its check refused with %s leaves no reminder',
+    async (reason) => {
+      const answer = await submit(await openForm('team.discharge'));
+      await answer('contended', reason);
+      expect(await states()).toEqual([]);
+    },
+  );
 
   it('is sealed, hidden from the next user, and shown to its writer without being sent again', async () => {
     const answer = await submit(await openForm(), { card: 'a secret' });
