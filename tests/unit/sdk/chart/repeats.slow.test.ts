@@ -192,7 +192,8 @@ it('returns a referral that is accepted and declined at once, and a repetition d
     declining = chief.referrals.decline({ ...ref, reason: 'No bed' });
     return answered.promise;
   };
-  await overtake('record.anchor', decline, () => nurse.referrals.accept(ref));
+  const [, accepted] = await overtake('record.anchor', decline, () => reasonOf(nurse.referrals.accept(ref)));
+  expect(accepted).toBe('referral-not-waiting');
   ending.resolve();
   await declining;
   expect(await reasonOf(send())).toBe('referral-not-waiting');

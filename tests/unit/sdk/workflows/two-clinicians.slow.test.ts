@@ -1,6 +1,7 @@
 /** Two clinicians work on one patient at once. No act answers what its user has not seen, or is dropped without a word. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
 import { changeEntry, getHeight } from '../../../../dashboard/app/worker/entry/clinical-actions.ts';
 import { teamCalls } from '../../../../dashboard/app/worker/team/calls.ts';
@@ -92,6 +93,41 @@ it('tells a member that a colleague’s refusal came first', async () => {
   beforeUpload(chief, () => nurse.referrals.decline(seen));
   for (const act of ['accept', 'decline'])
     await expect(chief.referrals[act](seen)).rejects.toMatchObject(refusal('referral-not-waiting'));
+});
+
+it('keeps an acceptance that came first, and tells the member who declined', async () => {
+  using world = await World.open();
+  const { ref, gp, chief, read } = await practice(world);
+  await gp.referrals.send(ref);
+  const nurse = await world.as('nurse');
+  beforeUpload(chief, () => nurse.referrals.accept(ref));
+  await expect(chief.referrals.decline({ ...ref, reason: 'No beds' })).rejects.toMatchObject(
+    refusal('referral-not-waiting'),
+  );
+  for (const client of [chief, await releasedClient('0.7.0', world, 'gp')])
+    expect(await read(client)).toMatchObject({ status: 'accepted', answer: { by: { id: nurse.keys.id } } });
+});
+
+it('keeps the limits that a colleague has stored but not yet put in force', async () => {
+  using world = await World.open();
+  const { patient, gp, partner } = await practice(world);
+  const save = ({ alerts }, high, seenHeight) =>
+    alerts.setLimits(patient, { limits: { '8867-4': { low: 40, high } }, seenHeight });
+  await save(gp, 120);
+  const { height } = await gp.alerts.limits(patient);
+  const submit = Reflect.get(TransactionSubmitter.prototype, 'submit');
+  const spy = vi.spyOn(TransactionSubmitter.prototype, 'submit').mockImplementation(function (
+    this: TransactionSubmitter,
+    ...args
+  ) {
+    if (args[0] !== 'alert.limits') return submit.apply(this, args);
+    spy.mockRestore();
+    return Promise.reject(new Error('interrupted'));
+  });
+  await expect(save(partner, 110, height)).rejects.toThrow('interrupted');
+  await expect(save(gp, 150, height)).rejects.toMatchObject(refusal('limits-changed'));
+  world.wait(1);
+  await save(gp, 150, height);
 });
 
 it('stops a discharge that a referral or a new admission has overtaken, and then shows the referral', async () => {
