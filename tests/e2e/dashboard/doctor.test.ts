@@ -189,8 +189,9 @@ describe('a doctor in charge', () => {
     await page.getByRole('heading', { level: 1, name: 'Telephone call' }).waitFor();
     await page.getByText('Palpitations in the evening.').waitFor();
     await page.getByRole('link', { name: uiText('record.node') }).click();
-    await page.getByText(uiText('record.node.cipher')).waitFor();
-    expect(await page.locator('main').innerText()).not.toContain('Palpitations');
+    const panel = (key) => page.getByRole('region', { name: uiText(key) });
+    await panel('record.node.readable').getByText('Palpitations').waitFor();
+    expect(await panel('record.node.cipher').locator('pre').innerText()).toMatch(/^[\da-f\s]+$/);
   });
 
   it('stops an imported prescription in two clicks, and responds to the patient’s correction of another medicine', async () => {
