@@ -260,7 +260,10 @@ export class Pack {
   }
 }
 
-/** Reads a range. Bad sectors read as zeros, so that only the blocks in them are lost. */
+/**
+ * Reads a range. Bad sectors are filled in, so that only the blocks in them are lost. The filling is not zero, which
+ * would pass for a torn append.
+ */
 async function readRange(file: string, range?: Range): Promise<Buffer | undefined> {
   let fd: number;
   try {
@@ -283,7 +286,10 @@ async function readRange(file: string, range?: Range): Promise<Buffer | undefine
         at += count;
       } catch (error) {
         if (!isUnreadable(error)) throw error;
-        if (step === SECTOR_BYTES) at += wanted;
+        if (step === SECTOR_BYTES) {
+          data.fill(0xff, at, at + wanted);
+          at += wanted;
+        }
         step = SECTOR_BYTES;
       }
     }

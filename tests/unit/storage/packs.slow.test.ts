@@ -451,6 +451,24 @@ describe('damaged files', () => {
     expect([store.quarantined, await store.has(blockOf(3).cid)]).toEqual([reports, true]);
   });
 
+  it('reports an unreadable sector among the blocks that were not indexed before a crash', async () => {
+    const directory = scratchDirectory();
+    await using writer = await open(directory, { packBytesMax: 100_000 });
+    await writer.putBatch(blocksOf(40));
+    const crashed = snapshotOf(directory);
+    const readSync = fs.readSync as (...args: unknown[]) => number;
+    const read = vi.spyOn(fs, 'readSync').mockImplementation((...args: unknown[]) => {
+      if (args[4] === 0 && Number(args[3]) >= 4096) throw failure('EIO');
+      return readSync(...args);
+    });
+    syncBuiltinESMExports();
+    await using store = await open(crashed).finally(() => {
+      read.mockRestore();
+      syncBuiltinESMExports();
+    });
+    expect([store.quarantined, await store.has(blockOf(39).cid)]).toEqual([1, true]);
+  });
+
   it.each([
     ['a row that vanished', (directory: string) => loseRow(directory, 2), [3]],
     ['a tombstone', (directory: string) => flipBit(`${packFiles(directory)[0]}.deleted`, 35), [3]],
