@@ -217,6 +217,7 @@ export class BlockRetention {
     for (const rows of this.#pages(ORPHANED_BODIES))
       for (const [key, link] of rows) {
         const owner = key.slice(0, ID_BYTES);
+        this.#unreadFrom = NONE;
         this.#write([
           ...references.link(owner, owner, [CID.decode(link)], REFERENCE_KIND.body),
           [LEAVING, owner, owner],

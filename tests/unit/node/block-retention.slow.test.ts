@@ -257,8 +257,6 @@ describe('block retention', () => {
         .parts()
         .store.put(ORPHANED_BODIES, concatBytes(erased.header.multihash.digest, multihash.digest), bytes);
     await node.restart();
-    // A restore deletes the marker which says that every header has been read.
-    node.parts().store.update('bodies-read', [[utf8('height'), null]]);
     await expect.poll(async () => [node.settled(), await stored()]).toEqual([true, [false, true]]);
   });
 
