@@ -29,6 +29,7 @@ import {
   openLedgerStore,
   PinnedRows,
   salvageRows,
+  StorageError,
   syncDirectoryNow,
   type BlockStore,
   type DamageListener,
@@ -175,12 +176,21 @@ async function copyIndexes(init: Update, work: ProgressContext): Promise<Continu
   return manifest;
 }
 
+function openNodeLedger(directory: string): LedgerReader {
+  try {
+    if (existsSync(join(directory, DATABASE_FILE))) return openLedgerReader(directory);
+  } catch (error) {
+    // Version 0 is a database without tables: it has lost its contents, or the node is just creating it.
+    if (!(error instanceof StorageError && error.facts['version'] === 0)) throw error;
+  }
+  throw new Error('the node has no ledger yet');
+}
+
 // oxlint-disable-next-line complexity -- split `copyChanges` before adding a branch
 async function copyChanges(init: Update, work: ProgressContext): Promise<ContinuousManifest> {
   const { dataDir, directory, rereads, ignoresStamps = false } = init;
   const [from, to] = [dataLayout(dataDir), dataLayout(directory)];
-  if (!existsSync(join(from.ledger, DATABASE_FILE))) throw new Error('the node has no ledger yet');
-  using ledger = openLedgerReader(from.ledger);
+  using ledger = openNodeLedger(from.ledger);
   if (ledger.height === 0 || readBackfillProgress(ledger) !== undefined)
     throw new Error('the node is still fetching its ledger');
   const head = manifestHead(init, ledger.blockAt(ledger.height)?.block);

@@ -1,4 +1,13 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '#base';
@@ -357,6 +366,13 @@ describe('a continuous backup', () => {
     store.installSnapshot({ ...network.chain.at(-1)!, height: network.height }, [], []);
     expect(await update()).toMatchObject({ height: network.height, missing: NOTHING });
     expect((await restore()).problems).toEqual([]);
+  });
+
+  it('says that a node whose database is empty has no ledger', async () => {
+    const dataDir = scratchDirectory();
+    mkdirSync(join(dataDir, 'ledger'));
+    writeFileSync(join(dataDir, 'ledger', 'ledger.sqlite'), '');
+    await expect(updateContinuousBackup({ ...init(), dataDir })).rejects.toThrow('has no ledger yet');
   });
 
   it('refuses to follow a node that has rolled back or switched to another branch', async () => {
