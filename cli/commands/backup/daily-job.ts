@@ -6,6 +6,7 @@ import { recordFailedBackup } from '#node/backup/failed-backups.ts';
 import { describeDamage, type DamageListener, lockDirectory } from '#storage';
 import { holdsContinuousBackup } from './continuous.ts';
 import { type BackupFinding } from './finding.ts';
+import { guardLedgerLog } from './log-guard.ts';
 import { isContinuous, isDailyCopy } from './manifest.ts';
 import { isVerificationDue, listBackupsIn, nextBackupIn, pruneBackups } from './rotate.ts';
 import { requireBackupDisk, requireParent } from './target.ts';
@@ -87,6 +88,7 @@ async function addDatedBackup(args: CommandArgs, folder: string, keep: number): 
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   using lock = new DisposableStack();
   lock.defer(lockDirectory(folder));
+  lock.use(guardLedgerLog(io, config.dataDir));
   for (const place of [folder, options.path('scratch')])
     if (place !== undefined && existsSync(place)) discardInterruptedVerifications(place);
   const backups = () => listBackupsIn(folder, { config, genesis }, Date.now());

@@ -19,6 +19,7 @@ import { withProgress } from '../../terminal/progress.ts';
 import { openNodeBucket } from '../../node-bucket.ts';
 import { readNodeStartInputs } from '../start.ts';
 import { holdsContinuousBackup, updateContinuousBackup } from './continuous.ts';
+import { guardLedgerLog } from './log-guard.ts';
 import { createNodeSupplier } from './node-supplier.ts';
 import { countMissing, describeCoverage } from './records.ts';
 import { requireBackupDisk, requireParent } from './target.ts';
@@ -33,6 +34,8 @@ const LEDGER_POLL_MS = 1_000;
 export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
   const { config, genesis } = readNodeStartInputs(options.requiredPath('config'));
   requireNodeUser(config);
+  using guard = new DisposableStack();
+  guard.use(guardLedgerLog(io, config.dataDir));
   const directory = options.requiredPath('backup');
   const intervalMs =
     1000 * (options.integer('interval', { min: 1, max: 86_400 }) ?? INTERVAL_SECONDS_DEFAULT);
