@@ -72,6 +72,7 @@ export interface OpenIdOptions extends RelyingPartyInit {
   readonly name: string;
   readonly required: boolean;
   readonly outageHours: number;
+  readonly watchDays: number;
 }
 
 export interface DashboardOptions {

@@ -160,6 +160,11 @@ const openIdSchema = z.strictObject({
     .describe(
       'While the provider is down, staff who signed in there within this many hours can sign in without it',
     ),
+  watchDays: count(0, 400)
+    .default(90)
+    .describe(
+      'For how many days after a sign-in the node asks the provider whether that user has been disabled',
+    ),
 });
 
 const bucketSchema = z.strictObject({

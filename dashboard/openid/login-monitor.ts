@@ -1,4 +1,4 @@
-import { MINUTE_MS } from '#base';
+import { HOUR_MS, MINUTE_MS } from '#base';
 import type { NodeStatus } from '#node/api';
 import type { OpenIdError, ProviderSession, RelyingParty } from '#node/api/openid.ts';
 import { monotonicTime, type Clock, type Logger } from '#node/services';
@@ -16,6 +16,8 @@ export const RECHECK_MS = 60_000;
  * outage would let a disabled user back in.
  */
 export const IDLE_RECHECK_MS = 15 * MINUTE_MS;
+/** The interval for a login that is too old to admit anybody. These checks only find somebody who has left. */
+const DORMANT_RECHECK_MS = 6 * HOUR_MS;
 const CHECKS_CONCURRENT_MAX = 8;
 /**
  * The time budget for idle logins in each sweep, so that thousands of them cannot delay the checks of open
@@ -52,6 +54,8 @@ interface LoginMonitorInit {
   readonly store: LoginStore;
   readonly leavers: Leavers;
   readonly sessions: Pick<Sessions, 'logins' | 'endUnless'>;
+  /** How long after its sign-in a login can still admit its user. */
+  readonly recentMs: number;
   /** How long after its sign-in a login without a session is still checked. */
   readonly retentionMs: number;
   readonly clock: Clock;
@@ -139,7 +143,7 @@ export class LoginMonitor {
     );
   }
 
-  /** The provider's current verdict; undefined for a login that has not signed in recently. */
+  /** The provider's current verdict; undefined for a login that is no longer checked. */
   async check(id: string): Promise<Verdict | undefined> {
     const login = this.#logins.get(id);
     if (login === undefined || this.#isStopped) return undefined;
@@ -178,7 +182,7 @@ export class LoginMonitor {
   }
 
   async #sweep(): Promise<void> {
-    const { health, sessions, retentionMs, clock } = this.#init;
+    const { health, sessions, recentMs, retentionMs, clock } = this.#init;
     await health.refresh();
     const active = sessions.logins();
     for (const [id, login] of this.#logins) {
@@ -189,13 +193,16 @@ export class LoginMonitor {
     const checksMax = monotonicTime(clock) < this.#throttle.untilMs ? this.#throttle.checksMax : Infinity;
     const sweep = { answered: 0, isThrottled: false };
     await this.#checkAll(this.#due(active, ANSWER_REUSE_MS, checksMax), Infinity, sweep);
-    const idle = [...this.#logins.keys()].filter((id) => !active.has(id));
-    const idleMax = Math.max(checksMax - sweep.answered, Math.ceil(checksMax / 10));
-    await this.#checkAll(
-      this.#due(idle, IDLE_RECHECK_MS, idleMax),
-      monotonicTime(clock) + IDLE_SWEEP_MS_MAX,
-      sweep,
+    const { idle = [], dormant = [] } = Object.groupBy(
+      [...this.#logins.keys()].filter((id) => !active.has(id)),
+      (id) => (clock.now() - (this.find(id)?.signedInAtMs ?? 0) < recentMs ? 'idle' : 'dormant'),
     );
+    const idleMax = Math.max(checksMax - sweep.answered, Math.ceil(checksMax / 10));
+    const due = [
+      ...this.#due(idle, IDLE_RECHECK_MS, idleMax),
+      ...this.#due(dormant, DORMANT_RECHECK_MS, idleMax),
+    ];
+    await this.#checkAll(due.slice(0, idleMax).values(), monotonicTime(clock) + IDLE_SWEEP_MS_MAX, sweep);
     if (this.#isStopped) return;
     this.#unsuspended = this.#init.leavers.find(
       new Map(this.refusals().map(({ login, atMs }) => [login, atMs])),

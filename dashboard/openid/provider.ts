@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { HOUR_MS } from '#base';
+import { DAY_MS, HOUR_MS } from '#base';
 import {
   loginOf,
   OpenIdError,
@@ -31,6 +31,7 @@ export class OpenIdProvider {
     const { accountsFile, services, backend, clock, logger } = node;
     // Use a separate file, to keep the tokens out of backups.
     const file = accountsFile === undefined ? ':memory:' : join(dirname(accountsFile), 'openid.sqlite');
+    const recentMs = Math.max(SESSION_ABSOLUTE_MS, options.outageHours * HOUR_MS);
     this.options = options;
     this.#node = node;
     this.#party = new RelyingParty(options);
@@ -41,7 +42,8 @@ export class OpenIdProvider {
       party: this.#party,
       store: new LoginStore(file, services.selfSealer),
       leavers: new Leavers(services),
-      retentionMs: Math.max(SESSION_ABSOLUTE_MS, options.outageHours * HOUR_MS),
+      recentMs,
+      retentionMs: Math.max(recentMs, options.watchDays * DAY_MS),
       sessions,
       clock,
       logger,

@@ -76,7 +76,8 @@ async function linked(): Promise<Browser> {
 
 async function start(more: Partial<OpenIdOptions> | 'no provider' = {}): Promise<void> {
   await node?.dashboard.stop();
-  const openid = { ...CLIENT, issuer: provider.issuer, name: 'North ID', required: false, outageHours: 72 };
+  const limits = { outageHours: 72, watchDays: 90 };
+  const openid = { ...CLIENT, ...limits, issuer: provider.issuer, name: 'North ID', required: false };
   const accountsFile = join(folder, 'accounts.sqlite');
   node = await startTestDashboard({
     services,
@@ -232,6 +233,18 @@ describe('a disabled user', () => {
     await eventually(reported).toEqual({ count: 1, sinceMs: expect.any(Number) });
     services.addAccount(alice, 'suspended', { ...services.account(alice.id), state: 'suspended' });
     await eventually(reported).toBeUndefined();
+  });
+
+  it('is reported if her last sign-in was longer ago than outageHours', async () => {
+    await (await linked()).ask({ method: 'DELETE', path: '/api/v1/session' });
+    await start();
+    node.clock.advance(100 * HOUR_MS);
+    expect(await new Browser().signIn()).toBe('provider-required');
+    provider.disable('alice');
+    await eventually(() => {
+      node.clock.advance(HOUR_MS);
+      return node.dashboard.status().staffSignIn?.unsuspended?.count;
+    }).toBe(1);
   });
 
   it('lets a disabled user raise an objection, but nothing else', async () => {
