@@ -317,15 +317,20 @@ it('her doctor answers a request for access, until the patient has erased her ac
   await maria.care.acceptAssignment(bob.keys.id);
   const patient = toHex(maria.keys.id);
   const [commands] = blocksOf(sectionOf('DATA-PROTECTION.md', 'Answer a request for access'), 'sh access');
+  // Without the option, the export of an erased account would wait for its deleted blocks.
   const answer = (): Promise<string> =>
     east.asOperator(`rm -f ${patient}.*
       export PHR_NODE_URL=http://127.0.0.1:7401 PHR_GENESIS=genesis.cbor PHR_ACCOUNT=bob PHR_PASSPHRASE_FILE=passphrase
-      ${commands!.replaceAll('PATIENT', patient)}`);
+      ${commands!.replaceAll('PATIENT', patient).replace('phr export', '$& --patience 0')}`);
   await answer();
   expect(String(east.read(`${OPERATOR_HOME}/${patient}.tar`))).toContain('Penicillin');
   expect(String(east.read(`${OPERATOR_HOME}/${patient}.csv`))).toContain(toHex(bob.keys.id));
   await maria.erasure.erasePerson(maria.keys.id);
-  await expect(answer()).rejects.toThrow(/erased|no-access/);
+  await vi.waitFor(async () => {
+    await answer();
+    expect(String(east.read(`${OPERATOR_HOME}/${patient}.csv`))).toContain('person.erase');
+    expect(String(east.read(`${OPERATOR_HOME}/${patient}.tar`))).not.toContain('Penicillin');
+  }, WAIT);
 });
 
 it('a member that ends the pilot keeps no file or process of its node', STEP, async () => {
