@@ -16,7 +16,7 @@ import { RELAY } from './network-namespaces.ts';
 
 /** The system that every machine copies. It is kept, because it takes minutes to install. */
 const DEBIAN = process.env['PHR_DEBIAN_ROOT'] ?? join(ROOT, 'node_modules/.cache/debian-bookworm');
-const PACKAGES = 'systemd,systemd-sysv,dbus,procps,curl,bindfs,fuse3,libatomic1,sudo,acl,iproute2,openssl';
+const PACKAGES = 'systemd,systemd-sysv,dbus,procps,curl,fuse3,libatomic1,sudo,acl,iproute2,openssl';
 const PROGRAMS = ['debootstrap', 'systemd-nspawn', 'nsenter', 'ip'];
 const CONTROL_GROUPS = ['', 'systemd', 'unified'].map((tree) => join('/sys/fs/cgroup', tree));
 const PATH = 'PATH=/usr/local/bin:/usr/sbin:/usr/bin';
@@ -39,15 +39,9 @@ export async function prepareMachines(): Promise<string | undefined> {
     const part = `${DEBIAN}.part`;
     rmSync(part, { recursive: true, force: true });
     mkdirSync(dirname(part), { recursive: true });
-    // bindfs would bring the older fuse, which conflicts with fuse3 and refuses the option nofail.
-    await host(
-      'debootstrap',
-      '--variant=minbase',
-      `--include=${PACKAGES}`,
-      '--exclude=fuse',
-      'bookworm',
-      part,
-    );
+    await host('debootstrap', '--variant=minbase', `--include=${PACKAGES}`, 'bookworm', part);
+    // debootstrap does not know that fuse3 provides fuse, and would install both for bindfs, which fails.
+    await host('chroot', part, 'apt-get', 'install', '--yes', '--no-install-recommends', 'bindfs');
     renameSync(part, DEBIAN);
     return undefined;
   } catch (error) {
