@@ -317,11 +317,10 @@ it('her doctor answers a request for access, until the patient has erased her ac
   await maria.care.acceptAssignment(bob.keys.id);
   const patient = toHex(maria.keys.id);
   const [commands] = blocksOf(sectionOf('DATA-PROTECTION.md', 'Answer a request for access'), 'sh access');
-  // Without the option, the export of an erased account would wait for its deleted blocks.
   const answer = (): Promise<string> =>
     east.asOperator(`rm -f ${patient}.*
       export PHR_NODE_URL=http://127.0.0.1:7401 PHR_GENESIS=genesis.cbor PHR_ACCOUNT=bob PHR_PASSPHRASE_FILE=passphrase
-      ${commands!.replaceAll('PATIENT', patient).replace('phr export', '$& --patience 0')}`);
+      ${commands!.replaceAll('PATIENT', patient).replace(/^phr export.*/m, '$& 2> refusal || true')}`);
   await answer();
   expect(String(east.read(`${OPERATOR_HOME}/${patient}.tar`))).toContain('Penicillin');
   expect(String(east.read(`${OPERATOR_HOME}/${patient}.csv`))).toContain(toHex(bob.keys.id));
@@ -329,7 +328,7 @@ it('her doctor answers a request for access, until the patient has erased her ac
   await vi.waitFor(async () => {
     await answer();
     expect(String(east.read(`${OPERATOR_HOME}/${patient}.csv`))).toContain('person.erase');
-    expect(String(east.read(`${OPERATOR_HOME}/${patient}.tar`))).not.toContain('Penicillin');
+    expect(String(east.read(`${OPERATOR_HOME}/refusal`))).toContain('has been erased');
   }, WAIT);
 });
 

@@ -1,5 +1,6 @@
 import { toHex } from '#crypto';
 import { RESEARCH_DATES } from '#client/clinical';
+import { errorFor } from '#node/api/client-error.ts';
 import {
   EXIT,
   JSON_OPTION,
@@ -73,6 +74,9 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
       display.show(() => (what === 'waiting' ? 'waiting for the node' : `${what} ${done} of ${total}`)),
   };
   const patient = named ?? client.keys.id;
+  // An erased account's blocks are deleted, so the export would wait for them in vain.
+  if (named && (await client.people.find(named, callOptions))?.status === 'revoked')
+    throw errorFor('account-erased');
   const begun = performance.now();
   const spool = new FileSpool(exportSpoolPath(file), client.keys, grant);
   let report: ExportReport;

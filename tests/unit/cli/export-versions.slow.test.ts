@@ -36,7 +36,7 @@ beforeAll(async () => {
   });
 });
 
-/** Returns a function that runs a command as this person, and expects it to succeed. */
+/** Returns a function that runs a command as this person, and expects it to succeed unless told otherwise. */
 async function commandsOf({ keys }) {
   const { url, server } = await serveNode(network);
   onTestFinished(() => server.close().closeAllConnections());
@@ -48,10 +48,10 @@ async function commandsOf({ keys }) {
   };
   for (const [name, content] of Object.entries(files))
     writeFileSync(join(cwd, name), content, { mode: 0o600 });
-  return async (words) => {
+  return async (words, { fails = false } = {}) => {
     const line = `${words} --node ${url} --genesis genesis --keystore keys --passphrase-file passphrase`;
     const result = await phr(line.split(' '), { cwd, stateDir: mkdtempSync(join(cwd, 'state-')) });
-    expect(result.code, result.err).toBe(0);
+    expect(result.code !== 0, result.err).toBe(fails);
     return result;
   };
 }
@@ -179,4 +179,15 @@ describe('superseded versions', () => {
     expect(readFileSync(join(cwd, 'letter'), 'utf8')).toBe('Wrong');
     expect((await run(`export --grant ${toHex(grant)} --out files.json`)).out).toContain('phr open --grant');
   });
+});
+
+it('refuses at once to export an erased account', async () => {
+  const erna = await registerAndApprove(network, 'erna', 'patient');
+  await administratorsAt(network, 0)[0].care.assign(erna.keys.id, alice.keys.id);
+  await erna.care.acceptAssignment(alice.keys.id);
+  await erna.erasure.erasePerson(erna.keys.id);
+  const run = await commandsOf(alice);
+  const { err } = await run(`export --patient ${toHex(erna.keys.id)} --out erased.json`, { fails: true });
+  expect(err).toContain('has been erased');
+  expect(readdirSync(cwd)).not.toContain('erased.json');
 });
