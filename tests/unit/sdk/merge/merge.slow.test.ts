@@ -248,7 +248,9 @@ it('returns a copied referral to its sender', async () => {
   world.wait(2);
   await scene.close();
   await gp.cards.merge(twin);
-  expect((await chief.worklist.list()).items).toMatchObject([{ referral: { ...original, patient } }]);
+  expect((await chief.worklist.list()).items).toMatchObject([
+    { referral: { ...original, patient, requestHeight: expect.any(Number) } },
+  ]);
 });
 
 it('copies nothing into a study that the patient refused, while the rules cannot withhold a copy', async () => {
