@@ -1,6 +1,7 @@
 import { identityInput } from '#crypto/identity';
 import { ClientError } from '#node/api';
 import { isYear } from './profile.ts';
+import { TRANSLITERATIONS } from './transliterations.ts';
 
 /** The details of an identity document. They leave the client only in blinded form. */
 export interface Identity {
@@ -14,18 +15,6 @@ export interface Identity {
 
 export type IdentityBasis = 'names' | 'number';
 
-/** Letters that do not decompose into a base letter and a combining mark. */
-export const TRANSLITERATIONS: Readonly<Record<string, string>> = {
-  ß: 'ss',
-  æ: 'a',
-  œ: 'o',
-  ø: 'o',
-  đ: 'd',
-  ð: 'd',
-  þ: 'th',
-  ł: 'l',
-  ı: 'i',
-};
 const NAME_LENGTH_MAX = 200;
 
 /**

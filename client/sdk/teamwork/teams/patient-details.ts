@@ -4,7 +4,7 @@ import { readWriters } from '#consensus/ledger';
 import { currentName, medicalRecordNumber, objectsOf, textOf, type Resource } from '#client/clinical';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
-import { TRANSLITERATIONS } from '../../people/registration/identity-input.ts';
+import { TRANSLITERATIONS } from '../../people/registration/transliterations.ts';
 import { DESK_SYSTEM, isOwner, OWNER_RECORD } from '../../records/patient/owner-resource.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { Records } from '../../records/store/records.ts';
