@@ -148,7 +148,7 @@ beforeAll(async () => {
     cleanup.defer(() => machine.halt());
     await machine.install();
     recoveryCodes.set(machine, []);
-    machine.write('/root/.npmrc', npmrc);
+    machine.write('root/.npmrc', npmrc);
     machine.write(`${OPERATOR_HOME}/${basename(packed)}`, readFileSync(packed));
     machine.write(`${OPERATOR_HOME}/passphrase`, PASSPHRASE);
     machine.write('/etc/fstab', '/srv/disk /mnt/phr/backup fuse.bindfs nofail,_netdev 0 0\n');

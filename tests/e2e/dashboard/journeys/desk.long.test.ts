@@ -88,6 +88,9 @@ it('warns about a duplicate record, and copies its entries after two people have
     { patient: duplicate },
   );
 
+  // A desk outside the team cannot add a name to its list, so the doctor's list has it once she has seen the chart.
+  await openRegistration();
+  await see(doctor, 'VOGEL, Erna');
   await openRegistration(duplicate);
   await click(doctor, uiText('desk.name'));
   await fillIdentity(doctor, 'Fogel');

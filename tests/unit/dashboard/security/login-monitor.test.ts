@@ -15,6 +15,7 @@ it('checks every login in turn while the provider throttles, and leaves requests
   const monitor = new LoginMonitor({
     health: new ProviderHealth({ party, clock, logger }),
     store: { list: () => [], put: () => undefined },
+    leavers: { find: () => undefined },
     sessions: { logins: () => open },
     clock,
     logger,
@@ -45,6 +46,7 @@ describe('after the clock is set back', () => {
     const monitor = new LoginMonitor({
       health,
       store: { list: () => [], put: () => undefined },
+      leavers: { find: () => undefined },
       sessions,
       clock,
       logger,
