@@ -58,6 +58,7 @@ export default defineConfig({
       project('e2e', {
         ...SERIAL,
         exclude: [WITHOUT_BUILD],
+        setupFiles: [...SHARED.setupFiles, 'tests/e2e/support/keep-failed-pages.ts'],
         globalSetup: ['tests/e2e/support/build-setup.ts', 'tests/e2e/support/global-setup.ts'],
       }),
     ],

@@ -1,6 +1,7 @@
 import { chromium, type Browser } from 'playwright-core';
 import { findChromium } from '../../../../scripts/browser.ts';
 import { WAIT_MS } from '../../../tier.ts';
+import { openBrowsers } from './open-browsers.ts';
 
 const FEATURES_OFF = [
   // The features that Playwright disables by default. They are repeated here because Chromium honours only
@@ -49,5 +50,7 @@ export async function launchChromium(
     args: [...FLAGS, ...more],
   });
   browser.on('context', (context) => context.setDefaultTimeout(WAIT_MS));
+  browser.on('disconnected', () => openBrowsers.delete(browser));
+  openBrowsers.add(browser);
   return browser;
 }
