@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { sleep } from '#base';
 import { toHex } from '#crypto';
 import { loadAuditEntries } from '../../../../dashboard/app/worker/patient/audit-entries.ts';
 import { groupIntoVisits } from '../../../../dashboard/app/worker/patient/visits.ts';
@@ -39,6 +40,19 @@ it('says that a person looked only if her page reported it, as a key holder or t
   expect((await older.audit.whoHasSeen(patient)).lines).toHaveLength(
     (await pat.audit.whoHasSeen(patient)).lines.length,
   );
+});
+
+it('reports the view of a share whose first record opens after the page is shown', async () => {
+  using world = await World.open();
+  await world.write('pat', 'allergy', 'zqlatex');
+  const chartRef = { patient: '', grant: toHex(await world.share('pat', 'bob')) };
+  const page = pageOf(await world.as('bob'));
+  const reporting = recordCalls['record.reportViewed'](page, chartRef);
+  await sleep(100);
+  await recordCalls['record.getKeyInformation'](page, chartRef);
+  await reporting;
+  const { rows } = await loadAuditEntries(ownChartAccess(pageOf(await world.as('pat'), 'patient')), 100);
+  expect(rows.filter(({ isView }) => isView)).toHaveLength(1);
 });
 
 it('keeps hours of automatic checks out of the visit in their middle', () => {
