@@ -117,10 +117,9 @@ it('his doctor reaches his number from an urgent row, and a trend and a message 
   await page.locator('a[href="tel:+4722550102"]').waitFor();
   await page.goBack();
   await click(page, uiText('urgent.review.show'));
-  await page
-    .locator('.review-results')
-    .getByRole('link', { name: /Potassium/ })
-    .click();
+  const results = page.locator('.review-results');
+  await results.getByRole('link', { name: 'Potassium (stated by the patient)' }).waitFor();
+  await results.getByRole('link', { name: 'Potassium', exact: true }).click();
   await see(page, uiText('record.results.history', { test: 'Potassium' }));
   await inspect(page, 'result');
   await page.goBack();
