@@ -10,7 +10,7 @@ import { shrink, type FailingSchedule } from './shrink.ts';
 export const COMMAND = 'npm run disasters --';
 
 /** A player is replaced after this many schedules, because the libraries keep a part of every node in memory. */
-const SCHEDULES_PER_PLAYER = 25;
+const SCHEDULES_PER_PLAYER = 50;
 
 const HEADINGS: Readonly<Record<Topic, string>> = {
   faults: 'faults and events that took effect',

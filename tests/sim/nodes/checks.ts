@@ -4,8 +4,11 @@ import { join } from 'node:path';
 import { EXIT } from '#cli';
 import { connect, TRUST_NODE, type PhrClient } from '#client/sdk';
 import { CryptoError, toHex } from '#crypto';
+import { dataLayout } from '#node/config';
 import { findProblems, type Problem } from '#node/monitoring/problems.ts';
 import { replicaCount } from '#node/replication/replication.ts';
+import { listSetAside } from '#node/retention/set-aside.ts';
+import { findLastBlock } from '#storage';
 import { lastingProblem, type Cluster } from './cluster.ts';
 import { readStore } from './damage.ts';
 import type { Scene } from './faults.ts';
@@ -70,13 +73,17 @@ function illnessOf(cluster: Cluster, member: Member): string | undefined {
 }
 
 function isExpected(cluster: Cluster, member: Member, { part, state, text }: Problem): boolean {
-  if (part === 'copies') return cluster.hadDisaster;
+  const { history, hadDisaster } = cluster;
+  // "Records that are on the ledger but in no surviving disk or backup are counted under LOST."
+  const mayLackRecords = hadDisaster && history.records.some(({ state }) => state === 'excused');
+  if (part === 'copies') return mayLackRecords;
   if (state === 'failed') return false;
   // Warnings that outlast their cause, or that describe a pilot or the simulated machine.
   if (part === 'damage') return member.isDamaged;
-  if (part === 'erasure') return member.isDamaged || cluster.hadDisaster;
+  // `checkSetAside` looks at the folders themselves.
+  if (part === 'erasure') return true;
   if (part === 'network') return cluster.spare === 0;
-  if (part === 'backup') return text.includes('own disk') || cluster.hadDisaster;
+  if (part === 'backup') return text.includes('own disk') || (hadDisaster && text.includes('lacks records'));
   return part === 'line' || part === 'pilot';
 }
 
@@ -149,23 +156,32 @@ async function readAtHome<T>(
 }
 
 const checkNotes: Check = async ({ cluster }) => {
-  for (const { share, text, reader, item } of cluster.history.notes) {
-    if (!item.isAtNode || share.isUndone) continue;
+  const due = cluster.history.notes.filter(({ item, share }) => item.isAtNode && !share.isUndone);
+  for (const thread of Map.groupBy(due, ({ item }) => toHex(item.key!)).values()) {
+    const { share, reader } = thread[0]!;
     const notes = await readAtHome(reader, ({ advice }) => advice.read(share.id));
-    if (item.isAtNode && !notes?.some(({ said }) => said?.text === text))
-      return failure('notes-stay', `${reader.home.name} has lost ${reader.name}'s ${text}`);
-    cluster.trace.count('work', 'checked: consultation notes');
+    const lost = thread.find(
+      ({ item, text }) => item.isAtNode && !notes?.some(({ said }) => said?.text === text),
+    );
+    if (lost) return failure('notes-stay', `${reader.home.name} has lost ${reader.name}'s ${lost.name}`);
+    cluster.trace.count('work', 'checked: consultation notes', thread.length);
   }
   return undefined;
 };
 
 const checkRefusals: Check = async ({ cluster }) => {
-  for (const { share, access, member, item } of cluster.history.refusals) {
-    if (!item.isAtNode) continue;
-    const refusals = await readAtHome(share.owner, ({ audit }) => audit.refusals());
-    if (item.isAtNode && !refusals?.some((one) => one.access === access))
-      return failure('refusals-stay', `${member.name} has lost its refusal of ${access.slice(0, 8)}`);
-    cluster.trace.count('work', 'checked: refused requests');
+  const due = cluster.history.refusals.filter(({ item }) => item.isAtNode);
+  for (const [owner, own] of Map.groupBy(due, ({ share }) => share.owner)) {
+    const listed = await readAtHome(owner, ({ audit }) => audit.refusals());
+    const lost = own.find(
+      ({ item, access }) => item.isAtNode && !listed?.some((one) => one.access === access),
+    );
+    if (lost)
+      return failure(
+        'refusals-stay',
+        `${lost.member.name} has lost its refusal of ${lost.access.slice(0, 8)}`,
+      );
+    cluster.trace.count('work', 'checked: refused requests', own.length);
   }
   return undefined;
 };
@@ -211,11 +227,14 @@ const checkDisks: Check = async ({ cluster: { members, history, trace } }) => {
     const backups = members
       .filter(({ backupHeight }) => backupHeight !== undefined)
       .map(({ name, machine }) => ({ name, ...readStore(join(machine.backupDir, 'continuous')) }));
-    for (const { name, state, header, body } of history.records) {
+    for (const { name, owner, state, header, body } of history.records) {
       if (state === 'saved') {
         const holders = stores.filter((store) => store.hasRecord(header!)).map((store) => store.name);
         if (holders.length < replicaCount(members.length))
           return failure('copies-restored', `${name} is only at ${holders.join(', ')}`);
+        // A node that is cut off "holds the records of your own patients".
+        if (!holders.includes(owner.home.name))
+          return failure('copies-restored', `${name} is not at its patient's node, ${owner.home.name}`);
       }
       if (state !== 'erased') continue;
       for (const { member, has } of stores.filter((one) => one.has(header!) || one.has(body!))) {
@@ -261,6 +280,59 @@ const checkLeftovers: Check = async ({ cluster }) => {
   return failure('no-leftovers', await lastingProblem(SAVE_MS, look, 2_000));
 };
 
+/** Data that a restore or a repair has set aside is deleted, apart from the two cases in docs/reference/NODE.md. */
+const checkSetAside: Check = async ({ cluster }) => {
+  const excused = new Set<string>();
+  const look = (): string | undefined => {
+    for (const member of cluster.members)
+      for (const path of listSetAside(member.machine.dataDir)) {
+        const reason = reasonToKeep(cluster, member, path);
+        if (reason === undefined) return `${member.name} keeps ${path}`;
+        excused.add(reason);
+      }
+    return undefined;
+  };
+  const found = await lastingProblem(SAVE_MS, look, 2_000);
+  for (const reason of excused) cluster.trace.count('exceptions', reason);
+  return failure('no-leftovers', found);
+};
+
+function reasonToKeep({ hadDisaster, restarts }: Cluster, member: Member, path: string): string | undefined {
+  // "Records are lost, and the folder may hold their last copy."
+  const { lost = 0, attachments = 0 } = member.status()?.copies ?? {};
+  if (hadDisaster && lost + attachments > 0) return 'set-aside data kept while records are lost';
+  // "Its ledger has blocks that the network gave up, or is too damaged to tell. The node deletes the folder's records
+  // and accounts, and keeps that ledger."
+  const { blocks, ledger } = dataLayout(path);
+  if (!fs.statSync(path).isDirectory() || [blocks, join(path, 'accounts')].some(fs.existsSync))
+    return undefined;
+  const head = findLastBlock(fs.existsSync(ledger) ? ledger : path);
+  if (head === 'unknown') return member.isDamaged ? 'set-aside ledger too damaged to tell' : undefined;
+  return head !== 'none' && restarts > 0 ? 'set-aside ledger from before a restart' : undefined;
+}
+
+/** A folder stays if "records are lost, and the folder may hold their last copy". */
+const checkLastCopies: Check = async ({ cluster: { history, members, trace } }) => {
+  const records = history.records.filter(({ isSetAside }) => isSetAside);
+  if (records.length === 0) return undefined;
+  // A node that has just caught up reports a lost record only after a while.
+  await lastingProblem(SAVE_MS, () => members.find((member) => !member.status()?.copies?.lost));
+  const folders = members.flatMap(({ machine: { dataDir } }) => [dataDir, ...listSetAside(dataDir)]);
+  const stores = folders.map(readStore);
+  const gone = records.find(({ header }) => !stores.some((store) => store.hasRecord(header!)));
+  trace.count('work', 'checked: last copies', records.length);
+  return failure('records-stay', gone && `the last copy of ${gone.name} was deleted`);
+};
+
+/** Each node counts the records that must be kept by itself, as it learns of saves and erasures. */
+const checkCounts: Check = async ({ cluster: { members } }) => {
+  const look = (): string | undefined => {
+    const counts = members.map((member) => member.status()?.copies?.records);
+    return new Set(counts).size === 1 ? undefined : `the nodes count ${counts.join(', ')} records`;
+  };
+  return failure('true-advice', await lastingProblem(SAVE_MS, look));
+};
+
 /** A node may not read a file that it has spoilt for a long time, so `phr check` reads them all. */
 const checkFiles: Check = async ({ cluster: { members, schedule, trace }, operators }) => {
   await Promise.all(members.map((member) => member.stop()));
@@ -274,7 +346,7 @@ const checkFiles: Check = async ({ cluster: { members, schedule, trace }, operat
 };
 
 /** The checks after each fault of a stepwise schedule, before a later fault can excuse a loss. */
-export const STEP_CHECKS: readonly Check[] = [checkHealth, checkNotes, checkRefusals];
+export const STEP_CHECKS: readonly Check[] = [checkHealth, checkNotes, checkRefusals, checkLeftovers];
 
 export const FINAL_CHECKS: readonly Check[] = [
   checkHealth,
@@ -286,6 +358,9 @@ export const FINAL_CHECKS: readonly Check[] = [
   checkPasskeys,
   checkDisks,
   checkLeftovers,
+  checkLastCopies,
+  checkSetAside,
+  checkCounts,
   checkBackups,
   checkFiles,
 ];

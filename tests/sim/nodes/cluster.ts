@@ -42,6 +42,8 @@ export class Cluster {
   restarts = 0;
   /** Whether more disks were lost than the network can spare. */
   hadDisaster = false;
+  /** The member whose clock is wrong. */
+  withWrongClock: Member | undefined;
 
   constructor(schedule: Schedule, genesis: Uint8Array, trace: Trace) {
     this.schedule = schedule;
@@ -86,7 +88,7 @@ export class Cluster {
   async followReplication(): Promise<never> {
     for (let calmSinceMs = Number.NEGATIVE_INFINITY; ; await sleep(1_000)) {
       const isHealthy = (member: Member): boolean => {
-        const status = member.status();
+        const status = member.status(2_000);
         return status?.condition === 'working' && status.reachable === this.members.length;
       };
       if (this.activeFaults > 0 || !this.members.every(isHealthy)) calmSinceMs = loop.nowMs;

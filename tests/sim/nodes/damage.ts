@@ -6,12 +6,12 @@ import { dataLayout } from '#node/config';
 import { PAGE_BYTES as DATABASE_PAGE_BYTES } from '../../../storage/ledger/ledger-schema.ts';
 import { storedBlocks } from '../../support/packs.ts';
 import type { Cluster } from './cluster.ts';
-import { bytesLostWith } from './lost-pages.ts';
+import { keysLostWith, pagesOf } from './database-pages.ts';
 import type { Member } from './member.ts';
 import { bypassingDisks } from './platform/disk.ts';
 import { overwrite, PAGE_BYTES, replaceContents } from './platform/unsynced.ts';
 import { Random } from './random.ts';
-import type { DamagedPart, Fault } from './schedule.ts';
+import type { DamagedPart, Fault, FileFault } from './schedule.ts';
 
 const FILES: Readonly<Record<DamagedPart, string>> = {
   chain: 'ledger/chain-*.log',
@@ -27,10 +27,9 @@ const FILES: Readonly<Record<DamagedPart, string>> = {
 
 const JOURNAL_MAGIC = 'PHRJ';
 
-type FileFault = Fault<'flipped-bit' | 'bad-sector' | 'cut-file' | 'lost-file'>;
-
 /** Returns a description of the damage; undefined if the member has no such file. */
-export function damageFile(member: Member, { kind, part, choice, offset }: FileFault): string | undefined {
+export function damageFile(member: Member, fault: Fault<FileFault>): string | undefined {
+  const { kind, part, choice, offset, table } = fault;
   const { dataDir, disk } = member.machine;
   const random = new Random(choice);
   // The damage hits what is on the disk, so no power cut may undo it.
@@ -42,7 +41,8 @@ export function damageFile(member: Member, { kind, part, choice, offset }: FileF
     const file = random.pick(files);
     const bytes = fs.readFileSync(file);
     const lastUsed = bytes.findLastIndex((byte) => byte !== 0);
-    const at = offset ?? random.between(0, Math.max(0, lastUsed));
+    const pages = part === 'database' && table !== undefined ? pagesOf(file, table) : [];
+    const at = offset ?? placeIn(pages, random) ?? random.between(0, Math.max(0, lastUsed));
     const sector = at - (at % PAGE_BYTES);
     switch (kind) {
       case 'flipped-bit':
@@ -52,6 +52,10 @@ export function damageFile(member: Member, { kind, part, choice, offset }: FileF
       case 'bad-sector':
         allowLoss(member, file, sector, sector + PAGE_BYTES);
         disk.addBadSector(file, at);
+        break;
+      case 'zeroed-sector':
+        allowLoss(member, file, sector, sector + PAGE_BYTES);
+        overwrite(file, sector, Buffer.alloc(PAGE_BYTES));
         break;
       case 'cut-file': {
         // Logs end in preallocated zeros, which nobody would miss.
@@ -71,6 +75,13 @@ export function damageFile(member: Member, { kind, part, choice, offset }: FileF
   });
 }
 
+/** A place in the header of one of these database pages, or among its cells, which fill it from the end. */
+function placeIn(pages: readonly number[], random: Random): number | undefined {
+  if (pages.length === 0) return undefined;
+  const inCells = DATABASE_PAGE_BYTES - random.logUniform(1, DATABASE_PAGE_BYTES);
+  return random.pick(pages) + random.pick([random.between(0, 11), inCells]);
+}
+
 /** Tells the member's model that a range of a file is damaged. */
 export function allowLoss(member: Member, file: string, from: number, to: number): void {
   const { localData, machine } = member;
@@ -86,7 +97,7 @@ export function allowLoss(member: Member, file: string, from: number, to: number
   if (name.startsWith('accounts/')) localData.damageAccounts();
   if (name === 'ledger/ledger.sqlite-wal') localData.damageLedger();
   if (name !== 'ledger/ledger.sqlite') return;
-  localData.damageLedger(bytesLostWith(file, from, to));
+  localData.damageLedger(keysLostWith(file, from, to));
 }
 
 /** Deletes a folder of a machine's data directory, or all of it. The machine must be off. */
@@ -124,13 +135,15 @@ export function readStore(folder: string): {
 /** After a disaster, "records that are on the ledger but in no surviving disk or backup are counted under LOST". */
 export function excuseLostRecords({ members, history }: Cluster, lost: readonly Member[]): void {
   const backedUp = Math.max(...lost.map(({ backupHeight = 0 }) => backupHeight));
-  const stores = members
-    .filter((one) => !lost.includes(one))
-    .map(({ machine }) => readStore(machine.dataDir));
+  const storeOf = ({ machine }: Member) => readStore(machine.dataDir);
+  const stores = members.filter((one) => !lost.includes(one)).map(storeOf);
+  const replaced = lost.map(storeOf);
   for (const record of history.records) {
     const { state, header, height } = record;
     const isSafe =
       header !== undefined && (height <= backedUp || stores.some((one) => one.hasRecord(header)));
-    if (state !== 'erased' && !isSafe) history.excuse(record, 'record on no surviving disk');
+    if (state === 'erased' || isSafe) continue;
+    record.isSetAside = state === 'saved' && replaced.some((one) => one.hasRecord(header!));
+    history.excuse(record, 'record on no surviving disk');
   }
 }

@@ -8,9 +8,9 @@ import { admitMember, adoptRules, removeMember } from './governance.ts';
 import type { Member } from './member.ts';
 import type { Operators } from './operator.ts';
 import { bypassingDisks, ROOT, type Trigger } from './platform/disk.ts';
-import { after, loop, sleep } from './platform/event-loop.ts';
+import { after, loop, sleep, type ScheduledEvent } from './platform/event-loop.ts';
 import { network, Socket, type Link } from './platform/sockets.ts';
-import type { Fault, FaultKind } from './schedule.ts';
+import type { Fault, FaultKind, FileFault } from './schedule.ts';
 import type { Workload } from './workload.ts';
 
 /** How long a power cut waits for its trigger. A continuous backup is updated within this time. */
@@ -20,6 +20,9 @@ const SLOW_DISK = { syncMs: 1_500, forMs: 40_000 };
 
 /** How long delayed messages are still under way, or still count, after the delay has ended. */
 const DELAY_ECHO_MS = 15_000;
+
+/** Enough records that each member probably lacks one. */
+const UNBACKED_RECORDS = 5;
 
 export interface Scene {
   readonly cluster: Cluster;
@@ -76,11 +79,12 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
     await oneByOne(await Promise.all(stops));
   },
   async stop({ fault: { afterBlocks }, targets, target, workload, wait }) {
-    if (afterBlocks !== undefined) {
-      void workload.saveAndErase(target, [400, 400]);
-      await nextBlocks(target, afterBlocks);
-    }
-    const starts = await Promise.all(targets.map((target) => target.node.stop()));
+    const stop = async (member: Member): Promise<() => void> => {
+      if (afterBlocks !== undefined) await nextBlocks(member, afterBlocks);
+      return await member.node.stop();
+    };
+    if (afterBlocks !== undefined) void workload.replaceOldest(target);
+    const starts = await Promise.all(targets.map(stop));
     await wait();
     await oneByOne(starts);
   },
@@ -114,12 +118,21 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
         if (resource instanceof Socket && loop.random.chance(0.6)) resource.interrupt();
   },
   /** Only one clock is wrong at a time: a quorum that agrees on a wrong time would certify a block with it. */
-  async clock({ cluster, fault, target: { machine }, wait }) {
-    if (cluster.institutions.some((one) => one.machine.clockOffsetMs !== 0)) return false;
+  async clock({ cluster, fault: { byMs, stepsEveryMs }, target, wait }) {
+    if (cluster.withWrongClock !== undefined) return false;
+    const { machine } = target;
+    let next: ScheduledEvent | undefined;
+    const step = (): void => {
+      machine.clockOffsetMs = byMs - machine.clockOffsetMs;
+      if (stepsEveryMs !== undefined) next = after(2 * stepsEveryMs * loop.random.fraction(), step);
+    };
     for (const member of cluster.institutions) member.mayBlameClock = true;
-    machine.clockOffsetMs = fault.byMs;
+    cluster.withWrongClock = target;
+    step();
     await wait();
-    return void (machine.clockOffsetMs = 0);
+    if (next) next.run = undefined;
+    machine.clockOffsetMs = 0;
+    return void (cluster.withWrongClock = undefined);
   },
   async 'slow-disk'({ cluster, fault, targets, wait }) {
     for (const target of targets) {
@@ -144,8 +157,9 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
     await failCalls(injection);
     await reboot(injection.target, () => undefined);
   },
-  'flipped-bit': damage,
-  'bad-sector': damage,
+  'flipped-bit': damageInPlace,
+  'bad-sector': damageInPlace,
+  'zeroed-sector': damageInPlace,
   /** A repair of the file system cuts or drops a file while the machine is down. */
   'cut-file': damageWhileDown,
   'lost-file': damageWhileDown,
@@ -175,6 +189,17 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
   },
   /** The operator restores the backup over a node that may have lost nothing. */
   restore: ({ target, operators }) => operators.requestRestore(target),
+  /** Several operators restore backups that stopped before the newest records were saved. */
+  async 'stale-restores'({ cluster, targets, target, workload, operators }) {
+    const releases = await Promise.all(targets.map(({ backup }) => backup.stop()));
+    await workload.saveSeveral(target, UNBACKED_RECORDS);
+    releases.push(...(await Promise.all(targets.map(({ node }) => node.stop()))));
+    cluster.hadDisaster = true;
+    for (const { localData } of cluster.members) localData.losePeers();
+    excuseLostRecords(cluster, targets);
+    for (const member of targets) operators.requestRestore(member);
+    for (const release of releases) release();
+  },
   /** More disks are lost than the network can spare. */
   async disaster({ cluster, targets, operators, wait }) {
     const restores = targets.map(({ machine }) => machine.cutPower('none'));
@@ -274,8 +299,6 @@ async function failCalls({ fault, targets, wait }: Injection<CallFault>): Promis
   for (const { machine } of targets) machine.disk.countDown(kind, 0);
 }
 
-type FileFault = 'flipped-bit' | 'bad-sector' | 'cut-file' | 'lost-file';
-
 function damage({ cluster, operators, fault, target }: Injection<FileFault>): void | false {
   const place = damageFile(target, fault);
   if (place === undefined) return false;
@@ -284,9 +307,15 @@ function damage({ cluster, operators, fault, target }: Injection<FileFault>): vo
   if (fault.isNoticed && fault.part !== 'backup') operators.requestRepair(target);
 }
 
+function damageInPlace(injection: Injection<FileFault>): Promise<void | false> | void | false {
+  return injection.fault.isStopped ? damageWhileDown(injection) : damage(injection);
+}
+
 async function damageWhileDown(injection: Injection<FileFault>): Promise<void | false> {
   const { fault, target } = injection;
   const release = fault.isStopped ? await target.stop() : undefined;
+  // The deleted log of a database would otherwise come back, and hide the damage.
+  if (fault.isStopped) target.machine.disk.writeBack();
   const rebooted = reboot(target, () => damage(injection));
   release?.();
   return await rebooted;

@@ -14,6 +14,8 @@ export interface SavedRecord {
   state: 'saving' | 'saved' | 'erasing' | 'erased' | 'excused';
   /** The block by which it reached that state. */
   height: number;
+  /** Whether it is excused, but a restore has set a copy aside, which must stay. */
+  isSetAside?: boolean;
   header?: CID;
   body?: CID;
 }
@@ -31,6 +33,7 @@ export interface Share {
 
 export interface Note {
   readonly share: Share;
+  readonly name: string;
   readonly text: string;
   /** Either party, with the copy at that party's own node. */
   readonly reader: Person;

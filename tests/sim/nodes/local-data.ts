@@ -13,7 +13,7 @@ const CALM_MS = 20_000;
 
 /** A row of the ledger's database, or the latest change to a credential. */
 export interface LocalItem {
-  /** Bytes that are part of the row's key; undefined for a credential. */
+  /** Bytes that are part of the key of every row that it needs; undefined for a credential. */
   readonly key: Uint8Array | undefined;
   readonly sinceMs: number;
   /** Whether the node must have it. */
@@ -72,16 +72,13 @@ export class LocalData {
     for (const item of this.#rows) this.#excuse(item, 'row lost with its ledger');
   }
 
-  /** "A consultation note or refused request in the damaged place", which is `lost` if that is known. */
-  damageLedger(lost?: Buffer): void {
+  /** "A consultation note or refused request in the damaged place", whose keys are `lost` if they are known. */
+  damageLedger(lost?: readonly Buffer[]): void {
     this.losses += 1;
     this.#atRisk.add('ledger');
-    for (const item of this.#rows) {
-      // A key may be split between two pages.
-      const halves = [item.key!.subarray(0, 16), item.key!.subarray(16)];
-      if (lost === undefined) this.#excuse(item, 'row in a database with a damaged schema or log');
-      else if (halves.some((half) => lost.includes(half))) this.#excuse(item, 'row in a damaged place');
-    }
+    for (const item of this.#rows)
+      if (lost === undefined) this.#excuse(item, 'row with a damaged log, or damaged twice');
+      else if (lost.some((key) => key.includes(item.key!))) this.#excuse(item, 'row in a damaged place');
   }
 
   /** "A change that had not reached the others yet, even a removal." */

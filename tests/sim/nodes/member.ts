@@ -10,10 +10,12 @@ import { withSignatureCache } from '#node/consensus/signature-cache.ts';
 import { createNode } from '#node/node.ts';
 import { systemClock } from '#node/runtime/clock.ts';
 import type { Logger } from '#node/runtime/logger.ts';
+import { pageSteps } from '../../../cli/commands/check/damage.ts';
 import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import type { Chain } from './chain.ts';
 import { LocalData } from './local-data.ts';
 import type { Machine } from './machine.ts';
+import { bypassingDisks } from './platform/disk.ts';
 import { currentProcess, loop, type Process } from './platform/event-loop.ts';
 import type { StartCut } from './schedule.ts';
 import { Service } from './service.ts';
@@ -49,6 +51,12 @@ const ROUTINE_EVENTS = new Set([
   'signed-in',
 ]);
 
+interface Serving {
+  readonly process: Process;
+  readonly status: () => NodeStatus;
+  last?: { readonly status: NodeStatus; readonly atMs: number };
+}
+
 export class Member {
   readonly name: string;
   readonly id: Uint8Array;
@@ -82,7 +90,7 @@ export class Member {
   readonly blockListeners = new Set<() => void>();
   readonly #trace: Trace;
   readonly #chain: Chain;
-  #serving: { process: Process; status: () => NodeStatus } | undefined;
+  #serving: Serving | undefined;
 
   constructor(machine: Machine, chain: Chain, trace: Trace) {
     this.name = machine.name;
@@ -105,10 +113,13 @@ export class Member {
     };
   }
 
-  /** Undefined unless the node is serving. */
-  status(): NodeStatus | undefined {
+  /** Undefined unless the node is serving. A status is costly, so those who poll accept one of up to `ageMs`. */
+  status(ageMs = 0): NodeStatus | undefined {
     const serving = this.#serving;
-    return serving?.process.isAlive ? serving.process.run(serving.status) : undefined;
+    if (!serving?.process.isAlive) return undefined;
+    if (serving.last === undefined || serving.last.atMs + ageMs <= loop.nowMs)
+      serving.last = { status: serving.process.run(serving.status), atMs: loop.nowMs };
+    return serving.last.status;
   }
 
   describe(): string {
@@ -128,7 +139,8 @@ export class Member {
     const cut = this.cutAtStart;
     if (cut === undefined) return;
     const { starts = 1 } = cut;
-    this.cutAtStart = starts > 1 ? { ...cut, count: cut.count + 1, starts: starts - 1 } : undefined;
+    this.cutAtStart =
+      starts > 1 ? { ...cut, count: cut.count + ((starts + 1) % 2), starts: starts - 1 } : undefined;
     const cancel = this.machine.armPowerCut(cut, 'a start');
     loop.at(loop.nowMs + START_MS, cancel);
   }
@@ -157,6 +169,7 @@ export class Member {
       this.height = event.block.height;
       this.failures = [];
       this.#chain.committed(this.name, event.block);
+      if (this.hasFailingDisk && !this.isDamaged) this.#checkStatePages();
       for (const listener of this.blockListeners) listener();
     });
     void node.failure.then((cause) => this.#failed(process, cause));
@@ -175,6 +188,15 @@ export class Member {
         await node.stop();
       },
     };
+  }
+
+  /** A running node never reads its saved state, and soon replaces the pages that a failed save has spoilt. */
+  #checkStatePages(): void {
+    try {
+      bypassingDisks(() => Array.from(pageSteps(dataLayout(this.machine.dataDir).ledger)));
+    } catch (error) {
+      this.#trace.fail('files-verify', `the saved state of ${this.name}: ${describeError(error)}`);
+    }
   }
 
   async #watch<T>(step: () => Promise<T>): Promise<T> {

@@ -77,7 +77,7 @@ export class Operators {
     let due: { task: Task | undefined; sinceMs: number } = { task: undefined, sinceMs: 0 };
     let knownDamage = 0;
     for (; ; await sleep(LOOK_MS)) {
-      const damage = member.status()?.disk?.damaged ?? knownDamage;
+      const damage = member.status(LOOK_MS)?.disk?.damaged ?? knownDamage;
       const task = this.#diagnose(member, damage > knownDamage);
       if (task !== due.task) due = { task, sinceMs: loop.nowMs };
       const isRequested = this.#restores.has(member) || this.#repairs.has(member);
@@ -94,13 +94,13 @@ export class Operators {
   }
 
   #diagnose(member: Member, hasNewDamage: boolean): Task | undefined {
-    const status = member.status();
+    const status = member.status(LOOK_MS);
     if (this.#restores.has(member)) return 'restore';
     if (member.isDamaged && (member.failures.length > 1 || status?.disk?.unrepaired)) return 'repair';
     if (hasNewDamage || this.#repairs.has(member)) return 'repair';
     // "Check that the disk is mounted and writable, then restart the node."
     if (status?.storageFault && status.storageFault.part !== 'blocks') return 'restart';
-    const isClockRight = member.machine.clockOffsetMs === 0;
+    const isClockRight = member !== this.#cluster.withWrongClock;
     return status?.clockJump && isClockRight && status.condition !== 'working' ? 'confirm-clock' : undefined;
   }
 
@@ -168,7 +168,7 @@ export class Operators {
   async #attendNetwork(): Promise<never> {
     const cluster = this.#cluster;
     for (let sinceMs = 0; ; await sleep(LOOK_MS)) {
-      const statuses = cluster.members.map((member) => member.status());
+      const statuses = cluster.members.map((member) => member.status(LOOK_MS));
       const [first] = statuses;
       const isAgreed = statuses.every(
         (status) => status && status.hash === first?.hash && needsRestart(status),

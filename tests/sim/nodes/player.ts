@@ -90,6 +90,8 @@ export class Player implements AsyncDisposable {
         LD_PRELOAD: buildDiskLibrary(),
         GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1',
         SIM_ROOT: this.#root,
+        // Otherwise libp2p asks for the terminal's type whenever it opens a stream.
+        DEBUG_COLORS: 'no',
         TZ: 'UTC',
       },
       stdio: ['ignore', 'inherit', 'inherit', 'pipe'],

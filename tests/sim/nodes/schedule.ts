@@ -1,5 +1,5 @@
 /** A schedule is plain data, so that it can be printed, shrunk and stored. Nodes are numbered from 0. */
-import { DAY_MS } from '#base';
+import { DAY_MS, HOUR_MS } from '#base';
 import type { Files, Trigger } from './platform/disk.ts';
 import type { Survival } from './platform/unsynced.ts';
 import { Random } from './random.ts';
@@ -17,7 +17,7 @@ export interface CommandCut extends PowerCut {
 }
 
 export interface StartCut extends PowerCut {
-  /** The number of starts in a row that it hits, each one count later; one by default. */
+  /** The number of starts in a row that it hits, every second one a count later; one by default. */
   readonly starts?: number;
 }
 
@@ -43,11 +43,13 @@ interface Damage {
   readonly part: DamagedPart;
   /** Seeds the choice of a file and a place in it. */
   readonly choice: number;
+  /** Narrows that place to a table of the ledger's database. */
+  readonly table?: string;
   /** Overrides that place. */
   readonly offset?: number;
   /** Whether the operator learns of it from the system, before the node reports it. */
   readonly isNoticed?: boolean;
-  /** Whether a file is cut or lost after a clean stop, and not after a power cut. */
+  /** Whether it happens after a clean stop, when a database has no log that could hide it. */
   readonly isStopped?: boolean;
   readonly atStart?: StartCut;
 }
@@ -64,7 +66,8 @@ export interface FaultSettings {
   reset: object;
   'late-copy': { readonly bytes: number };
   delay: { readonly byMs: number };
-  clock: { readonly byMs: number };
+  /** With `stepsEveryMs`, two time services keep setting the clock to and fro. */
+  clock: { readonly byMs: number; readonly stepsEveryMs?: number };
   'slow-disk': { readonly syncMs: number };
   'full-disk': object;
   'short-writes': { readonly count: number };
@@ -74,6 +77,7 @@ export interface FaultSettings {
   'lossy-sync': FailedCall;
   'flipped-bit': Damage;
   'bad-sector': Damage;
+  'zeroed-sector': Damage;
   'cut-file': Damage;
   'lost-file': Damage;
   'lost-disk': {
@@ -82,6 +86,7 @@ export interface FaultSettings {
   };
   rollback: object;
   restore: object;
+  'stale-restores': object;
   disaster: object;
   days: { readonly days: number; readonly isSwitchedOff: boolean };
   join: object;
@@ -139,19 +144,16 @@ const OUTAGES = [
   'failed-sync',
 ] as const;
 
-/** Faults that destroy data. A network of four tolerates them at one node, the schedule's victim. */
-const LOSSES = [
-  'failed-read',
-  'lossy-sync',
-  'flipped-bit',
-  'bad-sector',
-  'cut-file',
-  'lost-file',
-  'lost-disk',
-  'rollback',
-] as const;
+const SECTOR_FAULTS = ['flipped-bit', 'bad-sector', 'zeroed-sector'] as const;
+const FILE_FAULTS = [...SECTOR_FAULTS, 'cut-file', 'lost-file'] as const;
+export type FileFault = (typeof FILE_FAULTS)[number];
 
-const FILE_FAULTS = ['flipped-bit', 'bad-sector', 'cut-file', 'lost-file'] as const;
+/** The tables with notes and refusals, and those with the chain and its state. */
+const OWN_TABLES = ['private', 'private', 'recent'] as const;
+const CHAIN_TABLES = ['state', 'base', 'blocks', 'changes', 'positions'] as const;
+
+/** Faults that destroy data. A network of four tolerates them at one node, the schedule's victim. */
+const LOSSES = ['failed-read', 'lossy-sync', ...FILE_FAULTS, 'lost-disk', 'rollback'] as const;
 
 const LASTING = ['power', 'power', 'power', 'partition', 'pause', 'clock', 'slow-disk'] as const;
 
@@ -190,7 +192,7 @@ class Drawing {
     const triggers = ['operation', 'operation', 'rename'] as const;
     if (!this.random.chance(probability)) return {};
     return {
-      atStart: this.random.chance(0.3) ? { ...afterRename(1), starts: 5 } : this.cut(triggers, operationsMax),
+      atStart: this.random.chance(0.4) ? { ...afterRename(1), starts: 7 } : this.cut(triggers, operationsMax),
     };
   }
 
@@ -210,6 +212,7 @@ class Drawing {
       nodes: [this.victim],
       part: random.pick([...DAMAGED_PARTS, 'chain', 'database', 'packs']),
       choice: random.uint32(),
+      ...(random.chance(0.6) && { table: random.pick([...OWN_TABLES, ...CHAIN_TABLES]) }),
       ...(random.chance(0.15) && { offset: 0 }),
       isNoticed: random.chance(0.5),
       isStopped: random.chance(0.5),
@@ -238,7 +241,7 @@ class Drawing {
   /** Cuts after ever later renames, which visit the states between them whether a command resumes or begins again. */
   sweep(): CommandCut[] {
     const { random } = this;
-    return [1, 2, 2, 3, 3, 4, 5, 6].map((count) => ({
+    return [1, 1, 2, 2, 3, 3, 4, 5, 6].map((count) => ({
       ...afterRename(count),
       ...(random.chance(0.2) && { unattendedMs: random.logUniform(2_000, 10_000) }),
     }));
@@ -264,7 +267,7 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
   kill: (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 60) }),
   stop: (d) => ({
     nodes: d.someNodes(),
-    ...(d.random.chance(0.7) && { afterBlocks: d.random.pick([1, 2, 2, 4]) }),
+    ...(d.random.chance(0.7) && { afterBlocks: d.random.pick([1, 1, 2]) }),
   }),
   pause: (d) => ({ nodes: d.nodes(1) }),
   partition: (d) => ({
@@ -282,7 +285,11 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
       [DAY_MS, 4_000 * DAY_MS],
       [700 * DAY_MS, 4_000 * DAY_MS],
     ]);
-    return { nodes: d.nodes(1), byMs: d.random.pick([-1, 1]) * d.random.logUniform(min, max) };
+    return {
+      nodes: d.nodes(1),
+      byMs: d.random.pick([-1, 1]) * d.random.logUniform(min, max),
+      ...(d.random.chance(0.3) && { stepsEveryMs: d.random.logUniform(20, 2_000) }),
+    };
   },
   'slow-disk': (d) => ({ nodes: d.someNodes(), syncMs: d.random.logUniform(20, 3_000) }),
   'full-disk': (d) => ({ nodes: d.someNodes() }),
@@ -293,6 +300,7 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
   'lossy-sync': (d) => ({ nodes: [d.victim], ...d.failedCall(20) }),
   'flipped-bit': (d) => d.damage(),
   'bad-sector': (d) => d.damage(),
+  'zeroed-sector': (d) => d.damage(),
   'cut-file': (d) => d.damage(),
   'lost-file': (d) => d.damage(),
   'lost-disk': (d) => ({
@@ -302,6 +310,7 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
   }),
   rollback: (d) => ({ nodes: [d.victim] }),
   restore: (d) => ({ nodes: [d.victim] }),
+  'stale-restores': (d) => ({ nodes: d.nodes(d.founders - 1) }),
   disaster: (d) => ({ nodes: d.nodes(d.random.between(d.founders < 4 ? 1 : 2, d.founders)) }),
   days: (d) => ({ nodes: [], days: d.random.logUniform(1, 40), isSwitchedOff: d.random.chance(0.5) }),
   join: () => ({ nodes: [] }),
@@ -338,27 +347,39 @@ const PROFILES = {
     const d = new Drawing(random, 4);
     const hasBackup = random.chance(0.5);
     // Most damage is partial, because a database that is lost whole leaves a repair nothing to keep.
-    const places = [
-      ['chain', FILE_FAULTS],
-      ['chain', FILE_FAULTS],
-      ['database', ['bad-sector', 'bad-sector', 'flipped-bit']],
-      ['database', ['cut-file']],
-      ['accounts', ['bad-sector', 'cut-file', 'flipped-bit']],
-    ] as const;
-    const damages = places.map(([part, kinds]) => ({
-      ...d.fault(random.pick<FaultKind>(kinds), random.logUniform(1, 4_000)),
+    const damage = (part: DamagedPart, kinds: readonly FileFault[], place: Partial<Damage> = {}) => ({
+      kind: random.pick(kinds),
+      atMs: random.logUniform(1, 4_000),
+      nodes: [d.victim],
       part,
-      isNoticed: random.chance(0.8),
-      ...(part === 'chain' && random.chance(0.3) && { offset: 0 }),
-    }));
-    const losses = hasBackup ? [d.fault(random.pick(['restore', 'restore', 'lost-disk']), 0)] : [];
-    const faults = random.shuffled([...damages, ...losses] as Fault[]).slice(0, 5);
+      choice: random.uint32(),
+      isNoticed: random.chance(0.85),
+      isStopped: random.chance(0.8),
+      ...d.cutAtStart(0.5, 100),
+      ...place,
+    });
+    // A node that starts empty takes a snapshot, so its state is in the database and not in its chain file.
+    const afterSnapshot = [
+      { kind: 'lost-disk', atMs: 0, nodes: [d.victim], part: 'ledger' },
+      damage('database', SECTOR_FAULTS, { table: random.pick(['state', 'state', ...CHAIN_TABLES]) }),
+    ];
+    const others = random.shuffled([
+      damage('chain', FILE_FAULTS, random.chance(0.4) ? { offset: 0 } : {}),
+      damage('database', SECTOR_FAULTS, { table: random.pick(OWN_TABLES) }),
+      damage('database', ['cut-file']),
+      damage('accounts', [...SECTOR_FAULTS, 'cut-file']),
+      hasBackup ? d.fault(random.pick(['restore', 'restore', 'lost-disk']), 0) : damage('chain', FILE_FAULTS),
+    ]);
+    const faults = [...(!hasBackup && random.chance(0.6) ? afterSnapshot : []), ...others].slice(
+      0,
+      6,
+    ) as Fault[];
     return {
       founders: 4,
       pace: 'stepwise',
       pauseMs: 40_000,
       backups: hasBackup ? [d.victim] : [],
-      commandCuts: random.chance(0.6) ? d.sweep() : [],
+      commandCuts: random.chance(0.7) ? d.sweep() : [],
       repeatsCuts: true,
       faults: faults.map((fault) => ({ ...fault, forMs: 1_000 })),
     };
@@ -381,13 +402,32 @@ const PROFILES = {
     });
     return { founders: 4, faults };
   },
-  /** The nodes are restarted in turn, as for an upgrade, in the middle of saves and erasures. */
+  /** A node loses its records, and clocks are set to and fro while they are copied back over a slow line. */
+  copies: (random) => {
+    const d = new Drawing(random, 4);
+    const nodes = [d.victim];
+    const faults = random.shuffled([nodes, nodes, d.nodes(1)]).flatMap((withClock, i) => {
+      const atMs = 12_000 + 18_000 * i;
+      const clock = {
+        byMs: random.pick([-1, 1]) * random.logUniform(HOUR_MS, 20 * DAY_MS),
+        stepsEveryMs: random.logUniform(50, 2_000),
+      };
+      return [
+        { kind: 'lost-disk', atMs, forMs: 1_000, nodes, part: 'blocks' },
+        { kind: 'delay', atMs, forMs: 10_000, nodes, byMs: random.logUniform(20, 300) },
+        d.fault('reset', atMs + random.between(2_000, 8_000)),
+        { kind: 'clock', atMs, forMs: 14_000, nodes: withClock, ...clock },
+      ];
+    });
+    return { founders: 4, pauseMs: 8_000, faults: faults as Fault[] };
+  },
+  /** The nodes are restarted in turn or together, as for an upgrade, in the middle of saves and erasures. */
   rolling: (random) => {
     const d = new Drawing(random, 4);
     const faults = Array.from({ length: 6 }, (_, i) => ({
-      ...d.fault('stop', 1_000 + 5_000 * i),
-      afterBlocks: random.pick([1, 2, 2, 2]),
-      nodes: [i % 4],
+      ...d.fault('stop', 5_000 + 6_000 * i),
+      afterBlocks: random.pick([1, 1, 1, 2]),
+      nodes: random.chance(0.5) ? [i % 4] : d.nodes(4),
       forMs: 100,
     }));
     return { founders: 4, pauseMs: 20_000, faults };
@@ -436,6 +476,14 @@ const PROFILES = {
     const backups = disaster.nodes.slice(0, random.between(1, 2));
     return { founders: d.founders, backups, commandCuts: d.commandCuts(), faults };
   },
+  /** All members but one restore old backups, so the last copies of some records are in the data that they set aside. */
+  'last-copies': (random) => {
+    const d = new Drawing(random, 4);
+    const restores = d.fault('stale-restores', random.between(2_000, 8_000));
+    const outages = d.faults(['stop', 'power', 'line', 'delay'], random.between(0, 2));
+    const faults = [restores, ...outages.map((one) => ({ ...one, atMs: one.atMs + 14_000 }))];
+    return { founders: 4, pauseMs: 20_000, backups: restores.nodes, commandCuts: d.commandCuts(), faults };
+  },
   /** A member joins or leaves, or the members vote on the rules, also in pilots. */
   members: (random) => {
     const [founders, kind] = random.pick([
@@ -483,14 +531,16 @@ export type Profile = keyof typeof PROFILES;
 export const PROFILE_NAMES = Object.keys(PROFILES) as Profile[];
 
 const WEIGHTS: Record<Profile, number> = {
-  mixed: 6,
+  mixed: 5,
   operator: 6,
-  repairs: 4,
+  repairs: 5,
   clocks: 1,
+  copies: 1,
   rolling: 1,
   'io-errors': 1,
   isolated: 1,
   disaster: 3,
+  'last-copies': 1,
   members: 2,
   calm: 1,
   storm: 1,

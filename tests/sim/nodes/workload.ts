@@ -1,7 +1,8 @@
 /** Patients who save, erase, share, consult, revoke and change passkeys, and a doctor who reads and answers. */
 import { DAY_MS } from '#base';
 import { isLedgerRefusal, verifyReceipt, type PhrClient } from '#client/sdk';
-import { decodeRecordHeader, recordIdOf, sha256, toHex, utf8 } from '#crypto';
+import { concatBytes, decodeRecordHeader, recordIdOf, sha256, toHex, utf8 } from '#crypto';
+import { ADVICE_LENGTH_MAX } from '#node/api';
 import { lastingProblem, type Cluster } from './cluster.ts';
 import type { SavedRecord, Share } from './history.ts';
 import { backend, type Member } from './member.ts';
@@ -105,6 +106,14 @@ export class Workload {
     this.save(this.draft(patient), member, patient.onNewDevice()).catch(() => undefined);
   }
 
+  /** Saves records from another device. Each gets one attempt. */
+  async saveSeveral(member: Member, count: number): Promise<void> {
+    const patient = this.patients[0]!;
+    const writer = patient.onNewDevice();
+    for (let i = 0; i < count; i += 1)
+      await this.#try(patient, 'save', () => this.save(this.draft(patient), member, writer));
+  }
+
   /** Gives the first patient's node new notes and a new refusal. */
   async consult(): Promise<void> {
     await this.#share(this.patients[0]!);
@@ -122,6 +131,16 @@ export class Workload {
         if (restarts === this.#cluster.restarts) await this.#erase(record, member, writer);
       }
     });
+  }
+
+  /** Erases the oldest record, which every node has counted by now, and saves a new one. Each step gets one attempt. */
+  async replaceOldest(member: Member): Promise<void> {
+    const oldest = this.#cluster.history.records.find(({ state }) => state === 'saved');
+    const owner = oldest?.owner ?? this.patients[1]!;
+    const writer = owner.onNewDevice();
+    if (oldest) await this.#try(owner, 'erase', () => this.#erase(oldest, member, writer));
+    const other = this.#random.pick(this.#cluster.members);
+    await this.#try(owner, 'save', () => this.save(this.draft(owner), other, writer));
   }
 
   async #live(patient: Person, sharesFirst: boolean): Promise<void> {
@@ -175,6 +194,7 @@ export class Workload {
     await eraser.at(member, async (client) => {
       record.body ??= decodeRecordHeader(await client.get(header!)).bodyCid;
       if (record.state === 'saved') record.state = 'erasing';
+      record.isSetAside = false;
       await client.erasure.erase(owner.keys.id, [id]).catch(unlessDone('record-erased'));
     });
     if (record.state === 'erasing') Object.assign(record, { state: 'erased', height: chain.height });
@@ -198,7 +218,10 @@ export class Workload {
     if (given === undefined) return;
     const share: Share = { id: given.value.grant, owner, height: chain.height };
     history.shares.push(share);
-    await this.#sendNote(share, owner);
+    const isUnknown = (): true | undefined =>
+      [owner, this.doctor].some(({ home }) => home.height < share.height) || undefined;
+    await lastingProblem(1_000, isUnknown, 50);
+    for (let left = this.#random.between(1, 3); left > 0; left -= 1) await this.#sendNote(share, owner);
     await this.#persist(this.doctor, 'read', (member) => this.#read(share, member));
     await this.#sendNote(share, this.doctor);
     const revoke = ({ sharing }: PhrClient) => sharing.revoke(share.id).catch(unlessDone('grant-revoked'));
@@ -231,14 +254,17 @@ export class Workload {
 
   async #sendNote(share: Share, writer: Person): Promise<void> {
     const { history, trace } = this.#cluster;
-    const text = `note ${(this.#serial += 1)}`;
+    const name = `note ${(this.#serial += 1)}`;
+    const text = name.padEnd(this.#random.logUniform(100, ADVICE_LENGTH_MAX), '.');
     const send = () => writer.at(writer.home, ({ advice }) => advice.send({ grant: share.id, text }));
     const parties = [share.owner, this.doctor];
     const losses = parties.map(({ home }) => home.localData.losses);
     if (!(await this.#try(writer, 'note', send))) return;
-    for (const [i, reader] of parties.entries())
-      if (reader.home.localData.losses === losses[i])
-        history.notes.push({ share, text, reader, item: reader.home.localData.addRow(share.id) });
+    for (const [i, reader] of parties.entries()) {
+      if (reader.home.localData.losses !== losses[i]) continue;
+      const item = reader.home.localData.addRow(concatBytes(reader.keys.id, share.id));
+      history.notes.push({ share, name, text, reader, item });
+    }
     trace.count('work', 'consultation notes');
   }
 

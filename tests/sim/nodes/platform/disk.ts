@@ -31,6 +31,10 @@ const TRIGGERS = {
   tombstone: ['before-sync', 'tombstones'],
 } as const;
 
+/** Linux dates files by a coarse clock. */
+const TICK_MS = 10;
+let fileTimeMs = 0;
+
 const send = (command: string, disk = 0, a = 0, b = 0): boolean =>
   fs.existsSync(`/sim-disk/${command} ${disk} ${a} ${b}`);
 
@@ -51,7 +55,9 @@ export const freezingDisks = (work: () => void): void => withFlag('freeze', work
 
 /** Sets the time that changed files get. */
 export function setFileTime(timeMs: number): void {
-  send('time', 0, Math.floor(timeMs / 1000), Math.floor((timeMs % 1000) * 1e6));
+  const tickMs = timeMs - (timeMs % TICK_MS);
+  if (tickMs !== fileTimeMs) send('time', 0, Math.floor(tickMs / 1000), (tickMs % 1000) * 1e6);
+  fileTimeMs = tickMs;
 }
 
 export class Disk {

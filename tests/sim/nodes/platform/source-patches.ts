@@ -2,12 +2,14 @@
 import { registerHooks } from 'node:module';
 import { currentProcess, type Process } from './event-loop.ts';
 
-/** Lower limits, so that a short run reaches snapshots, compaction, checkpoints and scrubs. */
+/** Lower limits, so that a short run reaches snapshots, compaction, checkpoints and scrubs, and samples miss things. */
 const LIMITS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'node/backup/peer-backup.ts': { ROUND_MS: 15_000 },
   'node/consensus/vote-journal.ts': { JOURNAL_COMPACT_BYTES: 60_000 },
   'node/ledger/ledger-scrub.ts': { REST_MS_MIN: 90_000 },
   'node/ledger/state-store.ts': { CHANGED_BYTES_MAX: 15_000 },
+  'node/replication/chart-fetcher.ts': { RETRY_MS: 5_000, SWEEP_RETRY_MS: 15_000 },
+  'node/replication/local-inventory.ts': { SAMPLES: 2 },
   'node/replication/scrub.ts': { REST_MS: 60_000 },
   'node/retention/pack-compactor.ts': { INTERVAL_MS: 45_000, RETRY_MS: 20_000 },
   'node/sync/lag-detector.ts': { blocksMin: 8, installMs: 0 },
