@@ -6,6 +6,7 @@
 import { concatBytes, utf8 } from '#crypto';
 import { isListEntry } from '../filing.ts';
 import { PERSON_SYSTEM } from '../fhir/consent.ts';
+import { extractSectionOf } from '../fhir/extract.ts';
 import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
 import { exportOf, folderOf, isNamedAfter, type Origin } from '../identity/origin.ts';
 import {
@@ -118,8 +119,8 @@ export class EntryLinker {
   /**
    * Prepares an entry for NDJSON, which has no entries, so the description goes into `meta`. A resource that would be
    * misread without its origin is wrapped in its own Bundle instead. This applies if its id is ambiguous, if it refers
-   * to an ambiguous id, if it is about somebody else or one of two listed versions, and to the emergency summary and
-   * alert limits, which are no ordinary entries.
+   * to an ambiguous id, if it is about somebody else or one of two listed versions, and to the emergency summary,
+   * extracts and alert limits, which are no ordinary entries.
    */
   line(entry: ExportEntry): ExportEntry {
     const { bytes, fullUrl, extension } = this.link(entry);
@@ -133,6 +134,7 @@ export class EntryLinker {
       origin?.about === 'other' ||
       (origin !== undefined && this.#refersToOtherSource(resource, origin)) ||
       description.isDerived === true ||
+      extractSectionOf(resource) !== undefined ||
       isLimitsResource(resource) ||
       this.#isDisputed.get(keyOf(resource) ?? '') === true;
     if (!isApart && !isByUrl && !names.some((key) => this.#clashes(key))) {

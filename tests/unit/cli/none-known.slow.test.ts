@@ -232,7 +232,7 @@ it('has no other format of export that says "none known"', async () => {
     expect.soft(NONE_KNOWN.test(await exportedBy(reader, format)), format).toBe(STATES_ABSENCE[format]);
 });
 
-it('exports an extract within its scope, and does not import it as an entry', async () => {
+it('exports an extract within its scope, and does not import it into the same account', async () => {
   using scene = await openScene();
   await scene.doctors.import(LETTER);
   const { shared } = await scene.share('allergy', 'medication');
@@ -245,3 +245,42 @@ it('exports an extract within its scope, and does not import it as an entry', as
   const bundle = { resourceType: 'Bundle', type: 'collection', entry: [...entry, { resource: condition }] };
   expect(await scene.own.import(new File([JSON.stringify(bundle)], 'a.json'))).toMatchObject({ stored: 1 });
 });
+
+it.each([
+  ['an extract', 'Penicillin'],
+  ['a notice', 'not shared'],
+])(
+  'does not say "none known" in another account that imports a share’s export with %s',
+  async (kind, text) => {
+    using scene = await openScene();
+    await scene.doctors.create(NO_ALLERGY);
+    await scene.doctors.import(LETTER);
+    if (kind === 'a notice')
+      await scene.doctors.withhold((await scene.doctors.search({ type: 'DocumentReference' })).entries[0].id);
+    const exported = await (await scene.share('allergy', 'medication')).shared.export();
+    const lines = await Array.fromAsync(exported.standaloneEntries(), ({ bytes }) =>
+      JSON.stringify(parse(bytes)),
+    );
+    const files = {
+      mum: new File([JSON.stringify(await exported.bundle())], 'a.json'),
+      dad: new File([lines.join('\n')], 'a.ndjson'),
+    };
+    const allergies = async (chart: Chart) =>
+      (await chart.keyInformation()).sections.find(({ id }) => id === 'allergies').lines.join();
+    for (const [name, copy] of Object.entries(files)) {
+      const chart = (await scene.world.as(name)).chart();
+      await chart.import(copy);
+      const { grant } = await chart.share({
+        delegate: scene.bob.keys.id,
+        categories: ['allergy'],
+        expiresAtMs: scene.world.now + DAY_MS,
+      });
+      for (const shown of [await allergies(chart), await allergies(scene.bob.chart({ grant }))]) {
+        expect.soft(shown, name).not.toMatch(NONE_KNOWN);
+        expect.soft(shown, name).toContain(text);
+      }
+      await scene.own.import(copy);
+      expect.soft((await scene.own.search({ type: 'Composition' })).entries, name).toEqual([]);
+    }
+  },
+);

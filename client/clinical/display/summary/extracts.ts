@@ -68,7 +68,8 @@ export function planExtracts(whole: RecordContext, isWithheld: (resource: Resour
           ...quotes.filter(
             ({ kind, text, rest }) => kind !== 'note' && rest !== '' && !texts.has(comparable(text)),
           ),
-          ...omitted.filter(isUnread),
+          // A notice that came with an imported export is passed on.
+          ...omitted.filter((one) => isUnread(one) || one.reason === 'not-shared'),
         ].map(({ resource }) => resource),
       ),
     );

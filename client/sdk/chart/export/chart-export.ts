@@ -245,10 +245,13 @@ export class ChartExport implements Completeness {
         yield { ...entry, description: describe(resourceOf(entry, record), record.hit.compartment.category) };
     for (const extract of await this.#readExtracts())
       for (const entry of exportEntriesOf(extract))
-        yield { ...entry, description: { ...describe(resourceOf(entry, extract)), isDerived: true } };
+        yield { ...entry, description: describe(resourceOf(entry, extract)) };
   }
 
-  /** Without these, a delegate's export could have "no known allergy" and lack the letter that contradicts it. */
+  /**
+   * Without these, a delegate's export could have "no known allergy" and lack the letter that contradicts it. Another
+   * account imports them as documents, for the same reason.
+   */
   async #readExtracts(): Promise<RecordContent[]> {
     const { records } = this.#context;
     const { categories, months } = this.#scope;
