@@ -43,11 +43,12 @@ export function lastingInstructions(medicine: Resource): JsonObject {
   return Object.fromEntries(members);
 }
 
-const EARLIER = 'For the earlier dose: ';
+const EARLIER = 'Written before the dose changed, so check that it still applies: ';
 
 /**
  * The instruction for the patient, unless it states the dose, and would contradict a new one. With a number it may give
- * that dose in other terms, as "one tablet" does for 500 mg, so it then says which dose it was written for.
+ * that dose in other terms, as "one tablet" does for 500 mg. It may also be "30 minutes before food", so the label asks
+ * for a check and does not cancel it.
  */
 function adviceIn(dosage: JsonObject): string | undefined {
   const advice = textOf(dosage['patientInstruction']);

@@ -120,13 +120,14 @@ describe('a change of dose', () => {
   it.each<[string, object[], object]>([
     ['the route and the instructions', [{ text: '10 mg', ...lasting }], lasting],
     ['no advice that repeats the old dose', [{ doseAndRate, patientInstruction: 'Take two tablets' }], {}],
-    ...['Take one tablet twice a day', 'For the earlier dose: Take one tablet twice a day'].map(
-      (patientInstruction): [string, object[], object] => [
-        `"${patientInstruction}" as advice for the earlier dose`,
+    ...['Take one tablet twice a day', 'Take 30 minutes before food'].flatMap((advice) => {
+      const labelled = `Written before the dose changed, so check that it still applies: ${advice}`;
+      return [advice, labelled].map((patientInstruction): [string, object[], object] => [
+        `"${patientInstruction}" as advice to check`,
         [{ text: '500 mg BID', patientInstruction }],
-        { patientInstruction: 'For the earlier dose: Take one tablet twice a day' },
-      ],
-    ),
+        { patientInstruction: labelled },
+      ]);
+    }),
     ['no advice that is the only dose', [{ patientInstruction: 'One at night' }], {}],
     [
       'what several steps agree on',
