@@ -19,9 +19,11 @@ export async function findGaps(
   const { carers, stays: changed, isListed } = await findChangedStays(records, atMs, formerCarers);
   // The earlier time wins for a stay that is in both lists.
   const distinct = new Map([...changed, ...owed].map((stay) => [`${stay.carer} ${stay.patient}`, stay]));
+  // In a record that was read only in part, the cursor may have passed entries that did not open.
+  const toldMs = (patient: string): number => kept.partial?.[patient] ?? kept.told[patient] ?? 0;
   const stays = [...distinct.values()]
     .filter(({ patient }) => filters.length === 0 || filters.some((filter) => mayName(filter, patient)))
-    .map((stay) => ({ ...stay, sinceMs: Math.max(stay.sinceMs, kept.told[stay.patient] ?? 0) }));
+    .map((stay) => ({ ...stay, sinceMs: Math.max(stay.sinceMs, toldMs(stay.patient)) }));
   const { running, cutShort } = await reviewStays(records, stays, carers);
   kept.owed = { atMs: headMs, carers, stays: running };
   const found = new Set(cutShort.map(({ patient }) => patient)).size;

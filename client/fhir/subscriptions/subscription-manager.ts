@@ -336,7 +336,7 @@ export class SubscriptionManager implements Monitored {
           : 'delivered';
         if (outcome === 'stopped') return;
         if (outcome === 'delivered') delivered.add(patient);
-        else isCaughtUp = false;
+        if (outcome === 'postponed') isCaughtUp = false;
       }
     } finally {
       settle(kept, delivered, isListed);
@@ -352,7 +352,10 @@ export class SubscriptionManager implements Monitored {
       kept.status = 'active';
   }
 
-  /** Delivers one patient's changes. After `stopped`, nothing more may be sent in this round. */
+  /**
+   * Delivers one patient's changes. After `partial`, entries without keys are still owed. After `stopped`, nothing more
+   * may be sent in this round.
+   */
   async #tellAbout(
     patient: string,
     kept: StoredSubscription,
@@ -361,7 +364,7 @@ export class SubscriptionManager implements Monitored {
       plan,
       filters,
     }: { records: RecordSet; plan: SubscriptionSettings; filters: FhirSearchQuery[] },
-  ): Promise<'delivered' | 'postponed' | 'stopped'> {
+  ): Promise<'delivered' | 'partial' | 'postponed' | 'stopped'> {
     const own = filters.filter(({ patients }) => patients?.includes(patient) ?? true);
     if (filters.length > 0 && own.length === 0) return 'delivered';
     const charts = await records.searchable([patient]).catch(this.#skipRecord);
@@ -405,7 +408,7 @@ export class SubscriptionManager implements Monitored {
       this.#keep();
       if (!isTaken) return 'stopped';
     }
-    return 'delivered';
+    return isAllInReach(records, patient, chart) ? 'delivered' : 'partial';
   }
 
   async #send(
@@ -447,6 +450,12 @@ function resumeAfter(kept: StoredSubscription, patient: string, { isComplete }: 
   }
   return kept.told[patient] ?? kept.sinceMs;
 }
+
+/** Whether a view has all that the subscriber is owed, which is only the summary under that scope. */
+const isAllInReach = ({ repository, caller }: RecordSet, patient: string, chart: ChartView): boolean =>
+  chart.isComplete ||
+  chart.lacksOnlyReadings === true ||
+  repository.account.directory?.scopeOf(patient, caller) === 'summary';
 
 /** The elements of a Subscription that decide what is sent, where, and until when. */
 function settingsOf({ criteria, _criteria, channel, end }: JsonObject): unknown[] {

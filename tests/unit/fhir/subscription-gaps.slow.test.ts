@@ -132,6 +132,29 @@ it('reports a stay that began and ended while the server was down, and so does a
   expect(await errorsSince(new Date((await hospital.gp.head()).time + 1).toISOString())).toBe('');
 });
 
+it('reports a discharge from a record whose keys had not all arrived', async () => {
+  const cat = await admitted('Cat');
+  await server.router.close();
+  const locked = await write(cat, 'locked');
+  await write(cat, 'opened');
+  await start();
+  const { records } = server.client;
+  const search = records.search.bind(records);
+  vi.spyOn(records, 'search').mockImplementation(async (query, options) => {
+    const found = await search(query, options);
+    const hits = found.hits.filter(({ height }) => height !== locked.height);
+    return hits.length === found.hits.length
+      ? found
+      : { ...found, hits, complete: false, gap: 'keys-missing' };
+  });
+  await until(() => expect(heard).toContain('opened'));
+  await admitted('Cy');
+  expect(await read()).toMatchObject({ status: 'active' });
+  await discharge(cat);
+  await until(async () => expect((await read()).error).toContain('(patients: 1)'));
+  expect(heard).not.toContain('locked');
+});
+
 it('goes on delivering after blocks from the future were undone', async () => {
   const cara = await admitted('Cara');
   await server.router.close();
