@@ -78,6 +78,19 @@ export async function raiseDuplicateFlags(
   await setDuplicateFlag(records, reversed, options).catch(tolerateFailure(options));
 }
 
+/**
+ * A closed duplicate reports a gap by itself, and its alert would be false after a reopening. A merge must not fail for
+ * a duplicate that takes no entry.
+ */
+export async function endAlertInDuplicate(
+  records: Pick<Records, 'search' | 'upload'>,
+  { duplicate, survivor }: Pair,
+  options: CallOptions,
+): Promise<void> {
+  const reversed = { duplicate: survivor, survivor: duplicate, isActive: false };
+  await setDuplicateFlag(records, reversed, options).catch(tolerateFailure(options));
+}
+
 /** Warns that a merge is being undone. Its copies stay, so the doctor who has dealt with them ends this alert. */
 export async function raiseUndoneFlag(
   records: Pick<Records, 'search' | 'upload'>,

@@ -13,7 +13,7 @@ import { retryOnRefusal } from '../../network/transport/retry.ts';
 import { carryNumbers, carryTeams, readCareLeft } from './carry-care.ts';
 import { copyEntries } from './copy-entries.ts';
 import { applyDecisions, isNothingLeft, readLeft } from './decisions.ts';
-import { setDuplicateFlag } from '../../records/duplicates/flag.ts';
+import { endAlertInDuplicate, setDuplicateFlag } from '../../records/duplicates/flag.ts';
 import {
   isDone,
   readMerge,
@@ -216,7 +216,12 @@ async function advance(
   // The teams move first, so that they stop writing to the duplicate.
   const hasTeams = isFirst && (await carryTeams(client, merge, options));
   if (isStopped) return found;
-  if (isFirst) await carryRefusals(context, merge, options);
+  if (isFirst) {
+    await carryRefusals(context, merge, options);
+    await endAlertInDuplicate(client.records, merge, options);
+    // That entry changed the counts that the receipts confirm.
+    merge = await requireMerge(context, duplicate, withoutView(options));
+  }
 
   let [copied, present] = [0, Infinity];
   for (let pass = 1; ; pass += 1) {

@@ -69,6 +69,10 @@ it('warns in both charts while the closure awaits approval, and copies neither a
   await world.approvePending(world.administratorOf('twin'));
   expect(await gp.cards.merge(twin)).toMatchObject({ complete: true, copied: 0 });
   expect(await activeAlerts(gp, patient)).toBe(0);
+
+  await gp.cards.close(twin, null);
+  await world.approvePending(world.administratorOf('twin'));
+  expect(await activeAlerts(gp, twin)).toBe(0);
 });
 
 it('keeps the gap when a doctor ends the alert by hand', async () => {
