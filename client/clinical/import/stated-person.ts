@@ -5,6 +5,7 @@
 import { lacksNameOf, shareBirthDate } from '../identity/people.ts';
 import { textOf, type JsonObject } from '../resource.ts';
 import { parseTimeCell } from './table/parse-time.ts';
+import { formatSerialDate, SPREADSHEET_EPOCHS } from './table/serial-date.ts';
 
 export interface StatedPerson {
   /** What the table calls the person, if it has a column or titles for people. */
@@ -21,7 +22,14 @@ const PLACEHOLDER_YEAR = 1900;
 
 /** The ISO dates that a written date of birth may mean, since its order and century may be open. None if it is no date. */
 export function birthDatesOf(text = ''): string[] {
-  if (/^(?:19|20)\d\d$/.test(text)) return Number(text) > PLACEHOLDER_YEAR ? [text] : [];
+  if (/^(?:19|20)\d\d(?:-(?:0[1-9]|1[0-2]))?$/.test(text))
+    return Number(text.slice(0, 4)) > PLACEHOLDER_YEAR ? [text] : [];
+  // Five digits are a spreadsheet's serial date, or a date such as 020350 that lost its zero.
+  if (/^[1-9]\d{4}$/.test(text))
+    return [
+      ...SPREADSHEET_EPOCHS.map((since) => formatSerialDate(Number(text), since)),
+      ...birthDatesOf(`${text.slice(0, 1)}/${text.slice(1, 3)}/${text.slice(3)}`),
+    ];
   const { date, isOpen } = parseTimeCell(text) ?? {};
   if (date === undefined) return [];
   const [a, b, c] = date;
