@@ -238,6 +238,11 @@ export class Model {
   }
 
   /** The members who hold a team's key: all but receptionists. */
+  /** A team takes a patient only while two members have its newest key. */
+  hasTwoKeyHolders(team: string): boolean {
+    return this.cliniciansOf(team).filter((name) => !this.teams.get(team)!.behind.has(name)).length >= 2;
+  }
+
   cliniciansOf(team: string): string[] {
     const members = [...(this.teams.get(team)?.members ?? [])];
     return members.filter(([, job]) => job !== 'receptionist').map(([name]) => name);
@@ -402,6 +407,12 @@ export class Model {
     const isHolder = this.cliniciansOf(team).includes(member) && !behind.has(member);
     if (isHolder && (leads.has(member) || this.rules >= 5))
       for (const name of behind) if (this.isActive(name)) behind.delete(name);
+    this.teamKeyRenewedBy(member, team);
+  }
+
+  /** A lead's new team key leaves out the suspended members: "A team member has no such box" (docs/security/CARE.md). */
+  teamKeyRenewedBy(member: string, team: string): void {
+    const { leads, behind } = this.teams.get(team)!;
     if (!leads.has(member)) return;
     for (const name of this.cliniciansOf(team)) if (!this.isActive(name)) behind.add(name);
   }

@@ -26,6 +26,8 @@ const SCRIPTS = {
   'a lead who missed a team key cuts no new member off':
     'found practice; enrol; suspend gp; hire partner practice locum; hire partner practice carl; reinstate gp; ' +
     'dismiss gp practice carl; hire gp practice alice',
+  'a member who missed the key of a lead with new keys gets it at the next sign-in':
+    'register; found practice; suspend gp; replace-keys partner; reinstate gp; sign-in partner; refer pat practice full',
   'a reinstated doctor reads what was written meanwhile':
     'register; assign pat gp; suspend gp; write pat file; reinstate gp',
   'a reinstated doctor gets the seed list that he missed':

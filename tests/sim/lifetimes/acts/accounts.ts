@@ -79,7 +79,10 @@ export const ACCOUNT_ACTS: Acts = {
     args: [PEOPLE],
     isGeneral: true,
     when: (model, name) => hasAccount(model, name) && (name !== 'pat' || model.readsAll(name)),
-    apply: (model, name) => model.personalKeysChanged(name),
+    apply(model, name) {
+      model.personalKeysChanged(name);
+      for (const team of model.teams.keys()) model.teamKeyRenewedBy(name, team);
+    },
     run: (world, _model, name) => world.replaceKeys(name),
   },
 

@@ -18,7 +18,7 @@ function enrol(model: Model, by: string): void {
 }
 
 export const takesPatients = (model: Model, team: string): boolean =>
-  !model.isClosed && model.cliniciansOf(team).length >= 2;
+  !model.isClosed && model.hasTwoKeyHolders(team);
 
 const isHomeTeam = (model: Model, team: string): boolean => model.periodOf(team)?.until === Infinity;
 
@@ -217,7 +217,7 @@ export const CARE_ACTS: Acts = {
       model.homeTeam !== team &&
       model.jobOf(by, model.homeTeam) === 'clinician' &&
       [...model.teams.get(model.homeTeam)!.leads].every((name) => model.isActive(name)) &&
-      model.cliniciansOf(team).length >= 2 &&
+      model.hasTwoKeyHolders(team) &&
       !model.barred.has(team) &&
       model.duplicates.length === 0 &&
       (!model.isClosed || model.rules >= 7),
