@@ -68,7 +68,7 @@ export function useDuplicateCheck({ id, profile }: Detail): DuplicateCheckState 
   return { values, found: hasFailed ? undefined : answer, action, hasFailed, problems, change, ask };
 }
 
-/** `onUnavailable` is for moves: if the check gets no answer, the administrator must choose to continue. */
+/** `onUnavailable` is for moves: if the check gets no answer or has no date of birth, the administrator must choose to continue. */
 export function DuplicateCheck({
   duplicateCheck,
   onUnavailable,
@@ -76,7 +76,8 @@ export function DuplicateCheck({
   duplicateCheck: DuplicateCheckState;
   onUnavailable?: () => void;
 }) {
-  const { values, found, action, problems, change } = duplicateCheck;
+  const { values, found, action, hasFailed, problems, change } = duplicateCheck;
+  const lacksBirthDate = hasFailed && values.birthDate === '' && problems.length === 1;
   return (
     <Panel title={t('administrator.move.document')}>
       <div class="stack">
@@ -102,6 +103,9 @@ export function DuplicateCheck({
         {action.error === undefined ? null : (
           <CheckUnavailable error={action.error} onChosen={onUnavailable} />
         )}
+        {lacksBirthDate && onUnavailable && action.error === undefined ? (
+          <ContinueUnchecked onChosen={onUnavailable} />
+        ) : null}
       </div>
     </Panel>
   );
@@ -152,13 +156,19 @@ function CheckUnavailable(props: { error: CallError; onChosen: (() => void) | un
       {props.onChosen === undefined ? (
         <p>{t('administrator.decide.blind')}</p>
       ) : (
-        <>
-          <p>{t('administrator.move.blind.text')}</p>
-          <Button kind="quiet" onClick={props.onChosen}>
-            {t('administrator.move.blind')}
-          </Button>
-        </>
+        <ContinueUnchecked onChosen={props.onChosen} />
       )}
+    </>
+  );
+}
+
+function ContinueUnchecked({ onChosen }: { onChosen: () => void }) {
+  return (
+    <>
+      <p>{t('administrator.move.blind.text')}</p>
+      <Button kind="quiet" onClick={onChosen}>
+        {t('administrator.move.blind')}
+      </Button>
     </>
   );
 }

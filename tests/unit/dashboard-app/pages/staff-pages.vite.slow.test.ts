@@ -57,6 +57,17 @@ it.each([
   expect(worker.inputs('administrator.acceptMove')).toEqual([{ id: 'pia', identifiers }]);
 });
 
+it('a move without a date of birth is accepted once the administrator chooses to skip the check', async () => {
+  const undated = { ...pia, profile: { ...profile, birthDate: '' } };
+  worker.answer('administrator.getMove', { ...undated, destination: 'South', isDue: true });
+  await show(MovePage, { id: 'pia' });
+  expect(textOf()).not.toContain(t('administrator.move.blind'));
+  await press(t('administrator.move.look'));
+  await press(t('administrator.move.blind'));
+  await press(t('administrator.move.submit'));
+  expect(worker.inputs('administrator.acceptMove')).toEqual([{ id: 'pia', identifiers: [] }]);
+});
+
 it.each([
   ['approve', 1],
   ['refuse', 0],
