@@ -1,7 +1,9 @@
 /** Questions about where a path lies. They are asynchronous, because a network disk may hang. */
-import { readFile, realpath, stat } from 'node:fs/promises';
+import { open, readFile, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { UsageError } from '../command.ts';
+
+const OPEN_MS_MAX = 10_000;
 
 /** Whether a path is this directory or lies below it. */
 export function isWithin(directory: string, path: string): boolean {
@@ -11,6 +13,20 @@ export function isWithin(directory: string, path: string): boolean {
 
 export async function isSameDisk(one: string, other: string): Promise<boolean> {
   return (await stat(one)).dev === (await stat(other)).dev;
+}
+
+/** Whether a file or directory neither opens nor fails to open in time. Ask this before a synchronous call. */
+export function isHanging(path: string, timeoutMs = OPEN_MS_MAX): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, timeoutMs, true);
+    const answered = (): void => {
+      clearTimeout(timer);
+      resolve(false);
+    };
+    open(path)
+      .then((handle) => handle.close())
+      .then(answered, answered);
+  });
 }
 
 /** @throws UsageError if the path is on a disk that fstab(5) lists, but that is not mounted */

@@ -8,6 +8,7 @@ import { readContinuousBackup } from '#node/backup/backup-log.ts';
 import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
 import { checkNodeKey } from '../check/command.ts';
 import { UsageError } from '../../command.ts';
+import { isHanging } from '../../files/disks.ts';
 import { isDevnetGenesis, readGenesisFile } from '../../membership/genesis-file.ts';
 import { nodeKeysOf, readNodeKeyFile, type NodeKey } from '#node/node-key.ts';
 import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
@@ -50,7 +51,16 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
   }
   if (key !== undefined && genesis === undefined)
     diagnostics.push(okDiagnostic('key', 'readable by its owner only'));
-  diagnostics.push(permissionsDiagnostic(configFile, config), await diskDiagnostic(config));
+  diagnostics.push(await permissionsDiagnostic(configFile, config), await diskDiagnostic(config));
+  // The remaining checks read these files synchronously.
+  for (const [part, file] of sideFilesOf(config))
+    if (file !== undefined && (await isHanging(file)))
+      return {
+        diagnostics: [
+          ...diagnostics,
+          hangingDiagnostic(part, `${file} does not answer, so the other checks were not run`),
+        ],
+      };
   return {
     diagnostics,
     config,
@@ -58,6 +68,22 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
     ...(key && { self: toHex(nodeKeysOf(backend, key.root, key.lineage).id) }),
   };
 }
+
+const sideFilesOf = ({ api, mail, openid, bucket }: Config): [Diagnostic['part'], string | undefined][] => [
+  ['tls', api.tls?.certificate],
+  ['tls', api.tls?.key],
+  ['mail', mail?.passwordFile],
+  ['openid', openid?.clientSecretFile],
+  ['bucket', bucket?.secretKeyFile],
+];
+
+const hangingDiagnostic = (part: Diagnostic['part'], text: string): Diagnostic => ({
+  part,
+  state: 'failed',
+  text,
+  safe: 'The node keeps working with the other institutions.',
+  mend: 'Check its disk or mount, and run this command again.',
+});
 
 async function localCodesDiagnostics({ localCodesFile }: Config): Promise<Diagnostic[]> {
   if (localCodesFile === undefined) return [];
@@ -99,7 +125,7 @@ async function keyDiagnostic(
  * Checks ownership and permissions. A node that was once started as root leaves files that its own user
  * cannot write, and anybody who can write the configuration controls which key the node uses.
  */
-function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
+async function permissionsDiagnostic(configFile: string, config: Config): Promise<Diagnostic> {
   if (process.platform === 'win32')
     return { part: 'rights', state: 'skipped', text: 'not checked on Windows' };
   const owner = statSync(existsSync(config.nodeKeyFile) ? config.nodeKeyFile : configFile);
@@ -119,16 +145,19 @@ function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
       mend: `Stop the node, then "sudo chown -R --reference=${config.nodeKeyFile} ${config.dataDir}".`,
     };
   // A network disk may map users, so a backup's owner matters only once the backup fails.
-  const backup = [readContinuousBackup(config.dataDir), readBackupJob(config.dataDir, 'daily')].find(
-    (note) => note?.error && filesBelow(note.directory).some(isForeign),
+  const failing = [readContinuousBackup(config.dataDir), readBackupJob(config.dataDir, 'daily')].flatMap(
+    (note) => (note?.error ? note.directory : []),
   );
+  for (const directory of failing)
+    if (await isHanging(directory)) return hangingDiagnostic('backup', `${directory} does not answer`);
+  const backup = failing.find((directory) => filesBelow(directory).some(isForeign));
   if (backup !== undefined)
     return {
       part: 'rights',
       state: 'failed',
-      text: `files in ${backup.directory} have a different owner from the node's key`,
+      text: `files in ${backup} have a different owner from the node's key`,
       safe: 'The files’ contents are intact.',
-      mend: `Run "sudo chown -R --reference=${config.nodeKeyFile} ${backup.directory}".`,
+      mend: `Run "sudo chown -R --reference=${config.nodeKeyFile} ${backup}".`,
     };
   const open = [configFile, config.genesisFile].find(
     (file) => existsSync(file) && (statSync(file).mode & 0o002) !== 0,

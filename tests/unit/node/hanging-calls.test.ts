@@ -3,6 +3,7 @@ import type dns from 'node:dns';
 import { closeSync, constants, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { isHanging } from '../../../cli/files/disks.ts';
 import { shareLookups } from '../../../cli/hanging-calls.ts';
 import { readSideFile } from '../../../node/runtime/side-file.ts';
 import { needsLinux } from '../../linux-only.ts';
@@ -20,6 +21,18 @@ it('gives up on a file that hangs, reads it with one thread only, and still read
   for (let i = 0; i < 6; i += 1)
     await expect(readSideFile(pipe, 20)).rejects.toMatchObject({ code: 'ETIMEDOUT' });
   expect(String(await readSideFile(file))).toBe('secret');
+});
+
+it('tells a path that hangs from one that opens or is missing', async (context) => {
+  needsLinux(context, 'a named pipe stands in for a mount that hangs');
+  const directory = scratchDirectory();
+  const pipe = join(directory, 'pipe');
+  execFileSync('mkfifo', [pipe]);
+  expect(await isHanging(pipe, 20)).toBe(true);
+  // A writer ends the wait.
+  const writer = openSync(pipe, constants.O_RDWR);
+  onTestFinished(() => closeSync(writer));
+  expect([await isHanging(directory), await isHanging(join(directory, 'absent'))]).toEqual([false, false]);
 });
 
 it('asks once for a name that many connections wait for, and again afterwards', () => {
