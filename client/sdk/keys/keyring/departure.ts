@@ -1,6 +1,16 @@
 /** Warns before the last holder of a key loses access. */
 import { equalBytes } from '#crypto';
-import { findMember, readCovers, readPerson, standing, type Get, type Moment } from '#consensus/ledger';
+import {
+  findMember,
+  isSameId,
+  readCare,
+  readCovers,
+  readPerson,
+  standing,
+  STATE,
+  type Get,
+  type Moment,
+} from '#consensus/ledger';
 import { errorFor, isLedgerRefusal } from '#node/api';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -49,8 +59,12 @@ export function readKeyLossRisk(
     standing(get, patient, id, moment).grounds.some((one) =>
       ['patient', 'doctor', 'guardian'].includes(one),
     ) || readCovers(get, patient).some(({ doctor, by }) => equalBytes(doctor, id) && !equalBytes(by, leaver));
+  // The team of one stay keeps its box, and after a death there is nobody to give the keys to.
+  const isDormantAfterDeath =
+    readCare(get, patient).closure?.reason === 'death' &&
+    isSameId(STATE.dormantTeam.read(get, patient), leaver);
   const stays = ({ kind, id }: Holder): boolean =>
-    !equalBytes(id, leaver) && (kind !== 'person' || hasOtherGround(id));
+    (isDormantAfterDeath || !equalBytes(id, leaver)) && (kind !== 'person' || hasOtherGround(id));
   const isLastHolder =
     reachOf(get, patient, holders.filter(stays)).size < reachOf(get, patient, holders).size;
   if (!isLastHolder) return { isLastHolder, canHandOver: false, canRepair: false };

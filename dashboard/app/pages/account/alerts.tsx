@@ -10,6 +10,7 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { ClosureNotice } from '../patient/closure-notice.tsx';
 import { dateText } from '../../i18n/format.ts';
 
 interface Props<Kind extends Alert['kind'] = Alert['kind']> {
@@ -34,6 +35,7 @@ export function Page() {
   return (
     <PageLayout title={t('alerts.title')} lead={t('alerts.lead')}>
       {user?.state === 'suspended' ? <Notice tone="halt" {...titleAndText('alerts.suspended')} /> : null}
+      {user?.state === 'suspended' && user.role === 'patient' ? <ClosureNotice /> : null}
       <CommitNotice height={height} />
       <CallResult state={state}>
         {({ alerts, names }) =>

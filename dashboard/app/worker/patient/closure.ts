@@ -27,7 +27,7 @@ import { callerOf, transaction, type Caller, type WorkerContext } from '../rpc/c
 const EVENTS_MAX = 8;
 
 /** Whether the user can ask to reopen the record, and otherwise why not. */
-type Reopening = 'possible' | 'requested' | 'needs-vote' | 'needs-keys' | 'needs-move';
+type Reopening = 'possible' | 'requested' | 'needs-vote' | 'needs-keys' | 'needs-move' | 'suspended';
 
 export type ClosureView =
   | { kind: 'closed'; reason: 'death' | 'duplicate'; home: string; reopening: Reopening }
@@ -65,6 +65,7 @@ export async function getClosure(context: WorkerContext, input: WriteTarget): Pr
       home: institutionDisplayName(client, home),
       reopening,
     };
+  if (context.signedIn().person.state === 'suspended') return null;
   const needsCard = care.card === null;
   if (!needsCard && emergency.kind !== 'off') return null;
   const height = await findReopening({ client, options }, patient);
@@ -80,6 +81,7 @@ export async function getClosure(context: WorkerContext, input: WriteTarget): Pr
 function readReopening(get: Get, patient: Uint8Array, user: Uint8Array, block: Moment): Reopening {
   const { timeMs, height } = block;
   const home = readPerson(get, patient)?.home;
+  if (readPerson(get, user)?.status === 'suspended') return 'suspended';
   if (rulesAt(get, height + 1) < RULES.reopening) return 'needs-vote';
   if (!mayReopenOwn(get, patient, user, block)) return 'needs-keys';
   if (home === undefined || hasLeftNetwork(get, home, block)) return 'needs-move';

@@ -110,6 +110,22 @@ it('offers no reopening to an account that administrators recovered', async () =
   });
 });
 
+it('tells a suspended patient of a closure', async () => {
+  const { scene, north, close } = await openScene();
+  const cai = await scene.register('cai');
+  await cai.carePeriods.open({ patient: cai.keys.id, team: north.team });
+  await north.admin.people.suspend(cai.keys.id);
+  await close(cai.keys.id, DEATH);
+  expect(await pagesOf(cai, 'patient')('patient.getClosure', OWN)).toMatchObject({ reopening: 'suspended' });
+});
+
+it('discharges a patient of one stay after her death without a warning about keys', async () => {
+  const { scene, north, close } = await openScene();
+  const { patient } = await scene.enrol('Una', { stay: true });
+  await close(patient, DEATH);
+  expect(await north.doctor.carePeriods.end(patient, north.team)).toMatchObject({ wasLastKeyHolder: false });
+});
+
 it('warns the survivor of a merge that the other patient undid, once', async () => {
   const { scene, network, north, close } = await openScene();
   const [ada, eva] = [await scene.register('ada'), await scene.register('eva')];
