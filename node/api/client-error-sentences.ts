@@ -81,6 +81,8 @@ const SENTENCES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     issuer: "The public key of the grant's issuer is not on the ledger.",
     'personal details': 'The chart has no personal details to change.',
     'dormant team': 'The patient has no dormant team.',
+    'this team does not exist, or two administrators have not named its successor':
+      'This team does not exist, or two administrators have not named its successor.',
   },
 
   contended: {
