@@ -82,7 +82,10 @@ export async function handleApiRequest(
     const parameters = ctx['params'] as Record<string, string>;
     const read = ledgerReadOf(route, body, parameters);
     const answer = await withDeadline(ctx, route, deps, async (signal, onProgress) => {
-      if (read) await deps.services.requireReadScope(accountOf(caller.actor).id, read, { signal });
+      if (read) {
+        const { id, state } = accountOf(caller.actor);
+        await deps.services.requireReadScope(id, read, { signal, isSuspended: state === 'suspended' });
+      }
       const call: HandlerRequest<unknown> = {
         actor: caller.actor,
         body,

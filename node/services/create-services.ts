@@ -220,7 +220,8 @@ function scopedCalls(init: NodeServicesInit): Pick<NodeServices, 'requireReadSco
   const scopes = new ReadScopes(ledger);
   const closed = new ClosedRecords(ledger);
   return {
-    requireReadScope: (account, read, { signal }) => scopes.require(account, read, signal),
+    requireReadScope: (account, read, { signal, isSuspended }) =>
+      scopes.require(account, read, signal, isSuspended),
     duplicates: async (patient, { signal }) => {
       const found = await closed.duplicatesOf(patient, signal);
       if (found === undefined) throw new ServiceError('unavailable', { reason: 'blocks-not-here-yet' });

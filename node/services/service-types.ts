@@ -83,7 +83,11 @@ export interface NodeServices {
   /** See `ClosedRecords`. @throws ServiceError `unavailable` while this node lacks a block */
   duplicates(patient: Uint8Array, options: { signal: AbortSignal }): Promise<Uint8Array[]>;
   /** @throws ServiceError `forbidden` unless the account may read that part of the ledger; see `ReadScopes` */
-  requireReadScope(account: Uint8Array, read: LedgerRead, options: { signal: AbortSignal }): Promise<void>;
+  requireReadScope(
+    account: Uint8Array,
+    read: LedgerRead,
+    options: { signal: AbortSignal; isSuspended: boolean },
+  ): Promise<void>;
   ledgerBlock(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
   /**
    * The notifications that a committed block causes; undefined if this node lacks the block. A block from

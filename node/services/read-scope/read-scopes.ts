@@ -45,10 +45,16 @@ export class ReadScopes {
     return this.#cachedKeys;
   }
 
-  /** One forbidden key, patient or list fails the whole request. @throws ServiceError `forbidden` */
-  async require(id: Uint8Array, read: LedgerRead, signal: AbortSignal): Promise<void> {
-    const account = readPerson(this.#init.get, id);
-    if (account === undefined) throw new ServiceError('unauthorized');
+  /**
+   * One forbidden key, patient or list fails the whole request.
+   * @param isSuspended whether the session may only object, as that of an account that its provider has disabled
+   * @throws ServiceError `forbidden`
+   */
+  async require(id: Uint8Array, read: LedgerRead, signal: AbortSignal, isSuspended = false): Promise<void> {
+    const person = readPerson(this.#init.get, id);
+    if (person === undefined) throw new ServiceError('unauthorized');
+    const account: Person =
+      isSuspended && person.status === 'active' ? { ...person, status: 'suspended' } : person;
     if (await this.#mayRead(account, read, signal)) return;
     const { status } = account;
     throw new ServiceError('forbidden', {

@@ -69,6 +69,17 @@ const isNameless = (value: Uint8Array): boolean =>
     }
   });
 
+it('shows a doctor whose session may only object her own patients, and nobody else', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const [alice, bob] = [await world.id('alice'), await world.id('bob')];
+  const { scopes } = scopesOver(world.network);
+  const read: LedgerRead = { kind: 'state', keys: [toHex(STATE.person.key(world.patient))] };
+  await scopes.require(bob, read, signal);
+  await scopes.require(alice, read, signal, true);
+  await expect(scopes.require(bob, read, signal, true)).rejects.toMatchObject({ code: 'forbidden' });
+});
+
 describe('a patient with a full history', () => {
   it('leaves nothing that a stranger can read, apart from nameless entries', async () => {
     using world = await World.open();

@@ -256,6 +256,9 @@ describe('a disabled user', () => {
     expect(await browser.post('/transactions', transactionOf('recovery.veto', 'alice'))).toBe('ok');
     expect(await browser.post('/transactions', transactionOf('access.request', 'alice'))).toBe('forbidden');
     expect(await browser.post('/key-answers', { request: hexOf('request') })).toBe('forbidden');
+    const scope = vi.spyOn(node.services, 'requireReadScope');
+    await browser.post('/state', { keys: [hexOf('key')] });
+    expect(scope.mock.calls).toMatchObject([[{}, { kind: 'state' }, { isSuspended: true }]]);
   });
 });
 
