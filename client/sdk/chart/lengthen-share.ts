@@ -10,7 +10,7 @@ import { uniqueIds } from '../network/collections.ts';
 import { withoutView, withView } from '../network/ledger/proven-view.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
 import { patientToChange, type ChartContext } from '../reading/entries/context.ts';
-import type { GivenShare, ShareTerms } from '../records/sharing/given-shares.ts';
+import { originalOf, type GivenShare, type ShareTerms } from '../records/sharing/given-shares.ts';
 import { monthsUntil, TREATMENT } from '../records/sharing/running-grants.ts';
 import { expandScope, scopeOf } from '../records/sharing/scope.ts';
 import type { ShareInit } from '../records/sharing/share-init.ts';
@@ -62,6 +62,7 @@ export async function lengthenShare(
     ...plan,
     ...(head && { threshold: reshareThreshold(client.genesis, head, members.length) }),
     withheld: uniqueIds([...(plan.withheld ?? []), ...inherited]),
+    lengthens: originalOf(share),
     key,
     input: { grant, expiresAtMs },
   };

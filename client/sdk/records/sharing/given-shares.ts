@@ -59,7 +59,12 @@ export interface GivenShare extends Pick<
   readonly incompleteLists: readonly string[];
   /** Undefined if the issuer recorded none, or if the caller cannot open them now. */
   readonly terms: ShareTerms | undefined;
+  /** The hex id of the original share, if this one comes from `Chart.lengthenShare`. @internal */
+  readonly lengthens?: string;
 }
+
+/** The hex id that a share has in common with its extensions. */
+export const originalOf = ({ grant, lengthens }: GivenShare): string => lengthens ?? toHex(grant);
 
 interface KnownTerms extends PatientCopy {
   readonly isExact: boolean;
@@ -166,6 +171,7 @@ export class GivenShares {
         clock.now(),
       );
       const mayTreat = state === 'running' && treating.has(toHex(id));
+      const { history, lengthens } = this.#terms.get(toHex(id)) ?? {};
       return {
         grant: id,
         parts,
@@ -176,10 +182,11 @@ export class GivenShares {
         request,
         state,
         mayTreat,
-        isWholeHistory: mayTreat || this.#terms.get(toHex(id))?.history === WHOLE_HISTORY,
+        isWholeHistory: mayTreat || history === WHOLE_HISTORY,
         includesNew,
         incompleteLists,
         terms,
+        ...(lengthens && { lengthens }),
       };
     });
   }

@@ -68,6 +68,8 @@ export type CheckedInit = GrantInit & {
   readonly enrolment?: string;
   /** Records that the issuer chose all months. @internal */
   readonly isWholeHistory?: boolean;
+  /** See `GivenShare.lengthens`. @internal */
+  readonly lengthens?: string;
 };
 
 /** Throws unless the caller may give this share to a study. */
@@ -278,6 +280,7 @@ export class GrantIssuer {
       lists: lists.join(),
       enrolment,
       history,
+      lengthens: letter.partOf ? '' : (init.lengthens ?? ''),
     };
     const box = seed && sealPatientCopy(backend, { seed, grantId: grant }, copy);
     const [sealed, link] = await Promise.all([

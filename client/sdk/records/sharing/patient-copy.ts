@@ -9,7 +9,7 @@ import { newestSeed } from '../../keys/keyring/seeds.ts';
 
 /** The category whose seed seals conditions. Delegates get compartments of it, never the seed. */
 const CONDITION_CATEGORY = 'administrative';
-const NOTES = ['purpose', 'partOf', 'lists', 'enrolment', 'history'] as const;
+const NOTES = ['purpose', 'partOf', 'lists', 'enrolment', 'history', 'lengthens'] as const;
 /** With its prefix, a piece fits the 64 UTF-16 units of a category's name. */
 const PIECE = /.{1,28}/gsu;
 
@@ -25,6 +25,8 @@ export interface PatientCopy {
   readonly enrolment?: string | undefined;
   /** `WHOLE_HISTORY` if the issuer chose all months. Releases up to 0.5.0 did not record that. */
   readonly history?: string;
+  /** The hex id of the original share, if this one repeats it until a later time. */
+  readonly lengthens?: string;
 }
 
 export const conditionSeed = ({ seeds }: VaultKeyring): Uint8Array | undefined =>
@@ -56,8 +58,9 @@ export function openPatientCopy(
     .find((opened) => opened !== undefined);
   if (selections === undefined) return undefined;
   const notes = selections.flatMap(({ categories, months }) => (months.length === 0 ? categories : []));
-  const [purpose = '', partOf = '', lists = '', enrolment = '', history = ''] = NOTES.map((name) =>
-    notes.flatMap((note) => (note.startsWith(`${name}:`) ? note.slice(name.length + 1) : [])).join(''),
+  const [purpose = '', partOf = '', lists = '', enrolment = '', history = '', lengthens = ''] = NOTES.map(
+    (name) =>
+      notes.flatMap((note) => (note.startsWith(`${name}:`) ? note.slice(name.length + 1) : [])).join(''),
   );
   return {
     condition: selections.filter(({ months }) => months.length > 0),
@@ -66,5 +69,6 @@ export function openPatientCopy(
     ...(lists && { lists }),
     ...(enrolment && { enrolment }),
     ...(history && { history }),
+    ...(lengthens && { lengthens }),
   };
 }

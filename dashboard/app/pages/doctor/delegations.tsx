@@ -76,7 +76,6 @@ export function Page({ parameters: { patient } }: PageProps) {
           name={personNameText(asked.delegateName, asked.delegate)}
           call="doctor.revokeShare"
           input={{ patient: asked.patient, grant: asked.id }}
-          earlier={asked.earlier}
           {...answer}
         />
       )}
@@ -166,16 +165,18 @@ function DelegationItem({ one, unread, onEnd, onLengthened }: ItemProps & { one:
           </Button>
         </div>
       )}
-      {(one.isMine ? [...one.earlier, one] : []).map(({ id }) => (
-        <ConsultReplies
-          key={id}
-          grant={id}
-          name={personNameText(one.delegateName, one.delegate)}
-          isRunning={one.state === 'running'}
-          record={one.patient}
-          unread={unread[id]}
-        />
-      ))}
+      {[...one.earlier, one]
+        .filter(({ isMine }) => isMine)
+        .map(({ id }) => (
+          <ConsultReplies
+            key={id}
+            grant={id}
+            name={personNameText(one.delegateName, one.delegate)}
+            isRunning={one.state === 'running'}
+            record={one.patient}
+            unread={unread[id]}
+          />
+        ))}
     </li>
   );
 }

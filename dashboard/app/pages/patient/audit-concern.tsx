@@ -91,7 +91,6 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
           name={nameOf(asked)}
           call="patient.revokeShare"
           input={{ grant: asked.id, patient: ward }}
-          earlier={asked.earlier}
           {...answer}
         />
       )}

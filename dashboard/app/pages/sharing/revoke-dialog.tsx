@@ -18,23 +18,20 @@ interface RevokeProps extends Pick<ConfirmationState<never>, 'onClose' | 'onDone
   name: string;
   call: 'patient.revokeShare' | 'doctor.revokeShare';
   input: { patient: string; grant: string };
-  /** The shorter shares that this one has lengthened. They always end with it. */
-  earlier?: readonly { id: string }[];
   /** Any further consequences. */
   children?: ComponentChildren;
 }
 
 /** Lets the patient or a doctor end a share, and offers to end the recipient's other shares too. */
-export function RevokeDialog({ name, input, earlier = [], children, ...question }: RevokeProps) {
+export function RevokeDialog({ name, input, children, ...question }: RevokeProps) {
   const state = useCall('share.listOtherShares', input);
-  const folded = earlier.map(({ id }) => id);
-  const shares = state.kind === 'ready' ? state.value.filter(({ id }) => !folded.includes(id)) : [];
+  const shares = state.kind === 'ready' ? state.value : [];
   const [others, setOthers] = useState<string[]>([]);
   return (
     <ConfirmDialog
       title={t('sharing.revoke.title', { name })}
       action={t('sharing.revoke')}
-      input={{ ...input, others: [...others, ...folded] }}
+      input={{ ...input, others }}
       {...question}
     >
       <p>{t('sharing.revoke.does')}</p>

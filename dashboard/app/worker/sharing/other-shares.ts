@@ -1,5 +1,5 @@
 /** The shares that a person keeps when one of his is stopped, such as the older history that somebody else gave him. */
-import { equalBytes } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { withView, type GivenShare } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
@@ -43,8 +43,12 @@ export async function listOtherShares(
     lookUpPeople(client, [named.delegate], options),
     client.care.standing(patient, options),
   ]);
-  return others.map((one) => ({
-    ...shareRow(one, who),
-    canStop: acts.has('share') || equalBytes(one.issuer, client.keys.id),
-  }));
+  // A share ends with the extensions that the caller can stop.
+  const original = named.lengthens ?? toHex(named.grant);
+  return others
+    .map((one) => ({
+      ...shareRow(one, who),
+      canStop: acts.has('share') || equalBytes(one.issuer, client.keys.id),
+    }))
+    .filter(({ id, lengthens = id, canStop }) => !canStop || lengthens !== original);
 }

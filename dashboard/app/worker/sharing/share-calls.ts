@@ -37,6 +37,8 @@ export interface ShareRow extends ShareTerms {
   mayTreat: boolean;
   isWholeHistory: boolean;
   mayLengthen: boolean;
+  /** The original share, if this one extends it. */
+  lengthens?: string;
 }
 
 export async function giveShare(
@@ -95,6 +97,7 @@ export function shareRow(share: GivenShare, who: Directory): ShareRow {
     mayTreat,
     isWholeHistory,
     mayLengthen: state === 'running' && terms.isExact && !isStudy,
+    ...(share.lengthens && { lengthens: share.lengthens }),
   };
 }
 

@@ -196,23 +196,22 @@ it('says that the shares behind an unrecognised entry could not be loaded', asyn
   expect(textOf()).toContain(t('design.not-loaded'));
 });
 
-it('stops both grants of an extended share behind an unrecognised entry', async () => {
+it('offers to stop an extended share once, behind an unrecognised entry', async () => {
   const share = {
     delegate: 'b',
     delegateName: 'Bob',
     state: 'running',
-    mayLengthen: true,
     categories: [],
     scope: [],
   };
   worker.answer('patient.listGrants', [
-    { ...share, id: 'second', createdMs: 2, expiresAtMs: 9 },
+    { ...share, id: 'second', lengthens: 'first', createdMs: 2, expiresAtMs: 9 },
     { ...share, id: 'first', createdMs: 1, expiresAtMs: 5 },
   ]);
   await showConcern({ kind: 'access.request', actor: 'b' });
   await press(screen.getByRole('button', { name: 'Stop sharing' }));
   await press(screen.getAllByRole('button', { name: 'Stop sharing' }).at(-1));
-  expect(worker.inputs('patient.revokeShare')).toMatchObject([{ grant: 'second', others: ['first'] }]);
+  expect(worker.inputs('patient.revokeShare')).toMatchObject([{ grant: 'second', others: [] }]);
 });
 
 it('marks new studies as seen when the tasks are counted after the page has loaded', async () => {

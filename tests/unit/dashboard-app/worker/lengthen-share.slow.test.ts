@@ -5,6 +5,8 @@ import { monthAt } from '#client/clinical';
 import { setMarks } from '../../../../client/sdk/records/marks/marks.ts';
 import { foldLengthened } from '../../../../dashboard/app/pages/sharing/lengthened-shares.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { listOtherShares } from '../../../../dashboard/app/worker/sharing/other-shares.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { failureCode, openClinic } from '../../sdk/support/clinic.ts';
 import { allergyFixture, fakeWorkerContext } from './helpers.ts';
@@ -93,6 +95,36 @@ it('a share that is stopped while it is being lengthened stays stopped', async (
   expect(await failureCode(lengthening)).toBe('not-found');
   expect((await maria.chart().shares()).map(({ state }) => state)).toEqual(['revoked', 'revoked']);
 });
+
+it.each([0, 1, 2])(
+  'stopping grant %d of a doctor’s share that was extended twice ends its access',
+  async (which) => {
+    using world = await World.open();
+    await world.assign('alice');
+    const [pat, alice] = [await world.as('pat'), await world.as('alice')];
+    const until = (days: number) => ({ expiresAtMs: world.now + days * DAY_MS });
+    const terms = { delegate: await world.id('bob'), categories: ['allergy'] };
+    const grants = [(await alice.chart({ patient: world.patient }).share({ ...terms, ...until(7) })).grant];
+    for (const days of [14, 21])
+      grants.push((await pat.chart().lengthenShare({ grant: grants.at(-1), ...until(days) })).grant);
+    const separate = await pat.chart().share({ ...terms, ...until(28) });
+    const page = fakeWorkerContext(pat);
+    const rows = foldLengthened(await patientCalls['patient.listGrants'](page));
+    expect(rows.map(({ earlier }) => earlier.length)).toEqual([0, 2]);
+    expect(await listOtherShares(page, { patient: '', grant: toHex(grants[which]) })).toMatchObject([
+      { id: toHex(separate.grant) },
+    ]);
+    await (
+      await world.fresh(which === 0 ? 'alice' : 'pat')
+    )
+      .chart({ patient: world.patient })
+      .revoke(grants[which]);
+    const older = await releasedClientOf('0.7.0', world.network, pat.keys);
+    expect(
+      (await older.chart().shares()).map(({ state, terms: own }) => `${state} ${own.categories.join()}`),
+    ).toEqual(['running allergy', ...grants.map(() => 'revoked allergy')]);
+  },
+);
 
 it('a longer share that opens less keeps a row of its own, and one for research cannot be lengthened', async () => {
   const { network, maria, bob } = await openClinic();

@@ -97,7 +97,7 @@ function EndShare({ ward, list, row, onDone }: SectionProps & { row: Lengthened<
         {t('sharing.revoke')}
       </Button>
       {isAsking ? (
-        <RevokeDialog {...question} earlier={row.earlier} onClose={() => setAsking(false)}>
+        <RevokeDialog {...question} onClose={() => setAsking(false)}>
           <RemainingAccess list={list} rows={shares} />
         </RevokeDialog>
       ) : null}
