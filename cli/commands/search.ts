@@ -49,6 +49,7 @@ async function searchChart(args: CommandArgs): Promise<ExitCode> {
   const found = await withProgress(io, options.flag('json'), ({ show }) =>
     chart.search(query, {
       signal: io.signal,
+      isExhaustive: true,
       onProgress: ({ what, done, total }) => show?.(() => `${what} ${done} of ${total}`),
     }),
   );

@@ -223,7 +223,7 @@ async function listEntries(args: CommandArgs): Promise<ExitCode> {
     ...monthRangeOption(options, Date.now()),
   };
   const session = await openChart(args);
-  const found = await session.chart.search(query, session.call);
+  const found = await session.chart.search(query, { ...session.call, isExhaustive: true });
   const entries = (await entryRows(session, found.entries)).filter(
     (row) => row.isWithheld || !options.flag('withheld'),
   );

@@ -37,6 +37,8 @@ export interface CallOptions {
   readonly reports?: 'now' | 'later' | 'openings' | 'on-disclosure';
   /** Set by a merge, which reads each record for itself, and writes copies that were screened before. @internal */
   readonly isMerging?: boolean;
+  /** Makes a search check all unindexed records at once, for a process that will not search again. @internal */
+  readonly isExhaustive?: boolean;
   /**
    * Set it when no user is viewing the result, so that a search does not ask the patient's devices for their
    * newest readings.

@@ -27,6 +27,8 @@ export interface SharedCompartments {
   open(hits: readonly Hit[]): Promise<readonly OpenedRecord[]>;
   /** Whether a person is known to have written this record. If that holds for all marks, devices need no listing. */
   isByPerson?(hexId: string): boolean;
+  /** See `CallOptions.isExhaustive`. */
+  readonly isExhaustive?: boolean | undefined;
 }
 
 /** Leaves out withheld records, and reports the gap `withheld` if the list that was searched lacks an entry. */
@@ -43,7 +45,8 @@ export async function searchShared(share: SharedCompartments, query: SharedQuery
     search: async (asked: SharedQuery) => onlyShared(await share.search(asked)),
     open: (hits: readonly Hit[]) => share.open(hits),
   };
-  if (share.connection) found = await withUnindexed(share.connection, onlyShared(found), query, reader);
+  if (share.connection)
+    found = await withUnindexed(share.connection, onlyShared(found), query, reader, share);
   if ([...marks.all.values()].includes('lifted') && asksAboutContent(query))
     found = await withUntagged(onlyShared(found), query, reader);
   const shared = found.hits.filter(isShared);

@@ -30,7 +30,7 @@ export async function searchAll(
     search: (query: SearchInit) => search(connection, query, once),
     open: async (hits: readonly Hit[]) => (await records.openAvailable(hits, unlogged(options))).records,
   };
-  let found = await withUnindexed(connection, tagged, init, reader);
+  let found = await withUnindexed(connection, tagged, init, reader, options);
   if (marks.all.size > 0 && asksAboutContent(init)) found = await withUntagged(found, init, reader);
   return await versions.apply(found, init, marks.delegated, options);
 }

@@ -155,7 +155,7 @@ it('finds a value by its right side, although 0.6.0 compared it with a range in 
 });
 
 it('is incomplete until it has checked every value that a program stored under its own keywords', async () => {
-  const { maria } = await openClinic();
+  const { network, maria } = await openClinic();
   const records = Array.from({ length: 513 }, (_, i) => ({
     resource: utf8(JSON.stringify(observation(`n${i}`, pulse(i === 0 ? 150 : 60)))),
     category: 'vital-signs',
@@ -165,6 +165,11 @@ it('is incomplete until it has checked every value that a program stored under i
   await maria.records.upload({ patient: maria.keys.id, records });
   expect(await search(maria.chart(), '8867-4>=100')).toEqual({ ids: '', complete: false });
   expect(await search(maria.chart(), '8867-4>=100')).toEqual({ ids: 'n0', complete: true });
+  const once = await network
+    .client(maria.keys)
+    .chart()
+    .search({ text: '8867-4>=100' }, { isExhaustive: true });
+  expect([once.entries.length, once.complete]).toEqual([1, true]);
 }, 120_000);
 
 it('raises the number of the index marker whenever the vital signs or the limits change', () => {
