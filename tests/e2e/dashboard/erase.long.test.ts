@@ -3,6 +3,7 @@ import { toHex, utf8 } from '#crypto';
 import { attach } from '#client/clinical';
 import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts';
 import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
+import { openEntryPrivacy } from './support/record-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 let all: PatientFixture;
@@ -28,6 +29,7 @@ it('lists a shared file before an erasure, and also erases the file if the user 
   await maria.emergencies.optIn({ patient: maria.keys.id });
 
   await navigateInApp(page, `/patient/records/${toHex(recordId)}`);
+  await openEntryPrivacy(page);
   await page.getByRole('button', { name: uiText('ties.erase.patient') }).click();
   await page.getByText(uiText('ties.erase.copy.summary')).waitFor();
   await page.getByText(uiText('ties.erase.kept.file')).waitFor();
@@ -52,6 +54,7 @@ it('names the drug that an erased prescription leaves', async () => {
   const [{ id }] = (await chart.search({ type: 'MedicationRequest' })).entries;
 
   await navigateInApp(page, `/patient/records/${toHex(id)}`);
+  await openEntryPrivacy(page);
   await page.getByRole('button', { name: uiText('ties.erase.patient') }).click();
   await page.getByRole('dialog').getByRole('link', { name: 'Methadone' }).waitFor();
   expect(await page.getByLabel(uiText('ties.erase.shared.choice')).count()).toBe(0);

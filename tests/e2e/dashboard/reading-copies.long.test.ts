@@ -6,7 +6,7 @@ import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { click, inspect } from './support/desk-steps.ts';
 import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
-import { openEntryChanges } from './support/record-steps.ts';
+import { openEntryChanges, openEntryPrivacy } from './support/record-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 const DAY = new Date(Date.now() - DAY_MS).toISOString().slice(0, 10);
@@ -45,6 +45,7 @@ it("names a day's other readings before one segment is erased, withheld or retra
   const [segment] = await watch.records.upload({ patient, records });
   await navigateInApp(page, `/patient/records/${toHex(segment!.recordId)}`);
   await openEntryChanges(page);
+  await openEntryPrivacy(page);
   const dialog = page.getByRole('dialog');
   for (const action of ['sharing.withhold', 'entry.strike', 'ties.erase.patient'] as const) {
     await page.keyboard.press('Escape');

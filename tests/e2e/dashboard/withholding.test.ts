@@ -5,7 +5,7 @@ import { DashboardFixture } from './support/dashboard-fixture.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, signInToHome } from './support/journey-steps.ts';
 import { axeViolations } from './support/page-checks.ts';
 import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
-import { openReader } from './support/record-steps.ts';
+import { openEntryPrivacy, openReader } from './support/record-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 let all: PatientFixture;
@@ -41,6 +41,7 @@ it('a patient keeps an allergy out, and sees what her colleague sees before and 
   });
 
   await navigateAndWait(page, `/patient/records/${toHex(recordId)}`);
+  await openEntryPrivacy(page);
   await click(page, 'sharing.withhold');
   await page.getByText(uiText('sharing.withhold.risk')).waitFor();
   await click(page.getByRole('dialog'), 'sharing.withhold');
@@ -77,6 +78,7 @@ it('a patient keeps an allergy out, and sees what her colleague sees before and 
   await navigateAndWait(page, '/patient/records');
   await page.getByText(uiText('sharing.withheld')).waitFor();
   await page.getByRole('link', { name: 'Abacavir', exact: true }).click();
+  await openEntryPrivacy(page);
   await click(page, 'sharing.allow');
   await click(page.getByRole('dialog'), 'sharing.allow');
   await his.locator('.patient-banner').getByText('Abacavir').waitFor();

@@ -105,6 +105,7 @@ function Opened({
 }) {
   const { read } = record;
   const { base } = chart;
+  const isPatientsPage = chart.reader === 'patient' || chart.reader === 'guardian';
   return (
     <>
       <ChartBanner banner={record.banner} chart={chart} />
@@ -157,9 +158,15 @@ function Opened({
         {read === null || read.struck !== null ? null : (
           <RecordActions chart={chart} view={record} read={read} />
         )}
-        <WithholdRecord chart={chart} view={record} />
-        <EraseRecord key={record.id} chart={chart} view={record} onAsking={onErasing} onDone={onErased} />
+        {isPatientsPage ? null : <WithholdRecord chart={chart} view={record} />}
       </div>
+      {isPatientsPage ? (
+        <details class="panel no-print">
+          <summary>{t('record.privacy')}</summary>
+          <WithholdRecord chart={chart} view={record} />
+          <EraseRecord key={record.id} chart={chart} view={record} onAsking={onErasing} onDone={onErased} />
+        </details>
+      ) : null}
       <Technical record={record} />
     </>
   );

@@ -19,6 +19,7 @@ import {
   shownCard,
 } from '../support/desk-steps.ts';
 import { navigateAndWait, signInToHome } from '../support/journey-steps.ts';
+import { openEntryPrivacy } from '../support/record-steps.ts';
 import { uiText } from '../support/ui-text.ts';
 
 const DAY_MS = 86_400_000;
@@ -156,6 +157,7 @@ it('reopens a record whose care has ended at the patient’s request, and a new 
 it('asks for the passphrase once before she erases a doctor’s entries', async () => {
   for (const [i, id] of notes.entries()) {
     await navigateAndWait(her, `/patient/records/${toHex(id)}`);
+    await openEntryPrivacy(her);
     await click(her, uiText('ties.erase.patient'));
     const erase = her.getByRole('button', { name: uiText('alerts.complete-erasure.action') });
     if (i === 0) {

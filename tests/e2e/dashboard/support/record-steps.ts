@@ -22,3 +22,9 @@ export async function openReader(page: Page, text: string | RegExp): Promise<voi
 /** Opens a patient's choices on an entry's page. */
 export const openEntryChanges = (page: Page): Promise<void> =>
   activate(page.getByText(uiText('entry.change.ask')));
+
+/** Opens the panel in which a patient keeps an entry out of shares, or erases it. */
+export async function openEntryPrivacy(page: Page): Promise<void> {
+  const line = page.locator('summary', { hasText: uiText('record.privacy') });
+  if (await line.evaluate((summary) => !summary.closest('details')?.open)) await line.click();
+}
