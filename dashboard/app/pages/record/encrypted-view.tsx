@@ -1,7 +1,8 @@
 import './document.css';
-import { Link, Literal, PageLayout, Panel, ProofStatus, SummaryList } from '../../design/index.ts';
+import { Link, Literal, Notice, PageLayout, Panel, ProofStatus, SummaryList } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useReportedView } from '../../state/use-reported-view.ts';
 import type { EncryptedView, RecordView } from '../../worker/record/record-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { numberText } from '../../i18n/format.ts';
@@ -10,6 +11,7 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { chartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
+import { ChartBanner } from './record-banner.tsx';
 import { ResourceTitle, TaggedValue } from './resource-row.tsx';
 
 const TEXT_LENGTH_MAX = 300;
@@ -20,11 +22,13 @@ export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
   const state = useCall('record.encryptedView', { ...chart.chartRef, record: id });
   const readable = useCall('record.recordView', { ...chart.chartRef, record: id });
+  useReportedView(chart.chartRef, readable);
   return (
     <PageLayout title={t('record.node.title')} lead={t('record.node.lead')} isWide>
       <RecordAccessGuard state={state} chart={chart}>
         {(view) => (
           <>
+            {readable.kind === 'ready' ? <ChartBanner banner={readable.value.banner} chart={chart} /> : null}
             <div class="grid is-halves">
               <Panel title={t('record.node.readable')}>
                 <CallResult state={readable}>{(record) => <Readable record={record} />}</CallResult>
@@ -47,10 +51,11 @@ export function Page({ parameters }: PageProps) {
 }
 
 /** The entry's line, or the name of its file. A document's text is cut short, as its bytes are. */
-function Readable({ record: { read, file, attachments } }: { record: RecordView }) {
+function Readable({ record: { read, file, attachments, mayBeOtherPatient } }: { record: RecordView }) {
   const text = attachments[0]?.text ?? '';
   return (
     <div class="stack">
+      {mayBeOtherPatient && <Notice tone="wait" text={formatPhrase({ word: 'other-patient' })} />}
       <h3>
         {read === null ? (
           <Literal>{file?.title || t('clinical.untitled')}</Literal>

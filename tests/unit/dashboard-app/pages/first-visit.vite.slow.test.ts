@@ -1,6 +1,6 @@
 // @vitest-environment happy-dom
 import { afterEach, expect, it, vi } from 'vitest';
-import { createRecordContext, HEART_RATE, measure } from '#client/clinical';
+import { buildPatientBanner, createRecordContext, HEART_RATE, measure } from '#client/clinical';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { Page as SharedPage } from '../../../../dashboard/app/pages/doctor/shared-record.tsx';
 import { Page as StartPage } from '../../../../dashboard/app/pages/public/start.tsx';
@@ -123,17 +123,22 @@ it.each([
   expect(textOf().includes('Opened through: n10')).toBe(!isInLine);
 });
 
-it('shows a reading beside its encrypted bytes', async () => {
+it('shows a reading beside its encrypted bytes, under its patient’s banner', async () => {
   const pulse = measure(
     HEART_RATE,
     { value: 162 },
     { subject: 'Patient/1', effective: '2026-01-01T08:00:00Z' },
   );
   const read = resourceDisplayView(pulse, createRecordContext([pulse], { nowMs: 0 }));
-  worker.answer('record.recordView', { read, file: null, attachments: [] });
+  const banner = {
+    ...buildPatientBanner(createRecordContext([], { nowMs: 0 })),
+    name: 'VOGEL, Erna',
+    gap: null,
+  };
+  worker.answer('record.recordView', { read, banner, file: null, attachments: [] });
   worker.answer('record.encryptedView', { cipherHex: '0123456789abcdef', slots: 1, signers: [], proof: {} });
-  await show(EncryptedPage, { parameters: { id: 'ab' } });
-  expect(textOf()).toMatch(/Heart rate162.*encrypted content01234567 89abcdef/);
+  await show(EncryptedPage, { parameters: { patient: 'cd', id: 'ab' } });
+  expect(textOf()).toMatch(/VOGEL, Erna.*Heart rate162.*encrypted content01234567 89abcdef/);
 });
 
 it.each([
