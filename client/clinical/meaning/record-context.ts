@@ -106,7 +106,9 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
     history: init.history,
     share: init.share,
     // Limits that were imported into a chart raise no alerts, so they must not mark values either.
-    limits: patientLimitsIn(all.filter((one) => !(authorshipOf(one) && originOf(one).fileId))),
+    limits: patientLimitsIn(
+      all.filter((one) => !superseded.has(one) && !(authorshipOf(one) && originOf(one).fileId)),
+    ),
     birthDate: textOf(subjects.patient?.['birthDate'] ?? subjects.details?.['birthDate']),
     language: init.language ?? 'en',
     nowMs: init.nowMs,

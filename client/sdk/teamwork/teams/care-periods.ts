@@ -28,6 +28,7 @@ import { withView } from '../../network/ledger/proven-view.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { Records } from '../../records/store/records.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { retryOnRefusal } from '../../network/transport/retry.ts';
 import { readCardStatus } from './card-status.ts';
 import type { RosterEntries } from './roster-entries.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
@@ -109,6 +110,14 @@ export class CarePeriods {
   async admit(
     init: CareTerms & { readonly card: string },
     options: CallOptions = {},
+  ): Promise<Submitted & { patient: Uint8Array }> {
+    // A card's consents are numbered, so a colleague's simultaneous scan uses up this one's number.
+    return await retryOnRefusal(['consent-invalid'], 2, () => this.#admit(init, options));
+  }
+
+  async #admit(
+    init: CareTerms & { readonly card: string },
+    options: CallOptions,
   ): Promise<Submitted & { patient: Uint8Array }> {
     const checking = withView(options);
     const card = await scanCard(this.#connection, init.card, checking);

@@ -56,7 +56,7 @@ function DischargeDialog({ patient, team, action, name, onClose }: DischargeProp
     <ConfirmDialog
       title={title}
       call="team.discharge"
-      input={{ patient, team, seen, care }}
+      input={{ patient, team, seen, care, allowNoCarer: isLastCare }}
       action={seen.length === 0 && referral === null ? title : t('urgent.open.anyway')}
       onClose={onClose}
       onDone={() => navigate('/doctor/patients')}

@@ -78,13 +78,21 @@ async function readTeamCare(
   };
 }
 
+interface DischargeInput extends PeriodInput {
+  seen?: string[];
+  care?: string;
+  /** False if the user was shown that somebody else goes on caring for the patient. */
+  allowNoCarer?: boolean;
+}
+
 /** Checks again, so that a result, an admission or a referral that arrived while the dialog was open is not dropped unseen. */
 export const discharge = departure(
-  async (caller, { seen = [], care, ...period }: PeriodInput & { seen?: string[]; care?: string }) => {
+  async (caller, { seen = [], care, allowNoCarer = true, ...period }: DischargeInput) => {
     const now = await getDischarge(caller, period);
     if (now.needsClinician) throw errorFor('clinician-discharges');
     if (!now.seen.every((id) => seen.includes(id)) || (care ?? now.care) !== now.care)
       throw errorFor('open-work');
+    if (now.isLastCare && !allowNoCarer) throw errorFor('last-carer');
     return await caller.client.carePeriods.end(
       parseHexId(period.patient),
       parseHexId(period.team),

@@ -1,7 +1,9 @@
 /** Two clinicians work on one patient at once. No act answers what its user has not seen, or is dropped without a word. */
 import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { buildDisplayContext } from '#client/sdk';
 import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
+import { IdempotentUploader } from '../../../../client/sdk/records/store/idempotent-uploader.ts';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
 import { changeEntry, getHeight } from '../../../../dashboard/app/worker/entry/clinical-actions.ts';
 import { teamCalls } from '../../../../dashboard/app/worker/team/calls.ts';
@@ -128,6 +130,51 @@ it('keeps the limits that a colleague has stored but not yet put in force', asyn
   await expect(save(gp, 150, height)).rejects.toMatchObject(refusal('limits-changed'));
   world.wait(1);
   await save(gp, 150, height);
+});
+
+it.each(['in turn', 'at once'])(
+  'keeps one of two first limits that are stored %s, and tells the other doctor',
+  async (how) => {
+    using world = await World.open();
+    const { patient, gp, partner } = await practice(world);
+    const save = ({ alerts }, high, seenHeight = 0) =>
+      alerts.setLimits(patient, { limits: { '8867-4': { low: 40, high } }, seenHeight }).then(
+        () => high,
+        ({ reason }) => reason,
+      );
+    const outcomes = [];
+    if (how === 'at once') outcomes.push(...(await Promise.all([save(gp, 150), save(partner, 110)])));
+    else {
+      vi.spyOn(IdempotentUploader.prototype, 'upload').mockImplementationOnce(async function (
+        this: IdempotentUploader,
+        ...args
+      ) {
+        vi.restoreAllMocks();
+        outcomes.push(await save(partner, 110));
+        return await this.upload(...args);
+      });
+      outcomes.push(await save(gp, 150));
+    }
+    const { limits, height } = await gp.alerts.limits(patient);
+    expect(outcomes.toSorted()).toEqual([limits['8867-4'].high, 'limits-changed']);
+    const { hits } = await gp.records.search({ patient, categories: ['vital-signs'], keywords: '*' });
+    expect(buildDisplayContext(await gp.records.openAll(hits)).limits).toEqual(limits);
+    expect(await save(gp, 130, height)).toBe(130);
+  },
+);
+
+it('lets two admit at once, and warns before a discharge that has become the last', async () => {
+  using world = await World.open();
+  const { patient } = await world.enrol('pat', { by: 'nurse', team: 'ward', stay: true });
+  await world.team('practice');
+  await Promise.all(['gp', 'partner'].map((name) => world.admit(name, 'practice')));
+  const ids = { patient: toHex(patient), team: toHex(await world.team('ward')) };
+  const page = pageOf(await world.as('chief'));
+  const { seen, care, isLastCare } = await teamCalls['team.getDischarge'](page, ids);
+  await (await world.as('gp')).carePeriods.end(patient, await world.team('practice'));
+  const discharge = (allowNoCarer) => teamCalls['team.discharge'](page, { ...ids, seen, care, allowNoCarer });
+  await expect(discharge(isLastCare)).rejects.toMatchObject(refusal('last-carer'));
+  await discharge(true);
 });
 
 it('stops a discharge that a referral or a new admission has overtaken, and then shows the referral', async () => {
