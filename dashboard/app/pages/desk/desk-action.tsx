@@ -42,23 +42,25 @@ interface Props<N extends CallName> {
 }
 
 /** A button whose confirmation names the patient and explains the consequences. */
-export function DeskAction<N extends CallName>({ action, name, children, ...call }: Props<N>) {
-  const [isOpen, setOpen] = useState(false);
+export function DeskAction<N extends CallName>(props: Props<N>) {
+  const [asked, setAsked] = useState<Props<N>>();
+  // A colleague's change can turn the button into its opposite while the dialog is open.
+  const { action, name, children, ...call } = asked && asked.action !== props.action ? asked : props;
   const label = t(`desk.${action}`);
   const title = name === '' ? label : `${label}: ${name}`;
   return (
     <>
-      <Button kind="secondary" label={title} onClick={() => setOpen(true)}>
+      <Button kind="secondary" label={title} onClick={() => setAsked(props)}>
         {label}
       </Button>
-      {isOpen ? (
+      {asked ? (
         <ConfirmDialog
           {...call}
           title={title}
           action={label}
           kind={BUTTON_KINDS[action]}
           closeLabel={t('desk.back')}
-          onClose={() => setOpen(false)}
+          onClose={() => setAsked(undefined)}
         >
           <p>{t(`desk.${action}.text`)}</p>
           {children}

@@ -6,6 +6,7 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { PatientSearch } from '../common/patient-search.tsx';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { MissingNames } from '../team/missing-names.tsx';
 import { OlderShares } from './ended-shares.tsx';
 import { hasChart, identityText, type ListedPatient } from './patient-list.ts';
 import { usePatients } from './use-patients.ts';
@@ -33,7 +34,7 @@ export function PatientPicker(props: {
   duplicate?: string;
 }) {
   const { patient, onChange, duplicate } = props;
-  const { rows, isWhole, ended } = usePatients({ isHurried: props.isEmergency === true });
+  const { rows, isWhole, ended, reload } = usePatients({ isHurried: props.isEmergency === true });
   const needsEnded = ended.hasOlder && !props.isOwnOnly;
   useEffect(() => {
     if (needsEnded) ended.loadFirst();
@@ -101,6 +102,9 @@ export function PatientPicker(props: {
       <p aria-live="polite">
         {isStranger ? t(props.isOwnOnly ? 'doctor.patients.unfound' : 'doctor.request.stranger') : null}
       </p>
+      {props.isOwnOnly && isWhole && patient === ''
+        ? teamsWithUnnamed(rows).map((team) => <MissingNames key={team} team={team} onFilled={reload} />)
+        : null}
       {isSearching && needsEnded ? <OlderShares ended={ended} /> : null}
       {patient !== '' || props.isOwnOnly ? null : (
         <PatientSearch
@@ -115,6 +119,11 @@ export function PatientPicker(props: {
     </div>
   );
 }
+
+/** The teams whose rosters lack a name, so that one of their patients cannot be offered. */
+const teamsWithUnnamed = (rows: readonly ListedPatient[]): string[] => [
+  ...new Set(rows.flatMap(({ person, teams }) => (person.name === '' ? teams.map(({ team }) => team) : []))),
+];
 
 /** The other patients, beginning with those who share the most words of a patient's name, or her date of birth. */
 function otherRecords(patient: string, rows: ListedPatient[], all: ListedPatient[]): ListedPatient[] {

@@ -26,13 +26,7 @@ const BUTTON_KINDS = {
   'cancel-card': 'danger',
 } as const;
 
-/** A button that explains its action before making the call. `subject` is the person or team concerned. */
-export function ConfirmButton<N extends CallName>({
-  action,
-  subject,
-  children,
-  ...call
-}: {
+interface Props<N extends CallName> {
   action: keyof typeof BUTTON_KINDS;
   subject?: { id: string; name: string };
   call: N;
@@ -40,8 +34,13 @@ export function ConfirmButton<N extends CallName>({
   onDone: (output: OutputOf<N>) => void;
   /** Any further consequences. */
   children?: ComponentChildren;
-}) {
-  const [isOpen, setOpen] = useState(false);
+}
+
+/** A button that explains its action before making the call. `subject` is the person or team concerned. */
+export function ConfirmButton<N extends CallName>({ children, call, onDone, ...current }: Props<N>) {
+  // The page behind the dialog follows a colleague's changes, which must not alter what is being confirmed.
+  const [asked, setAsked] = useState<typeof current>();
+  const { action, subject, input } = asked ?? current;
   const values = { name: subject?.name ?? '', number: shortId(subject?.id ?? '') };
   const text = t(`team.${action}`, values);
   return (
@@ -49,17 +48,17 @@ export function ConfirmButton<N extends CallName>({
       <Button
         kind="secondary"
         label={subject ? `${text}: ${subject.name}` : text}
-        onClick={() => setOpen(true)}
+        onClick={() => setAsked(current)}
       >
         {text}
       </Button>
-      {isOpen ? (
+      {asked ? (
         <ConfirmDialog
-          {...call}
+          {...{ call, input, onDone }}
           title={text}
           action={text}
           kind={BUTTON_KINDS[action]}
-          onClose={() => setOpen(false)}
+          onClose={() => setAsked(undefined)}
         >
           <p>{t(`team.${action}.text`, values)}</p>
           {children}

@@ -6,12 +6,13 @@ import { CallResult } from '../common/call-result.tsx';
 import { ConfirmButton } from './confirm-button.tsx';
 
 /** Shows how many patients the team cannot find by name, and lets a member add the names. */
-export function MissingNames({ team }: { team: string }) {
+export function MissingNames({ team, onFilled }: { team: string; onFilled?: () => void }) {
   const state = useCall('team.countMissingNames', { team });
   const [isTried, setTried] = useState(false);
   const onDone = (): void => {
     setTried(true);
     state.reload();
+    onFilled?.();
   };
   return (
     <CallResult state={state}>

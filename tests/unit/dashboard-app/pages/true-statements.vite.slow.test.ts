@@ -3,13 +3,17 @@ import { expect, it, vi } from 'vitest';
 import { buildPatientBanner, createRecordContext } from '#client/clinical';
 import { today } from '../../../../dashboard/app/i18n/relative-time.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
+import { DeskAction } from '../../../../dashboard/app/pages/desk/desk-action.tsx';
+import { PatientPicker } from '../../../../dashboard/app/pages/doctor/patient-picker.tsx';
 import { SavedNotice } from '../../../../dashboard/app/pages/entry/saved-notice.tsx';
 import { Page as RecordPage } from '../../../../dashboard/app/pages/record/record-detail.tsx';
 import { SendRequests } from '../../../../dashboard/app/pages/researcher/send-requests.tsx';
 import { UnsharedSections } from '../../../../dashboard/app/pages/sharing/unshared-sections.tsx';
+import { ConfirmButton } from '../../../../dashboard/app/pages/team/confirm-button.tsx';
 import { ReferralActions } from '../../../../dashboard/app/pages/team/referral.tsx';
 import { Observations } from '../../../../dashboard/app/pages/team/ward-cells.tsx';
 import { AdviceBanner } from '../../../../dashboard/app/shell/advice-banner.tsx';
+import { useReportedView } from '../../../../dashboard/app/state/use-reported-view.ts';
 import {
   fill,
   noticeTones,
@@ -120,6 +124,50 @@ it('declines only the request that was shown when the dialog opened', async () =
     within(screen.getByRole('dialog')).getByRole('button', { name: t('team.referral.decline.action') }),
   );
   await vi.waitFor(() => expect(worker.inputs('team.declineReferral')).toMatchObject([{ seenHeight: 5 }]));
+});
+
+it.each([
+  [ConfirmButton, 'consent', 'withdraw', 'team'],
+  [DeskAction, 'emergency-on', 'emergency-off', 'desk'],
+])(
+  'confirms what was asked, although a colleague’s change turns the button round: %#',
+  async (component, on, off, texts) => {
+    await signIn({ role: 'doctor' });
+    const propsOf = (action) => ({
+      action,
+      name: '',
+      call: 'alerts.setEmails',
+      input: { isOn: action === on },
+    });
+    const { update } = await show(component, propsOf(on));
+    await press(t(`${texts}.${on}`));
+    await update(propsOf(off));
+    await press(within(screen.getByRole('dialog')).getByRole('button', { name: t(`${texts}.${on}`) }));
+    await vi.waitFor(() => expect(worker.inputs('alerts.setEmails')).toEqual([{ isOn: true }]));
+  },
+);
+
+it('goes on reporting a reader while she uses the page, and not while it is only left open', async () => {
+  await signIn({ role: 'doctor' });
+  await show(() => useReportedView({ patient: 'p' }, { kind: 'ready' }) ?? null);
+  const reports = () => worker.inputs('record.reportViewed').length;
+  await settle(() => document.dispatchEvent(new Event('pointerdown')));
+  using _ = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 20 * 60_000);
+  await settle();
+  expect(reports()).toBe(1);
+  await settle(() => document.dispatchEvent(new Event('pointerdown')));
+  expect(reports()).toBe(2);
+});
+
+it('says that the list of duplicates lacks a patient whom the roster does not name', async () => {
+  await signIn({ role: 'doctor' });
+  worker.answer('doctor.listPatients', [
+    { id: 'b', person: { name: '' }, state: null, teams: [{ team: 't' }] },
+  ]);
+  for (const name of ['doctor.listSharedWithMe', 'doctor.listRunningEmergencies']) worker.answer(name, []);
+  worker.answer('team.countMissingNames', 1);
+  await show(PatientPicker, { patient: '', duplicate: 'a', isOwnOnly: true });
+  await vi.waitFor(() => expect(textOf()).toContain(t('team.fill.why')));
 });
 
 it('does not say that nothing was changed while an entry is being erased', async () => {
