@@ -28,7 +28,7 @@ export interface DischargeView {
   seen: string[];
   /** The referral that waits for this team's answer. A discharge returns it to its sender. */
   referral: StoredReferral | null;
-  /** Changes with each admission or referral to the team. Pass it to `discharge` too. */
+  /** Changes with each admission or referral to the team, and is empty once its care has ended. Pass it to `discharge` too. */
   care: string;
 }
 
@@ -74,7 +74,7 @@ async function readTeamCare(
   const waiting = referrals.find((one) => toHex(one.team) === team && one.status === 'waiting');
   return {
     referral: waiting ? storedReferral(waiting) : null,
-    care: [period?.height, period?.consentedAtMs, waiting?.requestHeight].join(),
+    care: period ? [period.height, period.consentedAtMs, waiting?.requestHeight].join() : '',
   };
 }
 
@@ -90,8 +90,9 @@ export const discharge = departure(
   async (caller, { seen = [], care, allowNoCarer = true, ...period }: DischargeInput) => {
     const now = await getDischarge(caller, period);
     if (now.needsClinician) throw errorFor('clinician-discharges');
-    if (!now.seen.every((id) => seen.includes(id)) || (care ?? now.care) !== now.care)
-      throw errorFor('open-work');
+    // If a colleague has discharged her meanwhile, the ledger's refusal says so.
+    const isRenewed = now.care !== '' && (care ?? now.care) !== now.care;
+    if (isRenewed || !now.seen.every((id) => seen.includes(id))) throw errorFor('open-work');
     if (now.isLastCare && !allowNoCarer) throw errorFor('last-carer');
     return await caller.client.carePeriods.end(
       parseHexId(period.patient),

@@ -175,6 +175,7 @@ it('lets two admit at once, and warns before a discharge that has become the las
   const discharge = (allowNoCarer) => teamCalls['team.discharge'](page, { ...ids, seen, care, allowNoCarer });
   await expect(discharge(isLastCare)).rejects.toMatchObject(refusal('last-carer'));
   await discharge(true);
+  await expect(discharge(true)).rejects.toThrow('not-in-care');
 });
 
 it('stops a discharge that a referral or a new admission has overtaken, and then shows the referral', async () => {
