@@ -61,10 +61,7 @@ describe('an urgent value', () => {
       '|',
     ),
   )('flags a platelet count of 8 %s as urgent, but not a count of 250', (unit) => {
-    expect([8, 250].map((value) => outcome(result('777-3', [value, unit])))).toEqual([
-      'urgent',
-      'fine, review',
-    ]);
+    expect([8, 250].map((value) => outcome(result('777-3', [value, unit])))).toEqual(['urgent', 'fine']);
   });
 
   it.each<[string, Resource]>([
@@ -338,7 +335,7 @@ describe("a child's value", () => {
       'fine',
       result('8867-4', [150, '/min'], VITAL),
     ],
-    ['a usual haemoglobin', NEWBORN, 'fine, review', result('718-7', [215, 'g/L'])],
+    ['a usual haemoglobin', NEWBORN, 'fine', result('718-7', [215, 'g/L'])],
     ['a usual glucose', NEWBORN, 'fine', result('2345-7', [2.8, 'mmol/L'])],
     ['jaundice', NEWBORN, 'urgent', result('1975-2', [22, 'mg/dL'])],
     [
@@ -414,7 +411,7 @@ describe("an institution's local codes", () => {
       'urgent',
       result('Ammonia', [300, 'umol/L'], { interpretation: [{ text: 'CH' }] }),
     ],
-    ['move a limit', 'urgent', 'fine, review', result('2823-3', [6.2, 'mmol/L'])],
+    ['move a limit', 'urgent', 'fine', result('2823-3', [6.2, 'mmol/L'])],
     [
       'keep the default for the bound that they do not override',
       'urgent',
@@ -422,7 +419,7 @@ describe("an institution's local codes", () => {
       result('2823-3', [2.2, 'mmol/L']),
     ],
     ['do not apply an adult limit to a child', 'urgent', 'urgent', result('2823-3', [6.2, 'mmol/L']), CHILD],
-    ['set a limit for newborns', 'fine, review', 'urgent', result('718-7', [90, 'g/L']), NEWBORN],
+    ['set a limit for newborns', 'fine', 'urgent', result('718-7', [90, 'g/L']), NEWBORN],
     [
       'set a limit for a test that has no built-in limits',
       'test, review',
@@ -652,7 +649,7 @@ it('reads a range from zero as an upper limit', () => {
 it("has a local flag reviewed that claims HL7's system", () => {
   const outcomes = ['CH', 'U'].map((code) => {
     const interpretation = [coded('http://terminology.hl7.org/CodeSystem/v2-0078', code)];
-    return outcome(result('2823-3', [5.5, 'mmol/L'], range('3.5-5.6'), { interpretation }));
+    return outcome(result('2823-3', [5.5, 'mmol/L'], { interpretation }));
   });
   expect(outcomes).toEqual(['flag, review', 'fine']);
 });

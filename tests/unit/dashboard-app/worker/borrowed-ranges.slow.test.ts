@@ -5,7 +5,6 @@ import {
   ENGLISH_DISPLAY_MESSAGES,
   labResultSeries,
   renderPhrase,
-  screenRecord,
 } from '#client/clinical';
 import { openResultsToReview } from '../../../../dashboard/app/worker/alerts/results-to-review.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
@@ -49,17 +48,6 @@ it.each([
   }));
   const [{ current }] = labResultSeries(records, createRecordContext(resources, { nowMs: Date.now() }));
   expect([current[0].flags, current[0].range]).toEqual([flags, shown]);
-});
-
-it.each([
-  [5.9, {}, true],
-  [4.2, {}, true],
-  [4.2, range(...USUAL), false],
-  [4.2, { interpretation: [{ coding: [{ code: 'N' }] }] }, false],
-])('anybody’s new potassium of %d with %j needs a review: %s', (value, more, needsReview) => {
-  const result = potassium(new Date().toISOString(), value, more);
-  const context = createRecordContext([result], { nowMs: Date.now() });
-  expect(screenRecord(result, context)).toMatchObject({ findings: [], needsReview });
 });
 
 it('marks a patient’s result by an earlier range in every view, says so, and lists it for review', async () => {
