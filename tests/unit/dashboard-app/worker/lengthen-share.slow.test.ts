@@ -96,6 +96,22 @@ it('a share that is stopped while it is being lengthened stays stopped', async (
   expect((await maria.chart().shares()).map(({ state }) => state)).toEqual(['revoked', 'revoked']);
 });
 
+it('stops a share whose extensions cannot be found, and stops those at the next attempt', async () => {
+  const { network, maria, bob } = await openClinic();
+  const chart = maria.chart();
+  const terms = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: network.timeMs + DAY_MS };
+  const { grant } = await chart.share(terms);
+  await chart.lengthenShare({ grant, expiresAtMs: network.timeMs + 30 * DAY_MS });
+  const states = async () => (await chart.shares()).map(({ state }) => state);
+  for (const name of ['currentShares', 'given'])
+    vi.spyOn(maria.sharing, name).mockRejectedValueOnce(new Error('outage'));
+  await expect(chart.revoke(grant)).rejects.toThrow('outage');
+  await expect(chart.revoke(grant)).rejects.toThrow('outage');
+  expect(await states()).toEqual(['running', 'revoked']);
+  await chart.revoke(grant);
+  expect(await states()).toEqual(['revoked', 'revoked']);
+});
+
 it.each([0, 1, 2])(
   'stopping grant %d of a doctor’s share that was extended twice ends its access',
   async (which) => {
