@@ -6,7 +6,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ConfirmButton } from './confirm-button.tsx';
 
-/** The chart's list of covering doctors. */
+/** The chart's list of covering doctors. One whom several people have named has one row, with the last end. */
 export function CoverPanel({ patient }: { patient: string }) {
   const state = useCall('team.listCover', { patient });
   return (
@@ -18,22 +18,20 @@ export function CoverPanel({ patient }: { patient: string }) {
               <p class="soft">{t('team.cover.none')}</p>
             ) : (
               <List>
-                {rows.map(({ id, by, name, untilMs, canEnd }) => (
+                {[...Map.groupBy(rows, ({ id }) => id)].map(([id, covers]) => (
                   <ListRow
-                    key={`${id}/${by}`}
-                    title={<Literal>{personNameText(name, id)}</Literal>}
-                    detail={t('team.cover.until', { date: dateText(untilMs) })}
+                    key={id}
+                    title={<Literal>{personNameText(covers[0]?.name ?? '', id)}</Literal>}
+                    detail={t('team.cover.until', {
+                      date: dateText(Math.max(...covers.map(({ untilMs }) => untilMs))),
+                    })}
                     action={
-                      canEnd ? (
+                      covers.some(({ canEnd }) => canEnd) ? (
                         <ConfirmButton
                           action="end-cover"
-                          subject={{ id, name }}
+                          subject={{ id, name: covers[0]?.name ?? '' }}
                           call="team.endCover"
-                          input={{
-                            patient,
-                            doctor: id,
-                            seen: rows.flatMap((row) => (row.id === id ? row.by : [])),
-                          }}
+                          input={{ patient, doctor: id, seen: covers.map(({ by }) => by) }}
                           onDone={state.reload}
                         />
                       ) : null

@@ -113,15 +113,16 @@ it('ends no cover that a colleague arranged while the dialog was open', async ()
   await gp.guardians.cover({ patient: erna, doctors: [locum.keys.id], untilMs });
   await navigateAndWait(greta, chartOf(erna, '?tab=teams'));
   await click(greta, uiText('team.end-cover'));
+  const until = greta
+    .locator('.list-row', { has: greta.locator(`button[aria-label^="${uiText('team.end-cover')}:"]`) })
+    .locator('.list-detail');
+  const firstEnd = await until.innerText();
   await navigateAndWait(sami, '/doctor/cover');
   await sami.locator('#cover').selectOption(toHex(locum.keys.id));
   await click(sami, uiText('doctor.cover.start'));
   await see(sami, uiText('doctor.cover.all'));
   // The list behind the dialog has followed.
-  await greta
-    .locator(`button[aria-label^="${uiText('team.end-cover')}:"]`)
-    .nth(1)
-    .waitFor();
+  await until.filter({ hasNotText: firstEnd }).waitFor();
   await buttonIn(dialogOf(greta), uiText('team.end-cover')).click();
   await dialogOf(greta).getByText(uiText('error.refused.cover-changed.message')).waitFor();
   await inspect(greta, 'two-cover');

@@ -1,6 +1,7 @@
 // @vitest-environment happy-dom
 import { expect, it, vi } from 'vitest';
 import { buildPatientBanner, createRecordContext } from '#client/clinical';
+import { dateText } from '../../../../dashboard/app/i18n/format.ts';
 import { today } from '../../../../dashboard/app/i18n/relative-time.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { DeskAction } from '../../../../dashboard/app/pages/desk/desk-action.tsx';
@@ -10,6 +11,7 @@ import { Page as RecordPage } from '../../../../dashboard/app/pages/record/recor
 import { SendRequests } from '../../../../dashboard/app/pages/researcher/send-requests.tsx';
 import { UnsharedSections } from '../../../../dashboard/app/pages/sharing/unshared-sections.tsx';
 import { ConfirmButton } from '../../../../dashboard/app/pages/team/confirm-button.tsx';
+import { CoverPanel } from '../../../../dashboard/app/pages/team/cover.tsx';
 import { ReferralActions } from '../../../../dashboard/app/pages/team/referral.tsx';
 import { Observations } from '../../../../dashboard/app/pages/team/ward-cells.tsx';
 import { AdviceBanner } from '../../../../dashboard/app/shell/advice-banner.tsx';
@@ -146,6 +148,17 @@ it.each([
     await vi.waitFor(() => expect(worker.inputs('alerts.setEmails')).toEqual([{ isOn: true }]));
   },
 );
+
+it('gives a doctor whom two people have named as cover one row, with the later end', async () => {
+  await signIn({ role: 'doctor' });
+  const cover = (by, untilMs) => ({ id: 'b', name: 'Bob', canEnd: true, by, untilMs });
+  worker.answer('team.listCover', { canName: false, rows: [cover('g', 1e12), cover('s', 2e12)] });
+  await show(CoverPanel, { patient: 'p' });
+  expect(textOf(screen.getByRole('listitem'))).toContain(dateText(2e12));
+  await press(`${t('team.end-cover')}: Bob`);
+  await press(within(screen.getByRole('dialog')).getByRole('button', { name: t('team.end-cover') }));
+  await vi.waitFor(() => expect(worker.inputs('team.endCover')).toMatchObject([{ seen: ['g', 's'] }]));
+});
 
 it('goes on reporting a reader while she uses the page, and not while it is only left open', async () => {
   await signIn({ role: 'doctor' });
