@@ -148,8 +148,8 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'team-unknown': ['This team does not exist.', 'Choose a team from the list.'],
   'team-too-small': [
-    'A team needs at least two members.',
-    'Ask its lead to add a colleague first. To stop a member at once, suspend the account.',
+    'A team needs at least two members who have its current key.',
+    'Ask its lead to open any team page, which passes the key on, or to add a colleague first. To stop a member at once, suspend the account.',
   ],
   'team-full': ['This team has the maximum number of members.', 'Remove somebody first.'],
   'team-barred': [
