@@ -204,7 +204,8 @@ describe('patient pages', () => {
 
   it('lets the patient block a team, unblock it and end its access', async () => {
     await confirm(mariaPage, uiText('team.bar'), 'Ward 4');
-    await see(mariaPage, uiText('access.team.barred'));
+    const tag = mariaPage.getByText(uiText('access.team.barred'), { exact: true });
+    await tag.waitFor();
     await switchLanguage(mariaPage, 'ar');
     await inspect(mariaPage, 'barred-arabic');
     await switchLanguage(mariaPage, 'en');
@@ -213,7 +214,7 @@ describe('patient pages', () => {
     });
     await openReader(mariaPage, uiText('access.team.barred'));
     await confirm(mariaPage, uiText('team.unbar'));
-    await shown(mariaPage, uiText('access.team.barred')).waitFor({ state: 'hidden' });
+    await tag.waitFor({ state: 'hidden' });
     await openReader(mariaPage, 'Ward 4');
     await confirm(mariaPage, uiText('team.end'), 'Ward 4');
     expect(await care()).toMatchObject({ barred: [], periods: [{ team: practice }] });
