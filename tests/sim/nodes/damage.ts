@@ -60,7 +60,9 @@ export function damageFile(member: Member, fault: Fault<FileFault>): string | un
       case 'cut-file': {
         // Logs end in preallocated zeros, which nobody would miss.
         const usedPages = Math.ceil((lastUsed + 1) / DATABASE_PAGE_BYTES);
-        const size = offset ?? Math.max(0, usedPages - random.between(1, 4)) * DATABASE_PAGE_BYTES;
+        const nearEnd = Math.max(0, usedPages - random.between(1, 4)) * DATABASE_PAGE_BYTES;
+        const inPage = pages.length > 0 ? Math.max(...pages) + random.between(1, 8) : undefined;
+        const size = offset ?? Math.min(lastUsed, inPage ?? nearEnd);
         allowLoss(member, file, size, bytes.length);
         replaceContents(file, bytes.subarray(0, size));
         break;

@@ -12,10 +12,10 @@ const DAMAGED = `${ROOT}/damaged.sqlite`;
 /** The namespaces of notes and refusals. */
 const NAMESPACES = /^(?:advice-|refusals$)/;
 
-/** The offsets of a table's pages; none if the file is damaged already. */
+/** The offsets of a table's pages, or of all `overflow` pages; none if the file is damaged already. */
 export function pagesOf(file: string, table: string): number[] {
   using database = openCopy(file);
-  const pages = database?.prepare('SELECT pageno FROM dbstat WHERE name = ?').all(table) ?? [];
+  const pages = database?.prepare('SELECT pageno FROM dbstat WHERE ? IN (name, pagetype)').all(table) ?? [];
   return pages.map(({ pageno }) => (Number(pageno) - 1) * PAGE_BYTES);
 }
 

@@ -21,6 +21,8 @@ const SLOW_DISK = { syncMs: 1_500, forMs: 40_000 };
 /** How long delayed messages are still under way, or still count, after the delay has ended. */
 const DELAY_ECHO_MS = 15_000;
 
+/** The size of a record whose append a power cut can tear in the middle. */
+const SECTORS_BYTES = 12_000;
 /** Enough records that each member probably lacks one. */
 const UNBACKED_RECORDS = 5;
 
@@ -241,6 +243,7 @@ function atTrigger<T>(
     const cancel = target.machine.disk.arm(trigger, count, fire);
     const timeout = after(target.machine.isOn ? TRIGGER_WAIT_MS : 0, fire);
     if (trigger === 'vote' || trigger === 'operation') workload.interject(target);
+    if (trigger === 'append') workload.interject(target, SECTORS_BYTES);
     if (trigger === 'tombstone') void workload.saveAndErase(target, [400, 400]);
   });
 }

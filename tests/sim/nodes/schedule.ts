@@ -43,7 +43,7 @@ interface Damage {
   readonly part: DamagedPart;
   /** Seeds the choice of a file and a place in it. */
   readonly choice: number;
-  /** Narrows that place to a table of the ledger's database. */
+  /** Narrows that place to a table of the ledger's database, or to its `overflow` pages. */
   readonly table?: string;
   /** Overrides that place. */
   readonly offset?: number;
@@ -261,7 +261,7 @@ class Drawing {
 const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & { nodes: number[] } } = {
   power: (d) => ({
     nodes: d.someNodes(),
-    ...d.cut(['operation', 'operation', 'vote', 'vote', 'rename', 'tombstone'], 60),
+    ...d.cut(['operation', 'operation', 'vote', 'vote', 'rename', 'append', 'tombstone'], 60),
     ...d.cutAtStart(0.3, 150),
   }),
   kill: (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 60) }),
@@ -333,14 +333,18 @@ const PROFILES = {
   /** One node keeps losing data, and its operator repairs and restores it. */
   operator: (random) => {
     const d = new Drawing(random, 4);
-    const losses = d.faults([...LOSSES, 'lost-disk', 'restore'], random.between(2, 4));
+    const losses = d.faults([...LOSSES, 'lost-disk', 'restore'], random.between(1, 3));
+    // A node mends most losses by itself, so the last one is such that its operator acts.
+    const last = d.fault(random.pick(['restore', ...FILE_FAULTS]), losses.at(-1)!.atMs);
+    losses.push('isNoticed' in last ? { ...last, isNoticed: true } : last);
     const faults = [
       ...losses.map((fault, i) => ({ ...fault, atMs: fault.atMs + 15_000 * (i + 1) })),
       ...d.faults([...OUTAGES, 'days'], random.between(1, 4)).map((fault) => delayed(fault, random)),
     ];
     const cut = { ...d.fault('power', random.between(5_000, 40_000)), ...d.cut(['backup'], 80) };
     if (random.chance(0.5)) faults.push({ ...cut, nodes: [d.victim] } as Fault);
-    return { founders: 4, backups: [d.victim], commandCuts: d.commandCuts(), faults };
+    const pauseMs = random.pick([5_000, 8_000, 12_000]);
+    return { founders: 4, pauseMs, backups: [d.victim], commandCuts: d.commandCuts(), faults };
   },
   /** The files that hold a node's own data are damaged one after another, and the power fails during the repairs. */
   repairs: (random) => {
@@ -366,7 +370,7 @@ const PROFILES = {
     const others = random.shuffled([
       damage('chain', FILE_FAULTS, random.chance(0.4) ? { offset: 0 } : {}),
       damage('database', SECTOR_FAULTS, { table: random.pick(OWN_TABLES) }),
-      damage('database', ['cut-file']),
+      damage('database', ['cut-file'], random.chance(0.3) ? { table: 'overflow' } : {}),
       damage('accounts', [...SECTOR_FAULTS, 'cut-file']),
       hasBackup ? d.fault(random.pick(['restore', 'restore', 'lost-disk']), 0) : damage('chain', FILE_FAULTS),
     ]);

@@ -101,9 +101,9 @@ export class Workload {
   }
 
   /** Starts one more save from another device, so that a fault falls in the middle of it. */
-  interject(member: Member): void {
+  interject(member: Member, bytes?: number): void {
     const patient = this.patients[1]!;
-    this.save(this.draft(patient), member, patient.onNewDevice()).catch(() => undefined);
+    this.save(this.draft(patient, bytes), member, patient.onNewDevice()).catch(() => undefined);
   }
 
   /** Saves records from another device. Each gets one attempt. */

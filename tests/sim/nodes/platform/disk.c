@@ -21,7 +21,7 @@ enum { DISKS_MAX = 16, FILES_MAX = 16384, BAD_SECTORS_MAX = 32, PAGE = 4096 };
 enum { OPERATION, BEFORE_SYNC, AFTER_SYNC, RENAME, READ, WRITE, SYNC, LOSSY_SYNC, SHORT_WRITES, COUNTDOWNS };
 
 // A countdown counts only the calls on paths that contain its part. Keep the order of disk.ts.
-static const char *PARTS[] = {"", "/backup/", "journal.log", ".deleted", "state.pages", "ledger.sqlite", "/accounts/", "/blocks/"};
+static const char *PARTS[] = {"", "/backup/", "journal.log", ".deleted", "state.pages", "ledger.sqlite", "/accounts/", "/blocks/", ".car"};
 
 typedef struct {
   FILE *log;

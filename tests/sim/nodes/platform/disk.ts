@@ -19,7 +19,17 @@ type Countdown = (typeof COUNTDOWNS)[number];
 
 /** The files whose calls a countdown counts. */
 export type Files = (typeof FILES)[number];
-const FILES = ['all', 'backup', 'journal', 'tombstones', 'state', 'database', 'accounts', 'blocks'] as const;
+const FILES = [
+  'all',
+  'backup',
+  'journal',
+  'tombstones',
+  'state',
+  'database',
+  'accounts',
+  'blocks',
+  'packs',
+] as const;
 
 /** What the disk counts until it stops. */
 export type Trigger = keyof typeof TRIGGERS;
@@ -28,6 +38,7 @@ const TRIGGERS = {
   rename: ['rename', 'all'],
   backup: ['operation', 'backup'],
   vote: ['after-sync', 'journal'],
+  append: ['before-sync', 'packs'],
   tombstone: ['before-sync', 'tombstones'],
 } as const;
 
