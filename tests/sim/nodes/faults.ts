@@ -150,6 +150,12 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
     await wait();
     for (const { machine } of filled) machine.disk.isFull = false;
   },
+  async 'low-disk'({ cluster, targets, workload, wait }) {
+    for (const { machine } of targets) machine.disk.shortages += 1;
+    void workload.saveSeveral(cluster.members.find((one) => !targets.includes(one)) ?? targets[0]!, 2);
+    await wait();
+    for (const { machine } of targets) machine.disk.shortages -= 1;
+  },
   'short-writes': failCalls,
   'failed-write': failCalls,
   'failed-sync': failCalls,

@@ -70,6 +70,7 @@ export interface FaultSettings {
   clock: { readonly byMs: number; readonly stepsEveryMs?: number };
   'slow-disk': { readonly syncMs: number };
   'full-disk': object;
+  'low-disk': object;
   'short-writes': { readonly count: number };
   'failed-write': FailedCall;
   'failed-sync': FailedCall;
@@ -139,6 +140,7 @@ const OUTAGES = [
   'clock',
   'slow-disk',
   'full-disk',
+  'low-disk',
   'short-writes',
   'failed-write',
   'failed-sync',
@@ -293,6 +295,7 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
   },
   'slow-disk': (d) => ({ nodes: d.someNodes(), syncMs: d.random.logUniform(20, 3_000) }),
   'full-disk': (d) => ({ nodes: d.someNodes() }),
+  'low-disk': (d) => ({ nodes: d.someNodes() }),
   'short-writes': (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 300) }),
   'failed-write': (d) => ({ nodes: d.someNodes(), ...d.failedCall(100) }),
   'failed-sync': (d) => ({ nodes: d.someNodes(), ...d.failedCall(20) }),
@@ -394,7 +397,7 @@ const PROFILES = {
     const faults = d.nodes(4).flatMap((node, i) => {
       const atMs = 8_000 + 14_000 * i;
       const other = d.fault(
-        random.pick(['full-disk', 'line', 'stop', 'power']),
+        random.pick(['full-disk', 'low-disk', 'line', 'stop', 'power']),
         atMs - random.between(0, 4_000),
       );
       const wrongYear = random.chance(0.5) && { byMs: random.between(1, 10) * 365 * DAY_MS };
@@ -406,15 +409,18 @@ const PROFILES = {
     });
     return { founders: 4, faults };
   },
-  /** A node loses its records, and clocks are set to and fro while they are copied back over a slow line. */
+  /**
+   * A node loses its records, and clocks are set to and fro while they are copied back over a slow line. Then it has no
+   * room for new ones, and its clock is corrected while it waits to try again.
+   */
   copies: (random) => {
     const d = new Drawing(random, 4);
     const nodes = [d.victim];
-    const faults = random.shuffled([nodes, nodes, d.nodes(1)]).flatMap((withClock, i) => {
+    const faults = random.shuffled([nodes, random.pick([nodes, d.nodes(1)])]).flatMap((withClock, i) => {
       const atMs = 12_000 + 18_000 * i;
       const clock = {
         byMs: random.pick([-1, 1]) * random.logUniform(HOUR_MS, 20 * DAY_MS),
-        stepsEveryMs: random.logUniform(50, 2_000),
+        stepsEveryMs: random.logUniform(20, 400),
       };
       return [
         { kind: 'lost-disk', atMs, forMs: 1_000, nodes, part: 'blocks' },
@@ -423,7 +429,11 @@ const PROFILES = {
         { kind: 'clock', atMs, forMs: 14_000, nodes: withClock, ...clock },
       ];
     });
-    return { founders: 4, pauseMs: 8_000, faults: faults as Fault[] };
+    const retries = [
+      { kind: 'low-disk', atMs: 48_000, forMs: 15_000, nodes },
+      { kind: 'clock', atMs: 48_000, forMs: 14_000, nodes, byMs: random.logUniform(HOUR_MS, 4_000 * DAY_MS) },
+    ];
+    return { founders: 4, pauseMs: 6_000, faults: [...faults, ...retries] as Fault[] };
   },
   /** The nodes are restarted in turn or together, as for an upgrade, in the middle of saves and erasures. */
   rolling: (random) => {

@@ -73,6 +73,8 @@ export function setFileTime(timeMs: number): void {
 
 export class Disk {
   readonly folder: string;
+  /** The number of faults that leave less space than a node reserves for its votes, although writes still succeed. */
+  shortages = 0;
   readonly #number: number;
   readonly #trash: string;
   readonly #onFault: (fault: string) => void;

@@ -143,7 +143,8 @@ function installPromiseCalls(): void {
         : await original.open(path, flags, mode),
     statfs: () =>
       later(() => {
-        const free = currentProcess()?.host.disk?.isFull ? 0 : 2 ** 25;
+        const { isFull, shortages } = currentProcess()?.host.disk ?? {};
+        const free = isFull ? 0 : 2 ** (shortages ? 15 : 25);
         return { bsize: 4096, blocks: 2 ** 26, bfree: free, bavail: free, files: 0, ffree: 0 };
       }),
   });

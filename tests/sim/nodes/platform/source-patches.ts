@@ -10,6 +10,7 @@ const LIMITS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'node/ledger/state-store.ts': { CHANGED_BYTES_MAX: 15_000 },
   'node/replication/chart-fetcher.ts': { RETRY_MS: 5_000, SWEEP_RETRY_MS: 15_000 },
   'node/replication/local-inventory.ts': { SAMPLES: 2 },
+  'node/replication/replica-repair.ts': { FULL_MS: 30_000 },
   'node/replication/scrub.ts': { REST_MS: 60_000 },
   'node/retention/pack-compactor.ts': { INTERVAL_MS: 45_000, RETRY_MS: 20_000 },
   'node/sync/lag-detector.ts': { blocksMin: 8, installMs: 0 },
