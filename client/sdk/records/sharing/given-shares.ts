@@ -64,7 +64,7 @@ export interface GivenShare extends Pick<
 }
 
 /** The hex id that a share has in common with its extensions. */
-export const originalOf = ({ grant, lengthens }: GivenShare): string => lengthens ?? toHex(grant);
+export const originalOf = (share: GivenShare): string => share.lengthens ?? toHex(share.grant);
 
 interface KnownTerms extends PatientCopy {
   readonly isExact: boolean;
