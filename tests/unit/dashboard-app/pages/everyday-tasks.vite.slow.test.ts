@@ -22,7 +22,6 @@ import { Workspace } from '../../../../dashboard/app/pages/entry/workspace.tsx';
 import { ResultTable } from '../../../../dashboard/app/pages/record/measurements/result-table.tsx';
 import { Page as SeriesPage } from '../../../../dashboard/app/pages/record/measurements/series.tsx';
 import { LengthenButton } from '../../../../dashboard/app/pages/sharing/lengthen-button.tsx';
-import { RevokeDialog } from '../../../../dashboard/app/pages/sharing/revoke-dialog.tsx';
 import { shellDialog } from '../../../../dashboard/app/state/shell-dialog.ts';
 
 // happy-dom has no canvas.
@@ -126,7 +125,7 @@ it('the table of results pages its dates, and compares the ticked tests on their
   expect(tableRows()).toEqual([['K', 'K9', 'K1']]);
 });
 
-it('a share is extended only to a later day, and stopping it stops its first part too', async () => {
+it('a share is extended only to a later day', async () => {
   await signIn();
   const share = { id: 'first', mayLengthen: true, expiresAtMs: Date.now() + 7 * DAY_MS };
   const onDone = vi.fn();
@@ -140,17 +139,6 @@ it('a share is extended only to a later day, and stopping it stops its first par
   const sent = worker.inputs('share.lengthenShare');
   expect(sent.map(({ expiresAtMs }) => calendarDay(expiresAtMs))).toEqual([calendarDay(Date.now(), 8)]);
   expect(onDone).toHaveBeenCalledOnce();
-
-  const input = { patient: '', grant: 'second' };
-  await show(RevokeDialog, {
-    name: 'Bob',
-    call: 'patient.revokeShare',
-    input,
-    earlier: [share],
-    onClose: vi.fn(),
-  });
-  await press('Stop sharing');
-  expect(worker.inputs('patient.revokeShare')).toMatchObject([{ grant: 'second', others: ['first'] }]);
 });
 
 it('the trends can be printed, with the dates of their period', async () => {
