@@ -11,6 +11,8 @@ const BACKWARDS = 'WHERE room = ? AND key >= ? AND key < ? ORDER BY key DESC';
 /** Bounds the search for log entries, because their stored count has no checksum. */
 const LOG_ENTRIES_MAX = 2 ** 19;
 
+const INITIALS = 'abcdefghijklmnopqrstuvwxyz'.split('');
+
 type Visit = (row: Row) => unknown;
 
 /**
@@ -72,11 +74,32 @@ function scanAroundDamage(old: DatabaseSync, namespace: string, visit: Visit): v
       visit(row);
     };
     tryScan(old, 'private', visit, BACKWARDS, namespace, previous, from);
-    if (tryScan(old, 'private', advance, FORWARDS, namespace, from)) return;
+    if (tryScan(old, 'private', advance, FORWARDS, namespace, from)) break;
     previous = last;
     from = afterPrefix(last);
   }
-  tryScan(old, 'private', visit, 'WHERE room = ? ORDER BY key DESC', namespace);
+  const hasFailed = previous.length > 0;
+  if (hasFailed) scanFromOutside(old, namespace, visit);
+}
+
+/**
+ * A seek reads the whole of each row that it compares, so one unreadable value makes every seek near it fail. Stepping
+ * compares nothing, so this enters the namespace at both ends, from the nearest place where a seek works.
+ */
+function scanFromOutside(old: DatabaseSync, namespace: string, visit: Visit): void {
+  const starts = (clause: string, ...values: string[]): boolean => {
+    let hasRows = false;
+    const note: Visit = (row) => {
+      hasRows = true;
+      visit(row);
+    };
+    return tryScan(old, 'private', note, clause, ...values) || hasRows;
+  };
+  for (const letter of INITIALS.filter((one) => one <= namespace).toReversed())
+    if (starts('WHERE room >= ? AND room <= ? ORDER BY room, key', letter, namespace)) break;
+  for (const bound of [`${namespace}\u0001`, ...INITIALS.filter((one) => one > namespace)])
+    if (starts('WHERE room >= ? AND room < ? ORDER BY room DESC, key DESC', namespace, bound)) return;
+  starts('WHERE room >= ? ORDER BY room DESC, key DESC', namespace);
 }
 
 /** The entries of the row log, oldest first. Their numbers are consecutive. */

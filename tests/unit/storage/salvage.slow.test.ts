@@ -48,6 +48,27 @@ it.each([
   expect(counts).toEqual([ROWS - lost, ROWS]);
 });
 
+it('a large value that cannot be read costs only its own row, although it makes seeks near it fail', () => {
+  const markers = Array.from({ length: 12 }, (_, i) => 100 + i);
+  for (const damaged of markers) {
+    const directory = scratchDirectory();
+    const store = openLedgerStore(directory);
+    for (const marker of markers)
+      store.put(OPTIONS.keep[marker % 2]!, uint32(marker), new Uint8Array(4 * PAGE_BYTES).fill(marker));
+    while (!store.scrub());
+    store.close();
+    const file = join(directory, DATABASE_FILE);
+    const bytes = readFileSync(file);
+    // An overflow page begins with the number of the next one.
+    const at = bytes.indexOf(Buffer.alloc(PAGE_BYTES - 4, damaged)) - 4;
+    writeFileSync(file, bytes.fill(0, at, at + PAGE_BYTES));
+    rebuildLedgerDatabase(directory, OPTIONS);
+    using ledger = openLedgerReader(directory);
+    const lost = markers.filter((marker) => !ledger.get(OPTIONS.keep[marker % 2]!, uint32(marker)));
+    expect(lost).toEqual([damaged]);
+  }
+});
+
 it.each([
   ['between two pages', 600, 4 * PAGE_BYTES],
   ['inside a large value', 20_000, PAGE_BYTES - 8],
