@@ -23,6 +23,8 @@ const HEAD_STATED_MS = 10_000;
  * least delayed one is used.
  */
 const CLOCK_SAMPLES = 5;
+/** A peer's first statements may have waited this long for its connection. */
+const CONNECTING_MS = 2_000;
 /**
  * How long the clock guard uses a statement. It is longer than `HEAD_FRESH_MS`, because for the guard,
  * missing a disagreement is worse than acting on a stale one.
@@ -184,10 +186,11 @@ export class HeadStatements {
     return Math.max(...clockSamples.map(({ offsetMs }) => offsetMs)) + monotonicMs - clock.now();
   }
 
-  /** Like `#aheadMs`, but a peer is behind only by what this node's own delays cannot explain. */
+  /** Like `#aheadMs`, but a peer is behind only by what a new connection or this node's own delays cannot explain. */
   #provenAheadMs(heard: ReceivedStatement): number | undefined {
     const aheadMs = this.#aheadMs(heard, HEAD_FRESH_MS);
     if (aheadMs === undefined || aheadMs >= 0) return aheadMs;
+    if (heard.clockSamples.length < CLOCK_SAMPLES && aheadMs > -CONNECTING_MS) return 0;
     const best = Math.max(...heard.clockSamples.map(({ offsetMs }) => offsetMs));
     const bestWithoutWait = Math.max(...heard.clockSamples.map(({ offsetMs, waitMs }) => offsetMs + waitMs));
     return Math.min(0, aheadMs + bestWithoutWait - best);

@@ -93,6 +93,16 @@ describe('the measured clock offset', () => {
     ]);
   });
 
+  test('first statements that arrive late, as on new connections, blame no clock', async () => {
+    const cluster = await running(35, (it) => {
+      for (const index of [1, 2, 3]) it.clockAheadMs.set(index, -700);
+    });
+    await cluster.run(2_200);
+    cluster.clockAheadMs.clear();
+    await cluster.run(8_000);
+    expect(cluster.codes.filter((code) => code.includes('clock-differs'))).toEqual([]);
+  });
+
   test.each([15_000, 45_000])('both members of a pilot report a difference of %d ms', async (aheadMs) => {
     const cluster = new DriverCluster(backend, 2, 37);
     cluster.clockAheadMs.set(1, aheadMs);
