@@ -18,5 +18,5 @@ afterEach(async ({ task }) => {
       await page.screenshot({ path: join(folder, `${i}.png`), fullPage: true, ...BRIEFLY });
     }),
   );
-  console.log(`The open pages are kept in ${folder}`);
+  process.stdout.write(`The open pages are kept in ${folder}\n`);
 });
