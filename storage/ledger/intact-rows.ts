@@ -10,6 +10,8 @@ const FORWARDS = 'WHERE room = ? AND key >= ? ORDER BY key';
 const BACKWARDS = 'WHERE room = ? AND key >= ? AND key < ? ORDER BY key DESC';
 /** Bounds the search for log entries, because their stored count has no checksum. */
 const LOG_ENTRIES_MAX = 2 ** 19;
+/** Bounds the unreadable values that a scan steps over, because it starts from the first row again for each. */
+const SKIPPED_VALUES_MAX = 256;
 
 const INITIALS = 'abcdefghijklmnopqrstuvwxyz'.split('');
 
@@ -57,9 +59,24 @@ export function replayIntactRows(
     if (keep.includes(String(row['room'])) && isRowIntact('private', row))
       write([row['room'], row['key'], row['value']] as PrivateRow);
   };
-  if (!tryScan(old, 'private', visit)) for (const namespace of keep) scanAroundDamage(old, namespace, visit);
+  if (!scanReadableValues(old, visit)) for (const namespace of keep) scanAroundDamage(old, namespace, visit);
   for (const entry of intactLogEntries(old))
     for (const row of decodeRows(entry)) if (keep.includes(row[0])) write(row);
+}
+
+/** `OFFSET` steps over a row without reading its value. Returns false if a damaged page of the tree ended the scan. */
+function scanReadableValues(old: DatabaseSync, visit: Visit): boolean {
+  let offset = 0;
+  const advance: Visit = (row) => {
+    offset += 1;
+    visit(row);
+  };
+  for (let skipped = 0; skipped <= SKIPPED_VALUES_MAX; skipped += 1) {
+    if (tryScan(old, 'private', advance, 'LIMIT -1 OFFSET ?', offset)) return true;
+    if (tryGet(old, 'SELECT 1 FROM private LIMIT 1 OFFSET ?', offset) === undefined) break;
+    offset += 1;
+  }
+  return false;
 }
 
 /** After each failure, seeks ahead in growing steps, and then reads back to the damaged page. */

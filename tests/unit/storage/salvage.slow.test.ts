@@ -50,7 +50,8 @@ it.each([
 
 it('a large value that cannot be read costs only its own row, although it makes seeks near it fail', () => {
   const markers = Array.from({ length: 12 }, (_, i) => 100 + i);
-  for (const damaged of markers) {
+  const pairs = markers.slice(0, 6).map((marker) => [marker, marker + 6]);
+  for (const damaged of [...markers.map((marker) => [marker]), ...pairs]) {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     for (const marker of markers)
@@ -59,13 +60,16 @@ it('a large value that cannot be read costs only its own row, although it makes 
     store.close();
     const file = join(directory, DATABASE_FILE);
     const bytes = readFileSync(file);
-    // An overflow page begins with the number of the next one.
-    const at = bytes.indexOf(Buffer.alloc(PAGE_BYTES - 4, damaged)) - 4;
-    writeFileSync(file, bytes.fill(0, at, at + PAGE_BYTES));
+    for (const marker of damaged) {
+      // An overflow page begins with the number of the next one.
+      const at = bytes.indexOf(Buffer.alloc(PAGE_BYTES - 4, marker)) - 4;
+      bytes.fill(0, at, at + PAGE_BYTES);
+    }
+    writeFileSync(file, bytes);
     rebuildLedgerDatabase(directory, OPTIONS);
     using ledger = openLedgerReader(directory);
     const lost = markers.filter((marker) => !ledger.get(OPTIONS.keep[marker % 2]!, uint32(marker)));
-    expect(lost).toEqual([damaged]);
+    expect(lost).toEqual(damaged);
   }
 });
 
