@@ -25,6 +25,8 @@ const HEAD_STATED_MS = 10_000;
 const CLOCK_SAMPLES = 5;
 /** A peer's first statements may have waited this long for its connection. */
 const CONNECTING_MS = 2_000;
+/** A statement that took this much longer than a later one was part of a backlog, and is no sample. */
+const BACKLOG_MS = 500;
 /**
  * How long the clock guard uses a statement. It is longer than `HEAD_FRESH_MS`, because for the guard,
  * missing a disagreement is worse than acting on a stale one.
@@ -102,7 +104,8 @@ export class HeadStatements {
     const seenAtMonotonicMs = monotonicTime(clock);
     const earlier = before !== undefined && isFresh(before, nowMs) ? before.clockSamples : [];
     const sample = { offsetMs: timeMs - seenAtMonotonicMs, waitMs: this.#waitMs(seenAtMonotonicMs) };
-    const clockSamples = [sample, ...earlier].slice(0, CLOCK_SAMPLES);
+    const timely = earlier.filter(({ offsetMs }) => offsetMs > sample.offsetMs - BACKLOG_MS);
+    const clockSamples = [sample, ...timely].slice(0, CLOCK_SAMPLES);
     const times = { statedAtMs: timeMs, seenAtMs: nowMs, seenAtMonotonicMs, clockSamples };
     this.#received.set(peer, { height, isSilent, isPaused, ...times });
     return before === undefined ? Number.POSITIVE_INFINITY : nowMs - before.seenAtMs;

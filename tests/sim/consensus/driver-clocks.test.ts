@@ -103,6 +103,17 @@ describe('the measured clock offset', () => {
     expect(cluster.codes.filter((code) => code.includes('clock-differs'))).toEqual([]);
   });
 
+  test('statements that arrive together after an outage blame no clock', async () => {
+    const cluster = await running(35);
+    await cluster.run(6_000);
+    const releaseMs = cluster.now + 8_700;
+    cluster.heldBackMs = () => Math.max(700, releaseMs - cluster.now);
+    await cluster.run(9_500);
+    cluster.heldBackMs = () => 0;
+    await cluster.run(5_000);
+    expect(cluster.codes.filter((code) => code.includes('clock-differs'))).toEqual([]);
+  });
+
   test.each([15_000, 45_000])('both members of a pilot report a difference of %d ms', async (aheadMs) => {
     const cluster = new DriverCluster(backend, 2, 37);
     cluster.clockAheadMs.set(1, aheadMs);
