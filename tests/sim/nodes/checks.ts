@@ -259,6 +259,8 @@ const checkBackups: Check = async ({ cluster, operators }) => {
     const verify = async (): Promise<string | undefined> => {
       const args = ['backup', 'verify', '--backup', join(member.machine.backupDir, 'continuous')];
       const { code, output } = await operators.run(member, args);
+      // The node has found old damage, and the power has failed during its repair.
+      if (code === undefined) return await verify();
       return code === EXIT.ok ? undefined : `${member.name}: ${output}`;
     };
     // After a failed verification, "the next update of phr backup follow repairs this backup".
