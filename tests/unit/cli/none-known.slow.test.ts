@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
+import { EMERGENCY_REASONS } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { EXPORT_FORMATS, runExport, type ExportFormat } from '../../../cli/commands/export/run.ts';
@@ -142,6 +143,7 @@ const CALLERS: Record<string, keyof typeof OUTPUTS | 'key information' | null> =
   'client/fhir/auth/patient-lookup.ts': null,
   'client/fhir/router.ts': null,
   'client/sdk/chart/actions.ts': null,
+  'client/sdk/chart/export/gap-notices.ts': null,
   'client/sdk/chart/export/summary-sources.ts': 'a summary of allergies',
   'client/sdk/chart/key-information.ts': 'key information',
   'client/sdk/chart/left-out.ts': null,
@@ -282,5 +284,51 @@ it.each([
       await scene.own.import(copy);
       expect.soft((await scene.own.search({ type: 'Composition' })).entries, name).toEqual([]);
     }
+  },
+);
+
+const PENICILLIN = {
+  allergy: allergy('Penicillin'),
+  problem: { resourceType: 'Condition', code: { text: 'Penicillin allergy' } },
+};
+
+it.each(['allergy', 'problem'])(
+  'does not say "none known" in another account that imports a share’s export without a withheld %s',
+  async (kind) => {
+    using scene = await openScene();
+    const { world, doctors } = scene;
+    await doctors.create(NO_ALLERGY);
+    const { shared } = await scene.share('allergy', 'medication', 'condition');
+    expect(Object.values(await copiesOf(shared)).join()).not.toContain('Composition');
+    await doctors.withhold(await doctors.create(PENICILLIN[kind]));
+    const copies = await copiesOf(shared);
+    expect(Object.values(copies).join()).not.toContain('Penicillin');
+    const copy =
+      kind === 'allergy'
+        ? new File([copies['the bundle']], 'a.json')
+        : new File([JSON.parse(copies.NDJSON).map(JSON.stringify).join('\n')], 'a.ndjson');
+    await scene.own.import(copy);
+    expect((await scene.own.search({ type: 'Composition' })).entries).toEqual([]);
+
+    const [mum, erik] = [await world.as('mum'), await world.as('erik')];
+    const patient = mum.keys.id;
+    await mum.chart().import(copy);
+    await mum.emergencies.allow(patient);
+    const request = { patient, reason: EMERGENCY_REASONS[0], text: 'Unconscious', lifetimeMs: DAY_MS };
+    const { emergency } = await erik.emergencies.request(request);
+    await world.administratorOf('erik').emergencies.countersign(emergency);
+    const terms = { delegate: scene.bob.keys.id, categories: ['allergy'], expiresAtMs: world.now + DAY_MS };
+    for (const [client, init, role] of [
+      [mum, { patient }, 'patient'],
+      [scene.bob, { grant: (await mum.chart().share(terms)).grant }, 'doctor'],
+      [erik, { emergency }, 'doctor'],
+    ])
+      for (const [name, output] of Object.entries(OUTPUTS)) {
+        const text = await output({ client, init, role, patient, chart: client.chart(init) });
+        const about = `${name} of ${Object.keys(init).join()}`;
+        if (text === undefined) continue;
+        expect.soft(text, about).not.toMatch(NONE_KNOWN);
+        if (!name.startsWith('a summary of')) expect.soft(text, about).toMatch(/not.shared/);
+      }
   },
 );

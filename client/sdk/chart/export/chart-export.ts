@@ -9,6 +9,7 @@ import {
   exportEntriesOf,
   KEY_INFORMATION_CATEGORIES,
   LIST_CATEGORIES,
+  mayHaveSections,
   parseJsonKeepingDecimals,
   parseResource,
   PERSON_SYSTEM,
@@ -41,6 +42,7 @@ import { completenessOf, type ChartGap, type Completeness } from '../../reading/
 import { openChartFile } from '../../reading/entries/open-file.ts';
 import { findCurrentExtracts, readExtracts } from '../../reading/extracts/read-extracts.ts';
 import { oldestFirst, recordAuthorship, type RecordContent } from '../../records/store/versions.ts';
+import { gapNotices } from './gap-notices.ts';
 import { readAuthorNames, readRestrictions } from './ledger-facts.ts';
 import { allowAbort, type ExportScope, type Selection } from './select.ts';
 import { isNarrowed, narrowedLists, quotesIn } from './summary-sources.ts';
@@ -243,9 +245,32 @@ export class ChartExport implements Completeness {
     for await (const record of this.#load(this.#selection.hits.toSorted(oldestFirst)))
       for (const entry of exportEntriesOf(record))
         yield { ...entry, description: describe(resourceOf(entry, record), record.hit.compartment.category) };
-    for (const extract of await this.#readExtracts())
+    const extracts = await this.#readExtracts();
+    for (const extract of extracts)
       for (const entry of exportEntriesOf(extract))
         yield { ...entry, description: describe(resourceOf(entry, extract)) };
+    yield* await this.#gapNotices(extracts);
+  }
+
+  /** Each notice names an exported record as its source, so that an import into the same account skips it. */
+  async #gapNotices(extracts: readonly RecordContent[]): Promise<ExportEntry[]> {
+    const { hits } = this.#selection;
+    const isInScope = (name: string): boolean => this.#scope.categories?.some((one) => one === name) ?? true;
+    if (hits[0] === undefined || ![...LIST_CATEGORIES, 'document'].some(isInScope)) return [];
+    // A narrowed search has not met what is withheld outside its scope, so `lists` must look for it.
+    const outside: ChartGap[] = isNarrowed(this.#scope) ? [{ reason: 'withheld', records: [] }] : [];
+    const lists = await (this.#context.records.share?.lists([...this.missing, ...outside], this.#options) ??
+      this.#keyHolderLists());
+    if (lists === undefined) return [];
+    const resources = extracts.flatMap(resourcesOf);
+    const inCategories = (names: readonly string[]): AsyncGenerator<RecordContent> =>
+      this.#load(hits.filter(({ compartment }) => names.includes(compartment.category)));
+    for await (const record of inCategories(LIST_CATEGORIES)) resources.push(...resourcesOf(record));
+    for await (const record of inCategories(['document']))
+      resources.push(...resourcesOf(record).filter(mayHaveSections));
+    const incomplete = lists.incomplete.filter(isInScope);
+    const record = toHex(hits[0].recordId);
+    return gapNotices(resources, { ...lists, incomplete }, this.#timeMs).map((bytes) => ({ bytes, record }));
   }
 
   /**
