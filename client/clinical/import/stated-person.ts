@@ -24,11 +24,11 @@ const PLACEHOLDER_YEAR = 1900;
 export function birthDatesOf(text = ''): string[] {
   if (/^(?:19|20)\d\d(?:-(?:0[1-9]|1[0-2]))?$/.test(text))
     return Number(text.slice(0, 4)) > PLACEHOLDER_YEAR ? [text] : [];
-  // Five digits are a spreadsheet's serial date, or a date such as 020350 that lost its zero.
+  // Five digits are a spreadsheet's serial date, or a date that lost a zero: 12361 may be 1/23/61 or 12/3/61.
   if (/^[1-9]\d{4}$/.test(text))
     return [
       ...SPREADSHEET_EPOCHS.map((since) => formatSerialDate(Number(text), since)),
-      ...birthDatesOf(`${text.slice(0, 1)}/${text.slice(1, 3)}/${text.slice(3)}`),
+      ...[1, 2].flatMap((at) => birthDatesOf(`${text.slice(0, at)}/${text.slice(at, 3)}/${text.slice(3)}`)),
     ];
   const { date, isOpen } = parseTimeCell(text) ?? {};
   if (date === undefined) return [];

@@ -148,6 +148,7 @@ it.each([
   ['his birth date as a serial number', `DOB,Date,Pulse|18324,${DAY},60`, true],
   ['her birth date as a serial number', `DOB,Date,Pulse|22383,${DAY},60`, false],
   ['her birth date as five digits', `DOB,Date,Pulse|41261,${DAY},60`, false],
+  ['her birth date as five digits, day first', `DOB,Date,Pulse|12461,${DAY},60`, false],
   ['his birth date in a footer', `Date,Pulse|${DAY},60||Patient: Bob Stone  DOB: 02/03/1950`, true],
   ['his birth date in the last cells', `Date,Pulse|${DAY},60|Date of birth,1950-03-02`, true],
   ['his birth date below a report', `Collected: ${DAY}|Test,Result|Sodium,140||DOB: 02/03/1950`, true],
