@@ -25,7 +25,9 @@ interface RevokeProps extends Pick<ConfirmationState<never>, 'onClose' | 'onDone
 /** Lets the patient or a doctor end a share, and offers to end the recipient's other shares too. */
 export function RevokeDialog({ name, input, children, ...question }: RevokeProps) {
   const state = useCall('share.listOtherShares', input);
-  const shares = state.kind === 'ready' ? state.value : [];
+  const listed = state.kind === 'ready' ? state.value : [];
+  const shares = listed.filter(({ extendedUntilMs }) => extendedUntilMs === undefined);
+  const ends = listed.flatMap(({ extendedUntilMs }) => extendedUntilMs ?? []);
   const [others, setOthers] = useState<string[]>([]);
   return (
     <ConfirmDialog
@@ -35,6 +37,9 @@ export function RevokeDialog({ name, input, children, ...question }: RevokeProps
       {...question}
     >
       <p>{t('sharing.revoke.does')}</p>
+      {ends.length === 0 ? null : (
+        <p>{t('sharing.revoke.extended', { date: dateText(Math.max(...ends)) })}</p>
+      )}
       <p>
         <strong>{t('sharing.revoke.not')}</strong>
       </p>

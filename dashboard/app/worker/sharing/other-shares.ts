@@ -1,4 +1,4 @@
-/** The shares that a person keeps when one of his is stopped, such as the older history that somebody else gave him. */
+/** A person's other shares when one of his is stopped: its extensions, and those that he keeps, such as an older history. */
 import { equalBytes, toHex } from '#crypto';
 import { withView, type GivenShare } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
@@ -9,6 +9,8 @@ import { shareRow, type ShareRow } from './share-calls.ts';
 export interface OtherShare extends ShareRow {
   /** A doctor who is no longer in charge can stop only her own shares. */
   canStop: boolean;
+  /** Set if this share ends with the stopped one, because one extends the other: the later of their ends. */
+  extendedUntilMs?: number;
 }
 
 export async function listOtherShares(
@@ -45,10 +47,11 @@ export async function listOtherShares(
   ]);
   // A share ends with the extensions that the caller can stop.
   const original = named.lengthens ?? toHex(named.grant);
-  return others
-    .map((one) => ({
-      ...shareRow(one, who),
-      canStop: acts.has('share') || equalBytes(one.issuer, client.keys.id),
-    }))
-    .filter(({ id, lengthens = id, canStop }) => !canStop || lengthens !== original);
+  return others.map((one) => {
+    const row = shareRow(one, who);
+    const canStop = acts.has('share') || equalBytes(one.issuer, client.keys.id);
+    const endsToo = canStop && (row.lengthens ?? row.id) === original;
+    const extendedUntilMs = Math.max(one.expiresAtMs, named.expiresAtMs);
+    return { ...row, canStop, ...(endsToo && { extendedUntilMs }) };
+  });
 }

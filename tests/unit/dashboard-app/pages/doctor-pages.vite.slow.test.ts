@@ -12,6 +12,7 @@ import { Page as PatientsPage } from '../../../../dashboard/app/pages/doctor/pat
 import { RequestList } from '../../../../dashboard/app/pages/doctor/request-list.tsx';
 import { Page as SharedPage } from '../../../../dashboard/app/pages/doctor/shared-record.tsx';
 import { TaskPanels } from '../../../../dashboard/app/pages/doctor/task-panels.tsx';
+import { RevokeDialog } from '../../../../dashboard/app/pages/sharing/revoke-dialog.tsx';
 import { announceWrite } from '../../../../dashboard/app/state/live.ts';
 import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
 import {
@@ -304,6 +305,16 @@ it("the cover page reports only its last action's failure", async () => {
     await press(label);
     expect(screen.getAllByText(/^(?:forbidden|not-found)$/).map(textOf)).toEqual([code]);
   }
+});
+
+it('the dialog that stops a share says that its extension ends too', async () => {
+  worker.answer('share.listOtherShares', [
+    { ...share, scope: [], createdMs: 0, canStop: true, extendedUntilMs: 0 },
+  ]);
+  const input = { patient, grant: 'first' };
+  await show(RevokeDialog, { name: 'Bob', call: 'doctor.revokeShare', input, onClose: vi.fn() });
+  expect(textOf()).toMatch(/extended until .*1970/);
+  expect(screen.queryByRole('checkbox')).toBeNull();
 });
 
 it("a late refusal leaves another request's dialog open", async () => {

@@ -127,9 +127,10 @@ it.each([0, 1, 2])(
     const page = fakeWorkerContext(pat);
     const rows = foldLengthened(await patientCalls['patient.listGrants'](page));
     expect(rows.map(({ earlier }) => earlier.length)).toEqual([0, 2]);
-    expect(await listOtherShares(page, { patient: '', grant: toHex(grants[which]) })).toMatchObject([
-      { id: toHex(separate.grant) },
-    ]);
+    const listed = await listOtherShares(page, { patient: '', grant: toHex(grants[which]) });
+    const ends = listed.flatMap(({ extendedUntilMs }) => extendedUntilMs ?? []);
+    expect([ends.length, Math.max(...ends)]).toEqual([2, rows[1].expiresAtMs]);
+    expect(listed.filter((one) => !one.extendedUntilMs)).toMatchObject([{ id: toHex(separate.grant) }]);
     await (
       await world.fresh(which === 0 ? 'alice' : 'pat')
     )
