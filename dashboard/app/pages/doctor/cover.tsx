@@ -1,6 +1,6 @@
 import { calendarDay } from '#base';
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
   DateField,
@@ -23,6 +23,7 @@ import {
 import { dateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { followChanges } from '../../state/follow-changes.ts';
 import { useAction, type ActionState } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
@@ -46,6 +47,21 @@ type Terms = Pick<Arrangement, 'doctor' | 'untilMs'>;
 /** Whether somebody chose to leave this patient out. */
 const isChosen = ({ why }: LeftOut): boolean => why === 'removed' || why === 'ended';
 
+/** Summarises whom an arrangement covers, whatever its last day. */
+const coverageOf = ({ isActive, covered, otherEnds, inTeam, leftOut }: Arrangement): string =>
+  JSON.stringify([
+    isActive,
+    otherEnds.reduce((sum, { patients }) => sum + patients, covered),
+    inTeam,
+    leftOut.map(({ id }) => id).toSorted(),
+  ]);
+
+/** Whether the result of a run still agrees with the ledger, which lists only the colleagues who are named. */
+function isCurrent(result: Arrangement, arrangements: readonly Arrangement[]): boolean {
+  const listed = arrangements.find(({ doctor }) => doctor === result.doctor);
+  return listed === undefined ? !result.isNamed : coverageOf(listed) === coverageOf(result);
+}
+
 /** Lets a doctor arrange, resume and end cover for all patients at once. */
 export function Page() {
   const state = useCall('team.getCoverOverview', undefined);
@@ -60,6 +76,15 @@ export function Page() {
   const [ended, setEnded] = useState<{ doctor: string; leftOut: LeftOut[] }>();
   const [lastAction, setLastAction] = useState<'arrange' | 'end'>();
   const isBusy = arrange.isRunning || end.isRunning;
+  // A run changes every patient, so the page follows changes only between runs.
+  useEffect(
+    () => (isBusy ? undefined : followChanges({ also: ['account', 'time'] }, { onDue: state.reload }).stop),
+    [isBusy],
+  );
+  const overview = state.kind === 'ready' ? state.value : undefined;
+  useEffect(() => {
+    if (overview) setResult((last) => (last && isCurrent(last, overview.arrangements) ? last : undefined));
+  }, [overview]);
   const start = async (terms: Terms): Promise<void> => {
     setResult(undefined);
     setEnded(undefined);

@@ -307,6 +307,33 @@ it("the cover page reports only its last action's failure", async () => {
   }
 });
 
+it('the cover page keeps the reason for a failure, until a colleague ends the cover', async () => {
+  const terms = {
+    doctor: 'd',
+    name: 'Bob',
+    isActive: true,
+    isNamed: true,
+    untilMs: 0,
+    inTeam: 0,
+    otherEnds: [],
+  };
+  const failed = { id: patient, person, why: { code: 'not-found', facts: {} } };
+  const overview = (...arrangements) =>
+    worker.answer('team.getCoverOverview', () => ({ patients: 0, arrangements }));
+  const change = () => settle(() => announceWrite()({ patient, isCommitted: false }));
+  overview({ ...terms, covered: 1, leftOut: [{ ...failed, why: 'pending' }] });
+  worker.answer('team.arrangeCover', { ...terms, covered: 1, leftOut: [failed] });
+  await show(CoverPage);
+  await press(t('doctor.cover.resume'));
+  await vi.waitFor(() => expect(worker.inputs('team.getCoverOverview').length).toBeGreaterThan(1));
+  await settle();
+  expect(textOf()).toContain(t('error.not-found.message'));
+
+  overview();
+  await change();
+  await vi.waitFor(() => expect(textOf()).not.toContain('Bob'));
+});
+
 it('the dialog that stops a share says that its extension ends too', async () => {
   worker.answer('share.listOtherShares', [
     { ...share, scope: [], createdMs: 0, canStop: true, extendedUntilMs: 0 },
