@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { useRef } from 'preact/hooks';
 import { EmptyState, ErrorMessage, Link, Notice } from '../../design/index.ts';
 import type { CallState } from '../../state/use-call.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
@@ -14,6 +15,9 @@ export function RecordAccessGuard<T>(props: {
   children: (value: T) => ComponentChildren;
 }) {
   const { state, chart, children } = props;
+  const shownPatient = useRef<string | undefined>(undefined);
+  if (state.kind === 'ready') shownPatient.current = chart.chartRef.patient;
+  const hasEnded = shownPatient.current === chart.chartRef.patient;
   if (state.kind === 'failed' && state.error.code === 'no-access') {
     if (state.error.reason === 'receptionist')
       return (
@@ -28,7 +32,7 @@ export function RecordAccessGuard<T>(props: {
         </EmptyState>
       );
     if (chart.reader === 'doctor')
-      return <NotInCharge error={state.error} patient={chart.chartRef.patient} />;
+      return <NotInCharge error={state.error} hasEnded={hasEnded} patient={chart.chartRef.patient} />;
     if (chart.reader === 'guardian') return <NotTheGuardian />;
     if (chart.chartRef.preview === undefined && chart.reader === 'colleague') return <ShareEndedNotice />;
   }
@@ -47,11 +51,15 @@ function NotTheGuardian() {
   );
 }
 
-/** Explains that access was refused, with links to request it. */
-function NotInCharge({ error, patient }: { error: CallError; patient: string }) {
+/** Explains that access was refused, or has ended while the page was open, with links to request it. */
+function NotInCharge({ error, hasEnded, patient }: { error: CallError; hasEnded: boolean; patient: string }) {
   return (
     <>
-      <ErrorMessage error={error} />
+      {hasEnded ? (
+        <Notice tone="halt" {...titleAndText('team.access-ended')} />
+      ) : (
+        <ErrorMessage error={error} />
+      )}
       <Notice title={t('doctor.no-access.ways')}>
         <p>{t('doctor.no-access.text')}</p>
         <div class="actions">

@@ -1,6 +1,7 @@
 /** The pages end a patient's last care only after showing what is left without an owner. */
 import { toHex } from '#crypto';
 import {
+  ClientError,
   errorFor,
   followState,
   isLastCarer,
@@ -32,7 +33,14 @@ export interface DischargeView {
   care: string;
 }
 
-export async function getDischarge(
+/** A colleague's discharge can end the caller's access during the check. A second check then finds that the care has ended. */
+export const getDischarge = (caller: Caller, period: PeriodInput): Promise<DischargeView> =>
+  readDischarge(caller, period).catch((error: unknown) => {
+    if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
+    return readDischarge(caller, period);
+  });
+
+async function readDischarge(
   { client, options: { signal } }: Caller,
   { patient, team }: PeriodInput,
 ): Promise<DischargeView> {

@@ -177,7 +177,7 @@ it('admits a patient once, and discharges him only with what has changed in view
     const list = page.getByRole('heading', { level: 1, name: uiText('doctor.patients.title'), exact: true });
     await list
       .or(page.getByText(uiText('refusal.not-in-care')))
-      .or(page.getByText(uiText('doctor.no-access.ways')))
+      .or(page.getByText(uiText('team.access-ended.text')))
       .first()
       .waitFor();
     await inspect(page, `two-discharged-${i}`);

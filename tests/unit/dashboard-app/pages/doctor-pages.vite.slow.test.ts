@@ -12,9 +12,11 @@ import { Page as PatientsPage } from '../../../../dashboard/app/pages/doctor/pat
 import { RequestList } from '../../../../dashboard/app/pages/doctor/request-list.tsx';
 import { Page as SharedPage } from '../../../../dashboard/app/pages/doctor/shared-record.tsx';
 import { TaskPanels } from '../../../../dashboard/app/pages/doctor/task-panels.tsx';
+import { RecordAccessGuard } from '../../../../dashboard/app/pages/record/access-guard.tsx';
 import { RevokeDialog } from '../../../../dashboard/app/pages/sharing/revoke-dialog.tsx';
 import { announceWrite } from '../../../../dashboard/app/state/live.ts';
 import { countedTasks } from '../../../../dashboard/app/state/tasks.ts';
+import { CallError } from '../../../../dashboard/app/worker/rpc/call-error.ts';
 import {
   field,
   fill,
@@ -342,6 +344,18 @@ it('the dialog that stops a share says that its extension ends too', async () =>
   await show(RevokeDialog, { name: 'Bob', call: 'doctor.revokeShare', input, onClose: vi.fn() });
   expect(textOf()).toMatch(/extended until .*1970/);
   expect(screen.queryByRole('checkbox')).toBeNull();
+});
+
+it('a chart says that access has ended only if it was open before', async () => {
+  const chart = { reader: 'doctor', chartRef: { patient } };
+  const props = (state) => ({ state, chart, children: () => null });
+  const refused = props({ kind: 'failed', error: new CallError({ code: 'no-access', facts: {} }) });
+  const page = await show(RecordAccessGuard, refused);
+  expect(page.text()).toContain(t('error.no-access.message'));
+  await page.update(props({ kind: 'ready' }));
+  await page.update(refused);
+  expect(page.text()).toContain('discharged');
+  expect(page.text()).not.toContain(t('error.no-access.message'));
 });
 
 it("a late refusal leaves another request's dialog open", async () => {

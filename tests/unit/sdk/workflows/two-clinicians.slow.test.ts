@@ -6,6 +6,7 @@ import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/subm
 import { IdempotentUploader } from '../../../../client/sdk/records/store/idempotent-uploader.ts';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
 import { changeEntry, getHeight } from '../../../../dashboard/app/worker/entry/clinical-actions.ts';
+import { serializeError } from '../../../../dashboard/app/worker/rpc/serialize-error.ts';
 import { teamCalls } from '../../../../dashboard/app/worker/team/calls.ts';
 import { benchWorkerContext as pageOf } from '../../../bench/dashboard/worker-context.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
@@ -176,6 +177,21 @@ it('lets two admit at once, and warns before a discharge that has become the las
   await expect(discharge(isLastCare)).rejects.toMatchObject(refusal('last-carer'));
   await discharge(true);
   await expect(discharge(true)).rejects.toThrow('not-in-care');
+});
+
+it('tells a doctor that the care has ended if a colleague discharges the patient during his check', async () => {
+  using world = await World.open();
+  const { patient } = await world.enrol('pat', { by: 'nurse', team: 'ward', stay: true });
+  const [team, chief, nurse] = [await world.team('ward'), await world.as('chief'), await world.as('nurse')];
+  const { standing } = chief.care;
+  vi.spyOn(chief.care, 'standing').mockImplementationOnce(async (...args) => {
+    const before = await standing.apply(chief.care, args);
+    await nurse.carePeriods.end(patient, team, { allowKeyLoss: true });
+    return before;
+  });
+  const input = { patient: toHex(patient), team: toHex(team), allowKeyLoss: true };
+  const error = await teamCalls['team.discharge'](pageOf(chief), input).catch(serializeError);
+  expect(error).toMatchObject({ code: 'refused-by-ledger', facts: { refusal: 'not-in-care' } });
 });
 
 it('stops a discharge that a referral or a new admission has overtaken, and then shows the referral', async () => {
