@@ -1,5 +1,5 @@
 import { RecordsError } from '#client/clinical';
-import { ClientError, isTransientError, ledgerRefusalOf } from '#client/sdk';
+import { ClientError, isOutsideScope, isTransientError, ledgerRefusalOf } from '#client/sdk';
 import { CLIENT_ERROR_TEXTS } from '#node/api/client-texts.ts';
 import { nodeVersion } from '#node/version.ts';
 import { auditCommand } from './commands/audit/command.ts';
@@ -171,5 +171,7 @@ function formatErrorFacts(error: Error): string {
   const facts = Object.entries(error.facts)
     .filter(([name]) => !(isExplained && name === 'what'))
     .map(([name, value]) => `${name} ${String(value)}`);
+  // The node's own facts are untrusted text, but the advice for `forbidden` depends on this one.
+  if (isOutsideScope(error)) facts.push('reason outside-scope');
   return facts.length === 0 ? '' : ` (${facts.join(', ')})`;
 }

@@ -273,6 +273,14 @@ it.each([
 });
 
 it.each([
+  ['outside-scope', 'refused: forbidden (status 403, reason outside-scope)'],
+  ['Call 555-0100.', 'refused: forbidden (status 403)'],
+])('shows the reason of a forbidden read only if the advice explains it: %s', (reason, message) => {
+  const api = { code: 'forbidden', facts: { reason }, message: '', safe: '', action: '' };
+  expect(describeError(new ClientError('refused', { status: 403 }, { api }))).toMatchObject({ message });
+});
+
+it.each([
   ['no-access', 'permission'],
   ['quota-reached', 'replies'],
   ['expiry-wrong', 'The end date'],
