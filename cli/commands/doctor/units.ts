@@ -9,6 +9,7 @@ import {
   UNIT_REVISION,
   UNITS_DIRECTORY,
 } from '../setup/systemd-units.ts';
+import { renewalCommand } from '../setup/unit-installation.ts';
 import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 interface Unit {
@@ -83,7 +84,7 @@ function outdated(
   const names = namesOf(units);
   const files = names.map((name) => shellWord(join(folder, name))).join(' ');
   const write = `rm -f ${files} && phr setup ${setup} --user ${shellWord(user)}`;
-  const install = `install -b -m 644 ${files} ${shellWord(directory)} && systemctl daemon-reload && systemctl restart ${names.join(' ')}`;
+  const install = renewalCommand(folder, names, directory);
   return {
     part: 'units',
     state: 'warning',

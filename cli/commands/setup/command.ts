@@ -23,7 +23,8 @@ import {
 import { PROMETHEUS_CONFIG } from './prometheus.ts';
 import { setUpServer } from './server.ts';
 import { NGINX_SITE, serviceFiles, writeServiceFiles, type ServiceOptions } from './service-files.ts';
-import { FORMER_TIMERS, NODE_UNIT, UNITS_DIRECTORY } from './systemd-units.ts';
+import { BACKUP_UNIT, FORMER_TIMERS, NODE_UNIT, UNITS_DIRECTORY } from './systemd-units.ts';
+import { renewalStep } from './unit-installation.ts';
 import { Options, type OptionValues } from '../../options.ts';
 import { shellWord } from '../../terminal/text.ts';
 
@@ -261,7 +262,8 @@ function serviceSteps(
       : []),
     `Mount another machine's disk at ${backupDirectory}, list it in /etc/fstab with the option nofail, and let ${user} write to it.`,
     `Check the setup: "phr doctor --config ${shellWord(configFile)}".`,
-    `As root, run "install -m 644 ${shellWord(directory)}/phr-*.service ${UNITS_DIRECTORY}/", then "systemctl enable --now phr-node phr-backup". If "phr status" gets no answer, read "journalctl -u phr-node".`,
+    renewalStep(directory, [NODE_UNIT, BACKUP_UNIT]) ??
+      `As root, run "install -m 644 ${shellWord(directory)}/phr-*.service ${UNITS_DIRECTORY}/", then "systemctl enable --now phr-node phr-backup". If "phr status" gets no answer, read "journalctl -u phr-node".`,
     ...(FORMER_TIMERS.some((name) => existsSync(join(directory, name)))
       ? [
           `Keep ${FORMER_TIMERS.join(' and ')} enabled until you have renewed phr-backup.service, which then does their work.`,

@@ -25,6 +25,7 @@ import { PROMETHEUS_CONFIG, prometheusTargets, targetsFileName } from './prometh
 import { promptForBackupDirectory } from './prompts.ts';
 import { currentProgram, writeServiceFiles } from './service-files.ts';
 import { NODE_UNIT, PRIVILEGED_PORT_MAX, serverUnit, UNITS_DIRECTORY } from './systemd-units.ts';
+import { renewalStep } from './unit-installation.ts';
 
 const DEFAULTS = {
   fhir: { 'metrics-port': '7491', 'token-file': 'token', subscriptions: 'subscriptions.json' },
@@ -78,7 +79,8 @@ export async function setUpServer({ options, io }: CommandContext, kind: ServerK
         ]
       : []),
     `With the backup disk mounted, run as root: "install -d -m 700 -o ${user} ${shellWord(backup)}". That user must be able to enter ${dirname(backup)}.`,
-    `As root, run "install -m 644 ${shellWord(join(directory, unitName))} ${UNITS_DIRECTORY}/", then "systemctl enable --now phr-${kind}".`,
+    renewalStep(directory, [unitName]) ??
+      `As root, run "install -m 644 ${shellWord(join(directory, unitName))} ${UNITS_DIRECTORY}/", then "systemctl enable --now phr-${kind}".`,
     `Copy ${join(directory, targetsName)} beside your Prometheus configuration. That needs the job phr-${kind} from this release's ${PROMETHEUS_CONFIG}.`,
     `Copy the server's settings to an encrypted removable drive: "phr backup key --options ${shellWord(file)} --backup <drive>". Keep its passphrase in another place.`,
   ];

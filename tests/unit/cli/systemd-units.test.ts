@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { diagnoseUnits } from '../../../cli/commands/doctor/units.ts';
 import { serverUnit, systemdUnits } from '../../../cli/commands/setup/systemd-units.ts';
+import { renewalStep } from '../../../cli/commands/setup/unit-installation.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
 const FOLDER = '/srv/our node 100%';
@@ -87,4 +88,12 @@ it('the doctor reports a unit that it cannot read', () => {
   const directory = scratchDirectory();
   mkdirSync(join(directory, 'phr-node.service'));
   expect(diagnoseUnits(CONFIG, directory)).toMatchObject([{ part: 'units', state: 'warning' }]);
+});
+
+it('the setup says to restart a service whose unit is already installed', () => {
+  const directory = scratchDirectory();
+  const step = () => renewalStep('/srv/fhir', ['phr-fhir.service'], directory);
+  expect(step()).toBeUndefined();
+  writeFileSync(join(directory, 'phr-fhir.service'), '');
+  expect(step()).toMatch(/"install -b .*daemon-reload && systemctl restart phr-fhir.service"/);
 });
