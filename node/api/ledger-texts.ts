@@ -361,7 +361,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'No action is needed; "phr member list" shows the version.',
   ],
   'rules-not-ready': [
-    'Some nodes have not reported that they support these rules; `institutions` lists them.',
+    'Some nodes have not reported that they support these rules. "phr member list" shows which.',
     'Ask them to install the newest release and to start their nodes, then propose it again. First remove any member that is permanently offline.',
   ],
   'rules-unknown': [
