@@ -152,8 +152,11 @@ export class Socket extends Duplex {
     link.busyUntilMs = Math.max(link.busyUntilMs, this.#owner.nowMs) + bytes / BYTES_PER_MS;
     const atMs = link.busyUntilMs + link.delayMs * (1 + loop.random.fraction() / 2);
     const last = this.#outgoing.at(-1);
-    // What one event writes travels together, which saves events.
-    const isJoined = last?.event === loop.events && last.segment.length + bytes <= SEGMENT_BYTES;
+    // What one event writes travels together, which saves events, unless a slow sync came between.
+    const isJoined =
+      last?.event === loop.events &&
+      this.#owner.nowMs < last.atMs &&
+      last.segment.length + bytes <= SEGMENT_BYTES;
     if (isJoined && typeof last.segment !== 'string' && typeof segment !== 'string')
       last.segment = Buffer.concat([last.segment, segment]);
     else if (this.#outgoing.push({ segment, atMs, event: loop.events }) === 1)
