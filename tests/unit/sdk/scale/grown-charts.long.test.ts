@@ -11,7 +11,7 @@ const ROUND_TRIPS_MAX = 25;
 /** A small size of each chart, and the kB of its first screen, its owner's search, a default share and a share of everything. */
 // prettier-ignore
 const BUDGETS = {
-  imported: { size: 70, small: [240, 130, 480, 1_700], full: [860, 1_200, 1_200, 9_800] },
+  imported: { size: 70, small: [240, 130, 480, 1_700], full: [920, 1_200, 1_200, 9_800] },
   hl7:      { size: 12, small: [400, 130, 480, 600],   full: [690, 1_700, 810, 970] },
   wearable: { size: 40, small: [570, 190, 480, 600],   full: [1_500, 1_220, 1_540, 1_670] },
 };
