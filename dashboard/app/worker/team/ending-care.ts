@@ -6,6 +6,7 @@ import {
   followState,
   isLastCarer,
   storedReferral,
+  type CallOptions,
   type StoredReferral,
   type WorkItem,
 } from '#client/sdk';
@@ -44,9 +45,10 @@ async function readDischarge(
   { client, options: { signal } }: Caller,
   { patient, team }: PeriodInput,
 ): Promise<DischargeView> {
+  const once = { signal, known: new Map() };
   const [{ items, devices, ...check }, care] = await Promise.all([
-    client.worklist.beforeDischarge(parseHexId(patient), parseHexId(team), { signal }),
-    readTeamCare(client, { patient, team }, signal),
+    client.worklist.beforeDischarge(parseHexId(patient), parseHexId(team), once),
+    readTeamCare(client, { patient, team }, once),
   ]);
   return {
     ...check,
@@ -69,16 +71,16 @@ async function readDischarge(
 async function readTeamCare(
   client: Caller['client'],
   { patient: id, team }: PeriodInput,
-  signal: AbortSignal,
+  once: CallOptions,
 ): Promise<Pick<DischargeView, 'referral' | 'care'>> {
   const patient = parseHexId(id);
   const [{ periods }, { scope }] = await Promise.all([
-    client.carePeriods.of(patient, { signal }),
-    client.care.standing(patient, { signal }),
+    client.carePeriods.of(patient, once),
+    client.care.standing(patient, once),
   ]);
   const period = periods.find((one) => toHex(one.team) === team);
   const { referrals = [] } =
-    scope === null ? {} : await client.referrals.list({ patient }, { signal, reports: 'openings' });
+    scope === null ? {} : await client.referrals.list({ patient }, { ...once, reports: 'openings' });
   const waiting = referrals.find((one) => toHex(one.team) === team && one.status === 'waiting');
   return {
     referral: waiting ? storedReferral(waiting) : null,
