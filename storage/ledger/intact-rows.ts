@@ -65,15 +65,16 @@ export function replayIntactRows(
 }
 
 /** `OFFSET` steps over a row without reading its value. Returns false if a damaged page of the tree ended the scan. */
-function scanReadableValues(old: DatabaseSync, visit: Visit): boolean {
+function scanReadableValues(old: DatabaseSync, visit: Visit, clause = '', ...values: string[]): boolean {
   let offset = 0;
   const advance: Visit = (row) => {
     offset += 1;
     visit(row);
   };
   for (let skipped = 0; skipped <= SKIPPED_VALUES_MAX; skipped += 1) {
-    if (tryScan(old, 'private', advance, 'LIMIT -1 OFFSET ?', offset)) return true;
-    if (tryGet(old, 'SELECT 1 FROM private LIMIT 1 OFFSET ?', offset) === undefined) break;
+    if (tryScan(old, 'private', advance, `${clause} LIMIT -1 OFFSET ?`, ...values, offset)) return true;
+    if (tryGet(old, `SELECT 1 FROM private ${clause} LIMIT 1 OFFSET ?`, ...values, offset) === undefined)
+      break;
     offset += 1;
   }
   return false;
@@ -101,7 +102,8 @@ function scanAroundDamage(old: DatabaseSync, namespace: string, visit: Visit): v
 
 /**
  * A seek reads the whole of each row that it compares, so one unreadable value makes every seek near it fail. Stepping
- * compares nothing, so this enters the namespace at both ends, from the nearest place where a seek works.
+ * compares nothing, so this enters the namespace at both ends, from the nearest place where a seek works. The `+` makes
+ * SQLite test the far bound on that column alone.
  */
 function scanFromOutside(old: DatabaseSync, namespace: string, visit: Visit): void {
   const starts = (clause: string, ...values: string[]): boolean => {
@@ -110,13 +112,13 @@ function scanFromOutside(old: DatabaseSync, namespace: string, visit: Visit): vo
       hasRows = true;
       visit(row);
     };
-    return tryScan(old, 'private', note, clause, ...values) || hasRows;
+    return scanReadableValues(old, note, clause, ...values) || hasRows;
   };
   for (const letter of INITIALS.filter((one) => one <= namespace).toReversed())
-    if (starts('WHERE room >= ? AND room <= ? ORDER BY room, key', letter, namespace)) break;
+    if (starts('WHERE room >= ? AND +room <= ? ORDER BY room, key', letter, namespace)) break;
   for (const bound of [`${namespace}\u0001`, ...INITIALS.filter((one) => one > namespace)])
-    if (starts('WHERE room >= ? AND room < ? ORDER BY room DESC, key DESC', namespace, bound)) return;
-  starts('WHERE room >= ? ORDER BY room DESC, key DESC', namespace);
+    if (starts('WHERE +room >= ? AND room < ? ORDER BY room DESC, key DESC', namespace, bound)) return;
+  starts('WHERE +room >= ? ORDER BY room DESC, key DESC', namespace);
 }
 
 /** The entries of the row log, oldest first. Their numbers are consecutive. */
@@ -162,7 +164,7 @@ export function tryScan(
   }
 }
 
-export function tryGet(old: DatabaseSync, sql: string, ...values: number[]): Row | undefined {
+export function tryGet(old: DatabaseSync, sql: string, ...values: SQLInputValue[]): Row | undefined {
   try {
     return old.prepare(sql).get(...values);
   } catch (error) {
