@@ -18,7 +18,7 @@ import { directoryListKeys } from '../../api/index.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { circleOf, formerSurvivorsOf, isDuplicateOf, isProfessional, itemsOf } from './circle.ts';
 import { idsIn, recognise, type Recognised } from './recognise.ts';
-import { RELATIONS, subjectKeys, type Derivation, type Relation } from './subject-keys.ts';
+import { loggedPairKeys, RELATIONS, subjectKeys, type Derivation, type Relation } from './subject-keys.ts';
 import { WorkMeter } from './work-meter.ts';
 
 type Id = Uint8Array;
@@ -44,6 +44,8 @@ interface Subject {
   /** The heights at which its first keys and all its keys were derived; see `subjectKeys`. */
   firstAt: number;
   wholeAt: number;
+  /** The height at which its audit log was last followed, and that log's length; see `loggedPairKeys`. */
+  log: { readonly height: number; readonly lines: number };
 }
 
 export class AccountScope {
@@ -183,7 +185,7 @@ export class AccountScope {
   #relate(id: Id, relation: Relation): Subject {
     const known = this.#subjects.get(toHex(id));
     if (known && RELATIONS.indexOf(known.relation) >= RELATIONS.indexOf(relation)) return known;
-    const subject = { id, relation, firstAt: -1, wholeAt: -1 };
+    const subject = { id, relation, firstAt: -1, wholeAt: -1, log: { height: -1, lines: 0 } };
     this.#subjects.set(toHex(id), subject);
     return subject;
   }
@@ -221,7 +223,8 @@ export class AccountScope {
     await this.#readCircle(signal);
     if ((await admit()) || (await derive(() => this.#subjects.values()))) return true;
     await this.#relateMerged(unknown.values(), signal);
-    return (await admit()) || (await derive(() => this.#subjects.values()));
+    if ((await admit()) || (await derive(() => this.#subjects.values()))) return true;
+    return await this.#deriveFromLogs(unknown, signal);
   }
 
   async #admits(name: string, found: Recognised, named: Set<Subject>, signal: AbortSignal): Promise<boolean> {
@@ -259,13 +262,42 @@ export class AccountScope {
       for (const subject of subjects()) {
         if ((isWhole ? subject.wholeAt : subject.firstAt) >= height) continue;
         if (isFound()) return true;
-        await this.#derive(subject, isWhole, unknown, signal);
+        const derivedAt = this.#ledger.head().height;
+        await this.#derive(subject, unknown, signal, (derivation) =>
+          subjectKeys(derivation, subject.id, subject.relation, isWhole),
+        );
+        subject.firstAt = derivedAt;
+        if (isWhole || subject.relation === 'acquaintance') subject.wholeAt = derivedAt;
       }
     return isFound();
   }
 
-  async #derive(subject: Subject, isWhole: boolean, unknown: Map<string, unknown>, signal: AbortSignal) {
-    const { height, timeMs } = this.#ledger.head();
+  /** Derives the keys that only the circle's audit logs lead to. No such entry shows by its value whose it is. */
+  async #deriveFromLogs(unknown: Map<string, Recognised | undefined>, signal: AbortSignal): Promise<boolean> {
+    if ([...unknown.values()].some(Boolean)) return false;
+    for (const id of this.#circle.values()) {
+      const subject = this.#subjects.get(toHex(id));
+      const { height } = this.#ledger.head();
+      if (subject?.relation !== 'circle' || subject.log.height >= height) continue;
+      const lines = readCount(this.#get, 'audit', id);
+      await this.#derive(subject, unknown, signal, (derivation) =>
+        loggedPairKeys(derivation, id, subject.log.lines, lines),
+      );
+      subject.log = { height, lines };
+      await this.#meter.pace(signal);
+      if (unknown.size === 0) return true;
+    }
+    // Another request may have derived them meanwhile.
+    return [...unknown.keys()].every((name) => this.#keys.has(name));
+  }
+
+  async #derive(
+    subject: Subject,
+    unknown: Map<string, unknown>,
+    signal: AbortSignal,
+    keysOf: (derivation: Derivation) => Iterable<Uint8Array | null>,
+  ): Promise<void> {
+    const { timeMs } = this.#ledger.head();
     const derivation: Derivation = {
       get: this.#get,
       account: this.#account,
@@ -277,8 +309,8 @@ export class AccountScope {
       },
     };
     const found: string[] = [];
-    for (const key of subjectKeys(derivation, subject.id, subject.relation, isWhole)) {
-      if (this.#get(key) !== undefined) found.push(toHex(key));
+    for (const key of keysOf(derivation)) {
+      if (key && this.#get(key) !== undefined) found.push(toHex(key));
       await this.#meter.pace(signal);
     }
     for (const name of found) unknown.delete(name);
@@ -286,8 +318,6 @@ export class AccountScope {
     // The scope may have forgotten this subject meanwhile, perhaps because its link has ended.
     if (this.#subjects.get(toHex(subject.id)) !== subject) return;
     for (const name of found) this.#keys.add(name);
-    subject.firstAt = height;
-    if (isWhole || subject.relation === 'acquaintance') subject.wholeAt = height;
   }
 
   /** Looks for the links that lead only from a duplicate to its survivor. */

@@ -1,6 +1,6 @@
 /** Finds out from a value whose entry it is. A state key is a hash, so the key alone does not say. */
-import { equalBytes } from '#crypto';
-import { STATE, type Get, type Person } from '#consensus/ledger';
+import { cardIdOf, equalBytes } from '#crypto';
+import { readPerson, STATE, type Get, type Person } from '#consensus/ledger';
 import { entriesOfClass, type EntriesOfClass } from './entry-classes.ts';
 
 type Id = Uint8Array;
@@ -62,6 +62,11 @@ export function recognise(get: Get, key: Uint8Array, value: Uint8Array): Recogni
     if (assignment && equalBytes(STATE.assignment.key(id, assignment.doctor), key))
       return patients(id, assignment.doctor);
   }
+  // A client may still ask for a replaced card, to which no entry leads. Only a first card's id is an account number.
+  const card = tryDecode(STATE.card, value);
+  const cardId = card && cardIdOf(card);
+  if (cardId && equalBytes(STATE.card.key(cardId), key))
+    return readPerson(get, cardId) ? patients(cardId) : { kind: 'nameless' };
   const line = tryDecode(STATE.audit, value);
   if (line !== undefined) return { kind: 'audit', height: line.height };
   const isNameless = entriesOfClass('nameless').some((name) => tryDecode<unknown>(STATE[name], value));

@@ -136,6 +136,28 @@ function* shareKeys(get: Get, id: Id): Keys {
   }
 }
 
+/**
+ * Yields the entries that pair a patient with the people in these lines of her audit log. It is the only trace of an ended
+ * cover or guardianship, whose keyrings stay. Yields null for each line, so that the caller can pause.
+ */
+export function* loggedPairKeys(
+  derivation: Derivation,
+  id: Id,
+  from: number,
+  to: number,
+): Generator<Uint8Array | null> {
+  const seen = new Set<string>();
+  for (let at = from; at < to; at += 1) {
+    const line = STATE.audit.read(derivation.get, id, at);
+    for (const other of [line?.actor, line?.subject]) {
+      if (!other || seen.has(toHex(other))) continue;
+      seen.add(toHex(other));
+      yield* pairKeys(derivation, id, other);
+    }
+    yield null;
+  }
+}
+
 /** `other` may be any 32 bytes from an entry. That is safe, because each of these entries is about `id`. */
 function* pairKeys(derivation: Derivation, id: Id, other: Id): Keys {
   const { get } = derivation;

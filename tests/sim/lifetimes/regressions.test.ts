@@ -65,6 +65,8 @@ const SCRIPTS = {
     'found practice; found ward; enrol; share gp bob; duplicate; refer-duplicate gp; write-duplicate gp; close-duplicate gp; ' +
     'write partner urgent; check bob new; merge gp ! lose-answer 3; write nurse lab; write-duplicate partner; ' +
     'check nurse warm; merge partner',
+  'a patient writes after a cover that began and ended since her last write':
+    'found practice; register; assign pat alice; cover alice bob; end-cover alice bob; refer pat practice full',
   'a team writes while its patient is suspended':
     'register; found practice; refer pat practice full; suspend pat; write partner lab',
 };

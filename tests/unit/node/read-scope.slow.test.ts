@@ -2,7 +2,16 @@
 import { describe, expect, it } from 'vitest';
 import { sha256, toHex, utf8 } from '#crypto';
 import { decodeBlock } from '#consensus';
-import { LIST, listCountKey, readAuditCount, STATE, stateKeys, type LedgerState } from '#consensus/ledger';
+import {
+  KEYRING_PLACES,
+  LIST,
+  listCountKey,
+  readAuditCount,
+  readCare,
+  STATE,
+  stateKeys,
+  type LedgerState,
+} from '#consensus/ledger';
 import { ClientError, type PhrClient } from '#client/sdk';
 import { ReadScopes, ServiceError } from '#node/services';
 import { restartCalls } from '../../../dashboard/app/worker/account/restart-calls.ts';
@@ -254,6 +263,37 @@ describe('honest programs', () => {
       expect(events.filter(({ kind }) => kind === 'connection')).toEqual([]);
     },
   );
+
+  it('read the keyrings of an ended cover and guardianship, also at a node that has just started', async () => {
+    using world = await World.open();
+    const her = await world.as('pat');
+    const { patient, network } = world;
+    await world.assign('alice');
+    await world.write('pat', 'allergy', 'zqlatex');
+    const former = [await world.id('bob'), await world.id('dad')];
+    await her.guardians.cover({ patient, doctors: [former[0]], untilMs: world.now + 86_400_000 });
+    await world.appoint('dad');
+    await her.guardians.endCover(patient, former[0]);
+    await world.administratorOf('pat').guardians.end(patient, former[1]);
+    const stranger = (await registerAndApprove(network, 'tom', 'patient')).keys.id;
+    for (const holder of former) {
+      const keys = KEYRING_PLACES.map((place) => stateKeys.keyring(patient, holder, place));
+      expect(await scopesOver(network).mayRead(patient, ...keys)).toBe(true);
+      expect(await scopesOver(network).mayRead(stranger, ...keys)).toBe(false);
+    }
+  });
+
+  it('read a replaced card that they remember, also at a node that has just started', async () => {
+    using world = await World.open();
+    const { network } = world;
+    const maria = await world.as('pat');
+    const currentCard = () => readCare((key) => network.state.get(key), maria.keys.id).card;
+    await maria.cards.issue(maria.keys.id);
+    const replaced = currentCard();
+    await maria.cards.issue(maria.keys.id);
+    expect(currentCard()).not.toEqual(replaced);
+    expect(await scopesOver(network).mayRead(maria.keys.id, STATE.card.key(replaced))).toBe(true);
+  });
 
   it('report an outage of the directory to a patient, who cannot fall back on the chain', async () => {
     const { network, maria, alice } = await openClinic();
