@@ -9,7 +9,7 @@ import { createNativeBackend } from '#crypto/native';
 import { planDevnet, type DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { poll } from '../../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
-import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
+import { devnetGenesis, genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { waitReady } from '../../../scripts/devnet/processes/readiness.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
@@ -20,6 +20,8 @@ import { unpackReleasedPhr, type InstalledRelease } from '../../support/released
 const FIRST_PORT = 28_300;
 /** A node listens this far above its address in the genesis, so that only the relays lead to it. */
 const HIDDEN_PORT_OFFSET = 5;
+/** The newest rules that the installed releases know. */
+const RELEASED_RULES = 6;
 const SAVE_INTERVAL_MS = 5_000;
 const WAIT_MS = 600_000;
 
@@ -121,6 +123,7 @@ export class ShapedNetwork {
     await prepareDevnet(this.#dataDir, this.#plan);
     const older =
       released.length > 0 ? unpackReleasedPhr(release, join(this.#scratch, 'release')) : undefined;
+    if (older) writeFileSync(genesisFile(this.#dataDir), await devnetGenesis(this.#plan, RELEASED_RULES));
     for (const [from, { name, peerPort }] of nodes.entries()) {
       const peers = [];
       for (const to of nodes.keys()) {
