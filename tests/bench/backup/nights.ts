@@ -1,9 +1,9 @@
 /**
- * Processor time of a night's backup and of a restore, beside an earlier release, at two sizes ten times apart:
+ * Processor time of a night's backup and of a restore, at two sizes ten times apart:
  *
- * `node tests/bench/backup/nights.ts <built checkout of the earlier release> [openings at the smaller size]`
+ * `node tests/bench/backup/nights.ts [openings at the smaller size]`
  *
- * Linux only; run `npm run prepare` first. Both releases back up the same node from its first day. The node runs
+ * Linux only; run `npm run prepare` first. The node is backed up from its first day. It runs
  * without peers, and its records are made up. A restore therefore ends when the node serves the record log of
  * its whole chain, which is what a complete chart waits for.
  */
@@ -12,7 +12,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DAY_MS } from '#base';
 import { deriveNodeKeys, toHex } from '#crypto';
@@ -28,10 +28,10 @@ import { cpuSeconds } from '../network/cpu-time.ts';
 import { addOpenings } from './clinic-days.ts';
 import type { Usage } from './meter.ts';
 
-const CHECKOUTS = { earlier: resolve(process.argv[2]!), current: join(import.meta.dirname, '../../..') };
-const RELEASES = ['earlier', 'current'] as const;
-type Release = (typeof RELEASES)[number];
-const OPENINGS = Number(process.argv[3] ?? 70);
+const PROGRAM = join(import.meta.dirname, '../../../lib/node/main.js');
+/** The folder of the node's copy that is backed up. */
+const SOURCE = 'source';
+const OPENINGS = Number(process.argv[2] ?? 70);
 /** An ordinary day is the same at both sizes; only the history before it differs. */
 const DAY_OPENINGS = 14;
 /** The interval keeps the backup from counting as late when the clock moves on by a day. */
@@ -47,12 +47,11 @@ const { name, apiUrl } = plan.nodes[0]!;
 const backend = await createNativeBackend();
 const genesis = new Uint8Array(readFileSync(genesisFile(root)));
 const dataOf = (folder: string): string => join(root, folder, 'data');
-for (const folder of [...RELEASES, 'restored'])
-  cpSync(join(root, name), join(root, folder), { recursive: true });
+for (const folder of [SOURCE, 'restored']) cpSync(join(root, name), join(root, folder), { recursive: true });
 const startMs = Date.now();
 let day = 0;
 
-function phr(release: Release, folder: string, words: string[], aheadMs = 0) {
+function phr(folder: string, words: string[], aheadMs = 0) {
   const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${aheadMs};`;
   const flags = [
     ...HEAP_FLAGS,
@@ -62,12 +61,7 @@ function phr(release: Release, folder: string, words: string[], aheadMs = 0) {
     '--import',
     clock,
   ];
-  const command = [
-    join(CHECKOUTS[release], 'lib/node/main.js'),
-    ...words,
-    '--config',
-    join(root, folder, 'config.json'),
-  ];
+  const command = [PROGRAM, ...words, '--config', join(root, folder, 'config.json')];
   const env = { METER_FILE: join(root, 'usage.json'), NODE_COMPILE_CACHE: join(root, 'cache') };
   const child = spawn(process.execPath, [...flags, ...command], {
     env,
@@ -81,15 +75,10 @@ function phr(release: Release, folder: string, words: string[], aheadMs = 0) {
   return { child, usage };
 }
 
-async function backup(
-  release: Release,
-  words: string[],
-  target: string,
-  folder: string = release,
-): Promise<number> {
-  const command = ['backup', ...words, '--backup', join(root, release, target)];
+async function backup(words: string[], target: string, folder = SOURCE): Promise<number> {
+  const command = ['backup', ...words, '--backup', join(root, SOURCE, target)];
   // Each command starts at the same time of its day, so that a slow run cannot make the backup late.
-  return (await phr(release, folder, command, startMs + day * DAY_MS - Date.now()).usage).seconds;
+  return (await phr(folder, command, startMs + day * DAY_MS - Date.now()).usage).seconds;
 }
 
 const status = async (): Promise<NodeStatus> => (await fetch(`${apiUrl}/api/v1/status/details`)).json();
@@ -98,38 +87,36 @@ async function until(isDone: () => Promise<unknown>): Promise<void> {
   while (!(await isDone().catch(() => false))) await sleep(500);
 }
 
-/** Adds work, lets the node index it and delete what it replaces, and updates both continuous backups. */
+/** Adds work, lets the node index it and delete what it replaces, and updates the continuous backup. */
 async function work(openings: number): Promise<number> {
   const height = await addOpenings({ backend, plan, genesis, dataDir: dataOf(name) }, openings);
-  const node = phr('current', name, ['start']);
+  const node = phr(name, ['start']);
   await until(status);
   node.child.kill('SIGUSR2');
   await until(() => status().then(({ copies, indexing }) => copies && !indexing));
   await sleep(3_000);
   node.child.kill();
   console.log(`day ${day}: ${height} blocks; longest stall ${(await node.usage).stallSeconds.toFixed(2)} s`);
-  for (const release of RELEASES) {
-    mkdirSync(dataOf(release), { recursive: true });
-    for (const part of ['ledger', 'blocks', 'accounts']) {
-      rmSync(join(dataOf(release), part), { recursive: true, force: true });
-      cpSync(join(dataOf(name), part), join(dataOf(release), part), { recursive: true });
-    }
-    await backup(release, FOLLOW, 'continuous');
+  mkdirSync(dataOf(SOURCE), { recursive: true });
+  for (const part of ['ledger', 'blocks', 'accounts']) {
+    rmSync(join(dataOf(SOURCE), part), { recursive: true, force: true });
+    cpSync(join(dataOf(name), part), join(dataOf(SOURCE), part), { recursive: true });
   }
+  await backup(FOLLOW, 'continuous');
   return height;
 }
 
-/** The daily backup. In this release it is the day's first update, so it also copies the indexes. */
-async function night(release: Release): Promise<number> {
-  const seconds = await backup(release, ['rotate'], 'daily');
-  await backup(release, FOLLOW, 'continuous');
+/** The daily backup. It is the day's first update, so it also copies the indexes. */
+async function night(): Promise<number> {
+  const seconds = await backup(['rotate'], 'daily');
+  await backup(FOLLOW, 'continuous');
   return seconds;
 }
 
-async function restore(release: Release): Promise<number> {
+async function restore(): Promise<number> {
   rmSync(dataOf('restored'), { recursive: true, force: true });
-  const copying = await backup(release, ['restore', '--yes'], 'continuous', 'restored');
-  const node = phr(release, 'restored', ['start']);
+  const copying = await backup(['restore', '--yes'], 'continuous', 'restored');
+  const node = phr('restored', ['start']);
   await until(status);
   const keys = seededPersonKeys(backend, plan.seed, 'patient 0');
   const nodeId = toHex(deriveNodeKeys(backend, seededNodeRoot(plan.seed, name)).id);
@@ -143,9 +130,9 @@ async function restore(release: Release): Promise<number> {
   return copying + starting;
 }
 
-async function both(what: string, measure: (release: Release) => Promise<number>) {
-  const seconds = { earlier: await measure('earlier'), current: await measure('current') };
-  console.log(`  ${what}: ${seconds.earlier.toFixed(1)} s before, ${seconds.current.toFixed(1)} s now`);
+async function report(what: string, measure: () => Promise<number>): Promise<number> {
+  const seconds = await measure();
+  console.log(`  ${what}: ${seconds.toFixed(1)} s`);
   return seconds;
 }
 
@@ -153,20 +140,16 @@ async function both(what: string, measure: (release: Release) => Promise<number>
 async function measureAfter(openings: number) {
   await work(openings - DAY_OPENINGS);
   day += 1;
-  await both('first night', night);
+  await report('first night', night);
   day += 1;
-  const nightly = await both('night', night);
+  const nightly = await report('night', night);
   const height = await work(DAY_OPENINGS);
-  return { height, night: nightly, restore: await both('restore', restore) };
+  return { height, night: nightly, restore: await report('restore', restore) };
 }
 
 await work(0);
 const [small, large] = [await measureAfter(OPENINGS), await measureAfter(9 * OPENINGS)];
 for (const job of ['night', 'restore'] as const) {
-  const [before = 0, now = 0] = RELEASES.map(
-    (release) => (1000 * (large[job][release] - small[job][release])) / (large.height - small.height),
-  );
-  console.log(
-    `${job}: each block adds ${before.toFixed(2)} ms before and ${now.toFixed(2)} ms now, or ${Math.round((100 * now) / before)} %`,
-  );
+  const addedMs = (1000 * (large[job] - small[job])) / (large.height - small.height);
+  console.log(`${job}: each block adds ${addedMs.toFixed(2)} ms`);
 }
