@@ -12,6 +12,7 @@ import {
   ownNamesOf,
   patientSummaryLines,
   referredNamesOf,
+  shownMedicines,
   splitHistory,
   type RecordContext,
   type Resource,
@@ -156,12 +157,14 @@ describe('the summaries of any record', () => {
           drawn.slice(added).map((entry) => ({ ...entry, id: `${String(entry['id'])}${suffix}` })),
         );
         const [earlier, later] = [[CHILD, ...copies, ...drawn.slice(added)], drawn.slice(0, added)];
-        const { history, counts } = splitHistory(contextOf(earlier));
+        const { history, counts, pivots } = splitHistory(contextOf(earlier));
         const rest = [PATIENT, ...earlier.filter((entry) => !history.has(entry)), ...later];
         const short = createRecordContext(rest, { nowMs: NOW_MS, known: PATIENT, history: counts });
         const names = new Set([...history].flatMap(ownNamesOf));
         if (affectsHistory(later, short) || later.flatMap(referredNamesOf).some((name) => names.has(name)))
           return;
+        // A reader loads the history in this case too.
+        if (shownMedicines(short).some((entry) => pivots.has(entry))) return;
         spared += history.size;
         const whole = contextOf([...earlier, ...later]);
         expect(shown(short)).toEqual(shown(whole));
