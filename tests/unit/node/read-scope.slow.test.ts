@@ -283,6 +283,24 @@ describe('honest programs', () => {
     }
   });
 
+  it('write after a cover that they remember has lapsed without a trace', async () => {
+    using world = await World.open();
+    const her = await world.as('pat');
+    const { patient, network } = world;
+    await world.assign('alice');
+    await world.write('pat', 'allergy', 'zqlatex');
+    const cover = async (by: PhrClient, name: string) =>
+      by.guardians.cover({ patient, doctors: [await world.id(name)], untilMs: world.now + 86_400_000 });
+    await cover(her, 'bob');
+    await world.write(her, 'allergy', 'zqnuts');
+    world.wait(2);
+    await cover(await world.as('alice'), 'erik');
+    // This empties the nodes' caches.
+    network.backUp()();
+    await world.write(her, 'allergy', 'zqeggs');
+    expect((await world.read(her)).tokens).toContain('zqeggs');
+  });
+
   it('read a replaced card that they remember, also at a node that has just started', async () => {
     using world = await World.open();
     const { network } = world;

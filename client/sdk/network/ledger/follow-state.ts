@@ -1,6 +1,7 @@
 /** Runs one of the ledger's pure readers on proven state, when the keys that it needs depend on the values that it finds. */
 import { fromHex, toHex } from '#crypto';
 import type { Get } from '#consensus/ledger';
+import { isOutsideScope } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { ProvenValues } from './proven-state.ts';
 import { viewOf, withoutView } from './proven-view.ts';
@@ -26,10 +27,25 @@ export interface FollowOptions extends CallOptions {
  * Calls `ask` until every key that it reads is proven, with one request for each step. Until then an unproven key reads as
  * absent, so `ask` must have no side effects and must not throw for a missing entry.
  */
-export async function followState<T>(
+export function followState<T>(
   state: StateReader,
   ask: (get: Get, block: { readonly timeMs: number; readonly height: number }) => T,
-  { from, hints, isAtomic = false, ...options }: FollowOptions = {},
+  options: FollowOptions = {},
+): Promise<T> {
+  const { hints } = options;
+  if (!hints?.size) return follow(state, ask, options);
+  return follow(state, ask, options).catch((error: unknown) => {
+    // A hint may name an entry that the account can no longer read.
+    if (!isOutsideScope(error)) throw error;
+    hints.clear();
+    return follow(state, ask, options);
+  });
+}
+
+async function follow<T>(
+  state: StateReader,
+  ask: Parameters<typeof followState<T>>[1],
+  { from, hints, isAtomic = false, ...options }: FollowOptions,
 ): Promise<T> {
   const values = new Map(from?.values);
   // A first run without the hinted values would stray to keys that the view lacks and the result does not need.
