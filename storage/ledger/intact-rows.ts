@@ -10,8 +10,8 @@ const FORWARDS = 'WHERE room = ? AND key >= ? ORDER BY key';
 const BACKWARDS = 'WHERE room = ? AND key >= ? AND key < ? ORDER BY key DESC';
 /** Bounds the search for log entries, because their stored count has no checksum. */
 const LOG_ENTRIES_MAX = 2 ** 19;
-/** Bounds the unreadable values that a scan steps over, because it starts from the first row again for each. */
-const SKIPPED_VALUES_MAX = 256;
+/** Bounds the attempts of a scan that steps over unreadable values, because each starts from the first row again. */
+const FAILED_SCANS_MAX = 512;
 
 const INITIALS = 'abcdefghijklmnopqrstuvwxyz'.split('');
 
@@ -71,8 +71,14 @@ function scanReadableValues(old: DatabaseSync, visit: Visit, clause = '', ...val
     offset += 1;
     visit(row);
   };
-  for (let skipped = 0; skipped <= SKIPPED_VALUES_MAX; skipped += 1) {
+  let failedAt = -1;
+  for (let failures = 0; failures < FAILED_SCANS_MAX; failures += 1) {
     if (tryScan(old, 'private', advance, `${clause} LIMIT -1 OFFSET ?`, ...values, offset)) return true;
+    // A read error may pass, so each row gets a second try.
+    if (offset !== failedAt) {
+      failedAt = offset;
+      continue;
+    }
     if (tryGet(old, `SELECT 1 FROM private ${clause} LIMIT 1 OFFSET ?`, ...values, offset) === undefined)
       break;
     offset += 1;
