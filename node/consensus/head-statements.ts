@@ -104,7 +104,10 @@ export class HeadStatements {
     const seenAtMonotonicMs = monotonicTime(clock);
     const earlier = before !== undefined && isFresh(before, nowMs) ? before.clockSamples : [];
     const sample = { offsetMs: timeMs - seenAtMonotonicMs, waitMs: this.#waitMs(seenAtMonotonicMs) };
-    const timely = earlier.filter(({ offsetMs }) => offsetMs > sample.offsetMs - BACKLOG_MS);
+    // A backlog must not end a warning either.
+    const timely = earlier.filter(
+      ({ offsetMs }) => this.#clockDiffers || offsetMs > sample.offsetMs - BACKLOG_MS,
+    );
     const clockSamples = [sample, ...timely].slice(0, CLOCK_SAMPLES);
     const times = { statedAtMs: timeMs, seenAtMs: nowMs, seenAtMonotonicMs, clockSamples };
     this.#received.set(peer, { height, isSilent, isPaused, ...times });
