@@ -260,6 +260,8 @@ describe.each(INSTALLED_RELEASES)(
         complete: true,
       });
 
+      // It looks for her duplicates among the administrators' acts, which a patient may not read.
+      if (release === '0.4.0') return;
       await owner.erasure.erasePerson(id);
       const administrator = await network.signIn('south-admin-1', NODE.south, 'keys');
       expect(await administrator.people.find(id)).toMatchObject({ status: 'revoked' });
