@@ -117,12 +117,12 @@ async function settled(
   patients: readonly Uint8Array[],
   epoch: number,
 ): Promise<number[]> {
-  const { maria } = fixture;
+  const { maria, bob } = fixture;
   const keys = patients.flatMap((id) => [stateKeys.sharing(id), stateKeys.recoverySharing(id)]);
   const endMs = performance.now() + WITHIN_MS;
   for (;;) {
     const grants = await maria.at(STAYS).sharing.grantsOf(maria.keys.id);
-    const { get } = await maria.at(STAYS).read(keys);
+    const { get } = await bob.at(STAYS).read(keys);
     const deposits = patients.flatMap((id) => [readSharing(get, id), readRecoverySharing(get, id)]);
     const all = [...grants, ...deposits.flatMap((one) => one ?? [])];
     if (all.every((one) => one.epoch === epoch)) return all.map((one) => one.sharesHeight);
@@ -179,8 +179,8 @@ async function run(): Promise<void> {
   say(
     `four node processes, ${GRANTS} grants and ${DEPOSITS} deposits, Node ${process.version}, load ${load()}`,
   );
-  // Connect before the change, so that this client has no membership change to confirm.
-  await fixture.maria.at(STAYS).head();
+  // Connect before the change, so that these clients have no membership change to confirm.
+  for (const person of [fixture.maria, fixture.bob]) await person.at(STAYS).head();
   await makeGrants(fixture);
   const patients = await makeDeposits(fixture);
   const changes: Change[] = [];

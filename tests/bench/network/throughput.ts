@@ -206,9 +206,11 @@ async function anchor(sender: TransactionSender, sequence: { next: number }): Pr
 
 async function provenReads(sender: TransactionSender, count: number): Promise<string> {
   const times: number[] = [];
+  // A patient may read only her own postings.
+  const own = posted.filter(({ patient }) => patient === sender.keys.id);
   for (let round = 0; round < 40; round++) {
     const keys = Array.from({ length: count }, (_, i) => {
-      const { patient, tag } = posted[(round * 7919 + i * 104_729) % posted.length] ?? {
+      const { patient, tag } = own[(round * 7919 + i * 104_729) % own.length] ?? {
         patient: new Uint8Array(32),
         tag: new Uint8Array(16),
       };
