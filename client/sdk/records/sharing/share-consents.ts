@@ -1,6 +1,6 @@
 /** The shares of a record as readable FHIR Consents, for a full export. */
-import { equalBytes, toHex } from '#crypto';
-import { consentOf, encodeResource, purposeOf, type ExportEntry } from '#client/clinical';
+import { equalBytes, toHex, utf8 } from '#crypto';
+import { consentOf, encodeResource, PERIOD_ALL, purposeOf, type ExportEntry } from '#client/clinical';
 import type { RecordsClient } from '../records-client.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 
@@ -26,6 +26,26 @@ export async function* shareConsents(
       expiresAtMs: share.expiresAtMs,
       isRevoked: share.state === 'revoked' || share.state === 'keys-changed',
     };
-    yield { bytes: encodeResource(consentOf(facts, timeMs)), role: 'ledger' };
+    yield { bytes: encodeWithGaps(consentOf(facts, timeMs), facts.months), role: 'ledger' };
   }
 }
+
+/**
+ * Encodes a Consent with a nested `deny` for each gap between its months, because a provision has only one
+ * `dataPeriod`. The gaps are added after the schema's check, to keep them out of the pages' first load.
+ */
+function encodeWithGaps(consent: ReturnType<typeof consentOf>, shared: readonly string[]): Uint8Array {
+  const checked = encodeResource(consent);
+  const months = shared.filter((month) => month !== PERIOD_ALL).toSorted();
+  const gaps = months.flatMap((month, i) => {
+    const start = new Date(`${month}-01`);
+    start.setUTCMonth(start.getUTCMonth() + 1);
+    const end = new Date(`${months[i + 1] ?? month}-01`);
+    end.setUTCDate(0);
+    return start < end ? [{ type: 'deny', dataPeriod: { start: dayOf(start), end: dayOf(end) } }] : [];
+  });
+  if (gaps.length === 0) return checked;
+  return utf8(JSON.stringify({ ...consent, provision: { ...consent.provision, provision: gaps } }));
+}
+
+const dayOf = (date: Date): string => date.toISOString().slice(0, 10);

@@ -66,6 +66,29 @@ it('exports a share for former keys as inactive', async () => {
   expect(consents.map(({ bytes }) => parseResource(bytes))).toMatchObject([{ status: 'inactive' }]);
 });
 
+it('exports the months between those of a share as denied', async () => {
+  using world = await World.open();
+  const source = { client: await world.as('pat'), patient: world.patient, options: {} };
+  for (const months of [
+    ['2020-03', 'all', '2019-11', '2020-05', '2020-06'],
+    ['2019-12', '2020-01'],
+  ])
+    await world.share('pat', 'bob', { months, includeNew: false });
+  const consents = await Array.fromAsync(shareConsents(source, world.now));
+  const provisions = consents.map(({ bytes }) => parseResource(bytes)['provision']);
+  expect(provisions).toContainEqual(
+    expect.objectContaining({
+      type: 'permit',
+      dataPeriod: { start: '2019-11-01', end: '2020-06-30' },
+      provision: [
+        { type: 'deny', dataPeriod: { start: '2019-12-01', end: '2020-02-29' } },
+        { type: 'deny', dataPeriod: { start: '2020-04-01', end: '2020-04-30' } },
+      ],
+    }),
+  );
+  expect(provisions).toContainEqual(expect.not.objectContaining({ provision: expect.anything() }));
+});
+
 it('does not count erased records towards a limit', async () => {
   using world = await World.open();
   const [pat, patient] = [await world.as('pat'), world.patient];
