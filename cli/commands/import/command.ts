@@ -135,9 +135,8 @@ export async function importFilesAs(
     stepDays: await surveySteps(files, answers, io.signal),
   };
   const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(options) };
-  const { everybody, byFile, reportDates, isOnePerson } = await surveyFiles(files, init, () =>
-    knownPatients(client, fromHex(patientId), waiting),
-  );
+  const knownOf = () => knownPatients(client, fromHex(patientId), waiting);
+  const { everybody, byFile, reportDates, isOnePerson } = await surveyFiles(files, init, knownOf);
   const isChosenOnce = files.length > 1 && (!isOnePerson || answers.people !== undefined);
   const taken = isChosenOnce ? await choosePeopleOnce(args, everybody, answers) : undefined;
   const isNobodyTaken = !answers.people && everybody.length > 0 && taken?.length === 0;
@@ -159,7 +158,7 @@ export async function importFilesAs(
       await importOne(
         args,
         chart,
-        { patientId, file, people, isAlone: files.length === 1 },
+        { patientId, file, people, knownOf, isAlone: files.length === 1 },
         { ...init, ...chosen, reportDates, ...(!mustBeHers && { ownership }) },
       );
     } catch (error) {
@@ -240,6 +239,7 @@ interface FileImport {
   readonly isAlone: boolean;
   /** The people that the file names. */
   readonly people: readonly FilePerson[];
+  readonly knownOf: () => ReturnType<typeof knownPatients>;
 }
 
 /**
@@ -250,7 +250,7 @@ interface FileImport {
  */
 async function resolveFileOptions(
   args: CommandArgs,
-  { patientId, file, people }: FileImport,
+  { patientId, file, people, knownOf }: FileImport,
   givenOptions: ImportFileOptions,
 ) {
   const { options, io } = args;
@@ -262,7 +262,7 @@ async function resolveFileOptions(
   const checkpoint = isDeepStrictEqual(before, place?.answers ?? {}) ? place : undefined;
   const isAsked = askerOf(args) !== undefined && checkpoint === undefined;
   const answered = isAsked
-    ? await promptForImport(io, file, givenOptions, people)
+    ? await promptForImport(io, file, givenOptions, people, knownOf)
     : { ...givenOptions, ...before };
   if (answered === undefined) return undefined;
   const own = selectPeople(people, answered.people);

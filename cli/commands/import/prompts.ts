@@ -10,6 +10,7 @@ import {
   unitName,
   type FilePerson,
   type ImportOverview,
+  type Resource,
   type SkippedImportItem,
 } from '#client/clinical';
 import type { CliIo, CommandArgs } from '../../command.ts';
@@ -28,6 +29,7 @@ import { formatProgressLine, ProgressDisplay } from '../../terminal/progress.ts'
 /**
  * Shows a preview of a file, asks about any ambiguities, and asks whether to store it.
  *
+ * @param knownOf returns the record's Patients, whose date of birth must not date a document
  * @returns the import options; undefined if the user declines
  */
 export async function promptForImport(
@@ -35,6 +37,7 @@ export async function promptForImport(
   file: ImportInputFile,
   givenOptions: ImportFileOptions,
   people: readonly FilePerson[],
+  knownOf: () => Promise<readonly Resource[]> = () => Promise.resolve([]),
 ): Promise<ImportFileOptions | undefined> {
   const ask = io.ask ?? (() => Promise.resolve(''));
   const wanted =
@@ -51,6 +54,7 @@ export async function promptForImport(
     const display = new ProgressDisplay(io, false);
     const overview = await buildImportOverview(await openImportFile(file, init), init.subject, {
       onBytes: (bytes) => display.show(() => formatProgressLine(bytes, file.size, 'reading')),
+      knownOf,
     }).finally(() => display.end());
     io.out(formatImportPreview(file.name, overview, io.columns));
     const better = await applyAnswer(ask, overview, init);

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -179,4 +179,20 @@ it('accepts that the year comes first', async () => {
     reply: 'year',
   });
   expect(asked.at(-1)).toMatch(/^Store/);
+});
+
+it("previews a document under the date that it is stored under, not the patient's date of birth", async () => {
+  const client = await registerAndApprove(clinic.network, 'pia', 'patient');
+  const profile = { ...emptyProfile, family: 'Rossi', given: 'Pia', birthDate: '1961-04-12' };
+  vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
+  const file = join(folder, 'scans', 'Rossi_1961-04-12.jpg');
+  const modified = new Date(2021, 4, 6, 12);
+  mkdirSync(join(folder, 'scans'));
+  writeFileSync(file, Uint8Array.of(0xff, 0xd8, 0xff));
+  utimesSync(file, modified, modified);
+  const out = vi.fn<(text: string) => void>();
+  const io = { out, err: out, cwd: folder, signal: new AbortController().signal, ask: async () => 'n' };
+  const args = { options: new Options({}, folder), positionals: ['scans'], io };
+  await importFilesAs(args, client, await listImportInputs(folder, ['scans']), {});
+  expect(out.mock.calls.join()).toContain('2021-05-06 (estimated)');
 });
