@@ -161,7 +161,11 @@ export async function search(
     );
   const [first, ...others] = queries;
   if (first === undefined) throw fhirError(403, 'forbidden', 'this token may not search any type');
-  const query = { ...first, ignored: [...new Set(queries.flatMap(({ ignored }) => ignored))] };
+  const query = {
+    ...first,
+    ignored: [...new Set(queries.flatMap(({ ignored }) => ignored))],
+    applied: queries.flatMap(({ applied }) => applied),
+  };
   const hasAllTypes = asked !== undefined || allowed.length === SUPPORTED_RESOURCE_TYPES.length;
   const { resource } = await discloseAmong(records, selected, (charts) => {
     const found = searchCharts({ charts, access }, query, others);

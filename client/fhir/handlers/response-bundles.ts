@@ -115,11 +115,15 @@ export function proofTagOf(
 
 function linksOf(
   { base, path, query: asked }: Place,
-  { offset, count, summary }: FhirSearchQuery,
+  { offset, count, summary, ignored, applied }: FhirSearchQuery,
   { all: { length: total }, untilMs }: Page,
 ) {
+  // Clients read the self link to learn which parameters were used: http://hl7.org/fhir/R4/search.html#conformance
+  const used = [...asked].filter(
+    ([name, value]) => !ignored.includes(name) || (value !== '' && applied.includes(name)),
+  );
   const link = (relation: string, changes: Record<string, number> = {}) => {
-    const parameters = new URLSearchParams(asked);
+    const parameters = new URLSearchParams(used);
     for (const [name, value] of Object.entries(changes)) parameters.set(name, String(value));
     const text = parameters.toString();
     return { relation, url: `${base}/${path.replace(/\/?_search$/, '')}${text === '' ? '' : `?${text}`}` };

@@ -71,6 +71,8 @@ export interface FhirSearchQuery {
    * lenient.
    */
   readonly ignored: readonly string[];
+  /** Parameters that became filters. One can also be in `ignored`, if it is repeated or only some types have it. */
+  readonly applied: readonly string[];
 }
 
 const SUMMARIES = ['true', 'false', 'text', 'data', 'count'] as const;
@@ -156,12 +158,15 @@ export function parseFhirSearch(
   if (parameters.size > PARAMETERS_MAX) refuse('', `a search can have at most ${PARAMETERS_MAX} parameters`);
   const filters: FhirSearchFilter[] = [];
   const ignored: string[] = [];
+  const applied: string[] = [];
   const one = (name: string): string | undefined => singleValue(parameters, name);
   for (const [key, value] of parameters) {
     if (FORM.has(key) || CONTROLS.has(key)) continue;
     const filter = value === '' ? undefined : new FilterParser(key, value).parse(type);
-    if (filter !== undefined) filters.push(filter);
-    else if (isLenient || value === '') ignored.push(key);
+    if (filter !== undefined) {
+      filters.push(filter);
+      applied.push(key);
+    } else if (isLenient || value === '') ignored.push(key);
     else
       refuse(
         key,
@@ -188,6 +193,7 @@ export function parseFhirSearch(
       refuse('_summary', `_summary must be one of ${SUMMARIES.join(', ')}`),
     elements: parameters.getAll('_elements').flatMap(listOf),
     ignored,
+    applied,
   };
 }
 

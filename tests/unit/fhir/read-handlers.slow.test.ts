@@ -261,6 +261,18 @@ describe('a record behind the FHIR server', () => {
     expect(found.body.entry?.at(-1)).toMatchObject({ search: { mode: 'outcome' } });
   });
 
+  it.each([
+    ['Observation?colour=red&code=4548-4', '?code=4548-4'],
+    ['Observation?code=&code=4548-4&status=', '?code=4548-4'],
+    ['Observation?colour=red&colour=', ''],
+    ['Observation/$lastn?colour=red&code=4548-4&max=2', '?code=4548-4&max=2'],
+    // Only Observation has `code`.
+    ['?_type=Patient,Observation&colour=red&code=4548-4', '?_type=Patient%2CObservation&code=4548-4'],
+  ])('names only the parameters that it used in the self link of %s', async (address, used) => {
+    const { body } = await get(address, { prefer: 'handling=lenient' });
+    expect(new URL(body.link.find(({ relation }) => relation === 'self')!.url).search).toBe(used);
+  });
+
   it("shows nothing to another patient's doctor", async () => {
     const call = createRouterCaller(createTestRouter(fixture.bob));
     expect((await call('GET', 'Observation')).body).toMatchObject({ total: 0 });
