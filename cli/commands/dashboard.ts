@@ -117,8 +117,9 @@ async function verify(args: CommandArgs): Promise<ExitCode> {
         : `served    ${differences.length} of ${count} files differ\n`,
     );
     for (const { path, what } of differences) io.out(`  ${what.padEnd(8)} ${path}\n`);
-    if (declared !== undefined)
-      io.out(`declared  ${declared ?? 'nothing'}${isDeclared === true ? ', the same' : ''}\n`);
+    if (declared === null) io.out('declared  nothing\n');
+    else if (declared !== undefined)
+      io.out(`declared  ${declared}, ${isDeclared === true ? 'the same' : 'differs from the release'}\n`);
   }
   return isSame && isDeclared !== false ? EXIT.ok : EXIT.error;
 }

@@ -72,7 +72,7 @@ describe("an institution's declared release", () => {
     expect(declared.out).toContain(other.hash);
     const { code, out } = await dashboard('verify');
     expect(out).toMatch(/served\s+the same/);
-    expect(out).toContain(`declared  ${other.hash}\n`);
+    expect(out).toContain(`declared  ${other.hash}, differs from the release\n`);
     expect(out).not.toMatch(/declared.*the same/);
     expect(code).toBe(1);
     const json = JSON.parse((await dashboard('verify', '--json')).out) as object;

@@ -2,8 +2,10 @@ import { existsSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { fromHex } from '#crypto';
 import { proposeAddresses } from '../../../cli/commands/member/update.ts';
 import { Options } from '../../../cli/options.ts';
+import { createBuildManifest } from '../../../dashboard/build-manifest.ts';
 import { FakeAccountNode } from '../sdk/support/account-node.ts';
 import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { phr } from './run-phr.ts';
@@ -138,6 +140,23 @@ it("phr member set-address keeps the member's port for a bare host", async () =>
     io: { out, err: out, cwd, signal: new AbortController().signal },
   });
   expect(out.mock.calls.join()).toContain('/dns4/new.example/tcp/443');
+});
+
+it('phr dashboard verify says whether the declared release differs', async () => {
+  const manifest = createBuildManifest(new Map());
+  save('manifest.json', JSON.stringify(manifest));
+  const verify = () => run('dashboard verify --manifest manifest.json');
+  expect((await verify()).out).toContain('declared  nothing\n');
+  for (const [hash, verdict, code] of [
+    ['ab'.repeat(32), 'differs from the release', 1],
+    [manifest.hash, 'the same', 0],
+  ] as const) {
+    await clinic.administrators[0]!.consortium.declareDashboard(fromHex(hash));
+    expect(await verify()).toMatchObject({
+      code,
+      out: expect.stringContaining(`declared  ${hash}, ${verdict}\n`),
+    });
+  }
 });
 
 it('phr outbox warns that the network was restored', async () => {
