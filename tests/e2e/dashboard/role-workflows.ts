@@ -130,6 +130,11 @@ function invitationWorkflow(): void {
     ).toEqual(['Sent', `Not sent ${uiText('researcher.ask.nobody')}`, 'Sent']);
     await begin();
     expect(await ask(card('pia-keller'))).toEqual([`Not sent ${uiText('refusal.request-open')}`]);
+    // Nothing was sent, so the draft stays.
+    await menu(uiText('researcher.studies.title'));
+    await menu(uiText('researcher.ask.title'));
+    await press(uiText('clinical.draft.discard'));
+    await expect.poll(() => page.locator('#title').inputValue()).toBe('');
   });
 }
 
