@@ -17,7 +17,7 @@ import { IS_LONG } from '../../tier.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { createRouterCaller, createTestRouter } from '../fhir/router-fixture.ts';
 import { letter } from '../sdk/withholding/letters.ts';
-import { allergy, openScene } from '../sdk/withholding/scene.ts';
+import { allergy, now, openScene } from '../sdk/withholding/scene.ts';
 
 const NO_ALLERGY = allergy('No known allergy', {
   code: { coding: [{ system: 'http://snomed.info/sct', code: '716186003', display: 'No known allergy' }] },
@@ -332,3 +332,37 @@ it.each(['allergy', 'problem'])(
       }
   },
 );
+
+const linesIn = async (chart: Chart, section = 'allergies') =>
+  (await chart.keyInformation()).sections.find(({ id }) => id === section).lines.join();
+
+it.each([
+  ['no known allergy', 'nothing', /^none known[^,]*$/],
+  ['no known allergy', 'a letter', /^not shown.*not shared/],
+  ['no known allergy', 'a problem', /^not shown.*not shared/],
+  ['latex', 'a letter', /^Latex.*not shared/],
+])('tells an account that imports only the allergies about %s and then %s', async (first, later, shown) => {
+  using scene = await openScene();
+  await scene.doctors.create(first === 'latex' ? allergy('Latex') : NO_ALLERGY);
+  await LATER[later](scene.doctors);
+  const { shared } = await scene.share('allergy', 'medication', 'condition');
+  for (const [name, exporter] of Object.entries({ mum: scene.own, dad: shared })) {
+    const bundle = await (await exporter.export({ categories: ['allergy'] })).bundle();
+    const chart = (await scene.world.as(name)).chart();
+    await chart.import(bundle);
+    // A share's export has the letter's extract instead of a notice.
+    const hasExtract = exporter === shared && later === 'a letter';
+    expect.soft(await linesIn(chart), name).toMatch(hasExtract ? /Penicillin(?!.*not shared)/ : shown);
+    expect.soft(await scene.own.import(bundle), name).toMatchObject({ stored: 0 });
+  }
+});
+
+it('does not say "none known" in an account that imports only the month of that statement', async () => {
+  using scene = await openScene();
+  await scene.doctors.create(NO_ALLERGY);
+  await scene.doctors.import(LETTER);
+  const chart = (await scene.world.as('mum')).chart();
+  await chart.import(await (await scene.own.export({ months: [now().slice(0, 7)] })).bundle());
+  expect(await linesIn(chart)).toMatch(/^not shown: 1 statement of absence.*not shared/);
+  expect(await linesIn(chart, 'drugs')).not.toContain('not shared');
+});

@@ -257,10 +257,7 @@ export class ChartExport implements Completeness {
     const { hits } = this.#selection;
     const isInScope = (name: string): boolean => this.#scope.categories?.some((one) => one === name) ?? true;
     if (hits[0] === undefined || ![...LIST_CATEGORIES, 'document'].some(isInScope)) return [];
-    // A narrowed search has not met what is withheld outside its scope, so `lists` must look for it.
-    const outside: ChartGap[] = isNarrowed(this.#scope) ? [{ reason: 'withheld', records: [] }] : [];
-    const lists = await (this.#context.records.share?.lists([...this.missing, ...outside], this.#options) ??
-      this.#keyHolderLists());
+    const lists = await this.#exportedLists(extracts);
     if (lists === undefined) return [];
     const resources = extracts.flatMap(resourcesOf);
     const inCategories = (names: readonly string[]): AsyncGenerator<RecordContent> =>
@@ -271,6 +268,24 @@ export class ChartExport implements Completeness {
     const incomplete = lists.incomplete.filter(isInScope);
     const record = toHex(hits[0].recordId);
     return gapNotices(resources, { ...lists, incomplete }, this.#timeMs).map((bytes) => ({ bytes, record }));
+  }
+
+  /** The lists that a Bundle or NDJSON can vouch for, or undefined if it leaves nothing out. */
+  async #exportedLists(extracts: readonly RecordContent[]): Promise<RecordContext['share']> {
+    const scope = this.#scope;
+    const { share } = this.#context.records;
+    // Only the allergies justify opening records outside the scope. Without that comparison, no "none" is certain.
+    const isCompared = isNarrowed(scope) && scope.categories?.includes('allergy');
+    const reading = isCompared ? await this.#readKeyInformation() : undefined;
+    // A narrowed search has not met what is withheld outside its scope, so `lists` must look for it.
+    const outside: ChartGap[] = isNarrowed(scope) ? [{ reason: 'withheld', records: [] }] : [];
+    const gaps = [...this.missing, ...outside, ...(reading?.missing ?? [])];
+    const lists = await (share?.lists(gaps, this.#options) ?? this.#keyHolderLists());
+    if (!isNarrowed(scope)) return lists;
+    if (reading === undefined) return { shared: LIST_CATEGORIES, incomplete: [], ...lists, hasGaps: true };
+    const exported = new Set(extracts.map((extract) => recordAuthorship(extract)?.record));
+    for await (const record of this.records()) exported.add(recordAuthorship(record)?.record);
+    return narrowedLists(scope, lists, reading, exported, this.#timeMs);
   }
 
   /**
