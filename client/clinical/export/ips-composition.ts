@@ -115,6 +115,19 @@ function summaryPatient(patient: Resource): Resource {
   };
 }
 
+/** Moves a share's warning from the lines, which an import ignores as repeats of the entries, to the omissions. */
+function withWarningAsOmission(section: SummarySection): SummarySection {
+  const warning = ENGLISH_DISPLAY_MESSAGES['share-incomplete'];
+  const line = section.lines.findLast((one) => one === warning || one.startsWith(`${warning}; `));
+  if (line === undefined) return section;
+  const rest = line.slice(`${warning}; `.length);
+  return {
+    ...section,
+    lines: section.lines.flatMap((one) => (one === line ? rest || [] : one)),
+    omitted: [...section.omitted, warning],
+  };
+}
+
 function sectionOf(section: SummarySection, all: readonly SummaryEntry[]) {
   const { title, code, lines, empty } = section;
   const entries = all.filter((entry) => fits(code, entry));
@@ -228,7 +241,7 @@ export function composeSummary(init: SummaryInit): {
     title: 'Patient summary',
     confidentiality: 'N',
     section: [
-      ...sections.map(({ section, entries }) => sectionOf(section, entries)),
+      ...sections.map(({ section, entries }) => sectionOf(withWarningAsOmission(section), entries)),
       ...othersOf([
         ...sections.flatMap(({ section, entries }) => entries.filter((entry) => !fits(section.code, entry))),
         ...surroundings,

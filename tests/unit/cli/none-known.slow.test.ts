@@ -17,7 +17,7 @@ import { IS_LONG } from '../../tier.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { createRouterCaller, createTestRouter } from '../fhir/router-fixture.ts';
 import { letter } from '../sdk/withholding/letters.ts';
-import { allergy, now, openScene } from '../sdk/withholding/scene.ts';
+import { allergy, medicine, now, openScene } from '../sdk/withholding/scene.ts';
 
 const NO_ALLERGY = allergy('No known allergy', {
   code: { coding: [{ system: 'http://snomed.info/sct', code: '716186003', display: 'No known allergy' }] },
@@ -365,4 +365,35 @@ it('does not say "none known" in an account that imports only the month of that 
   await chart.import(await (await scene.own.export({ months: [now().slice(0, 7)] })).bundle());
   expect(await linesIn(chart)).toMatch(/^not shown: 1 statement of absence.*not shared/);
   expect(await linesIn(chart, 'drugs')).not.toContain('not shared');
+});
+
+it('keeps "may be incomplete" in an account that imports a share’s summary', async () => {
+  using scene = await openScene();
+  const { world, doctors, bob } = scene;
+  await doctors.create(allergy('Latex'));
+  await doctors.create(medicine('Aspirin'));
+  const { shared } = await scene.share('allergy', 'medication', 'condition');
+  const importedBy = async (name: string): Promise<Chart> => {
+    const chart = (await world.as(name)).chart();
+    await chart.import(parse((await (await shared.export()).summary()).bytes));
+    return chart;
+  };
+  expect(JSON.stringify((await (await importedBy('dad')).keyInformation()).sections)).not.toContain(
+    'incomplete',
+  );
+
+  for (const entry of [PENICILLIN.allergy, medicine('Warfarin')])
+    await doctors.withhold(await doctors.create(entry));
+  expect((await summaryOf(shared)).match(/may be incomplete/g)).toHaveLength(1);
+  const chart = await importedBy('mum');
+  expect(await linesIn(chart)).toMatch(/^Latex.*may be incomplete/);
+  expect(await linesIn(chart, 'drugs')).toMatch(/^Aspirin.*may be incomplete/);
+  expect(await linesIn(chart, 'conditions')).not.toContain('incomplete');
+  const client = await world.as('mum');
+  for (const name of ['the summary', 'the page, which is also printed'])
+    expect(await OUTPUTS[name]({ client, chart, init: {}, role: 'patient' }), name).toContain(
+      'may be incomplete',
+    );
+  const terms = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: world.now + DAY_MS };
+  expect(await linesIn(bob.chart({ grant: (await chart.share(terms)).grant }))).toContain('not shared');
 });
