@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { DAY_MS } from '#base';
-import { toHex } from '#crypto';
+import { toHex, utf8 } from '#crypto';
 import { EMERGENCY_REASONS } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import type { Chart } from '#client/sdk';
@@ -397,3 +397,105 @@ it('keeps "may be incomplete" in an account that imports a share’s summary', a
   const terms = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: world.now + DAY_MS };
   expect(await linesIn(bob.chart({ grant: (await chart.share(terms)).grant }))).toContain('not shared');
 });
+
+/** The allergies that other accounts show after they import an export as a Bundle and as NDJSON. */
+async function importedAllergies({ world }, exporter: Chart, scope = {}): Promise<string[]> {
+  const exported = await exporter.export(scope);
+  const lines = await Array.fromAsync(exported.standaloneEntries(), ({ bytes }) =>
+    JSON.stringify(parse(bytes)),
+  );
+  const files = {
+    mum: new File([JSON.stringify(await exported.bundle())], 'a.json'),
+    dad: new File([lines.join('\n')], 'a.ndjson'),
+  };
+  return await Array.fromAsync(Object.entries(files), async ([name, file]) => {
+    const chart = (await world.as(name)).chart();
+    const { people } = await chart.previewImport(file);
+    await chart.import(file, { people: people.map(({ id }) => id) });
+    return await linesIn(chart);
+  });
+}
+
+const CONTRADICTIONS = {
+  allergy: (chart: Chart) => chart.create(PENICILLIN.allergy),
+  condition: LATER['a problem'],
+  document: LATER['a letter'],
+  laboratory: (chart: Chart) =>
+    chart.create({
+      resourceType: 'DiagnosticReport',
+      status: 'final',
+      category: [{ coding: [{ system: 'http://terminology.hl7.org/CodeSystem/v2-0074', code: 'LAB' }] }],
+      code: { text: 'Culture' },
+      result: [{ reference: '#asked' }],
+      contained: [
+        {
+          resourceType: 'Observation',
+          id: 'asked',
+          status: 'final',
+          category: [{ coding: [{ code: 'survey' }] }],
+          code: { text: 'Allergies' },
+          valueString: 'Penicillin',
+        },
+      ],
+    }),
+};
+
+it.each([
+  ['allergy', 'pat', {}],
+  ['allergy', 'alice', {}],
+  ['condition', 'pat', {}],
+  ['document', 'alice', {}],
+  ['document', 'pat', { categories: ['allergy'] }],
+  ['laboratory', 'pat', {}],
+])(
+  'does not pass on "none known" while a record of %s is unavailable to %s, in %j',
+  async (category, name, scope) => {
+    using scene = await openScene();
+    const { world, patient, doctors, own } = scene;
+    await doctors.create(NO_ALLERGY);
+    await CONTRADICTIONS[category](doctors);
+    expect(await linesIn(own)).toContain('Penicillin');
+    const { hits } = await own.records.find({ categories: [category] });
+    // The newest comes first, and the older allergy record is the statement.
+    for (const { header } of category === 'allergy' ? hits.slice(0, 1) : hits)
+      world.network.blocks.delete(String(header));
+    for (const shown of await importedAllergies(scene, (await world.fresh(name)).chart({ patient }), scope))
+      expect.soft(shown).toMatch(/^not shown: 1 statement of absence.*not shared/);
+  },
+);
+
+it.each([
+  ['allergy', false],
+  ['administrative', true],
+])('passes on "none known" beside an unreadable record of %s: %s', async (category, isKept) => {
+  using scene = await openScene();
+  await scene.doctors.create(NO_ALLERGY);
+  const records = [{ category, month: now().slice(0, 7), keywords: [], resource: utf8('{ cut off') }];
+  await scene.pat.records.upload({ patient: scene.patient, records });
+  for (const shown of [...(await importedAllergies(scene, scene.own)), await summaryOf(scene.own)])
+    expect.soft(NONE_KNOWN.test(shown), shown).toBe(isKept);
+});
+
+it.each([
+  ['no known allergy', 'nothing', {}, /^none known[^,]*$/],
+  ['no known allergy', 'a letter', {}, /^not shown.*not shared/],
+  ['no known allergy', 'a letter', { categories: ['allergy'] }, /^not shown.*not shared/],
+  ['no known allergy', 'a letter about medicines', {}, /^none known[^,]*$/],
+  ['latex', 'nothing', {}, /^Latex(?!.*not shared)/],
+  ['latex', 'a letter', {}, /^Latex.*not shared/],
+])(
+  'tells an account that imports a summary team’s export about %s and then %s, in %j',
+  async (first, later, scope, expected) => {
+    using scene = await openScene();
+    const { world, patient, doctors } = scene;
+    await doctors.create(first === 'latex' ? allergy('Latex') : NO_ALLERGY);
+    await (later === 'a letter about medicines'
+      ? doctors.import(letter(2024, { Medications: 'Warfarin' }))
+      : LATER[later](doctors));
+    await world.refer('alice', 'ward', 'summary');
+    const team = (await world.as('chief')).chart({ patient });
+    for (const shown of await importedAllergies(scene, team, scope)) expect.soft(shown).toMatch(expected);
+    await scene.own.import(await (await team.export(scope)).bundle());
+    expect(await linesIn(scene.own)).not.toContain('not shared');
+  },
+);

@@ -186,7 +186,7 @@ export class ChartExport implements Completeness {
     const ids = { documentId: freshUrl(), compositionId: freshUrl(), author: content.patient.fullUrl };
     const unshared = await records.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options);
     const gaps = [...this.missing, ...(reading?.missing ?? [])];
-    const lists = await (records.share?.lists(gaps, options) ?? this.#keyHolderLists());
+    const lists = await (records.share?.lists(gaps, options) ?? this.#keyHolderLists(gaps));
     const share = isNarrow ? narrowedLists(this.#scope, lists, reading, exported, timeMs) : lists;
     return {
       bytes: encodeSummary({ ...ids, timeMs, share, ...content }, await this.#describe(), withExactDecimals),
@@ -202,15 +202,21 @@ export class ChartExport implements Completeness {
     return await readKeyPart(records, { part: 'key' }, this.#options);
   }
 
-  /** The lists that a key holder can vouch for, or undefined if the reader's keys reach all their entries. */
-  async #keyHolderLists(): Promise<RecordContext['share']> {
+  /**
+   * The lists that a key holder can vouch for, or undefined if the reader's keys reach all their entries and no record
+   * failed to open. As in a share, such a record may contradict any "none".
+   */
+  async #keyHolderLists(gaps: readonly ChartGap[]): Promise<RecordContext['share']> {
     const { records, emergency } = this.#context;
-    if (emergency || this.complete) return undefined;
+    const lost = new Set<string>(gaps.flatMap((gap) => gap.records.map((hit) => hit.compartment.category)));
+    const hasGaps = KEY_INFORMATION_CATEGORIES.some((name) => lost.has(name));
+    const isCut = async (name: string): Promise<boolean> =>
+      !emergency &&
+      !this.complete &&
+      !(await records.find({ categories: [name], isByPeople: true }, this.#options)).complete;
     const incomplete: string[] = [];
-    for (const name of LIST_CATEGORIES)
-      if (!(await records.find({ categories: [name], isByPeople: true }, this.#options)).complete)
-        incomplete.push(name);
-    return incomplete.length === 0 ? undefined : { shared: LIST_CATEGORIES, incomplete, hasGaps: false };
+    for (const name of LIST_CATEGORIES) if (lost.has(name) || (await isCut(name))) incomplete.push(name);
+    return hasGaps || incomplete.length > 0 ? { shared: LIST_CATEGORIES, incomplete, hasGaps } : undefined;
   }
 
   /** Yields the records as they are stored, including documents that are not FHIR. */
@@ -275,13 +281,16 @@ export class ChartExport implements Completeness {
     const scope = this.#scope;
     const { share } = this.#context.records;
     // Only the allergies justify opening records outside the scope. Without that comparison, no "none" is certain.
-    const isCompared = isNarrowed(scope) && scope.categories?.includes('allergy');
+    // A team with the summary scope sees letters only as quotes in the stored summary, which an import drops.
+    const isCompared = isNarrowed(scope)
+      ? scope.categories?.includes('allergy')
+      : !share && this.missing.some(({ reason }) => reason === 'keys-missing');
     const reading = isCompared ? await this.#readKeyInformation() : undefined;
     // A narrowed search has not met what is withheld outside its scope, so `lists` must look for it.
     const outside: ChartGap[] = isNarrowed(scope) ? [{ reason: 'withheld', records: [] }] : [];
     const gaps = [...this.missing, ...outside, ...(reading?.missing ?? [])];
-    const lists = await (share?.lists(gaps, this.#options) ?? this.#keyHolderLists());
-    if (!isNarrowed(scope)) return lists;
+    const lists = await (share?.lists(gaps, this.#options) ?? this.#keyHolderLists(gaps));
+    if (!isNarrowed(scope) && reading === undefined) return lists;
     if (reading === undefined) return { shared: LIST_CATEGORIES, incomplete: [], ...lists, hasGaps: true };
     const exported = new Set(extracts.map((extract) => recordAuthorship(extract)?.record));
     for await (const record of this.records()) exported.add(recordAuthorship(record)?.record);

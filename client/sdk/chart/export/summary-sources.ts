@@ -42,8 +42,8 @@ export function quotesIn({ records, urls }: KeyRecords): RecordContent[] {
 }
 
 /**
- * The lists that a narrowed summary can vouch for. A letter or the problem list may state an allergy too, so a list is
- * incomplete unless the export has all that the key information shows for it.
+ * The lists that an export narrowed by its scope or its reader's keys can vouch for. A letter or the problem list may
+ * state an allergy too, so a list is incomplete unless the export has all that the key information shows for it.
  * @param reading the reader's key information; without it no list is complete
  * @param exported the hex ids of the exported entries
  */
