@@ -338,11 +338,11 @@ it('the cover page keeps the reason for a failure, until a colleague ends the co
 
 it('the dialog that stops a share says that its extension ends too', async () => {
   worker.answer('share.listOtherShares', [
-    { ...share, scope: [], createdMs: 0, canStop: true, extendedUntilMs: 0 },
+    { ...share, scope: [], createdMs: 0, canStop: true, extendedUntilMs: Date.UTC(2030, 5, 15) },
   ]);
   const input = { patient, grant: 'first' };
   await show(RevokeDialog, { name: 'Bob', call: 'doctor.revokeShare', input, onClose: vi.fn() });
-  expect(textOf()).toMatch(/extended until .*1970/);
+  expect(textOf()).toMatch(/extended until .*Jun-2030/);
   expect(screen.queryByRole('checkbox')).toBeNull();
 });
 
