@@ -132,6 +132,7 @@ describe('from registration to revocation', () => {
     await asked.getByText('Second opinion on the blood pressure.').waitFor();
     await activate(asked.getByRole('link', { name: uiText('sharing.request.approve') }));
     // The request names the patient and the recipient, and a second opinion is preselected.
+    await asked.locator('.share-form').waitFor();
     const form = await asked.locator('.share-form').innerText();
     expect(form).toContain('KELLER, Maria');
     expect(form).toContain('Bob Whitfield');
