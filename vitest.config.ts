@@ -11,7 +11,7 @@ const WORKERS = Math.max(2, availableParallelism() - 1);
 
 /** Long tests measure memory or change the process, so each gets a process of its own. */
 const LONG = 'tests/{unit,property}/**/*.long.test.ts';
-/** Tests that only Vite can load: they use JSX, the worker's address or a mocked module. */
+/** Tests that Vite loads, each on its own: they need JSX, the worker's address, a mock or unshared modules. */
 const VITE = 'tests/unit/**/*.vite{,.slow}.test.ts';
 /** End-to-end tests that run their nodes in the test's own process, and use neither the package nor the pages. */
 const WITHOUT_BUILD = 'tests/e2e/{access-matrix,care-teams,emergency,erasure,recovery}.test.ts';

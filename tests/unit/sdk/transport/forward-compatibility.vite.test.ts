@@ -1,3 +1,4 @@
+// The worker caches its node's genesis, so this file needs modules of its own.
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { fetchNodeStatus } from '#cli';
