@@ -105,6 +105,7 @@ describe.each([
   { release: '0.5.0', rules: 6 },
   { release: '0.6.0', rules: 6 },
   { release: '0.7.0', rules: 6 },
+  { release: '0.8.0', rules: 7 },
 ] as const)('a network of release $release', ({ release, rules }) => {
   const network = new ReleasedNetwork(release);
   const oldPhr = unpackReleasedPhr(release, join(network.scratch, 'installed'));

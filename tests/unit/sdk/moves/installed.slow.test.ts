@@ -3,7 +3,9 @@ import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-
 import { byTier } from '../../../tier.ts';
 import { DEATH, Scene } from './scene.ts';
 
-it.each(INSTALLED_RELEASES.slice(byTier(-1, -3)))(
+const BEFORE_VERSION_7 = INSTALLED_RELEASES.filter((release) => release < '0.8.0');
+
+it.each(BEFORE_VERSION_7.slice(byTier(-1, -3)))(
   'the SDK of release %s does each act of version 7 after the vote',
   async (release) => {
     const scene = await Scene.open(6);
