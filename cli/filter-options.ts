@@ -69,7 +69,7 @@ const GAPS: Record<ChartGap['reason'], string> = {
   duplicate: 'the patient has a second record, with entries that this one may lack',
   partial: 'the search stopped early; choose fewer months',
   unavailable: 'the node cannot fetch some records at the moment',
-  unreadable: 'some records are not valid FHIR and were left out',
+  unreadable: 'some entries cannot be read, because they are damaged or not valid FHIR',
   replaced: 'some records were left out because this grant does not cover their newer versions',
   'unknown-type': 'FHIR R4 has no resource type of this name',
   'summary-behind': 'the emergency summary may lack recent entries',

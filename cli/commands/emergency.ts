@@ -167,8 +167,10 @@ const open: Subcommand = async (client, { options, io }) => {
   for (const { node, code } of opened.refusals)
     io.err(`${node.slice(0, 16)} did not release its key share: ${code}\n`);
   for (const { node } of opened.liars) io.err(`${toHex(node).slice(0, 16)} released an invalid key share\n`);
-  const { complete, summary, isLive } = opened;
-  if (!complete) io.err(`warning: ${isLive ? LIVE : GAPS[summary]}\n`);
+  const { complete, summary, isLive, hasUnreadable } = opened;
+  if (!complete && !(hasUnreadable && summary === 'current'))
+    io.err(`warning: ${isLive ? LIVE : GAPS[summary]}\n`);
+  if (hasUnreadable) io.err(gapWarning('unreadable'));
   if (opened.unavailable.length > 0) io.err(gapWarning('unavailable'));
   const report = {
     records: records.size,

@@ -129,5 +129,5 @@ async function filesOfAllVersions(
   options: CallOptions,
 ): Promise<AttachedFile[]> {
   const { hits } = await records.find({ keywords: ['type:DocumentReference'], ...when }, options);
-  return listAttachedFiles(await records.open(hits, options));
+  return listAttachedFiles(await records.openReadable(hits, options));
 }

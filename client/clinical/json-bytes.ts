@@ -162,3 +162,20 @@ export function compactJson(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   }
   return compact.slice(0, length);
 }
+
+/** A stored resource may be deeper than an imported one, but code that walks it must stay far below the stack's limit. */
+const STORED_DEPTH_MAX = 2 * JSON_DEPTH_MAX;
+
+/** Whether JSON is nested too deeply to be read as a resource. */
+export function isNestedTooDeeply(bytes: Uint8Array): boolean {
+  let depth = 0;
+  let isInString = false;
+  for (let i = 0; i < bytes.length && depth <= STORED_DEPTH_MAX; i += 1) {
+    const byte = bytes[i];
+    if (byte === QUOTE) isInString = !isInString;
+    else if (isInString) i += Number(byte === BACKSLASH);
+    else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) depth += 1;
+    else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) depth -= 1;
+  }
+  return depth > STORED_DEPTH_MAX;
+}

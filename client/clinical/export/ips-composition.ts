@@ -21,6 +21,7 @@ import { objectsOf, type Resource } from '../resource.ts';
 import { escapeMarkup } from '../escape-markup.ts';
 import type { Authored } from '../fhir/encode-resource.ts';
 import { DATA_ABSENT_UNKNOWN, selfContained } from './ips-entries.ts';
+import { LIST_CATEGORIES } from '../filing.ts';
 
 /** A resource with the full URL under which others refer to it. */
 export interface SummaryEntry {
@@ -128,6 +129,11 @@ function withWarningAsOmission(section: SummarySection): SummarySection {
   };
 }
 
+const UNREADABLE_NOTICE = 'an entry of the record cannot be read, so this list may be incomplete';
+
+const withUnreadableNotice = (section: SummarySection): SummarySection =>
+  REQUIRED.has(section.code) ? { ...section, omitted: [...section.omitted, UNREADABLE_NOTICE] } : section;
+
 function sectionOf(section: SummarySection, all: readonly SummaryEntry[]) {
   const { title, code, lines, empty } = section;
   const entries = all.filter((entry) => fits(code, entry));
@@ -195,6 +201,8 @@ export interface SummaryInit extends Pick<RecordContext, 'share'> {
   readonly findings?: FindingCounts;
   /** Counts of older entries that `entries` leaves out. */
   readonly history?: readonly HistoryCount[] | undefined;
+  /** Whether the record has an entry that cannot be read. The summary then says so, and never says "none". */
+  readonly hasUnreadable?: boolean | undefined;
 }
 
 /**
@@ -215,11 +223,13 @@ export function composeSummary(init: SummaryInit): {
     urls,
     known: init.patient.resource,
     history: init.history,
-    share: init.share,
+    share:
+      init.share ??
+      (init.hasUnreadable ? { shared: LIST_CATEGORIES, incomplete: [], hasGaps: true } : undefined),
   });
   const sections = patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES, init.findings).map(
     (section) => ({
-      section,
+      section: init.hasUnreadable ? withUnreadableNotice(section) : section,
       entries: section.resources.flatMap((resource) => entryOf.get(resource) ?? []),
     }),
   );

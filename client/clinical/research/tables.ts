@@ -11,7 +11,7 @@ export const OMISSIONS = {
   absence: 'It says that there is nothing to list or no information, such as "no known allergies".',
   'other-type': 'There is no table for its type, such as a letter, a report, an order or a claim.',
   'not-understood': 'It has a status or a modifier that could change its meaning.',
-  unreadable: 'It is not valid FHIR.',
+  unreadable: 'It is damaged, or not valid FHIR.',
   replaced: 'It has a newer version outside the share.',
   'not-done': 'The test was cancelled or not carried out.',
   'no-value': 'It has no result of its own, like a panel or a test whose result is absent.',

@@ -4,6 +4,7 @@ import {
   authorshipOf,
   CATEGORIES,
   exportEntriesOf,
+  isNestedTooDeeply,
   isObject,
   isShared,
   markStaffEntry,
@@ -15,11 +16,14 @@ import {
 } from '#client/clinical';
 import {
   correctionChains,
+  isMalformed,
   isReplaced,
   readAuthorNames,
   readRestrictions,
   recordAuthorship,
+  skippingUnreadable,
   type CallOptions,
+  type Chart,
   type Hit,
   type OpenedRecord,
   type PhrClient,
@@ -54,12 +58,14 @@ interface Indexed {
 export interface ChartView extends Indexed {
   /** Everything anchored up to this block has been searched. */
   readonly height: number;
-  /** Whether the view is proven to be complete. */
+  /** Whether every record was found and fetched. Some may still be `unreadable`; see `isWhole`. */
   readonly isComplete: boolean;
   /** Some records are sealed under keys that this account lacks, so waiting does not make the view complete. */
   readonly lacksKeys?: boolean;
   /** The records that the node could not fetch. Such a view is never reused, and no write is decided from it. */
   readonly unavailable?: readonly Hit[];
+  /** The current records that cannot be read and are not set aside. Waiting does not help, so they hold up nothing. */
+  readonly unreadable?: readonly Hit[];
   /** The view lacks nothing but what a device still writes to a merged duplicate. */
   readonly lacksOnlyReadings?: boolean;
   /** The caller's scopes cover only some of the types or categories asked for, so an answer must not claim to be complete. */
@@ -67,6 +73,9 @@ export interface ChartView extends Indexed {
   /** Tombstones for the resources that were erased since this process first read the record. */
   readonly erased?: readonly ResourceView[];
 }
+
+/** Whether an answer from this view may claim to lack nothing. */
+export const isWhole = ({ isComplete, unreadable }: ChartView): boolean => isComplete && !unreadable;
 
 /** Chart views, keyed by the patient's hex id. */
 export type ChartViews = ReadonlyMap<string, ChartView>;
@@ -124,6 +133,7 @@ export class ChartCache {
   readonly #patient: Uint8Array;
   readonly #deskNumbers: DeskNumbers;
   readonly #opened = new Map<string, readonly Resource[]>();
+  readonly #unreadable: Chart['records']['unreadable'];
   readonly #known = new Map<ChartScope | 'part', Known>();
   /** The `merges` of the cached records that have any, by hex id. */
   readonly #merges = new Map<string, readonly string[]>();
@@ -139,6 +149,7 @@ export class ChartCache {
   constructor(client: PhrClient, patient: Uint8Array, erasures?: ErasureMemory) {
     this.#client = client;
     this.#patient = patient;
+    this.#unreadable = client.chart({ patient }).records.unreadable;
     this.#deskNumbers = new DeskNumbers(client);
     this.#checkedMs = Date.now();
     this.#keys = erasures?.keys ?? [];
@@ -218,22 +229,26 @@ export class ChartCache {
     const newest = hits.reduce((max, hit) => Math.max(max, hit.height), 0);
     const entries = { patient: this.#patient, categories: CATEGORIES, keywords: '*', isByPeople: true };
     const hasEntries = gap === 'duplicate' && (await this.#client.records.search(entries, options)).complete;
-    const mark = `${hits.length}/${newest}/${isListed}/${hasEntries}/${JSON.stringify([part, ...(restrictions ?? [])])}`;
+    const facets = `${hits.length}/${newest}/${isListed}/${hasEntries}/${JSON.stringify([part, ...(restrictions ?? [])])}`;
+    // Setting a record aside adds no listed record.
+    let unreadable = await this.#unreadable.outstandingAmong(hits, options);
+    const mark = (): string => `${facets}/${unreadable.length}`;
     // A search that overlapped a write may have missed it.
     const seenMs = (): number => (writes === this.#writes ? startMs : Number.NEGATIVE_INFINITY);
     const known = this.#known.get(slot);
-    if (known?.mark === mark) {
+    if (known?.mark === mark()) {
       this.#known.set(slot, { ...known, atMs: seenMs() });
       return { ...known.chart, height };
     }
     const erased = this.#client.records.knownErasures();
     for (const id of this.#opened.keys()) if (erased.has(id)) this.#forget(id);
-    const fresh = hits.filter(({ recordId }) => !this.#opened.has(toHex(recordId)));
+    const fresh = hits.filter((hit) => !this.#opened.has(toHex(hit.recordId)) && !this.#unreadable.has(hit));
     // After a network restart, every copy of some records may be lost, and their senders must be able to repeat them.
     const isRestarted = this.#term !== undefined;
     const lacking = await this.#open(fresh, isTolerant || isRestarted, options);
     const [isOpen, unavailable] = [lacking.length === 0, isRestarted ? [] : lacking];
     const complete = isListed && isOpen;
+    unreadable = await this.#unreadable.outstandingAmong(hits, options);
     const roles = await this.#client.records.writerRoles(hits, options);
     const kept = groupVersions(hits, this.#opened, roles, new Set(unavailable));
     for (const [i, one] of kept.entries())
@@ -247,7 +262,9 @@ export class ChartCache {
     };
     const all = buildResourceViews(toHex(this.#patient), kept, Date.now(), facts);
     const indexed = indexResources(all);
-    if (slot === 'all' && isOpen && (isListed || (await this.#hasWholeSummary(hits, options))))
+    // A resource whose newest version is unreadable has not been erased.
+    const isKnown = isOpen && unreadable.every(({ previous }) => previous === null);
+    if (slot === 'all' && isKnown && (isListed || (await this.#hasWholeSummary(hits, options))))
       await this.#noteErasures(indexed, isListed, options);
     const chart = {
       ...indexed,
@@ -255,11 +272,12 @@ export class ChartCache {
       isComplete: complete,
       lacksKeys: gap !== undefined,
       ...(unavailable.length > 0 && { unavailable }),
+      ...(unreadable.length > 0 && { unreadable }),
       lacksOnlyReadings: hasEntries && isOpen,
       erased: this.#erased,
     };
     if (unavailable.length > 0) this.#known.delete(slot);
-    else this.#known.set(slot, { chart, mark: isOpen ? mark : '', atMs: seenMs() });
+    else this.#known.set(slot, { chart, mark: isOpen ? mark() : '', atMs: seenMs() });
     return chart;
   }
 
@@ -288,6 +306,7 @@ export class ChartCache {
     if (term === this.#term) return;
     this.#term = term;
     this.#opened.clear();
+    this.#unreadable.clear();
     this.#known.clear();
   }
 
@@ -297,10 +316,16 @@ export class ChartCache {
     const unavailable: Hit[] = [];
     for (let i = 0; i < hits.length; i += OPENED_TOGETHER) {
       const some = hits.slice(i, i + OPENED_TOGETHER);
+      const unreadable: Hit[] = [];
       const part = isTolerant
         ? await records.openAvailable(some, options)
-        : { records: await records.openAll(some, options), unavailable: [] };
-      for (const record of part.records) {
+        : {
+            records: await records.openAll(some, skippingUnreadable(options, unreadable)),
+            unavailable: [],
+            unreadable,
+          };
+      this.#unreadable.add(part);
+      for (const record of part.records.filter((one) => !isMalformed(one))) {
         const id = toHex(record.hit.recordId);
         this.#opened.set(id, resourcesOf(record, this.#client.keys.id));
         if (record.merges) this.#merges.set(id, record.merges);
@@ -445,6 +470,7 @@ function resourcesOf(record: OpenedRecord, account: Uint8Array): Resource[] {
  * the whole chart unreadable.
  */
 export function tryParseStoredResource(bytes: Uint8Array): Resource | undefined {
+  if (isNestedTooDeeply(bytes)) return undefined;
   try {
     const value = parseExactJson(new TextDecoder().decode(bytes));
     return isObject(value) && typeof value['resourceType'] === 'string' ? (value as Resource) : undefined;

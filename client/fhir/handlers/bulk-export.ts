@@ -23,6 +23,7 @@ import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.
 import { sourceOf, withoutErased } from './export-erasures.ts';
 import { ExportFiles, type ExportFile } from './export-files.ts';
 import { withUploadedFiles } from './uploaded-files.ts';
+import { isWhole } from '../account/chart-cache.ts';
 
 /** How long an export can be fetched after it has finished. */
 const KEPT_MS = HOUR_MS;
@@ -207,7 +208,7 @@ export class BulkExports {
         (view) => isAsked(view) && !chart?.repeated.has(view),
       );
       await this.#repository.account.report(patient, views, 'export', caller);
-      return { views, isComplete: chart?.isComplete === true };
+      return { views, isComplete: chart !== undefined && isWhole(chart) };
     } catch (error) {
       if ((!(error instanceof FhirError) && isOutage(error)) || caller.signal.aborted) throw error;
       return { views: [], isComplete: false };

@@ -9,6 +9,7 @@ import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { parseDateSpan } from '../search/element-values.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
 import { gradeMatch, type MatchGrade } from './match-grade.ts';
+import { isWhole } from '../account/chart-cache.ts';
 
 const GRADE_EXTENSION = 'http://hl7.org/fhir/StructureDefinition/match-grade';
 const COUNT_DEFAULT = 10;
@@ -56,9 +57,7 @@ export async function matchOperation(records: RecordSet, request: FhirRequest): 
       ...(allowed.length > count
         ? [`there are more candidates: send more details, or raise count up to ${COUNT_MAX}`]
         : []),
-      ...(isIndexed && [...charts.values()].every(({ isComplete }) => isComplete)
-        ? []
-        : ['some patients could not be compared']),
+      ...(isIndexed && [...charts.values()].every(isWhole) ? [] : ['some patients could not be compared']),
     ];
     return { sent: matches.map(({ view }) => view), resource: matchBundle(request.base, matches, warnings) };
   });

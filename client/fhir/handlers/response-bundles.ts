@@ -1,4 +1,4 @@
-import type { ChartView } from '../account/chart-cache.ts';
+import { isWhole, type ChartView } from '../account/chart-cache.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
 import { parseExactJson } from '../format/exact-json.ts';
@@ -8,6 +8,7 @@ import { newestResource, type ResourceView } from '../account/resource-view.ts';
 import {
   authorshipOf,
   encodeSummary,
+  KEY_INFORMATION_CATEGORIES,
   originOf,
   parseJsonKeepingDecimals,
   withAuthorship,
@@ -62,6 +63,12 @@ export function searchBundle(
       code: 'processing',
       diagnostics: 'the results may be incomplete, because some records were not searched',
     });
+  if (charts.some(({ unreadable }) => unreadable))
+    notes.push({
+      severity: 'warning',
+      code: 'incomplete',
+      diagnostics: 'some entries cannot be read, so results may be missing',
+    });
   const { base } = place;
   const entry = [
     ...found.matches.map((view) => entryOf(base, view, subsetResource(view.resource, query), 'match')),
@@ -107,7 +114,7 @@ export function proofTagOf(
   const height = charts.reduce((lowest, chart) => Math.min(lowest, chart.height), Number.POSITIVE_INFINITY);
   // No record was searched, except possibly the shared store, which has no proof.
   if (!Number.isFinite(height)) return {};
-  const proof = charts.every(({ isComplete, isRestricted }) => isComplete && isRestricted !== true)
+  const proof = charts.every((chart) => isWhole(chart) && chart.isRestricted !== true)
     ? { code: 'complete', display: `Every record up to block ${height} was searched, and this is proven` }
     : { code: 'incomplete', display: 'There may be more results' };
   return hasUnknownPatient && proof.code === 'complete' ? {} : { tag: [{ system: PROOF_SYSTEM, ...proof }] };
@@ -197,6 +204,9 @@ export function patientSummaryBundle(
     patient: person,
     author: fullUrl,
     timeMs: nowMs,
+    hasUnreadable: chart.unreadable?.some(({ compartment }) =>
+      KEY_INFORMATION_CATEGORIES.includes(compartment.category),
+    ),
     entries: entries.filter((entry) => entry !== person),
   };
   const document = encodeSummary(

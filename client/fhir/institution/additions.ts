@@ -1,6 +1,6 @@
 /** Decides whether a record's newest resources can be indexed without opening the rest of it. */
 import { originOf, textOf, type Resource } from '#client/clinical';
-import type { ChartView } from '../account/chart-cache.ts';
+import { isWhole, type ChartView } from '../account/chart-cache.ts';
 import { isRecordOwner, newestResource, type ResourceView } from '../account/resource-view.ts';
 import { canonicalJson, listReferences } from '../format/exact-json.ts';
 import { isWrittenHere } from '../write/meta-tags.ts';
@@ -39,7 +39,7 @@ export function findAdditions(
     const mayReplace = Object.keys(originOf(stored)).length > 0 || stored['identifier'] !== undefined;
     return !mayReplace && outside.every((one) => ACCOUNT.test(one));
   };
-  return part.isComplete && added.every(standsAlone) ? added : undefined;
+  return isWhole(part) && added.every(standsAlone) ? added : undefined;
 
   /** The owner's details decide which imported resources are about her. */
   function keepsIdentity(view: ResourceView): boolean {

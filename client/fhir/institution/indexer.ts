@@ -9,6 +9,7 @@ import { FhirError } from '../fhir-error.ts';
 import { findAdditions } from './additions.ts';
 import { readChanges, type LedgerChanges } from './ledger-changes.ts';
 import { hasFullScope, type IndexedPatient, type PatientIndex } from './patient-index.ts';
+import { isWhole } from '../account/chart-cache.ts';
 
 const POLL_MS = 2_000;
 /** Number of records opened concurrently, so that their keys are fetched in one ledger request. */
@@ -188,7 +189,7 @@ export class Indexer {
     const entry = index.patients.get(patient);
     if (entry === undefined || hasFullScope(entry.periods) !== hasFullScope(before.periods))
       return charts.drop(patient);
-    const coverage = chart.isComplete ? 'all' : isPersonKnown ? 'person' : 'part';
+    const coverage = isWhole(chart) ? 'all' : isPersonKnown ? 'person' : 'part';
     const changedMs = (chart.erased ?? []).reduce(
       (last, { updatedMs }) => Math.max(last, updatedMs),
       entry.changedMs,

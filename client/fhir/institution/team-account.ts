@@ -185,6 +185,7 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
       isComplete: false,
       lacksKeys: true,
       ...(chart.unavailable && { unavailable: chart.unavailable }),
+      ...(chart.unreadable && { unreadable: chart.unreadable }),
     };
   }
 

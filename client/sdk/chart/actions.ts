@@ -294,7 +294,7 @@ async function write(
  * Requires a doctor or nurse, and returns the patient. Unlike a program or a guardian, clinicians may
  * acknowledge alerts.
  */
-async function requireClinician(context: ChartContext, options: CallOptions): Promise<Uint8Array> {
+export async function requireClinician(context: ChartContext, options: CallOptions): Promise<Uint8Array> {
   const patient = await patientToChange(context, options);
   const { acts } = await context.client.care.standing(patient, options);
   if (!acts.has('acknowledge') || !acts.has('read'))
@@ -352,7 +352,7 @@ async function openImportedEntries(
   if (correction === undefined || key === undefined) return [];
   const keywords = [`type:${parseRecordResource(correction)?.resourceType}`];
   const { hits } = await chart.find({ keywords, isByPeople: true }, options);
-  return (await chart.open(hits, options)).filter(({ origin }) => origin?.corrected === key);
+  return (await chart.openReadable(hits, options)).filter(({ origin }) => origin?.corrected === key);
 }
 
 /** See `Chart.confirmMedication`. */

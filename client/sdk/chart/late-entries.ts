@@ -15,7 +15,7 @@ import { patientToChange, type ChartContext } from '../reading/entries/context.t
 import { entriesOf, type ChartEntry } from '../reading/entries/entry.ts';
 import {
   completenessOf,
-  recordGaps,
+  openingGaps,
   searchGaps,
   type ChartGap,
   type Completeness,
@@ -79,8 +79,8 @@ export async function listLateEntries(
   const [shares, gaps]: [LateEntries[], ChartGap[]] = [[], []];
   for (const share of all.filter(isMeantWhole)) {
     const { hits, missing } = await findOutside(context, share, all, options);
-    const { records, unavailable } = await context.records.openAvailable(hits.slice(0, limit), options);
-    gaps.push(...missing, ...recordGaps('unavailable', unavailable));
+    const { records, ...lacking } = await context.records.openAvailable(hits.slice(0, limit), options);
+    gaps.push(...missing, ...openingGaps(lacking));
     if (hits.length === 0) continue;
     shares.push({
       grant: share.grant,

@@ -14,7 +14,13 @@ import { withView } from '../network/ledger/proven-view.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
 import type { ChartContext } from '../reading/entries/context.ts';
 import { entriesOf, type ChartEntry } from '../reading/entries/entry.ts';
-import { completenessOf, recordGaps, searchGaps, type Completeness } from '../reading/entries/gaps.ts';
+import {
+  completenessOf,
+  openingGaps,
+  recordGaps,
+  searchGaps,
+  type Completeness,
+} from '../reading/entries/gaps.ts';
 import { ChartText } from '../reading/text/chart-text.ts';
 import { textTermsOf, withWordForms } from '../reading/text/entry-text.ts';
 import { idOf } from '../reading/text/text-listing.ts';
@@ -55,14 +61,14 @@ export async function findMentions(
   const hits = uniqueBy(found, idOf).filter(
     (hit) => !own.has(idOf(hit)) && !isWithheld(marks, hit.recordId) && !isReplaced(hit) && !isSummary(hit),
   );
-  const { records, unavailable } = await chart.openAvailable(hits.slice(0, LISTED_MAX), options);
+  const { records, ...lacking } = await chart.openAvailable(hits.slice(0, LISTED_MAX), options);
   const entries = [...(await entriesOf(context, records, options)).values()];
   return {
     entries: entries.filter(({ resource }) => resource.resourceType !== 'Binary'),
     ...completenessOf(
       searchGaps(text.listed),
       text.gaps(found),
-      recordGaps('unavailable', unavailable),
+      openingGaps(lacking),
       recordGaps('unsearched', hits.slice(LISTED_MAX)),
     ),
   };

@@ -36,7 +36,11 @@ export interface RemovedEntries extends Completeness {
 const UNLISTED_KEYWORDS = ['type:binary', 'type:communication', APPOINTMENT_KEYWORD];
 
 /** Whether `removedEntries` will list this record once it is erased. */
-export const leavesTrace = ({ hit, writerRole, keywords }: OpenedRecord): boolean =>
+export const leavesTrace = ({
+  hit,
+  writerRole,
+  keywords,
+}: Pick<OpenedRecord, 'hit' | 'writerRole' | 'keywords'>): boolean =>
   isClinicianKind(writerRole) &&
   isClinicalCompartment(hit.compartment) &&
   !keywords.some(({ keyword }) => UNLISTED_KEYWORDS.includes(keyword.toLowerCase()));

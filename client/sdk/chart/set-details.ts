@@ -58,7 +58,7 @@ function checkChange(change: DetailsChange): void {
 /** Opens the account's Patient, or else the imported one that names the chart. */
 async function openPatient({ records: chart }: ChartContext, patient: Uint8Array, options: CallOptions) {
   const { hits } = await findListed(chart, 'identity', options);
-  const records = await chart.open(
+  const records = await chart.openReadable(
     hits.filter((hit) => !isReplaced(hit)),
     options,
   );

@@ -1,7 +1,7 @@
 /** Writes to a chart under a submission key. */
 import { deviceStreamOf, isCurrentListEntry, isEnteredInError } from '#client/clinical';
 import { isListEntry, isServerWrite, objectsOf } from '#client/clinical';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import type { Act, SubmissionKey } from '../network/submission-key.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
 import { bestEffort } from '../reading/emergency/summary-updater.ts';
@@ -78,6 +78,25 @@ export async function createEntry(
 
 /** See `Chart.update`. */
 export async function updateEntry(
+  context: ChartContext<ChartClient>,
+  { id, seen }: SeenVersion,
+  resource: ResourceInput,
+  given: WriteOptions,
+): Promise<UploadedRecord> {
+  try {
+    return await writeVersion(context, { id, seen }, resource, given);
+  } catch (error) {
+    const isDamaged = error instanceof ClientError && error.code === 'record-invalid';
+    if (!isDamaged || !context.records.unreadable.get(id) || !isEnteredInError(resource)) throw error;
+    // A version would hide the entry from those who can read it.
+    const { setAside } = await import('./set-aside.ts').catch(throwUnreachable);
+    const [note] = await setAside(context, [id], given);
+    if (note === undefined) throw errorFor('entry-outdated');
+    return note;
+  }
+}
+
+async function writeVersion(
   context: ChartContext<ChartClient>,
   { id, seen }: SeenVersion,
   resource: ResourceInput,

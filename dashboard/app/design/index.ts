@@ -26,7 +26,7 @@ export { PageLayout, Panel } from './page.tsx';
 export { AllergyGaps, noAllergiesText, PatientBanner, WithheldWarning } from './patient-banner.tsx';
 export { Plot } from './plot/plot.tsx';
 export type { PlotSeries } from './plot/plot-series.ts';
-export { CommitNotice, GapNotice, ProofStatus } from './proof-status.tsx';
+export { CommitNotice, GapNotice, LeftOutNotice, ProofStatus } from './proof-status.tsx';
 export { QrCode } from './qr-code.tsx';
 export { ResultFlags, UncheckedNote } from './result-flags.tsx';
 export { FormWizard, type WizardStep } from './forms/wizard.tsx';

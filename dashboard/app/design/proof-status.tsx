@@ -8,8 +8,16 @@ interface Proof {
   height: number;
   signers: number;
   total: number;
-  gap?: 'keys-missing' | 'share-outdated' | 'withheld' | 'duplicate' | 'partial' | 'unavailable';
+  gap?:
+    | 'keys-missing'
+    | 'share-outdated'
+    | 'withheld'
+    | 'duplicate'
+    | 'partial'
+    | 'unavailable'
+    | 'unreadable';
   unavailable?: { category: string; month: string; count: number }[];
+  unreadable?: string[];
 }
 
 /**
@@ -20,7 +28,10 @@ export function GapNotice({ proof, keyHelp }: { proof: Proof | null; keyHelp?: C
   if (proof?.gap === undefined) return null;
   return (
     <Notice tone="busy" title={t('design.gap')}>
-      {proof.gap === 'unavailable' ? null : <p>{t(`design.gap.${proof.gap}`)}</p>}
+      {proof.gap === 'unavailable' || proof.gap === 'unreadable' ? null : (
+        <p>{t(`design.gap.${proof.gap}`)}</p>
+      )}
+      {proof.unreadable ? <p>{t('design.gap.unreadable', { count: proof.unreadable.length })}</p> : null}
       {proof.gap === 'keys-missing' ? keyHelp : null}
       {proof.unavailable === undefined ? null : (
         <>
@@ -41,6 +52,10 @@ export function GapNotice({ proof, keyHelp }: { proof: Proof | null; keyHelp?: C
     </Notice>
   );
 }
+
+/** Like `GapNotice`, for a part of a page that states its other gaps elsewhere. */
+export const LeftOutNotice = ({ proof }: { proof: Proof }) =>
+  (proof.unavailable ?? proof.unreadable) ? <GapNotice proof={proof} /> : null;
 
 /**
  * Keeps the proof of a complete result one click away. An incomplete result gets a

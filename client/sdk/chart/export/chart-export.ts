@@ -188,8 +188,17 @@ export class ChartExport implements Completeness {
     const gaps = [...this.missing, ...(reading?.missing ?? [])];
     const lists = await (records.share?.lists(gaps, options) ?? this.#keyHolderLists(gaps));
     const share = isNarrow ? narrowedLists(this.#scope, lists, reading, exported, timeMs) : lists;
+    const hasUnreadable = gaps.some(
+      ({ reason, records: hits }) =>
+        reason === 'unreadable' &&
+        hits.some(({ compartment }) => KEY_INFORMATION_CATEGORIES.includes(compartment.category)),
+    );
     return {
-      bytes: encodeSummary({ ...ids, timeMs, share, ...content }, await this.#describe(), withExactDecimals),
+      bytes: encodeSummary(
+        { ...ids, timeMs, share, hasUnreadable, ...content },
+        await this.#describe(),
+        withExactDecimals,
+      ),
       ...completenessOf(gaps, unshared ?? [], isNarrow ? [{ reason: 'partial', records: [] }] : []),
     };
   }

@@ -10,6 +10,7 @@ import type { Hit } from '../../records/search/search.ts';
 import { importedRecord } from '../../records/store/imported-record.ts';
 import type { ChartClient } from '../chart-client.ts';
 import { readRestrictions } from './ledger-facts.ts';
+import { skippingUnreadable } from '../../records/store/open-record.ts';
 
 type Item = Extract<ImportItem, { kind: 'record' }>;
 
@@ -67,7 +68,10 @@ async function findStored(
     const months = [...new Set([PERIOD_ALL, ...same.map((item) => importedRecord(item).month)])];
     const query = { patient, categories: CATEGORIES, keywords: `type:${type}`, isByPeople: true };
     const { hits } = await records.search({ ...query, ...(type === 'Observation' && { months }) }, options);
-    for await (const { hit, resource } of records.openEach(hits.filter(isWanted), options)) {
+    for await (const { hit, resource } of records.openEach(
+      hits.filter(isWanted),
+      skippingUnreadable(options),
+    )) {
       const restriction = wanted.get(digestOf(resource));
       if (restriction) found.set(hit, restriction);
     }

@@ -16,6 +16,7 @@ import { entryIdOf } from '../../records/store/refiled.ts';
 import {
   currentRecords,
   findCorrections,
+  isMalformed,
   isReplaced,
   parseRecordResource,
   separateCorrection,
@@ -63,9 +64,8 @@ export async function selectCurrent(
       else byResourceKey.set(name, [hit]);
     }
   };
-  for await (const record of openUnreplaced(chart, found.hits, { spool, unavailable }, options)) {
-    const isBroken = record.mediaType === 'application/fhir+json' && !parseRecordResource(record);
-    (isBroken ? unreadable : readable).push(record.hit);
+  for await (const record of openUnreplaced(chart, found.hits, { spool, unavailable, unreadable }, options)) {
+    (isMalformed(record) ? unreadable : readable).push(record.hit);
     index(record);
     const id = isNarrowed && hasSource(record) && idKeywordOf(parseRecordResource(record));
     if (id && !rowKeywordOf(parseRecordResource(record))) ids.set(entryIdOf(record.hit), id);
@@ -75,7 +75,8 @@ export async function selectCurrent(
   if (hits.length > 0) {
     const inside = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
     const outside = hits.filter(({ recordId }) => !inside.has(toHex(recordId)));
-    for await (const record of openUnreplaced(chart, outside, { spool, unavailable }, options)) index(record);
+    for await (const record of openUnreplaced(chart, outside, { spool, unavailable, unreadable }, options))
+      index(record);
   }
   const spooled = loaderOf(spool);
   const roles = await chart.writerRoles([...readable, ...[...byResourceKey.values()].flat()], options);
@@ -101,7 +102,7 @@ export async function selectCurrent(
       searchGaps(found),
       (await chart.share?.gapsFor(scope, options)) ?? [],
       recordGaps('unavailable', unavailable),
-      recordGaps('unreadable', unreadable),
+      recordGaps('unreadable', await chart.unreadable.outstanding(unreadable, options)),
       await chart.replacedOutOfReach(found.hits, options),
     ),
   };
@@ -158,11 +159,15 @@ function loaderOf(spool: Pick<ExportSpool, 'load'>): Selection['load'] {
   };
 }
 
-/** Opens records into the spool instead of the chart's cache, and skips erased and unavailable ones. */
+/** Opens records into the spool instead of the chart's cache, and skips those that it cannot open. */
 async function* openUnreplaced(
   { source }: ChartRecords,
   hits: readonly Hit[],
-  { spool, unavailable }: { readonly spool: ExportSpool; readonly unavailable: Hit[] },
+  {
+    spool,
+    unavailable,
+    unreadable,
+  }: { readonly spool: ExportSpool } & Record<'unavailable' | 'unreadable', Hit[]>,
   options: CallOptions,
 ): AsyncGenerator<RecordContent> {
   const wanted = withoutRepeatedHits(hits).filter((hit) => !isReplaced(hit));
@@ -179,11 +184,12 @@ async function* openUnreplaced(
         step.what === 'opened' ? { ...step, done: before + step.done, total: wanted.length } : step,
       );
     if (fresh.length === 0) onProgress({ what: 'opened', done: 0, total: 0 });
-    const { records: opened, unavailable: lacking } =
+    const { records: opened, ...lacking } =
       fresh.length === 0
-        ? { records: [], unavailable: [] }
+        ? { records: [], unavailable: [], unreadable: [] }
         : await source.open(fresh, { ...options, onProgress }, true);
-    unavailable.push(...lacking);
+    unavailable.push(...lacking.unavailable);
+    unreadable.push(...lacking.unreadable);
     spool.save(opened);
     await allowAbort(options);
     const byId = new Map(opened.map((record) => [toHex(record.hit.recordId), record]));

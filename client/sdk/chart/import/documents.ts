@@ -66,5 +66,7 @@ export async function findOtherDocuments(
   }
   const { hits } = await records.find({ categories: ['document'] }, options);
   const imported = hits.filter(({ recordId }) => record.has(toHex(recordId)));
-  return listAttachedFiles(await records.open(imported, options)).filter(({ file }) => !known.has(file));
+  return listAttachedFiles(await records.openReadable(imported, options)).filter(
+    ({ file }) => !known.has(file),
+  );
 }

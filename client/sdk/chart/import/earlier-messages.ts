@@ -47,7 +47,7 @@ export async function loadEarlierMessages(
   const isEarlier = (record: OpenedRecord): boolean =>
     textOf(parseRecordResource(record)?.['id'])?.startsWith(HL7_ID_PREFIX) === true &&
     !own.has(toHex(record.hit.recordId));
-  const earlier = (await records.open(hits, options)).filter(isEarlier);
+  const earlier = (await records.openReadable(hits, options)).filter(isEarlier);
   const corrections = findCorrections(earlier);
   return currentRecords(earlier)
     .filter((record) => !corrections.has(record))

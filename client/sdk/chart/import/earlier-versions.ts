@@ -13,7 +13,6 @@ import {
   warningListOf,
   type Resource,
 } from '#client/clinical';
-import { ClientError } from '#node/api';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import type { RecordQuery } from '../../reading/entries/source.ts';
@@ -122,15 +121,10 @@ export class EarlierVersions {
   async #open(hits: readonly Hit[]): Promise<void> {
     if (hits.length === 0) return;
     for (const { recordId } of hits) this.#opened.add(toHex(recordId));
-    try {
-      for (const record of (await this.#chart.source.open(hits, this.#options, true)).records) {
-        const resource = parseRecordResource(record);
-        const key = resource && versionKeyOf(resource);
-        if (key) this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), record.hit]);
-      }
-    } catch (error) {
-      // Somebody else's malformed record must not stop an import.
-      if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
+    for (const record of (await this.#chart.source.open(hits, this.#options, true)).records) {
+      const resource = parseRecordResource(record);
+      const key = resource && versionKeyOf(resource);
+      if (key) this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), record.hit]);
     }
   }
 }

@@ -17,7 +17,7 @@ import { errorFor } from '#node/api';
 import { buildDisplayContext, currentRecords, parseRecordResource } from '../../records/store/versions.ts';
 import { isOwner } from '../../records/patient/owner-resource.ts';
 import { accountPatient, openPatientResources } from '../../records/patient/patient-lookup.ts';
-import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { skippingUnreadable, type OpenedRecord } from '../../records/store/open-record.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { GivenShare } from '../../records/sharing/given-shares.ts';
 import { conditionSeed, openPatientCopy, sealPatientCopy } from '../../records/sharing/patient-copy.ts';
@@ -202,15 +202,17 @@ async function readCarriedRefusals(
   options: CallOptions,
 ): Promise<Decision[]> {
   const { hits } = await client.records.search(consentQuery(patient, CARRIED_KEYWORD), options);
-  return (hits.length === 0 ? [] : await client.records.openAll(hits, options)).flatMap((record) => {
-    const { grants: [id = ''] = [], sealed } = readConsent(tryParseResource(record)) ?? {};
-    if (!sealed || !/^[0-9a-f]{64}$/.test(id)) return [];
-    const note = parseNote(
-      carriedSchema,
-      openPatientCopy(keyrings.remembered(patient), fromHex(id), sealed)?.purpose,
-    );
-    return note ? { ...note, by: fromHex(note.by), height: record.hit.height, kind: 'withdrawal' } : [];
-  });
+  return (hits.length === 0 ? [] : await client.records.openAll(hits, skippingUnreadable(options))).flatMap(
+    (record) => {
+      const { grants: [id = ''] = [], sealed } = readConsent(tryParseResource(record)) ?? {};
+      if (!sealed || !/^[0-9a-f]{64}$/.test(id)) return [];
+      const note = parseNote(
+        carriedSchema,
+        openPatientCopy(keyrings.remembered(patient), fromHex(id), sealed)?.purpose,
+      );
+      return note ? { ...note, by: fromHex(note.by), height: record.hit.height, kind: 'withdrawal' } : [];
+    },
+  );
 }
 
 /**
@@ -328,7 +330,7 @@ async function readRefusals(
   options: CallOptions,
 ): Promise<(request: Uint8Array) => StudyRef | undefined> {
   const { hits } = await client.records.search(consentQuery(patient, 'type:Consent'), options);
-  const consents = (await client.records.openAll(hits, options)).map((record) =>
+  const consents = (await client.records.openAll(hits, skippingUnreadable(options))).map((record) =>
     readConsent(tryParseResource(record)),
   );
   return (request) => {

@@ -13,7 +13,7 @@ import {
 } from '#client/clinical';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import { readQuotesOutsideScope } from '../entries/emergency-reading.ts';
-import { completenessOf, recordGaps, searchGaps } from '../entries/gaps.ts';
+import { completenessOf, openingGaps, searchGaps } from '../entries/gaps.ts';
 import type { Reading } from '../entries/read-current.ts';
 import type { FoundRecords, OpenedRecords, RecordQuery } from '../entries/source.ts';
 import { isReplaced } from '../../records/store/versions.ts';
@@ -55,6 +55,8 @@ export interface KeySearch extends FoundRecords {
 export interface KeyRecords extends Reading {
   /** The height of the block up to which the records are complete. */
   readonly height: number;
+  /** The unreadable sources that were set aside. Others may be able to read them. */
+  readonly setAside: readonly Hit[];
   /** Counts of the sources that were not opened. Pass them to `buildDisplayContext`. */
   readonly history?: readonly HistoryCount[];
   /** The entries quoted by a stored summary, by URL; see `EmergencyReading`. */
@@ -144,8 +146,8 @@ async function openEntries(
   const wanted = new Set(current.filter((hit) => !old.has(hit)));
   if (onLists && chart.unopened([...wanted]).length >= STEPPED_RECORDS_MIN)
     await order?.openListsFirst(chart, [...wanted], onLists, options);
-  const { records, unavailable } = await chart.openAvailable([...wanted, ...extracts], options);
-  return { records: records.filter(({ hit }) => wanted.has(hit)), unavailable, old: [...old] };
+  const { records, ...lacking } = await chart.openAvailable([...wanted, ...extracts], options);
+  return { records: records.filter(({ hit }) => wanted.has(hit)), ...lacking, old: [...old] };
 }
 
 /** Opens the hits with the XML originals from which summaries quote. */
@@ -180,7 +182,7 @@ async function openWhole(
   const completeness = completenessOf(
     searchGaps(search),
     extracts?.gaps ?? [],
-    recordGaps('unavailable', [...entries.unavailable, ...originals.unavailable]),
+    openingGaps(entries, originals),
     await chart.replacedOutOfReach(hits, options),
   );
   // If nothing was written since the checkpoint, rewriting it by the same rules would change nothing.
@@ -195,6 +197,7 @@ async function openWhole(
       ...(extracts?.records ?? []),
     ],
     ...(entries.old.length > 0 && { unopened: entries.old.length }),
+    setAside: chart.unreadable.setAside([...hits, ...binaries]),
     height,
     state,
     isCheckpointDue: state?.canWrite === true && state.isLong && isOutdated && completeness.complete,

@@ -13,6 +13,7 @@ import type { Hit } from '../../records/search/search.ts';
 import { TREATMENT } from '../../records/sharing/running-grants.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { idOf } from './key-sources.ts';
+import { openingGaps } from '../entries/gaps.ts';
 
 const NEWEST_DOCUMENTS_MIN = 32;
 
@@ -54,11 +55,11 @@ export async function openListsFirst(
     const requests = Math.ceil(queue.filter((hit) => stepOf(hit) <= step).length / ACCESS_ITEMS_MAX);
     // Each step takes a request even if its lists are empty, or the steps would show that.
     const batch = queue.slice(0, Math.max(step + 1, requests) * ACCESS_ITEMS_MAX);
-    const { records, unavailable } = await chart.openAvailable(
+    const { records, ...lacking } = await chart.openAvailable(
       batch.toSorted((a, b) => idOf(a).localeCompare(idOf(b))),
       options,
     );
-    if (unavailable.length > 0) return;
+    if (openingGaps(lacking).length > 0) return;
     const opened = new Set(batch);
     const hasMedicines = hits.every((hit) => !isMedicine(hit) || opened.has(hit));
     await show(records.filter(({ hit }) => isAllergy(hit) || (hasMedicines && isMedicine(hit))));

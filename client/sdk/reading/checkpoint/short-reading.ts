@@ -16,7 +16,7 @@ import {
 } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { ChartRecords } from '../entries/chart-records.ts';
-import { completenessOf, recordGaps } from '../entries/gaps.ts';
+import { completenessOf, openingGaps } from '../entries/gaps.ts';
 import type { FoundRecords } from '../entries/source.ts';
 import { buildDisplayContext, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 import { EMERGENCY_COMPARTMENT } from '../emergency/compartment.ts';
@@ -64,15 +64,15 @@ export async function openSince(
       options,
     )
     .catch((error: unknown) => {
-      // The checkpoint may name a wrong compartment, so fall back to reading the whole chart. A record that
-      // is really damaged fails there too.
-      if (error instanceof ClientError && ['record-invalid', 'no-access'].includes(error.code))
-        return undefined;
+      if (error instanceof ClientError && error.code === 'no-access') return undefined;
       throw error;
     });
   if (opened === undefined || since === undefined) return undefined;
   const { checkpoint, written } = since;
-  const { records, unavailable } = opened;
+  const { records, unreadable } = opened;
+  // The checkpoint may name a wrong compartment, which only a search of the whole chart can tell from damage.
+  if (unreadable.some((hit) => hit.height <= checkpoint.height)) return undefined;
+  const completeness = completenessOf(openingGaps(opened));
   const history = checkpoint.history.counts;
   const added = resourcesOf(records.filter(({ hit }) => hit.height > checkpoint.height));
   if (part === 'banner' && added.some(({ resourceType }) => resourceType !== 'DocumentReference'))
@@ -86,12 +86,13 @@ export async function openSince(
   const isBehind = written.length >= NEW_RECORDS_MAX || written.some(isMisfiledForEmergencies);
   return {
     records,
+    setAside: chart.unreadable.setAside(hits),
     height,
     history,
     checkpoint,
     state,
-    isCheckpointDue: state?.canWrite === true && unavailable.length === 0 && isBehind,
-    ...completenessOf(recordGaps('unavailable', unavailable)),
+    isCheckpointDue: state?.canWrite === true && completeness.complete && isBehind,
+    ...completeness,
   };
 }
 

@@ -188,7 +188,9 @@ function splitReading(
   const isEnough =
     bannerText(keyContext(patient, { records: few, history: history.counts }, timeMs)) ===
     bannerText(context);
-  const hitsOf = (some: readonly OpenedRecord[]): Hit[] => some.map(({ hit }) => hit);
+  // What was set aside stays listed, for the readers who can read it.
+  const hitsOf = (some: readonly OpenedRecord[]): Hit[] =>
+    uniqueBy([...some.map(({ hit }) => hit), ...reading.setAside], ({ recordId }) => toHex(recordId));
   return { lists: { key: hitsOf(kept), banner: hitsOf(isEnough ? few : kept) }, history };
 }
 

@@ -18,6 +18,8 @@ export interface EmergencyOpening {
   readonly records: readonly OpenedRecord[];
   /** The records that the node cannot fetch now. */
   readonly unavailable: readonly Hit[];
+  /** Whether the chart has an entry that cannot be read and that no clinician has set aside. */
+  readonly hasUnreadable: boolean;
   /**
    * True when the summary is `current`, every record opened, and no keyword narrowed the search. Otherwise an allergy may
    * be missing.

@@ -1,10 +1,12 @@
 /** Opens an emergency under the network key, where the doctor reads the summary scope like any other reader. */
 import type { ChartRecords } from '../entries/chart-records.ts';
+import type { ChartGap } from '../entries/gaps.ts';
 import { isQuoted } from '../entries/emergency-reading.ts';
 import {
   currentRecords,
   findCorrections,
   isReplaced,
+  parseRecordResource,
   separateCorrection,
 } from '../../records/store/versions.ts';
 import type { Checkpoints } from '../checkpoint/checkpoints.ts';
@@ -20,7 +22,11 @@ import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from './compartment.ts';
 import {
   hasOtherFormat,
   isSummary,
+  leavesOut,
+  newestSummary,
+  saysUnreadable,
   SUMMARY_SOURCE_CATEGORIES,
+  unreadKeywordsIn,
   withoutOlderSummaries,
 } from './summary-document.ts';
 import { readSummaryState, type SummaryState } from './summary-audience.ts';
@@ -61,24 +67,37 @@ export async function openSummaryScope(
     (hit) =>
       !isReplaced(hit) && (!isAll || hit.compartment.category === category || hit.height >= coveredHeight),
   );
-  const { records: stored, unavailable } = await chart.openAvailable(hits, options);
-  const isBehind = hasOtherFormat(stored) || found.gap === 'duplicate' || unavailable.length > 0;
+  const { records: stored, unavailable, unreadable } = await chart.openAvailable(hits, options);
+  // A summary that somebody has set aside is still missing.
+  const isSummaryLost = hits.some(
+    (hit) => hit.compartment.period === EMERGENCY_COMPARTMENT.period && chart.unreadable.has(hit),
+  );
+  const isBehind =
+    hasOtherFormat(stored) ||
+    found.gap === 'duplicate' ||
+    unavailable.length > 0 ||
+    isSummaryLost ||
+    (await opensLeftOut(chart, stored, options));
   const summary = isBehind ? 'behind' : status;
   const isCurrent =
     summary === 'current' ||
     (summary === 'devices' && hits.every(({ compartment }) => compartment.category === category));
-  const { entries, versions, lacking, isLive } =
+  const { entries, versions, missing, isLive } =
     isAll && !isCurrent
       ? await readLive(chart, options)
-      : { entries: [], versions: [], lacking: [], isLive: false };
+      : { entries: [], versions: [], missing: [], isLive: false };
   const wasConfirmed = stored.filter(isSummary).every(({ hit }) => hit.height < coveredHeight);
   const kept = isCurrent || wasConfirmed ? withoutOlderSummaries(stored) : stored;
   const all = withCorrectionsMarked(uniqueBy([...entries, ...kept], ({ hit }) => idOf(hit)));
   const live = { records: all, hits: versions, erased: chart.erased };
+  const lacking = missing.find(({ reason }) => reason === 'unavailable')?.records ?? [];
+  const hasUnreadable =
+    unreadable.length > 0 || saysUnreadable(stored) || missing.some(({ reason }) => reason === 'unreadable');
   return {
     records: all.map((record) => (isLive && isSummary(record) ? summaryRemainder(record, live) : record)),
     unavailable: uniqueBy([...unavailable, ...lacking], idOf),
-    complete: summary === 'current' && found.complete && isAll,
+    hasUnreadable,
+    complete: summary === 'current' && found.complete && isAll && !hasUnreadable,
     summary,
     isLive,
     receipts: [],
@@ -87,11 +106,29 @@ export async function openSummaryScope(
   };
 }
 
+/** Whether this reader can read an entry that the summary's writer could not. */
+async function opensLeftOut(
+  chart: ChartRecords,
+  stored: readonly OpenedRecord[],
+  options: CallOptions,
+): Promise<boolean> {
+  const summary = newestSummary(stored.filter(isSummary));
+  if (summary === undefined || unreadKeywordsIn(summary).length === 0) return false;
+  const { hits } = await chart.find({ categories: SCOPE_CATEGORIES, isByPeople: true }, options);
+  const leftOut = hits.filter((hit) => leavesOut(summary, hit));
+  return (await chart.openAvailable(leftOut, options)).records.some(parseRecordResource);
+}
+
 /** Opens the key information inside the scope. It replaces the summary's only if none of it is missing. */
 async function readLive(
   chart: ChartRecords,
   options: CallOptions,
-): Promise<{ entries: OpenedRecord[]; versions: readonly Hit[]; lacking: readonly Hit[]; isLive: boolean }> {
+): Promise<{
+  entries: OpenedRecord[];
+  versions: readonly Hit[];
+  missing: readonly ChartGap[];
+  isLive: boolean;
+}> {
   const { records, missing } = await readKeyPart(chart, { part: 'key' }, options);
   // The reading always lacks the keys outside the scope, so only a search inside it shows whether others are missing.
   const { hits, complete, gap } = await chart.find(
@@ -105,10 +142,10 @@ async function readLive(
   return {
     entries,
     versions: [...hits, ...entries.map(({ hit }) => hit)],
-    lacking: missing.find(({ reason }) => reason === 'unavailable')?.records ?? [],
+    missing,
     isLive:
       (complete || gap === 'duplicate') &&
-      missing.every(({ reason }) => reason === 'keys-missing' || reason === 'duplicate'),
+      missing.every(({ reason }) => ['keys-missing', 'duplicate', 'unreadable'].includes(reason)),
   };
 }
 

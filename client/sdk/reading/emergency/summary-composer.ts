@@ -4,6 +4,7 @@ import {
   at,
   encodeSummary,
   objectsOf,
+  readEntryAuthorship,
   summaryQuotes,
   textOf,
   withAuthorship,
@@ -31,6 +32,9 @@ import {
   SUMMARY_FORMAT_KEYWORD,
   SUMMARY_READING_KEYWORD,
   SUMMARY_SOURCE_CATEGORIES,
+  unreadKeywords,
+  unreadKeywordsIn,
+  type UnreadSources,
 } from './summary-document.ts';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
 
@@ -40,7 +44,14 @@ const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 export const isOmittedFromSummary = (record: OpenedRecord): boolean =>
   SUMMARY_SOURCE_CATEGORIES.includes(record.hit.compartment.category) && entryOf(record) === undefined;
 
-export interface SummaryInit {
+/** Whether a summary quotes a record that this client cannot read. Its own program may then be at fault. */
+export function quotesUnread(summary: OpenedRecord, { unreadable, setAside }: UnreadSources): boolean {
+  const ids = new Set([...unreadable, ...setAside].map(({ recordId }) => toHex(recordId)));
+  const entries = ids.size === 0 ? [] : objectsOf(jsonOf(summary.resource)?.['entry']);
+  return entries.some((entry) => ids.has(readEntryAuthorship(entry)?.record ?? ''));
+}
+
+export interface SummaryInit extends UnreadSources {
   readonly patient: Uint8Array;
   /** The newest versions of the records with key information. */
   readonly sources: readonly OpenedRecord[];
@@ -59,7 +70,7 @@ export interface SummaryInit {
  */
 export function nextSummary(init: SummaryInit): UploadRecord | undefined {
   const { sources, before } = init;
-  if (before === undefined && sources.length === 0) return undefined;
+  if (before === undefined && sources.length + init.unreadable.length === 0) return undefined;
   const resource = compose(init);
   const [was, is] = [before === undefined ? [] : contentsOf(before.resource), contentsOf(resource)];
   const kept = new Set(is);
@@ -68,14 +79,17 @@ export function nextSummary(init: SummaryInit): UploadRecord | undefined {
   // Counts and "none known" appear only in the narrative, and only a client that sees the whole record can
   // determine them.
   const isReworded =
-    before !== undefined && (hasOtherFormat([before]) || textsOf(before.resource) !== textsOf(resource));
+    before !== undefined &&
+    (hasOtherFormat([before]) ||
+      textsOf(before.resource) !== textsOf(resource) ||
+      String(unreadKeywordsIn(before)) !== String(unreadKeywords(init)));
   if (!isGrown && !(init.isComplete && (!isAllKept || isReworded))) return undefined;
-  return summaryRecord(resource, before?.hit);
+  return summaryRecord(resource, init, before?.hit);
 }
 
 /** The summary that replaces one which is known to be outdated. @throws RecordsError `profile-violated` */
 export const replacingSummary = (init: Omit<SummaryInit, 'before'>, outdated: Hit): UploadRecord =>
-  summaryRecord(compose({ ...init, before: undefined }), outdated);
+  summaryRecord(compose({ ...init, before: undefined }), init, outdated);
 
 /**
  * The summary without the records that have these hex ids. Undefined if `before` has an entry from a record that this
@@ -95,10 +109,12 @@ export function summaryWithout(init: SummaryInit, ids: ReadonlySet<string>): Upl
   const hasOwner = erased
     .flatMap((one) => entryOf(one) ?? [])
     .some(({ resource }) => isOwner(resource, init.patient));
-  return summaryRecord(compose({ ...init, sources, before: hasOwner ? undefined : before }), before?.hit);
+  const staying = (hits: readonly Hit[]): Hit[] => hits.filter(({ recordId }) => !ids.has(toHex(recordId)));
+  const rest = { ...init, sources, unreadable: staying(init.unreadable), setAside: staying(init.setAside) };
+  return summaryRecord(compose({ ...rest, before: hasOwner ? undefined : before }), rest, before?.hit);
 }
 
-function summaryRecord(resource: Uint8Array, before: Hit | undefined): UploadRecord {
+function summaryRecord(resource: Uint8Array, unread: UnreadSources, before: Hit | undefined): UploadRecord {
   return {
     resource,
     category: EMERGENCY_COMPARTMENT.category,
@@ -109,12 +125,13 @@ function summaryRecord(resource: Uint8Array, before: Hit | undefined): UploadRec
       SUMMARY_FORMAT_KEYWORD,
       SUMMARY_READING_KEYWORD,
       ...EARLIER_READING_KEYWORDS,
+      ...unreadKeywords(unread),
     ],
     ...(before && { amends: { recordId: before.recordId, header: before.header } }),
   };
 }
 
-function compose({ patient, sources, history, before, timeMs }: SummaryInit): Uint8Array {
+function compose({ patient, sources, history, unreadable, before, timeMs }: SummaryInit): Uint8Array {
   const corrections = findCorrections(sources);
   const urls = new Set<string>();
   const entries = currentRecords(sources).flatMap((record) => {
@@ -131,6 +148,9 @@ function compose({ patient, sources, history, before, timeMs }: SummaryInit): Ui
     fullUrl: urlOf(patient),
     resource: (before && resourcesIn(before.resource).find(isPatient)) ?? { resourceType: 'Patient' },
   };
+  // Release 0.8.0 skips a source that is not valid FHIR, and would keep undoing a text about it. It cannot write a summary
+  // while a source does not decrypt.
+  const decrypted = new Set(sources.map(({ hit }) => toHex(hit.recordId)));
   return encodeSummary({
     documentId: `urn:uuid:${crypto.randomUUID()}`,
     compositionId: `urn:uuid:${crypto.randomUUID()}`,
@@ -138,6 +158,7 @@ function compose({ patient, sources, history, before, timeMs }: SummaryInit): Ui
     author: owner.fullUrl,
     timeMs,
     history,
+    hasUnreadable: unreadable.some(({ recordId }) => !decrypted.has(toHex(recordId))),
     entries: entries.filter((entry) => entry !== owner).flatMap(withoutReportAround),
   });
 }

@@ -6,7 +6,7 @@ import { originalOf } from '../../records/store/refiled.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
-import { recordGaps, type ChartGap } from './gaps.ts';
+import { openingGaps, type ChartGap } from './gaps.ts';
 import {
   correctionChains,
   isReplaced,
@@ -37,7 +37,7 @@ export async function openAuthoredEntries(
   chains: readonly Hit[][],
   options: CallOptions,
 ): Promise<{ entries: AuthoredEntry[]; gaps: ChartGap[] }> {
-  const { records, unavailable } = await chart.openAvailable(chains.flat(), options);
+  const { records, ...lacking } = await chart.openAvailable(chains.flat(), options);
   const opened = new Map(records.map((record) => [toHex(record.hit.recordId), record]));
   const entries = chains.flatMap((chain) => {
     const versions = chain.flatMap(({ recordId }) => {
@@ -62,9 +62,5 @@ export async function openAuthoredEntries(
       ids: [textOf(oldest.resource['id']) ?? [], chain.map((hit) => toHex(originalOf(hit).recordId))].flat(),
     };
   });
-  const unreadable = records.flatMap((record) => (parseRecordResource(record) ? [] : record.hit));
-  return {
-    entries,
-    gaps: [...recordGaps('unavailable', unavailable), ...recordGaps('unreadable', unreadable)],
-  };
+  return { entries, gaps: openingGaps(lacking) };
 }

@@ -25,7 +25,6 @@ import {
   userTypesOf,
   type Resource,
 } from '#client/clinical';
-import { ClientError } from '#node/api';
 import { uniqueBy } from '../../network/collections.ts';
 import { fileInUrl, manifestKeyword, partKeyword } from '../../records/files/manifest.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -71,18 +70,11 @@ export class CopyFinder {
 
   /** Skips records that cannot be opened, because a damaged record must not prevent an erasure. */
   async open(hits: readonly Hit[], { isCached = true } = {}): Promise<readonly OpenedRecord[]> {
-    try {
-      const { records, unavailable } = isCached
-        ? await this.#records.openAvailable(hits, this.#options)
-        : await this.#records.source.open(hits, this.#options, true);
-      this.gaps.push(...recordGaps('unavailable', unavailable));
-      return records;
-    } catch (error) {
-      if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-      const opened: OpenedRecord[] = [];
-      if (hits.length > 1) for (const hit of hits) opened.push(...(await this.open([hit], { isCached })));
-      return opened;
-    }
+    const { records, unavailable } = isCached
+      ? await this.#records.openAvailable(hits, this.#options)
+      : await this.#records.source.open(hits, this.#options, true);
+    this.gaps.push(...recordGaps('unavailable', unavailable));
+    return records;
   }
 
   async files(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {

@@ -22,6 +22,7 @@ import {
   isReplaced,
   parseRecordResource,
 } from '../../records/store/versions.ts';
+import { openingGaps } from './gaps.ts';
 
 /** The categories to which `includeCurrent` applies. */
 export const LASTING_CATEGORIES = [...LIST_CATEGORIES, 'immunization'];
@@ -71,7 +72,7 @@ export async function readCurrentEntries(
   return {
     records: new Map(kept.map((record) => [entryIdOf(record.hit), record])),
     opened: opened.records,
-    complete: found.complete && opened.unavailable.length === 0,
+    complete: found.complete && openingGaps(opened).length === 0,
   };
 }
 

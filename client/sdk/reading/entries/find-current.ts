@@ -47,6 +47,7 @@ interface CurrentVersions {
   readonly successors: ReadonlyMap<string, Uint8Array>;
   /** The possible versions that the node cannot fetch now. */
   readonly unavailable: readonly Hit[];
+  readonly unreadable: readonly Hit[];
 }
 
 /** The versions that it opens stay in the chart's cache, so a display context that is built from there agrees with it. */
@@ -60,7 +61,7 @@ export async function findCurrent(
   const opened = new Set([...records, ...known].map(({ hit }) => entryIdOf(hit)));
   const unreplaced = records.filter(({ hit }) => !isReplaced(hit));
   const possible = await findPossibleVersions(chart, unreplaced, options, scope);
-  const { records: found, unavailable } = await chart.openAvailable(
+  const { records: found, ...lacking } = await chart.openAvailable(
     possible.filter((hit) => !opened.has(entryIdOf(hit))),
     options,
   );
@@ -68,7 +69,7 @@ export async function findCurrent(
   const successors = [...findSuccessors([...records, ...others])].map(
     ([{ hit }, next]) => [toHex(hit.recordId), next.hit.recordId] as const,
   );
-  return { current: currentRecords(records, others), successors: new Map(successors), unavailable };
+  return { current: currentRecords(records, others), successors: new Map(successors), ...lacking };
 }
 
 /**

@@ -3,12 +3,14 @@ import { toHex } from '#crypto';
 import { uniqueBy } from '../../network/collections.ts';
 import type { SearchGap } from '../../records/search/search-gaps.ts';
 import type { Hit, SearchResult } from '../../records/search/search.ts';
+import type { OpenedRecords } from './source.ts';
 
 /**
  * One reason why a result may be incomplete. In addition to the reasons of `SearchGap`:
  * - `partial`: the search stopped early, for example at its `limit`.
  * - `unavailable`: the node cannot fetch these records now, for example because it is offline.
- * - `unreadable`: these records are labelled as FHIR but cannot be parsed.
+ * - `unreadable`: these records do not decrypt, or are labelled as FHIR but cannot be parsed. Waiting does not help; see
+ *   `chart.setAside`.
  * - `replaced`: these records have a newer version that the reader cannot open.
  * - `summary-behind`: the emergency summary may lack recent entries.
  * - `unsearched`: the text of these records was not searched. `fullText: 'all'` searches it.
@@ -53,6 +55,15 @@ export const searchGaps = ({ complete, gap }: Pick<SearchResult, 'complete' | 'g
 
 export const recordGaps = (reason: ChartGap['reason'], records: readonly Hit[]): ChartGap[] =>
   records.length === 0 ? [] : [{ reason, records }];
+
+/** The gaps that these openings leave. */
+export const openingGaps = (...openings: readonly Omit<OpenedRecords, 'records'>[]): ChartGap[] =>
+  (['unavailable', 'unreadable'] as const).flatMap((reason) =>
+    recordGaps(
+      reason,
+      openings.flatMap((opening) => opening[reason]),
+    ),
+  );
 
 /** Merges the gaps of several steps, so that each reason appears once. */
 export function completenessOf(...gaps: (readonly ChartGap[])[]): Completeness {

@@ -5,7 +5,7 @@ import type { Hit } from '../../records/search/search.ts';
 import { replacedIdsOf, replacesKeyword } from '../../records/search/upheld.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
-import { completenessOf, recordGaps, searchGaps } from './gaps.ts';
+import { completenessOf, openingGaps, searchGaps } from './gaps.ts';
 import { findPossibleVersions } from './find-current.ts';
 import type { OpenedRecords } from './source.ts';
 import type { Reading } from './read-current.ts';
@@ -72,7 +72,7 @@ export async function readHistory(
     ...completenessOf(
       searchGaps(found),
       searchGaps({ complete: !isCut, gap: chart.share ? 'not-shared' : 'keys-missing' }),
-      recordGaps('unavailable', [...unavailable, ...candidates.unavailable]),
+      openingGaps({ unavailable, unreadable: hits.filter((hit) => chart.unreadable.has(hit)) }, candidates),
       await chart.replacedOutOfReach(hits, options),
     ),
   };

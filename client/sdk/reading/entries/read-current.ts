@@ -19,7 +19,7 @@ import type { FoundRecords, RecordQuery } from './source.ts';
 import { findCurrent } from './find-current.ts';
 import {
   completenessOf,
-  recordGaps,
+  openingGaps,
   searchGaps,
   type ChartGap,
   type Completeness,
@@ -128,27 +128,22 @@ export async function openCurrent(
   const { type, text = '', categories, months, limit } = query;
   const newest = found.hits.filter((hit) => !isReplaced(hit));
   const hits = newest.slice(0, limit);
-  const { records, unavailable } = await chart.openAvailable(hits, options);
-  const fhir = records.filter(({ mediaType }) => mediaType === 'application/fhir+json');
-  const { readable = [], unreadable = [] } = Object.groupBy(fhir, (record) =>
-    parseRecordResource(record) ? 'readable' : 'unreadable',
+  const opened = await chart.openAvailable(hits, options);
+  const readable = opened.records.filter(
+    (record) => record.mediaType === 'application/fhir+json' && parseRecordResource(record),
   );
   const matches = readable.filter((record) => isInRangesOf(text, parseRecordResource(record)));
   const isNarrowed = text !== '' || (categories ?? months) !== undefined || hits.length < newest.length;
   const versions = isNarrowed
     ? await findCurrent(chart, matches, options, { known: readable })
-    : { current: currentRecords(matches, readable), unavailable: [] };
+    : { current: currentRecords(matches, readable), unavailable: [], unreadable: [] };
   return {
     records: withoutRepeatedReadings(versions.current),
     ...completenessOf(
       searchGaps(found),
       (await chart.share?.gapsFor(query, options)) ?? [],
       searchGaps({ complete: hits.length === newest.length }),
-      recordGaps('unavailable', [...unavailable, ...versions.unavailable]),
-      recordGaps(
-        'unreadable',
-        unreadable.map(({ hit }) => hit),
-      ),
+      openingGaps(opened, versions),
       await chart.replacedOutOfReach(found.hits, options),
       matches.length === 0 && type !== undefined ? await unknownTypeGaps(type) : [],
     ),

@@ -4,7 +4,7 @@
  */
 import { CATEGORIES } from '#client/clinical';
 import type { ReadingClient } from '../reading-client.ts';
-import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { skippingUnreadable, type OpenedRecord } from '../../records/store/open-record.ts';
 import type { Hit, SearchInit, SearchResult } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 
@@ -25,7 +25,10 @@ export type FoundRecords = Pick<SearchResult, 'hits' | 'height' | 'complete' | '
 
 export interface OpenedRecords {
   readonly records: readonly OpenedRecord[];
+  /** The records that the node cannot fetch now. */
   readonly unavailable: readonly Hit[];
+  /** The records that their writer damaged. Waiting does not help. */
+  readonly unreadable: readonly Hit[];
 }
 
 export interface ChartSource {
@@ -34,7 +37,7 @@ export interface ChartSource {
   search(query: RecordQuery, options: CallOptions): Promise<FoundRecords>;
   /**
    * Decrypts records once their audit line is committed or queued. Unless `isTolerant`, an unavailable record
-   * fails the call.
+   * fails the call. A damaged one never does.
    */
   open(hits: readonly Hit[], options: CallOptions, isTolerant: boolean): Promise<OpenedRecords>;
   /** Awaited before cached records are handed out again. */
@@ -52,10 +55,12 @@ export function keyHolderSource(client: ReadingClient, resolve: ChartSource['pat
         { ...query, categories, keywords, patient: await patient(options) },
         options,
       ),
-    open: async (hits, options, isTolerant) =>
-      isTolerant
-        ? await client.records.openAvailable(hits, options)
-        : { records: await client.records.openAll(hits, options), unavailable: [] },
+    async open(hits, options, isTolerant) {
+      if (isTolerant) return await client.records.openAvailable(hits, options);
+      const unreadable: Hit[] = [];
+      const records = await client.records.openAll(hits, skippingUnreadable(options, unreadable));
+      return { records, unavailable: [], unreadable };
+    },
     reopen: (hits, options) => client.records.reopened(hits, options),
   };
 }

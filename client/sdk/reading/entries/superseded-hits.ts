@@ -1,7 +1,6 @@
 /** Applies `findCurrent` for the lists that hand out hits instead of opened records: alerts and results to review. */
 import { BoundedMap } from '#base';
 import { equalBytes, toHex } from '#crypto';
-import { ClientError } from '#node/api';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -57,8 +56,8 @@ export class SupersededHits {
     const doubtful = hits.filter(({ compartment }) => categories.has(compartment.category));
     if (doubtful.length === 0) return hits;
     const chart = await this.#chartOf(source, options);
-    const opened = await chart.openAvailable(doubtful.slice(0, OPENED_MAX), options).catch(unlessMalformed);
-    this.remember(opened?.records ?? []);
+    const opened = await chart.openAvailable(doubtful.slice(0, OPENED_MAX), options);
+    this.remember(opened.records);
     return await this.mark(source, hits, options);
   }
 
@@ -90,17 +89,12 @@ export class SupersededHits {
   }
 }
 
-/** `findCurrent` for a list of work, in which a malformed record must not hide the others. */
+/** The `successors` of `findCurrent`, for a list of work. */
 export async function findSuccessorIds(
   chart: ChartRecords,
   imports: readonly OpenedRecord[],
   options: CallOptions,
 ): Promise<ReadonlyMap<string, Uint8Array>> {
-  const found = await findCurrent(chart, imports, options, { isListing: true }).catch(unlessMalformed);
-  return found?.successors ?? new Map();
-}
-
-function unlessMalformed(error: unknown): undefined {
-  if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-  return undefined;
+  const found = await findCurrent(chart, imports, options, { isListing: true });
+  return found.successors;
 }

@@ -5,7 +5,6 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { EXTRACT_CATEGORIES, extractSources, monthAt, monthsBetween } from '#client/clinical';
 import type { RecordEntry } from '#consensus/ledger';
-import { ClientError } from '#node/api';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import { recordGaps, type ChartGap } from '../entries/gaps.ts';
 import { parseRecordResource } from '../../records/store/versions.ts';
@@ -44,19 +43,15 @@ export async function openExtracts(
   gaps?: ChartGap[],
 ): Promise<StoredExtract[]> {
   if (hits.length === 0) return [];
-  try {
-    const { records, unavailable } = await chart.source.open(
-      hits,
-      { ...options, reports: 'on-disclosure' },
-      true,
-    );
-    gaps?.push(...recordGaps('unavailable', unavailable));
-    return await withSources(chart, records, options);
-  } catch (error) {
-    if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-    if (hits.length === 1) return [];
-    return (await Promise.all(hits.map((hit) => openExtracts(chart, [hit], options, gaps)))).flat();
-  }
+  const { records, unavailable, unreadable } = await chart.source.open(
+    hits,
+    { ...options, reports: 'on-disclosure' },
+    true,
+  );
+  gaps?.push(...recordGaps('unavailable', unavailable));
+  // A damaged extract names no source, so it counts as outdated and is withdrawn.
+  const empty = unreadable.map((hit) => ({ hit, mediaType: '', resource: new Uint8Array(), keywords: [] }));
+  return await withSources(chart, [...records, ...empty], options);
 }
 
 export async function withSources(

@@ -2,7 +2,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { extractSectionOf, isFromImport, isNotice, isPictureNotice, type AuthorKind } from '#client/clinical';
 import type { ChartRecords } from '../entries/chart-records.ts';
-import { recordGaps, type ChartGap } from '../entries/gaps.ts';
+import { openingGaps, recordGaps, type ChartGap } from '../entries/gaps.ts';
 import { authorKindOf, oldestFirst, parseRecordResource } from '../../records/store/versions.ts';
 import { uniqueBy } from '../../network/collections.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -22,7 +22,7 @@ export async function readExtracts(
   options: CallOptions,
 ): Promise<{ records: OpenedRecord[]; gaps: ChartGap[] }> {
   if (hits.length === 0) return { records: [], gaps: [] };
-  const { records, unavailable } = await chart.openAvailable(hits.toSorted(oldestFirst), options);
+  const { records, ...lacking } = await chart.openAvailable(hits.toSorted(oldestFirst), options);
   const held = new Set(opened.map(({ hit }) => entryIdOf(hit)));
   const needed = (await withSources(chart, records, options)).filter(
     ({ sources: [document] }) => document === undefined || !held.has(toHex(document.id)),
@@ -34,7 +34,7 @@ export async function readExtracts(
   return {
     records: await withAuthors(chart, uniqueBy(current, topicOf), options),
     gaps: [
-      ...recordGaps('unavailable', unavailable),
+      ...openingGaps(lacking),
       ...recordGaps(
         'replaced',
         outdated.map(({ hit }) => hit),

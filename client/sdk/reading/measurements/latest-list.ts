@@ -26,6 +26,7 @@ import { measuresOf, type Measure } from './measures.ts';
 import { OpenedMeasurements } from './opened-measurements.ts';
 import type { Unopened } from './repeats.ts';
 import { walk } from './walk.ts';
+import { openingGaps } from '../entries/gaps.ts';
 
 /** Release 0.5.0 proves every listed record for its first screen. */
 const LISTED_MAX = 512;
@@ -98,7 +99,8 @@ export async function openList(
   const hits = [...found.hits.filter((hit) => hit.height > height), ...devices];
 
   const before = await chart.openAvailable(listed, options).catch(unlessMisfiled);
-  if (before === undefined || resourcesOf(before.records).some(mayBeOtherPatient)) return undefined;
+  if (before === undefined || listed.some((hit) => chart.unreadable.has(hit))) return undefined;
+  if (resourcesOf(before.records).some(mayBeOtherPatient)) return undefined;
   await opened.open(listed, () => false);
   const unopened = await walk(opened, { ...found, hits, scope }, { limit, mayBeLate });
   if (unopened.needed.length > 0) return undefined;
@@ -117,9 +119,9 @@ const mayBeLate = (record: OpenedRecord): boolean =>
   hadOtherVersion(record) ||
   (hasSource(record) && !record.keywords.some(({ keyword }) => keyword === TAGGED_KEYWORD));
 
-/** A checkpoint may name a wrong compartment. A record that is really damaged fails the walk too. */
+/** A checkpoint may name a compartment for which the reader has no keys. */
 function unlessMisfiled(error: unknown): undefined {
-  if (error instanceof ClientError && ['record-invalid', 'no-access'].includes(error.code)) return undefined;
+  if (error instanceof ClientError && error.code === 'no-access') return undefined;
   throw error;
 }
 
@@ -178,7 +180,7 @@ async function chooseList(
 ): Promise<LatestList<Hit> | undefined> {
   const chosen = neededRecords(opened);
   // Undoing a merge changes its copies' standing without a new record.
-  if (opened.unavailable.length > 0 || resourcesOf(chosen).some(mayBeOtherPatient)) return undefined;
+  if (openingGaps(opened).length > 0 || resourcesOf(chosen).some(mayBeOtherPatient)) return undefined;
   const provisional = await provisionalAmong(opened, chosen);
   const ageMs = timeMs - Math.min(...[...provisional].map(({ hit }) => hit.timeMs));
   const provisionalDays = provisional.size === 0 ? 0 : PROVISIONAL_DAYS.find((days) => days * DAY_MS > ageMs);

@@ -38,6 +38,7 @@ import type { ChartRecords } from '../entries/chart-records.ts';
 import type { FoundRecords, RecordQuery } from '../entries/source.ts';
 import { maybeAfter, ZONES_MS } from './filing-time.ts';
 import { OpenedMeasurements, toSeriesRecord } from './opened-measurements.ts';
+import { openingGaps } from '../entries/gaps.ts';
 
 /** The longer window is searched only if the shorter one has no value. It must match the text on the pages. */
 const [RECENT_MS, EARLIER_MS] = [3 * DAY_MS, 30 * DAY_MS];
@@ -128,7 +129,7 @@ export class NewestSigns {
       const { complete } = await this.#search({});
       return {
         ...values,
-        isComplete: complete && opened.unavailable.length === 0,
+        isComplete: complete && openingGaps(opened).length === 0,
         isCapped: opened.rest(late.flat()).length > 0,
       };
     }

@@ -16,6 +16,7 @@ import {
 import { idOf, resourcesOf } from '../checkpoint/key-sources.ts';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import { findCurrent } from '../entries/find-current.ts';
+import type { OpenedRecords } from '../entries/source.ts';
 
 /** Finds the patient among her Patient resources, or elsewhere. */
 export type FindOwner = (identity: readonly OpenedRecord[]) => Promise<Resource | undefined>;
@@ -35,6 +36,7 @@ export class OpenedMeasurements {
   readonly options: CallOptions;
   /** The records that the node cannot fetch now. */
   readonly unavailable: Hit[] = [];
+  readonly unreadable: Hit[] = [];
   readonly #identityHits: readonly Hit[];
   readonly #findOwner: FindOwner | undefined;
   readonly #tried = new Set<string>();
@@ -71,12 +73,12 @@ export class OpenedMeasurements {
     const { chart, options } = this;
     const wanted = uniqueBy(this.rest(hits), idOf);
     for (const hit of wanted) this.#tried.add(idOf(hit));
-    const { records, unavailable } = await chart.openAvailable(wanted, options);
+    const { records, ...lacking } = await chart.openAvailable(wanted, options);
     this.#records.push(...records);
-    this.unavailable.push(...unavailable);
+    this.#lack(lacking);
     if (records.length > 0) this.#identity ??= await this.#openIdentity();
     const versions = await findCurrent(chart, records.filter(mayBeLate), options, { isListing: true });
-    this.unavailable.push(...versions.unavailable);
+    this.#lack(versions);
   }
 
   /** The context of these records alone. By default it is that of the chart's cache, which has their other versions. */
@@ -85,9 +87,14 @@ export class OpenedMeasurements {
     return buildDisplayContext(all, this.#identity?.owner);
   }
 
-  async #openIdentity(): Promise<{ records: readonly OpenedRecord[]; owner: Resource | undefined }> {
-    const { records, unavailable } = await this.chart.openAvailable(this.#identityHits, this.options);
+  #lack({ unavailable, unreadable }: Omit<OpenedRecords, 'records'>): void {
     this.unavailable.push(...unavailable);
+    this.unreadable.push(...unreadable);
+  }
+
+  async #openIdentity(): Promise<{ records: readonly OpenedRecord[]; owner: Resource | undefined }> {
+    const { records, ...lacking } = await this.chart.openAvailable(this.#identityHits, this.options);
+    this.#lack(lacking);
     if (this.#findOwner) return { records, owner: await this.#findOwner(records) };
     const patient = await this.chart.source.patient(this.options);
     const current = resourcesOf(records.filter(({ hit }) => !isReplaced(hit)));

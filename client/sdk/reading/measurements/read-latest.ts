@@ -45,6 +45,7 @@ export interface LatestReach {
 export interface LatestRecords extends LatestReach {
   readonly records: readonly OpenedRecord[];
   readonly unavailable: readonly Hit[];
+  readonly unreadable: readonly Hit[];
 }
 
 /** For a delegate, the result covers the shared months. */
@@ -71,9 +72,9 @@ export async function readLatest(
     const { readOlder } = await import('./read-older.ts').catch(throwUnreachable);
     return await readOlder(opened, { months, recent: hits, state, isWhole: reach === 'whole' });
   }
-  const [{ records, unavailable }, unopened] = [opened, opened.rest(hits)];
+  const [{ records, unavailable, unreadable }, unopened] = [opened, opened.rest(hits)];
   const gaplessFromMs = Math.max(Date.parse(since), newestMeasuredMs(unopened));
-  return { records, unavailable, found, since, unopened, gaplessFromMs };
+  return { records, unavailable, unreadable, found, since, unopened, gaplessFromMs };
 }
 
 /** Under a share, opening a record involves several institutions, and a wearable writes hundreds. */

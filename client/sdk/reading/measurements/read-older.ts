@@ -39,6 +39,7 @@ export async function readOlder(opened: OpenedMeasurements, init: OlderInit): Pr
     // A value from before `since` may not be the latest.
     records: opened.records.filter(({ hit }) => isCovered(hit)),
     unavailable: opened.unavailable,
+    unreadable: opened.unreadable,
     unopened: uniqueBy(
       opened.rest([...reach.unopened, ...(reach.isListed ? recent : []), ...unopenedStreams]),
       idOf,

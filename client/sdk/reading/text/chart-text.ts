@@ -57,8 +57,6 @@ class TextMemory {
   readonly scopes = new BoundedMap<string, { version: string; listing: TextListing; unasked?: Hit[] }>(
     SCOPES_MAX,
   );
-  /** The records that do not decrypt. */
-  readonly invalid = new Set<string>();
   /** The texts of large records that left the cache. */
   readonly released = new Map<string, EntryText>();
   /** An entry shows the names of others, so its text lasts only until the chart or its cache changes. */
@@ -89,6 +87,7 @@ export class ChartText {
   readonly #unavailable = new Map<string, Hit>();
   #texts: { readonly hit: Hit; readonly text: EntryText }[] = [];
   #unopened: Hit[] = [];
+  #unreadable: Hit[] = [];
   #hasUnopenedFiles = false;
 
   private constructor(
@@ -147,6 +146,8 @@ export class ChartText {
     const files = this.#unread(await this.#findFiles(this.#unreleased(records), isLacking));
     this.#unopened = [...this.#unread(this.#entries), ...files];
     this.#hasUnopenedFiles = files.length > 0;
+    const listed = [...this.#entries, ...this.#scope.listing.binaries];
+    this.#unreadable = await this.#chart.unreadable.outstandingAmong(listed, this.#options);
     const byId = new Map((await this.#withoutStaleExtracts(records)).map((one) => [idOf(one.hit), one]));
     const inScope = new Set([...this.listed.hits, ...this.#visible.extracts].map(idOf));
     const textOf = this.#textReader();
@@ -211,23 +212,14 @@ export class ChartText {
 
   /** The reasons why a match may be missing. A record among `hits` needs no searching. */
   gaps(hits: readonly Hit[]): ChartGap[] {
-    const [found, { invalid }] = [new Set(hits.map(idOf)), this.#memory];
-    const {
-      unavailable = [],
-      unreadable = [],
-      unsearched = [],
-    } = Object.groupBy(
-      this.#unopened.filter((hit) => !found.has(idOf(hit))),
-      (hit) =>
-        this.#unavailable.has(idOf(hit))
-          ? 'unavailable'
-          : invalid.has(idOf(hit))
-            ? 'unreadable'
-            : 'unsearched',
+    const found = new Set(hits.map(idOf));
+    const isUnfound = (hit: Hit): boolean => !found.has(idOf(hit));
+    const { unavailable = [], unsearched = [] } = Object.groupBy(this.#unopened.filter(isUnfound), (hit) =>
+      this.#unavailable.has(idOf(hit)) ? 'unavailable' : 'unsearched',
     );
     return [
       ...recordGaps('unavailable', unavailable),
-      ...recordGaps('unreadable', unreadable),
+      ...recordGaps('unreadable', this.#unreadable.filter(isUnfound)),
       ...recordGaps('unsearched', unsearched),
       ...recordGaps(
         'no-text',
@@ -345,21 +337,15 @@ export class ChartText {
     memory.derived = undefined;
   }
 
-  /** Opens what it can. A record that is unavailable or does not decrypt costs only itself. */
+  /** Opens what it can. */
   async #open(hits: readonly Hit[]): Promise<void> {
-    const { invalid } = this.#memory;
-    const unread = this.#unread(hits).filter(
-      (hit) => !invalid.has(idOf(hit)) && !this.#unavailable.has(idOf(hit)),
-    );
+    const unread = this.#unread(hits).filter((hit) => !this.#unavailable.has(idOf(hit)));
     try {
       const { unavailable } = await this.#chart.openAvailable(unread, this.#options);
       for (const hit of unavailable) this.#unavailable.set(idOf(hit), hit);
     } catch (error) {
-      const code = error instanceof ClientError ? error.code : undefined;
-      if (code === 'not-enough-conversions') for (const hit of unread) this.#unavailable.set(idOf(hit), hit);
-      else if (code !== 'record-invalid') throw error;
-      else if (unread.length === 1) for (const hit of unread) invalid.add(idOf(hit));
-      else for (const half of chunks(unread, Math.ceil(unread.length / 2))) await this.#open(half);
+      if (!(error instanceof ClientError) || error.code !== 'not-enough-conversions') throw error;
+      for (const hit of unread) this.#unavailable.set(idOf(hit), hit);
     }
   }
 

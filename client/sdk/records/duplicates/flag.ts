@@ -11,6 +11,7 @@ import type { UploadRecord } from '../store/seal-and-upload.ts';
 import type { Hit } from '../search/search.ts';
 import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
 import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
+import { skippingUnreadable } from '../store/open-record.ts';
 
 const TEXT =
   'A second record was reported for this patient. Its entries have not all been copied to this chart.';
@@ -129,7 +130,7 @@ export async function findEarlierCopying(
   // Those releases filed a Flag only under `other`. Any other ending is a later merge's, or was entered by hand.
   const [ended] = await records.openAll(
     all.filter(({ recordId, compartment }) => toHex(recordId) === next && compartment.category === 'other'),
-    unlogged(options),
+    skippingUnreadable(unlogged(options)),
   );
   if (!ended || ended.keywords.some(({ keyword }) => keyword === RECEIPTS_KEYWORD)) return undefined;
   const isFinished = isClinicianKind(ended.writerRole) && tryParseResource(ended)?.['status'] === 'inactive';

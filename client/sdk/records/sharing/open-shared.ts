@@ -16,6 +16,8 @@ import { throwIfAborted, type CallOptions } from '../../network/transport/call-o
 import {
   fetchVerifiedHeaders,
   openUnlessErased,
+  skipUnreadable,
+  unreadableError,
   type AnchoredHeader,
   type OpenedRecord,
 } from '../store/open-record.ts';
@@ -174,7 +176,7 @@ async function convertBatch(
   // The request does not name its patient, and her new audit line must not empty the reader's views.
   connection.state.views.expectAdvance([toHex(stateKeys.auditCount(request.grant.patient))]);
   const converted = await convertItems(connection, wanted, body, access, options);
-  return { converted, items: openSlots(connection, converted, wanted) };
+  return { converted, items: openSlots(connection, converted, wanted, options) };
 }
 
 async function openConverted(
@@ -321,12 +323,12 @@ async function prepareConversionItems(
   // A request that is already committed names all the hits, so none may be missing.
   if (isAskedFor && anchored.length < hits.length)
     throw new ClientError('not-found', { what: 'erased record' });
-  return anchored.map((one) => {
+  return anchored.flatMap((one) => {
     const found = granted.get(one.hit);
     const slot = found ? slotFor(one.header, found.compartment) : -1;
-    if (!found || slot < 0)
-      throw errorFor('compartment-locked', { what: 'the record has no slot of this compartment' });
-    return { ...one, slot, rekey: found.rekey, compartment: found.compartment };
+    if (found && slot >= 0) return { ...one, slot, rekey: found.rekey, compartment: found.compartment };
+    const error = errorFor('compartment-locked', { what: 'the record has no slot of this compartment' });
+    return skipUnreadable(one.hit, error, isAskedFor ? {} : options) ?? [];
   });
 }
 
@@ -343,12 +345,13 @@ function openSlots(
   { backend, keys }: Connection,
   { grant, honest }: ConversionResult,
   wanted: readonly ConversionItem[],
+  options: CallOptions,
 ): ConvertedItem[] {
   const combinerOf = memoize((rekeyIndex: number) => {
     const rekey = grant.rekeys[rekeyIndex];
     return rekey && combiner(backend, { delegate: keys, grantId: grant.id, rekeyIndex, rekey });
   });
-  return wanted.map((one, item) => {
+  return wanted.flatMap((one, item) => {
     const conversions = honest.flatMap(({ index, items }) => {
       const found = items.find((converted) => converted.item === item);
       return found ? [{ index, point: found.point, proof: found.proof }] : [];
@@ -361,6 +364,6 @@ function openSlots(
     } catch (error) {
       if (!(error instanceof CryptoError)) throw error;
     }
-    throw new ClientError('record-invalid', { what: 'does not open' });
+    return skipUnreadable(one.hit, unreadableError(one.hit), options) ?? [];
   });
 }

@@ -16,6 +16,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Records } from './records.ts';
 import { asHistory, resourceRecord, tryParseResource, type ResourceRecordInit } from './resource-record.ts';
 import type { UploadRecord } from './seal-and-upload.ts';
+import { skippingUnreadable } from './open-record.ts';
 
 /** Prepares an item of `openRecords` for `records.uploadOnce`, with its original bytes and its origin. */
 export function importedRecord(
@@ -108,7 +109,8 @@ export async function withoutEqualContent(
       options,
     );
     const kept = await reader.withoutLost(hits, options);
-    for await (const record of reader.openEach(kept, options)) stored.add(digestOf(record));
+    for await (const record of reader.openEach(kept, skippingUnreadable(options)))
+      stored.add(digestOf(record));
   }
   const copies = new Set(compared.filter((record) => stored.has(digestOf(record))));
   return records.filter((record) => !copies.has(record));

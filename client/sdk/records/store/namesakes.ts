@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import { CATEGORIES } from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit } from '../search/search.ts';
-import type { OpenedRecord } from './open-record.ts';
+import { skippingUnreadable, type OpenedRecord } from './open-record.ts';
 import type { Records } from './records.ts';
 import { entryIdOf } from './refiled.ts';
 import { idKeywordOf } from './version-keywords.ts';
@@ -49,7 +49,7 @@ export async function findRepeatable(
       options,
     );
     const others = hits.filter((hit) => linked.has(entryIdOf(hit)));
-    known.push(...(await reader.openAll(others, options)));
+    known.push(...(await reader.openAll(others, skippingUnreadable(options))));
   }
   const corrections = findCorrections(known);
   const corrected = new Set(corrections.values());

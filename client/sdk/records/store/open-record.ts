@@ -51,6 +51,12 @@ export interface OpenOptions extends CallOptions {
    * record fails the call.
    */
   readonly onUnavailable?: (hit: Hit) => void;
+  /**
+   * Called for each record that its writer damaged, which is then left out. Waiting does not cure it. Without this, such a
+   * record fails the call.
+   * @internal
+   */
+  readonly onUnreadable?: (hit: Hit) => void;
 }
 
 /** Options with which an opening leaves out the records that the node cannot get, and adds them to `unavailable`. */
@@ -58,6 +64,23 @@ export const skippingUnavailable = (options: CallOptions, unavailable: Hit[] = [
   ...options,
   onUnavailable: (hit) => void unavailable.push(hit),
 });
+
+/** Options with which an opening leaves out the damaged records, and adds them to `unreadable`. */
+export const skippingUnreadable = (options: CallOptions, unreadable: Hit[] = []): OpenOptions => ({
+  ...options,
+  onUnreadable: (hit) => void unreadable.push(hit),
+});
+
+/** Leaves out a record that does not open, if the caller allows that. @throws `error` otherwise */
+export function skipUnreadable(hit: Hit, error: ClientError, { onUnreadable }: OpenOptions): undefined {
+  if (onUnreadable === undefined) throw error;
+  onUnreadable(hit);
+  return undefined;
+}
+
+/** The error for a record that does not open. */
+export const unreadableError = ({ recordId }: Hit): ClientError =>
+  new ClientError('record-invalid', { what: 'does not open', id: toHex(recordId) });
 
 export interface AnchoredHeader {
   readonly hit: Hit;
@@ -114,7 +137,7 @@ export async function fetchVerifiedHeaders(
   );
   const present = await proveHits(connection, hits, options);
   const headers = await mapConcurrently(present, (proven) =>
-    unlessErased(connection, proven.hit, options, async () => {
+    tryOpening(connection, proven.hit, options, async () => {
       throwIfAborted(options);
       const bytes = await headerBlocks.get(proven.hit.header, options);
       return await verifyHeader(connection, proven, bytes, keyOf(proven.hit));
@@ -181,7 +204,7 @@ export async function openUnlessErased(
 ): Promise<OpenedRecord | undefined> {
   const open = (): Promise<RecordContent> =>
     openContent({ backend: connection.backend, blocks }, header, key, options);
-  const content = await unlessErased(connection, hit, options, open);
+  const content = await tryOpening(connection, hit, options, open);
   if (content === undefined) return undefined;
   const record = {
     ...content,
@@ -203,12 +226,12 @@ const mayHoldCopy = ({ origin, keywords, resource }: RecordContent): boolean =>
     new TextDecoder().decode(resource).includes('duplicate'));
 
 /**
- * Runs `open`. Returns undefined if its blocks are missing because the record was erased after the ledger was
- * read.
+ * Runs `open`. Returns undefined if the record was erased after the ledger was read, or if it is unavailable or damaged
+ * and the options allow that.
  *
  * @throws what `open` throws
  */
-async function unlessErased<T>(
+async function tryOpening<T>(
   connection: Connection,
   hit: Hit,
   options: OpenOptions,
@@ -217,7 +240,9 @@ async function unlessErased<T>(
   try {
     return await open();
   } catch (error) {
-    if (!(error instanceof ClientError) || error.api?.code !== 'block-unavailable') throw error;
+    if (!(error instanceof ClientError)) throw error;
+    if (error.code === 'record-invalid') return skipUnreadable(hit, error, options);
+    if (error.api?.code !== 'block-unavailable') throw error;
     const { get } = await connection.state.read(
       [stateKeys.record(hit.recordId), stateKeys.person(hit.patient)],
       withoutView(options),

@@ -6,6 +6,7 @@ import {
   filingMonthOf,
   isAddresseeKeyword,
   isListEntry,
+  isNestedTooDeeply,
   KEYWORDS_MAX,
   keywordsOf,
   MORE_WORDS_KEYWORD,
@@ -103,6 +104,7 @@ export function tryParseResource({
   readonly resource: Uint8Array;
   readonly origin?: Origin;
 }): Resource | undefined {
+  if (isNestedTooDeeply(resource)) return undefined;
   try {
     return withOrigin(parseResource(resource), origin);
   } catch {

@@ -13,16 +13,17 @@ import {
   createRecordContext,
   findVersions,
   isClinicianKind,
+  isNestedTooDeeply,
   isObject,
   markCorrection,
-  parseResource,
-  withAuthorship,
-  type AuthorKind,
-  type Authorship,
   parseJsonKeepingDecimals,
+  parseResource,
   toR4,
+  withAuthorship,
   withEditNote,
   withOrigin,
+  type AuthorKind,
+  type Authorship,
   type Origin,
   type RecordContext,
   type Resource,
@@ -163,7 +164,12 @@ export function parseRecordResource(record: RecordContent): Resource | undefined
   return found;
 }
 
+/** Whether a record is labelled as FHIR but holds no resource. */
+export const isMalformed = (record: RecordContent): boolean =>
+  record.mediaType === 'application/fhir+json' && parseRecordResource(record) === undefined;
+
 function parse(bytes: Uint8Array): Resource | undefined {
+  if (isNestedTooDeeply(bytes)) return undefined;
   try {
     const value = parseJsonKeepingDecimals(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
     return isObject(value) && typeof value['resourceType'] === 'string' ? toR4(value as Resource) : undefined;

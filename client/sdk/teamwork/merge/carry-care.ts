@@ -10,7 +10,7 @@ import { correctionChains } from '../../records/store/versions.ts';
 import type { TeamworkClient } from '../teamwork-client.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { DESK_SYSTEM, deskSystemOf, isOwner } from '../../records/patient/owner-resource.ts';
-import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { skippingUnreadable, type OpenedRecord } from '../../records/store/open-record.ts';
 import { resourceRecord, tryParseResource } from '../../records/store/resource-record.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Merge } from '../../records/duplicates/receipts.ts';
@@ -155,7 +155,7 @@ async function openOwner(
   const query = { patient, categories: ['demographics'], keywords: 'type:Patient', isByPeople: true };
   const { hits } = await client.records.search(query, options);
   for (const chain of correctionChains(hits.toReversed())) {
-    const versions = await client.records.openAll(chain, options);
+    const versions = await client.records.openAll(chain, skippingUnreadable(options));
     const newest = versions.find(({ hit }) => hit.amendedBy === null);
     if (newest && versions.map(tryParseResource).some((one) => one && isOwner(one, patient))) return newest;
   }

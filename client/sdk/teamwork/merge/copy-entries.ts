@@ -27,6 +27,7 @@ import {
 import type { Merge } from '../../records/duplicates/receipts.ts';
 import type { CopiedRecords, MergeContext } from './merge.ts';
 import { openWriter } from './writer.ts';
+import { openingGaps } from '../../reading/entries/gaps.ts';
 
 const BATCH_RECORDS = 32;
 
@@ -88,7 +89,7 @@ export async function copyEntries(
   for (const round of rounds.filter(({ length }) => length > 0)) {
     for (const batch of chunks(round, BATCH_RECORDS)) {
       onProgress?.({ what: 'opened', done, total: planned.size });
-      const { records: originals, unavailable } = await client.records.openAvailable(batch, options);
+      const { records: originals, ...lacking } = await client.records.openAvailable(batch, options);
       const marks = await checkDuplicate(context, merge, withoutView(options));
       const queued: QueuedRecord[] = [];
       for (const original of originals) {
@@ -107,7 +108,7 @@ export async function copyEntries(
       await write(queued);
       done += batch.length;
       result.copied += queued.length;
-      result.complete &&= unavailable.length === 0;
+      result.complete &&= openingGaps(lacking).length === 0;
     }
     copies = await list();
   }

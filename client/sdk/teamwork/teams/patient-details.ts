@@ -6,7 +6,7 @@ import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { TRANSLITERATIONS } from '../../people/registration/transliterations.ts';
 import { DESK_SYSTEM, isOwner, OWNER_RECORD } from '../../records/patient/owner-resource.ts';
-import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { skippingUnreadable, type OpenedRecord } from '../../records/store/open-record.ts';
 import type { Records } from '../../records/store/records.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { Hit } from '../../records/search/search.ts';
@@ -77,7 +77,7 @@ export async function readDetails(
   const hits = await findDetails(source, patient, options);
   if (hits.length === 0) return undefined;
   const current = hits.filter(({ amendedBy }) => amendedBy === null);
-  const resources = currentPatients(await records.openAll(current, options));
+  const resources = currentPatients(await records.openAll(current, skippingUnreadable(options)));
   return ownerDetails(patient, resources) ?? (resources[0] && detailsOf(resources[0]));
 }
 

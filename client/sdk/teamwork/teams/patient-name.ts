@@ -5,7 +5,7 @@ import type { Chart } from '../../chart/chart.ts';
 import { buildDisplayContext, currentRecords, parseRecordResource } from '../../records/store/versions.ts';
 import { findListed } from '../../reading/checkpoint/lists.ts';
 import type { TeamworkClient } from '../teamwork-client.ts';
-import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { skippingUnreadable, type OpenedRecord } from '../../records/store/open-record.ts';
 import { detailsOf } from './patient-details.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { isOwner, OWNER_RECORD } from '../../records/patient/owner-resource.ts';
@@ -56,18 +56,32 @@ export async function readPatientName(
   const hits = hit === undefined ? (await findListed(chart().records, 'identity', options)).hits : [hit];
   const people = identities(client);
   const name = [toHex(patient), ...hits.map(({ header }) => header.toString())].join();
-  const read = async (records: readonly OpenedRecord[]): Promise<Uint8Array> =>
-    utf8(JSON.stringify((await nameIn?.(records)) ?? patientNameIn(records, ownerIn(records, patient))));
+  const read = async (named: readonly OpenedRecord[]): Promise<Uint8Array> => {
+    const isLost = hit !== undefined && !named.some(parseRecordResource);
+    const records = isLost ? await openIdentities(chart().records, options) : named;
+    return utf8(
+      JSON.stringify((await nameIn?.(records)) ?? patientNameIn(records, ownerIn(records, patient))),
+    );
+  };
   const person =
     people.get(name) ??
     (JSON.parse(
       new TextDecoder().decode(
-        await client.records.digest(hits, read, { ...options, slot: `identity/${toHex(patient)}` }),
+        await client.records.digest(hits, read, {
+          ...skippingUnreadable(options),
+          slot: `identity/${toHex(patient)}`,
+        }),
       ),
     ) as PatientName);
   people.set(name, person);
   lastSeenIdentities(client).set(toHex(patient), person);
   return person;
+}
+
+/** Opens every version of every Patient resource, for when the newest account record is unreadable. */
+async function openIdentities(chart: Chart['records'], options: CallOptions): Promise<OpenedRecord[]> {
+  const query = { categories: ['demographics'], keywords: ['type:Patient'], isByPeople: true };
+  return await chart.openReadable((await chart.find(query, options)).hits, options);
 }
 
 /** The copy of the patient's account details among these records. An older version counts only if there is no other. */

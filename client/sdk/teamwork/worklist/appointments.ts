@@ -5,7 +5,7 @@ import { monthAt, objectsOf, PERIOD_ALL, textOf, upcomingAppointments, type Phra
 import { ClientError } from '#node/api';
 import { findListed, mayBeUpcoming } from '../../reading/checkpoint/lists.ts';
 import { buildDisplayContext, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
-import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { skippingUnreadable, type OpenedRecord } from '../../records/store/open-record.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { TeamworkClient } from '../teamwork-client.ts';
@@ -157,7 +157,10 @@ async function readBooked(
   const read = (opened: readonly OpenedRecord[]): Promise<Uint8Array> =>
     Promise.resolve(utf8(JSON.stringify(bookedIn(opened, nowMs))));
   try {
-    const digest = await records.digest(hits, read, { ...options, slot: `appointments 2/${toHex(patient)}` });
+    const digest = await records.digest(hits, read, {
+      ...skippingUnreadable(options),
+      slot: `appointments 2/${toHex(patient)}`,
+    });
     const booked = JSON.parse(new TextDecoder().decode(digest)) as Booked[];
     const merges = new Set(booked.flatMap((one) => one.merges ?? []));
     if (!(await records.hasMergeChanged(merges, options))) return { booked, isWhole: true };

@@ -12,10 +12,13 @@ import {
   type Resource,
   type UrgentResult,
 } from '#client/clinical';
-import { ClientError } from '#node/api';
 import { isReplaced } from '../../records/store/versions.ts';
 import type { Connection } from '../../network/connection.ts';
-import { skippingUnavailable, type OpenedRecord } from '../../records/store/open-record.ts';
+import {
+  skippingUnavailable,
+  skippingUnreadable,
+  type OpenedRecord,
+} from '../../records/store/open-record.ts';
 import type { Records } from '../../records/store/records.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { Hit, SearchResult } from '../../records/search/search.ts';
@@ -274,23 +277,18 @@ export class AlertLister {
     options: CallOptions,
   ): Promise<void> {
     if (fresh.length === 0) return;
-    try {
-      const opened =
-        'grant' in source
-          ? (await this.#sharing.openShared({ grant: source.grant, hits: fresh }, options)).records
-          : await this.#records.openAll(fresh, options);
-      this.superseded.remember(opened);
-      for (const record of opened) cache.results.set(toHex(record.hit.recordId), resultsOf(record));
-      for (const { hit, origin, merges } of opened) {
-        if (origin?.copy) cache.originals.set(toHex(hit.recordId), fromHex(origin.copy.record));
-        if (merges) cache.merges.set(toHex(hit.recordId), merges);
-      }
-    } catch (error) {
-      if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-      for (const hit of fresh) {
-        if (fresh.length === 1) cache.results.set(toHex(hit.recordId), [UNREADABLE]);
-        else await this.#open(cache, source, [hit], options);
-      }
+    const unreadable: Hit[] = [];
+    const tolerant = skippingUnreadable(options, unreadable);
+    const opened =
+      'grant' in source
+        ? (await this.#sharing.openShared({ grant: source.grant, hits: fresh }, tolerant)).records
+        : await this.#records.openAll(fresh, tolerant);
+    this.superseded.remember(opened);
+    for (const record of opened) cache.results.set(toHex(record.hit.recordId), resultsOf(record));
+    for (const { recordId } of unreadable) cache.results.set(toHex(recordId), [UNREADABLE]);
+    for (const { hit, origin, merges } of opened) {
+      if (origin?.copy) cache.originals.set(toHex(hit.recordId), fromHex(origin.copy.record));
+      if (merges) cache.merges.set(toHex(hit.recordId), merges);
     }
   }
 }

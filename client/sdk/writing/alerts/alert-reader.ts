@@ -4,7 +4,11 @@ import { equalBytes, toHex } from '#crypto';
 import { LIMITS_RECORD, patientLimitsIn, settlingIn, type WriterLimits } from '#client/clinical';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
-import { skippingUnavailable, type OpenedRecord } from '../../records/store/open-record.ts';
+import {
+  skippingUnavailable,
+  skippingUnreadable,
+  type OpenedRecord,
+} from '../../records/store/open-record.ts';
 import type { Records } from '../../records/store/records.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { Hit, SearchInit, SearchResult } from '../../records/search/search.ts';
@@ -70,11 +74,11 @@ export class AlertReader {
     return await sharing.search({ ...wanted, grant: source.grant }, this.#options);
   }
 
-  /** Leaves out the records that the node cannot fetch. */
-  async open(hits: readonly Hit[]): Promise<readonly OpenedRecord[]> {
+  /** Leaves out the records that the node cannot fetch, and the damaged ones, which it adds to `unreadable`. */
+  async open(hits: readonly Hit[], unreadable: Hit[] = []): Promise<readonly OpenedRecord[]> {
     if (hits.length === 0) return [];
     const [{ records, sharing }, source] = [this.#parts, this.#source];
-    const options = skippingUnavailable(this.#options);
+    const options = skippingUnreadable(skippingUnavailable(this.#options), unreadable);
     return 'grant' in source
       ? (await sharing.openShared({ grant: source.grant, hits }, options)).records
       : await records.openAll(hits, options);

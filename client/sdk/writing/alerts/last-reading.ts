@@ -161,14 +161,11 @@ const decode = (bytes: Uint8Array | undefined): unknown =>
 
 /** A record that is not valid holds no reading. @throws ClientError `not-found` if one cannot be fetched now */
 export async function openWhole(reader: AlertReader, hits: readonly Hit[]): Promise<readonly OpenedRecord[]> {
-  try {
-    const records = await reader.open(hits);
-    if (records.length < hits.length) throw new ClientError('not-found', { what: 'a device’s record' });
-    return records;
-  } catch (error) {
-    if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-    return hits.length === 1 ? [] : (await Promise.all(hits.map((hit) => openWhole(reader, [hit])))).flat();
-  }
+  const unreadable: Hit[] = [];
+  const records = await reader.open(hits, unreadable);
+  if (records.length + unreadable.length < hits.length)
+    throw new ClientError('not-found', { what: 'a device’s record' });
+  return records;
 }
 
 const seriesIn = (records: readonly OpenedRecord[]) =>

@@ -189,6 +189,6 @@ async function sourcesAmong(drafts: readonly OpenedRecord[], stored?: StoredChar
   const unopened = originals.filter((hit) => !known.has(idOf(hit)));
   return [
     ...new Set([...sources, ...files.filter(({ hit }) => originals.includes(hit))]),
-    ...((await stored?.chart.open(unopened, stored.options)) ?? []),
+    ...((await stored?.chart.openReadable(unopened, stored.options)) ?? []),
   ];
 }

@@ -78,7 +78,7 @@ export async function shareInForce(
 
 const filingSource = (chart: ChartRecords, { compartments }: ShareKeys): FilingSource => ({
   find: async (_patient, query, options) => (await chart.find({ ...query, withRefiled: true }, options)).hits,
-  open: (_patient, hits, options) => chart.open(hits, options),
+  open: (_patient, hits, options) => chart.openReadable(hits, options),
   compartments: (_patient, months) => compartments.filter(({ name }) => months.includes(name.period)),
   // `confine` refuses an entry that would not reach all its readers, instead of narrowing it.
   writable: async () => () => true,
@@ -134,7 +134,7 @@ async function readLimits(
   if (!id) return { limits: {} };
   const { category, month } = LIMITS_RECORD;
   const { hits } = await chart.find({ categories: [category], months: [month], isByPeople: true }, options);
-  const records = await chart.open(
+  const records = await chart.openReadable(
     hits.filter(({ recordId }) => equalBytes(recordId, id)),
     options,
   );

@@ -249,6 +249,7 @@ function Opened(props: { opened: EmergencyOpened; patient: string; isHidden: boo
       {opened.unavailable === 0 ? null : (
         <Notice tone="halt" {...titleAndText('doctor.emergency.unavailable')} />
       )}
+      {opened.hasUnreadable ? <Notice tone="halt" {...titleAndText('doctor.emergency.unreadable')} /> : null}
       {livePatient === null ? null : (
         <p class="no-print">
           <a href={`/doctor/patients/${livePatient}`}>{t('doctor.emergency.chart')}</a>

@@ -192,7 +192,7 @@ function useWardRows(rows: readonly ListedPatient[]) {
   for (const row of valueOf(banners) ?? [])
     if (row.banner.gap !== 'coming' || !read.has(row.id)) read.set(row.id, row);
   useRetry(
-    patients.filter((id) => ['unread', 'incomplete'].includes(read.get(id)?.banner.gap ?? '')),
+    patients.filter((id) => ['unread', 'unreadable', 'incomplete'].includes(read.get(id)?.banner.gap ?? '')),
     reloadRows,
   );
   // Allergies load first, and that call unlocks the patients' keys.

@@ -1,6 +1,15 @@
 /** The latest readings and test results on the patient's home page, in plain words. */
 import type { Phrase, ResultFlag } from '#client/clinical';
-import { GapNotice, LevelTag, Link, List, ListRow, Literal, Panel, ResultFlags } from '../../design/index.ts';
+import {
+  LeftOutNotice,
+  LevelTag,
+  Link,
+  List,
+  ListRow,
+  Literal,
+  Panel,
+  ResultFlags,
+} from '../../design/index.ts';
 import type { LatestView } from '../../worker/record/measurements/latest.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
@@ -19,7 +28,7 @@ export function HomeMeasurements({ base, latest }: { base: string; latest: Lates
     <CallResult state={latest.state}>
       {(view) => (
         <>
-          {view.proof.unavailable === undefined ? null : <GapNotice proof={view.proof} />}
+          <LeftOutNotice proof={view.proof} />
           <div class="grid">
             <LatestReadings base={base} view={view} />
             <LatestResults base={base} view={view} />

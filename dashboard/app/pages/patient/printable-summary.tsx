@@ -1,4 +1,12 @@
-import { Button, FocusOnMount, GapNotice, Literal, Loading, PatientBanner } from '../../design/index.ts';
+import {
+  Button,
+  FocusOnMount,
+  GapNotice,
+  LeftOutNotice,
+  Literal,
+  Loading,
+  PatientBanner,
+} from '../../design/index.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { patientBase } from '../../router/profile-paths.ts';
@@ -51,7 +59,7 @@ export function PrintableSummary({ patient, onClose }: { patient: string; onClos
                   <CallResult state={latest.state}>
                     {(ready) => (
                       <>
-                        {ready.proof.unavailable === undefined ? null : <GapNotice proof={ready.proof} />}
+                        <LeftOutNotice proof={ready.proof} />
                         {ready.results.length === 0 ? null : (
                           <FurtherResults view={ready} {...{ base, sections }} />
                         )}

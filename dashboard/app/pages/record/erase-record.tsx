@@ -1,4 +1,5 @@
 import '../common/common.css';
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { Button, CheckboxesField, FocusOnMount, Link, Notice, Time } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
@@ -19,20 +20,23 @@ export function EraseRecord({
   view,
   onAsking,
   onDone,
+  children,
 }: {
   chart: ChartLocation;
-  view: RecordView;
+  view: Pick<RecordView, 'id'> & Partial<Pick<RecordView, 'read'>>;
   /** Told whether the dialog is open. */
-  onAsking: (isAsking: boolean) => void;
+  onAsking?: (isAsking: boolean) => void;
   onDone: (result: ErasureView) => void;
+  /** Further consequences, for the dialog. */
+  children?: ComponentChildren;
 }) {
   const { reader, chartRef } = chart;
   const check = useAction('patient.eraseEntry');
   const [plan, setPlan] = useState<ErasureView>();
   const [includeShared, setIncludeShared] = useState(false);
   useLayoutEffect(() => {
-    onAsking(plan !== undefined);
-    return () => onAsking(false);
+    onAsking?.(plan !== undefined);
+    return () => onAsking?.(false);
   }, [plan]);
   if (reader !== 'patient' && reader !== 'guardian') return null;
   const entry = { patient: chartRef.patient, record: view.id, corrects: view.read?.corrects };
@@ -58,6 +62,7 @@ export function EraseRecord({
           onDone={onDone}
         >
           <Copies lead={t('ties.erase.now')} kinds={plan.erased} />
+          {children}
           <Remainder base={chart.base} view={plan} />
           <OtherReadings count={plan.otherReadings} />
           {plan.kept.some((kind) => kind === 'file' || kind === 'original') ? (

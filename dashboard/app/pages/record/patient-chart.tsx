@@ -34,6 +34,12 @@ import { UnopenedNote } from './unopened-note.tsx';
 import { useLatest, type Latest } from './measurements/use-latest.ts';
 import { Vitals } from './measurements/vitals.tsx';
 import { PersonalDetails } from './personal-details.tsx';
+import {
+  LeftOutEntries,
+  ListedUnreadable,
+  UnreadableEntries,
+  withoutUnreadable,
+} from './unreadable-entries.tsx';
 
 interface PatientChartProps {
   chart: ChartLocation;
@@ -90,11 +96,14 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
           keyInformation.outage ? (
             <OutageNotice cause={keyInformation.outage} onRetry={state.reload} />
           ) : (
-            <>
+            <ListedUnreadable.Provider value={keyInformation.proof?.unreadable ?? []}>
+              <UnreadableEntries chart={chart} ids={keyInformation.proof?.unreadable} />
               {isSummary ? null : (
                 <>
                   <GapNotice
-                    proof={isExplained(keyInformation, props) ? null : keyInformation.proof}
+                    proof={
+                      isExplained(keyInformation, props) ? null : withoutUnreadable(keyInformation.proof)
+                    }
                     keyHelp={
                       chart.reader === 'colleague' ? null : <KeyHelp patient={chart.chartRef.patient} />
                     }
@@ -133,7 +142,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
                   ...tabs,
                 ]}
               />
-            </>
+            </ListedUnreadable.Provider>
           )
         }
       </RecordAccessGuard>
@@ -249,7 +258,7 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
     <RecordAccessGuard state={latest.state} chart={chart}>
       {(ready) => (
         <>
-          {ready.proof.unavailable === undefined ? null : <GapNotice proof={ready.proof} />}
+          <LeftOutEntries chart={chart} proof={ready.proof} />
           {isUnshared('vitals') ? (
             mark
           ) : (

@@ -1,15 +1,6 @@
 import './list.css';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import {
-  Button,
-  Chips,
-  EmptyState,
-  GapNotice,
-  Literal,
-  Loading,
-  ProofStatus,
-  TextField,
-} from '../../design/index.ts';
+import { Button, Chips, EmptyState, Literal, Loading, ProofStatus, TextField } from '../../design/index.ts';
 import { TabShown } from '../../design/tab-shown.ts';
 import { completeQueryYear } from '#client/clinical';
 import { currentPath, currentQuery } from '../../router/location.ts';
@@ -26,6 +17,7 @@ import type { ChartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
 import clinical from '../../i18n/en/clinical.json' with { type: 'json' };
 import { categoryName } from '../../i18n/clinical-names.ts';
+import { LeftOutEntries, UnreadableEntries } from './unreadable-entries.tsx';
 
 const PREFIX = 'clinical.category.';
 
@@ -101,7 +93,8 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
       <RecordAccessGuard state={state} chart={chart}>
         {(list) => (
           <>
-            {list.proof.unavailable === undefined ? null : <GapNotice proof={list.proof} />}
+            <LeftOutEntries chart={chart} proof={list.proof} />
+            <UnreadableEntries chart={chart} ids={list.setAside} isSetAside />
             {words === '' ? null : <SearchResults list={list} words={words} />}
             {words === '' || list.isReadingText ? null : (
               <UnsearchedText

@@ -149,6 +149,8 @@ export interface EmergencyOpened extends OpeningReceipts {
   gap: 'behind' | 'live' | 'devices' | null;
   /** The number of records that the node cannot fetch now. */
   unavailable: number;
+  /** Whether the chart has an entry that cannot be read. */
+  hasUnreadable: boolean;
   /** `read` is null for a record that is not a FHIR resource. */
   records: { id: string; read: ResourceDisplayView | null; json: string }[];
   /** The patient's id, if the chart can also be opened with the summary scope. */
@@ -168,7 +170,8 @@ export async function openEmergencyAsDoctor(
     client.emergencies.open(parseHexId(input.id), options),
   ]);
   const height = client.vault.newestHeight;
-  const { records: current, complete, isLive } = opened;
+  const { records: current, complete, isLive, hasUnreadable } = opened;
+  const isCurrent = complete || (hasUnreadable && opened.summary === 'current');
   const listed = current.filter(
     (record) => isLive && record.hit.compartment.category !== 'emergency' && parseRecordResource(record),
   );
@@ -176,14 +179,14 @@ export async function openEmergencyAsDoctor(
   const rest = current.filter((record) => !listed.includes(record));
   const summaries = rest
     .flatMap((record) => {
-      const view = patientSummaryView(record, live);
+      const view = patientSummaryView(record, live, hasUnreadable);
       return view === undefined ? [] : [{ record, view }];
     })
     .toSorted((a, b) => (b.view.asOfMs ?? 0) - (a.view.asOfMs ?? 0));
   const displayContext = buildDisplayContext(current, undefined, { calendar: 'reader' });
   return {
-    summary: summaries[0]?.view ?? (isLive ? liveSummaryView(live) : null),
-    gap: complete ? null : isLive ? 'live' : opened.summary === 'devices' ? 'devices' : 'behind',
+    summary: summaries[0]?.view ?? (isLive ? liveSummaryView(live, hasUnreadable) : null),
+    gap: isCurrent ? null : isLive ? 'live' : opened.summary === 'devices' ? 'devices' : 'behind',
     records: rest
       .filter((record) => record !== summaries[0]?.record)
       .map((record) => {
@@ -197,6 +200,7 @@ export async function openEmergencyAsDoctor(
       }),
     count: current.length,
     unavailable: opened.unavailable.length,
+    hasUnreadable,
     height,
     threshold: setting?.threshold ?? 0,
     livePatient: found && setting?.kind === 'live' ? toHex(found.patient) : null,

@@ -89,7 +89,8 @@ export async function getSmoking(context: WorkerContext, input: ChartRef) {
     source.replacedOutOfReach(found.hits, chart.options),
   ]);
   const isComplete =
-    found.complete && [opened.unavailable, unavailable, ...gaps].every(({ length }) => length === 0);
+    found.complete &&
+    [opened.unavailable, opened.unreadable, unavailable, ...gaps].every(({ length }) => length === 0);
   const ids = new Map<unknown, string>(
     current.map((one) => [parseRecordResource(one), toHex(one.hit.recordId)]),
   );

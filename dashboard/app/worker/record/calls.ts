@@ -20,6 +20,7 @@ const getResultTable = lazyCall(
   () => import('./measurements/result-table.ts'),
   (module) => module.getResultTable,
 );
+const unreadable = () => import('./unreadable-entries.ts');
 const views = () => import('./record-view.ts');
 
 /** Makes a handler that first checks that the signed-in person may read the chart. */
@@ -51,6 +52,8 @@ export const recordCalls = {
   'record.listAuthorNames': listAuthorNames,
   'record.listRemovedEntries': async (context: WorkerContext, input: ChartRef) =>
     await listRemovedEntries(await requireReadAccess(context, input)),
+  'record.listUnreadableEntries': reading(lazyCall(unreadable, (module) => module.listUnreadableEntries)),
+  'record.setAside': lazyCall(unreadable, (module) => module.setAside),
   'record.recordView': reading(lazyCall(views, (module) => module.recordView)),
   'record.encryptedView': reading(lazyCall(views, (module) => module.encryptedView)),
   /** The earlier results of the tests in one record. */

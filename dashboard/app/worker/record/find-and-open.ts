@@ -1,9 +1,14 @@
 import { HOUR_MS } from '#base';
-import { toHex } from '#crypto';
 import { findCurrent, type FoundRecords, type Hit, type OpenedRecord, type RecordQuery } from '#client/sdk';
 import { monthsBetween, PERIOD_ALL } from '#client/clinical';
 import { chartOf, type ChartAccess } from './chart-access.ts';
-import { searchProofView, withUnavailable, type ChartWithGaps, type ProofView } from './proof.ts';
+import {
+  noteLeftOut,
+  searchProofView,
+  withUnavailable,
+  type ChartWithGaps,
+  type ProofView,
+} from './proof.ts';
 import { parseHexId } from '../directory.ts';
 
 export const openedRecordCache = (chart: ChartAccess): ReadonlyMap<string, OpenedRecord> =>
@@ -20,13 +25,18 @@ export function recentMonths(count: number, nowMs: number): string[] {
 }
 
 /** Lets a view open the available records and report the rest through `withUnavailable`. */
-export const allowingGaps = (chart: ChartAccess): ChartWithGaps => ({ ...chart, unavailable: new Map() });
+export const allowingGaps = (chart: ChartAccess): ChartWithGaps => ({
+  ...chart,
+  unavailable: new Map(),
+  unreadable: new Map(),
+});
 
 /** Runs a proven search, and opens the records that are not open yet. */
 export async function findAndOpenRecords(
-  chart: ChartAccess,
+  access: ChartWithGaps,
   init: RecordQuery,
 ): Promise<{ records: OpenedRecord[]; proof: ProofView; isComplete: boolean }> {
+  const chart = { unreadable: new Map<string, Hit>(), ...access };
   const found = await findHits(chart, init);
   const records = await openHits(chart, found.hits);
   const proof = withUnavailable(await searchProofView(chart.client, found, chart.options), chart);
@@ -34,10 +44,15 @@ export async function findAndOpenRecords(
 }
 
 export async function openHits(chart: ChartWithGaps, hits: readonly Hit[]): Promise<OpenedRecord[]> {
-  const { options, unavailable } = chart;
-  if (unavailable === undefined) return await chartOf(chart).records.open(hits, options);
-  const result = await chartOf(chart).records.openAvailable(hits, options);
-  for (const hit of result.unavailable) unavailable.set(toHex(hit.recordId), hit);
+  const [{ records }, { options }] = [chartOf(chart), chart];
+  if (chart.unavailable === undefined) {
+    const opened = await records.openReadable(hits, options);
+    const unreadable = chart.unreadable ? await records.unreadable.outstandingAmong(hits, options) : [];
+    noteLeftOut(chart, { unavailable: [], unreadable });
+    return opened;
+  }
+  const result = await records.openAvailable(hits, options);
+  noteLeftOut(chart, result);
   return [...result.records];
 }
 
@@ -50,7 +65,7 @@ export async function openVersions(
   records: readonly OpenedRecord[],
 ): Promise<ReadonlyMap<string, Uint8Array>> {
   const found = await findCurrent(chartOf(chart).records, records, chart.options, { isListing: true });
-  for (const hit of found.unavailable) chart.unavailable?.set(toHex(hit.recordId), hit);
+  noteLeftOut(chart, found);
   return found.successors;
 }
 

@@ -43,10 +43,10 @@ import { quoteViews, type QuoteView } from './quote-view.ts';
 import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
 
 /**
- * Why a list may lack entries: they are not shared with the user, the user's keys cannot open them, they
+ * Why a list may lack entries: they are not shared with the user, the user's keys cannot open them, they are damaged, they
  * failed to load, they are still loading, or old documents have not been opened.
  */
-export type MissingReason = 'unshared' | 'incomplete' | 'unread' | 'coming' | 'unopened';
+export type MissingReason = 'unshared' | 'incomplete' | 'unreadable' | 'unread' | 'coming' | 'unopened';
 
 /** A record that a list cannot show, and that the reader should open. `record` is a hex id. */
 export interface SourceLink {
@@ -190,11 +190,15 @@ export async function loadKeyInformation(
       ...(urls && { urls }),
     });
     // Each list states by itself what is withheld or not shared.
-    const isRead = missing.every(({ reason }) => reason === 'withheld' || reason === 'not-shared');
+    const reasons = missing.flatMap(({ reason }) =>
+      reason === 'withheld' || reason === 'not-shared' ? [] : reason,
+    );
+    const isRead = reasons.length === 0;
+    const cause = reasons.every((reason) => reason === 'unreadable') ? 'unreadable' : 'incomplete';
     const { banner, sections } = buildKeyInformationView(
       displayContext,
       records,
-      isRead ? (unopened ? 'unopened' : null) : 'incomplete',
+      isRead ? (unopened ? 'unopened' : null) : cause,
     );
     const { withheld = [], incomplete = [] } = share ?? {};
     const isGapMarked = isRead && withheld.length > 0 && withheld.every((name) => incomplete.includes(name));

@@ -1,4 +1,4 @@
-import { parseRecordResource, SUMMARY_KEYWORD, type OpenedRecord } from '#client/sdk';
+import { parseRecordResource, saysUnreadable, SUMMARY_KEYWORD, type OpenedRecord } from '#client/sdk';
 import {
   at,
   createRecordContext,
@@ -31,10 +31,12 @@ const FRAME = ['Composition', 'Patient', 'Medication', 'Organization', 'Practiti
 /**
  * The summary in a FHIR document; undefined for any other record.
  * @param live entries from the chart, to list together with the document's
+ * @param hasUnreadable whether the chart has an entry that cannot be read, so that no list may say "none"
  */
 export function patientSummaryView(
   record: OpenedRecord,
   live: readonly Resource[] = [],
+  hasUnreadable = saysUnreadable([record]),
 ): SummaryView | undefined {
   const document = parseRecordResource(record);
   if (document?.resourceType !== 'Bundle') return undefined;
@@ -63,7 +65,11 @@ export function patientSummaryView(
     ...(known === undefined ? {} : { known }),
   });
   const asOfMs = Date.parse(textOf(composition['date']) ?? '');
-  const { held, ...keyInformation } = buildKeyInformationView(displayContext, [], null);
+  const { held, ...keyInformation } = buildKeyInformationView(
+    displayContext,
+    [],
+    hasUnreadable ? 'unreadable' : null,
+  );
   return {
     ...keyInformation,
     asOfMs: Number.isNaN(asOfMs) ? null : asOfMs,
@@ -75,12 +81,12 @@ export function patientSummaryView(
 }
 
 /** The same view for a chart that has no stored summary. */
-export function liveSummaryView(live: readonly Resource[]): SummaryView {
+export function liveSummaryView(live: readonly Resource[], hasUnreadable: boolean): SummaryView {
   const nowMs = Date.now();
   const { held: _held, ...keyInformation } = buildKeyInformationView(
     createRecordContext(live, { nowMs, calendar: 'reader' }),
     [],
-    null,
+    hasUnreadable ? 'unreadable' : null,
   );
   return { ...keyInformation, asOfMs: nowMs, others: [] };
 }

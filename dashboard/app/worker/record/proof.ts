@@ -1,6 +1,7 @@
 import type { CallOptions, ChartGap, Hit, PhrClient, SearchResult } from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
 import type { ChartAccess } from './chart-access.ts';
+import { toHex } from '#crypto';
 
 /**
  * The proof that a result is complete: the block against which it was proven, and how many members signed
@@ -11,20 +12,46 @@ export interface ProofView {
   signers: number;
   total: number;
   /** Why the result is incomplete; absent if it is complete. */
-  gap?: 'keys-missing' | 'share-outdated' | 'withheld' | 'duplicate' | 'partial' | 'unavailable';
+  gap?:
+    | 'keys-missing'
+    | 'share-outdated'
+    | 'withheld'
+    | 'duplicate'
+    | 'partial'
+    | 'unavailable'
+    | 'unreadable';
   /** The records that were found but that the node cannot get, newest month first. */
   unavailable?: { category: string; month: string; count: number }[];
+  /** The hex ids of the records that cannot be read. */
+  unreadable?: string[];
 }
 
 export interface ChartWithGaps extends ChartAccess {
   /** Collects the records that the node cannot get, by hex id. Without it, such a record fails the call. */
   unavailable?: Map<string, Hit>;
+  /** Collects the records that cannot be read, by hex id. They never fail a call. */
+  unreadable?: Map<string, Hit>;
 }
 
 /** Adds the records that could not be opened so far to a proof. */
-export function withUnavailable(proof: ProofView, { unavailable }: ChartWithGaps): ProofView {
-  if (unavailable === undefined || unavailable.size === 0) return proof;
-  return withGaps(proof, [{ reason: 'unavailable', records: [...unavailable.values()] }]);
+export function withUnavailable(proof: ProofView, chart: ChartWithGaps): ProofView {
+  const gaps = (['unavailable', 'unreadable'] as const).map((reason) => ({
+    reason,
+    records: [...(chart[reason]?.values() ?? [])],
+  }));
+  return withGaps(
+    proof,
+    gaps.filter(({ records }) => records.length > 0),
+  );
+}
+
+/** Collects the records that an opening has left out. */
+export function noteLeftOut(
+  chart: ChartWithGaps,
+  opening: Record<'unavailable' | 'unreadable', readonly Hit[]>,
+): void {
+  for (const reason of ['unavailable', 'unreadable'] as const)
+    for (const hit of opening[reason]) chart[reason]?.set(toHex(hit.recordId), hit);
 }
 
 /** Adds a chart's gaps to a proof, which keeps those that it has. The page explains the first one. */
@@ -36,7 +63,8 @@ export function withGaps(proof: ProofView, missing: readonly ChartGap[]): ProofV
     reason === 'share-outdated' ||
     reason === 'withheld' ||
     reason === 'duplicate' ||
-    reason === 'unavailable';
+    reason === 'unavailable' ||
+    reason === 'unreadable';
   const groups = Map.groupBy(
     missing.find((gap) => gap.reason === 'unavailable')?.records ?? [],
     ({ compartment }) => `${compartment.period}/${compartment.category}`,
@@ -45,9 +73,12 @@ export function withGaps(proof: ProofView, missing: readonly ChartGap[]): ProofV
     const [month = '', category = ''] = key.split('/');
     return { category, month, count };
   });
+  const unreadable = missing.find((gap) => gap.reason === 'unreadable')?.records ?? [];
+  const ids = new Set([...(proof.unreadable ?? []), ...unreadable.map(({ recordId }) => toHex(recordId))]);
   return {
     ...(named.length > 0 && { unavailable: named.toSorted((a, b) => b.month.localeCompare(a.month)) }),
     ...proof,
+    ...(ids.size > 0 && { unreadable: [...ids] }),
     gap: proof.gap ?? (isExplained ? reason : 'partial'),
   };
 }

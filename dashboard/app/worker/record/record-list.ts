@@ -23,7 +23,7 @@ import { lookUpPeople } from '../directory.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { writerFacts } from './authorship.ts';
 import { withheldEntries } from './withheld.ts';
-import type { ChartAccess } from './chart-access.ts';
+import { chartOf, type ChartAccess } from './chart-access.ts';
 import {
   allowingGaps,
   findHits,
@@ -76,6 +76,8 @@ export interface RecordListView extends SearchNotes, TextCoverageView {
   wasAsked: boolean;
   /** See `KeyInformationView.hasErasures`. */
   hasErasures?: boolean;
+  /** The hex ids of the unreadable records that a clinician has set aside. */
+  setAside?: string[];
 }
 
 /** Selects the records to list. */
@@ -227,7 +229,11 @@ async function listMatches(
     // A browser without storage never starts the check.
     void checkCheckpointIfDue(chart).catch(() => undefined);
   }
-  return { ...frame, ...(await listOf(await text?.sentences(records))), coming };
+  const setAside = chartOf(chart)
+    .records.unreadable.setAside(hits)
+    .map(({ recordId }) => toHex(recordId));
+  const list = await listOf(await text?.sentences(records));
+  return { ...frame, ...list, ...(setAside.length > 0 && { setAside }), coming };
 }
 
 const openRelatedResults = lazyCall(

@@ -289,7 +289,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'follows what changed; job-budgets.ts and live/news.slow.test.ts limit it': 'news.*',
   'reads one entry or file by its id': `
     patient.getPatientRequest entry.readEntry record.listAuthorNames entry.readAppointment entry.readHistoryEntry
-    record.saveStoredFile administrator.readRecoveryFile administrator.disputedRecovery
+    record.listUnreadableEntries record.saveStoredFile administrator.readRecoveryFile administrator.disputedRecovery
     administrator.findIdentityMatches doctor.findPatient doctor.openEmergencyAsDoctor
     patient.previewImport desk.findDuplicates desk.compareRecords administrator.finishCheck`,
   'makes the same call as alerts.getWorklist, whose first run job-budgets.ts measures': 'worklist',
@@ -301,7 +301,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'writes as one of WRITES does, or one entry by its id': `
     alerts.acknowledge alerts.setEmails alerts.setLimits outbox phone.set login.linkLogin login.unlink
     entry.addChartEntry entry.changeEntry entry.answerCorrection entry.confirmMedication entry.keepCopy entry.correctReading
-    entry.saveHistoryEntry entry.setDetails record.reportViewed
+    entry.saveHistoryEntry entry.setDetails record.reportViewed record.setAside
     entry.cancelAppointment contact.markRead contact.dismissMessages contact.sendConsultNote patient.uploadDocument
     patient.setUploadPaused patient.eraseUnfinishedUpload patient.undoBrowserImport patient.importFile
     patient.refuseRequest patient.acceptDoctor patient.requestReopening patient.dismissReopening

@@ -21,7 +21,7 @@ import { readNewest } from '../../../network/ledger/counted-list.ts';
 import { storeDeposit } from '../../../keys/threshold/store-deposit.ts';
 import type { CallOptions } from '../../../network/transport/call-options.ts';
 import { recordAuthorship } from '../../../records/store/versions.ts';
-import type { OpenedRecord } from '../../../records/store/open-record.ts';
+import { skippingUnreadable, type OpenedRecord } from '../../../records/store/open-record.ts';
 import { isSummary } from '../summary-document.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyDependencies } from '../compartment.ts';
 import type { Renewal } from '../summary-audience.ts';
@@ -132,7 +132,7 @@ export async function moveToNewestGeneration(
   const left = hits.filter(
     ({ amendedBy, compartment }) => amendedBy === null && compartment.generation < newest.name.generation,
   );
-  const opened = left.length === 0 ? [] : await records.openAll(left, options);
+  const opened = left.length === 0 ? [] : await records.openAll(left, skippingUnreadable(options));
   if (opened.length === 0) return 0;
   const hasOtherAuthor = (record: OpenedRecord): boolean =>
     !equalBytes(record.hit.writer, connection.keys.id) || recordAuthorship(record)?.isImported === true;

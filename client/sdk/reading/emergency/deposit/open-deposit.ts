@@ -28,6 +28,9 @@ import {
   fetchVerifiedHeaders,
   openUnlessErased,
   skippingUnavailable,
+  skippingUnreadable,
+  skipUnreadable,
+  unreadableError,
   type OpenedRecord,
 } from '../../../records/store/open-record.ts';
 import type { HolderInstitution } from '../../../keys/threshold/verify-conversion.ts';
@@ -39,7 +42,7 @@ import {
 import { askCurrentHolders } from '../../../keys/threshold/collect-shares.ts';
 import { search, type Hit } from '../../../records/search/search.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from '../compartment.ts';
-import { hasOtherFormat, withoutOlderSummaries } from '../summary-document.ts';
+import { hasOtherFormat, saysUnreadable, withoutOlderSummaries } from '../summary-document.ts';
 import { readSummaryStatus } from '../summary-status.ts';
 import { uniqueBy } from '../../../network/collections.ts';
 import { hasEntriesElsewhere } from '../../../records/duplicates/uncopied-entries.ts';
@@ -47,6 +50,7 @@ import { readHolders } from '../../../keys/threshold/read-holders.ts';
 import { followState } from '../../../network/ledger/follow-state.ts';
 import { isMoved, isRefiled } from '../../../records/store/refiled.ts';
 import { tolerateFailure } from '../../../network/transport/tolerate-failure.ts';
+import { isMalformed } from '../../../records/store/versions.ts';
 
 /** Each renewal of a note costs a request, and an emergency cannot wait. */
 const RENEWALS_MAX = 16;
@@ -99,12 +103,13 @@ export async function openDeposit(
   const hits = await withFirstAuthors(connection, current, options);
   const batches: OpenedBatch[] = [{ ...index, records: [] }];
   const unavailable: Hit[] = [];
-  const tolerant = skippingUnavailable(options, unavailable);
+  const unreadable: Hit[] = [];
+  const tolerant = skippingUnreadable(skippingUnavailable(options, unavailable), unreadable);
   for (let i = 0; i < hits.length; i += ACCESS_ITEMS_MAX) {
     const batch = hits.slice(i, i + ACCESS_ITEMS_MAX);
     const opened = await openBatch(connection, emergencyContext, { compartment, hits: batch }, tolerant);
     if (opened) batches.push(opened);
-    else if (!batch.some((hit) => unavailable.includes(hit)))
+    else if (!batch.some((hit) => unavailable.includes(hit) || unreadable.includes(hit)))
       throw new ClientError('not-found', { what: 'erased record' });
     options.onProgress?.({
       what: 'opened',
@@ -114,11 +119,14 @@ export async function openDeposit(
   }
   const falseAnswers = batches.flatMap(({ releases }) => releases.lies);
   const records = batches.flatMap((batch) => batch.records);
-  const status = hasOtherFormat(records) || isElsewhere || unavailable.length > 0 ? 'behind' : summary;
+  const hasUnreadable = unreadable.length > 0 || records.some(isMalformed) || saysUnreadable(records);
+  const isLacking = unavailable.length + unreadable.length > 0;
+  const status = hasOtherFormat(records) || isElsewhere || isLacking ? 'behind' : summary;
   return {
     records: status === 'current' || status === 'devices' ? withoutOlderSummaries(records) : records,
     unavailable,
-    complete: status === 'current' && found.complete && isAll,
+    hasUnreadable,
+    complete: status === 'current' && found.complete && isAll && !hasUnreadable,
     summary: status,
     isLive: false,
     receipts: batches.map(({ receipt }) => receipt),
@@ -179,7 +187,7 @@ interface ReleaseBasis {
   readonly proof: EmergencyProof;
 }
 
-/** Undefined if each of the records is erased or unavailable. */
+/** Undefined if each of the records is erased, unavailable or unreadable. */
 async function openBatch(
   connection: Connection,
   emergencyContext: EmergencyContext,
@@ -187,18 +195,20 @@ async function openBatch(
   options: CallOptions,
 ): Promise<OpenedBatch | undefined> {
   const { backend } = connection;
-  const anchored = await fetchVerifiedHeaders(connection, hits, options);
+  const anchored = (await fetchVerifiedHeaders(connection, hits, options)).flatMap((one) =>
+    slotFor(one.header, compartment) >= 0
+      ? one
+      : (skipUnreadable(one.hit, unreadableError(one.hit), options) ?? []),
+  );
   if (anchored.length === 0) return undefined;
   const wanted = anchored.map(({ header }) => ({ header, slot: slotFor(header, compartment) }));
-  if (wanted.some(({ slot }) => slot < 0))
-    throw errorFor('compartment-locked', { what: 'the record has no slot of this compartment' });
   const { releases, receipt } = await release(connection, emergencyContext, wanted, options);
   const parts = releases.honest.map(releaseOf);
   const { elements } = combineReleases(backend, parts, compartment.name);
   const records = await mapConcurrently(anchored, async (one, i) => {
     const Y = elements[i];
     const key = Y && openSlot(backend, one.header, { kind: 'converted', compartment, Y });
-    if (!key) throw new ClientError('record-invalid', { what: 'does not open' });
+    if (!key) return skipUnreadable(one.hit, unreadableError(one.hit), options);
     return await openUnlessErased(connection, one, key, options);
   });
   return { records: records.filter((one) => one !== undefined), receipt, releases };

@@ -24,6 +24,7 @@ import { tryParseResource } from '../../../records/store/resource-record.ts';
 import { isReplaced } from '../../../records/store/versions.ts';
 import type { TeamworkClient } from '../../teamwork-client.ts';
 import type { LimitedCare } from './lapsed-care.ts';
+import { skippingUnreadable } from '../../../records/store/open-record.ts';
 
 /** A team is at work if it wrote within this time of its care's end. A monthly visit then precedes the whole warning. */
 export const RECENT_WORK_MS = 42 * DAY_MS;
@@ -107,7 +108,9 @@ export async function hasLeftAfterStay(
     (hit) => !isReplaced(hit) && writes.some(({ id }) => equalBytes(id, hit.writer)),
   );
   if (!found.complete || hits.length === 0 || hits.length > STAY_VISITS_MAX) return false;
-  const visits = (await client.records.openAll(hits, options)).map((record) => {
+  const opened = await client.records.openAll(hits, skippingUnreadable(options));
+  if (opened.length < hits.length) return false;
+  const visits = opened.map((record) => {
     const visit = tryParseResource(record);
     const timeOf = (name: string): number => Date.parse(textOf(at(visit, 'period', name)) ?? '');
     return {

@@ -7,7 +7,7 @@ import { nowOf } from '../../../network/environment.ts';
 import { loadCachedView } from '../../../reading/cache/view-cache.ts';
 import type { AuthoredEntry } from '../../../reading/entries/authored-entries.ts';
 import type { ChartRecords } from '../../../reading/entries/chart-records.ts';
-import { recordGaps, searchGaps, type ChartGap } from '../../../reading/entries/gaps.ts';
+import { openingGaps, searchGaps, type ChartGap } from '../../../reading/entries/gaps.ts';
 import type { Hit } from '../../../records/search/search.ts';
 import { isClinicalCompartment } from '../../../records/sharing/treating-scope.ts';
 import { findCorrections, isReplaced } from '../../../records/store/versions.ts';
@@ -177,7 +177,7 @@ async function findOpenCorrections(search: TaskSearch): Promise<FoundTasks> {
   const ids = new Set(corrected.map(({ id }) => toHex(id)));
   const oldestMs = corrected.reduce((oldest, { timeMs }) => Math.min(oldest, timeMs), sinceMs);
   const earlier = await chart.find({ isByPeople: true, sinceMs: oldestMs }, options);
-  const { records, unavailable } = await chart.openAvailable(
+  const { records, ...lacking } = await chart.openAvailable(
     [...earlier.hits.filter(({ recordId }) => ids.has(toHex(recordId))), ...hits],
     unlogged(options),
   );
@@ -189,7 +189,7 @@ async function findOpenCorrections(search: TaskSearch): Promise<FoundTasks> {
   return {
     tasks: index.isDoctor && corrections.length > 0 ? { corrections } : {},
     openMs: corrections.map(({ timeMs }) => timeMs),
-    gaps: [...searchGaps(earlier), ...recordGaps('unavailable', unavailable)],
+    gaps: [...searchGaps(earlier), ...openingGaps(lacking)],
   };
 }
 

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Chips, GapNotice } from '../../../design/index.ts';
+import { Chips, LeftOutNotice } from '../../../design/index.ts';
 import { t } from '../../../i18n/translate.ts';
 import { CallResult } from '../../common/call-result.tsx';
 import type { ChartLocation } from '../chart-location.ts';
@@ -35,7 +35,7 @@ function Newest({ latest, base }: { latest: Latest; base: string }) {
     <CallResult state={latest.state}>
       {(view) => (
         <>
-          {view.proof.unavailable === undefined ? null : <GapNotice proof={view.proof} />}
+          <LeftOutNotice proof={view.proof} />
           {view.results.length === 0 ? null : <LabResults view={view} base={base} />}
           <LatestCoverage latest={latest} view={view} />
         </>

@@ -16,7 +16,7 @@ import { loadDisplayContext } from '../display-context.ts';
 import { openDocumentReports } from '../document-reports.ts';
 import { allowingGaps, recentMonths } from '../find-and-open.ts';
 import { patientIdentity } from '../key-information.ts';
-import { searchProofView, withUnavailable, type ProofView } from '../proof.ts';
+import { noteLeftOut, searchProofView, withUnavailable, type ProofView } from '../proof.ts';
 import { requireReadAccess, type ChartRef } from '../resolve-access.ts';
 import { labResultViews, type LabResultView } from './lab-results.ts';
 import { observationSets, type ObservationSet } from './observation-sets.ts';
@@ -82,7 +82,7 @@ async function latestOf(
     options,
   );
   const { records, unopened, streams } = reading;
-  for (const hit of reading.unavailable) chart.unavailable?.set(toHex(hit.recordId), hit);
+  noteLeftOut(chart, reading);
   await openDocumentReports(chart, records);
   const displayContext = await loadDisplayContext(chart, records);
   const proof = withUnavailable(await searchProofView(client, reading.found, options), chart);

@@ -1,0 +1,90 @@
+/** Sets unreadable entries aside; see `../reading/entries/unreadable-records.ts`. Loaded on demand. */
+import { toHex, utf8 } from '#crypto';
+import { ClientError } from '#node/api';
+import { chunks } from '../network/collections.ts';
+import type { CallOptions } from '../network/transport/call-options.ts';
+import { bestEffort } from '../reading/emergency/summary-updater.ts';
+import type { ChartRecords } from '../reading/entries/chart-records.ts';
+import type { ChartContext } from '../reading/entries/context.ts';
+import { SET_ASIDE_RECORDS_MAX, setAsideNote } from '../reading/entries/unreadable-records.ts';
+import { isWithheld } from '../records/marks/marks.ts';
+import { isOwner } from '../records/patient/owner-resource.ts';
+import type { Hit } from '../records/search/search.ts';
+import type { OpenedRecord } from '../records/store/open-record.ts';
+import { resourceRecord, tryParseResource } from '../records/store/resource-record.ts';
+import type { UploadedRecord, UploadRecord } from '../records/store/seal-and-upload.ts';
+import { correctionChains, isReplaced } from '../records/store/versions.ts';
+import { requireClinician } from './actions.ts';
+import type { ChartClient } from './chart-client.ts';
+import { isSummary } from '../reading/emergency/summary-document.ts';
+import { parseJsonKeepingDecimals, parseResource, withExactDecimals, type Resource } from '#client/clinical';
+
+/** See `Chart.setAside`. */
+export async function setAside(
+  context: ChartContext<ChartClient>,
+  ids: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<UploadedRecord[]> {
+  const { client, records: chart } = context;
+  const patient = await requireClinician(context, options);
+  const { hits: all } = await chart.source.search({}, options);
+  const wanted = new Set(ids.map((id) => toHex(id)));
+  const hits = all.filter(({ recordId }) => wanted.has(toHex(recordId)));
+  if (hits.length < wanted.size) throw new ClientError('not-found', { what: 'record' });
+  await chart.openReadable(hits, options);
+  if (!hits.every((hit) => chart.unreadable.has(hit)))
+    throw new ClientError('input-invalid', { what: 'only an entry that cannot be read can be set aside' });
+  const open = await chart.unreadable.outstanding(hits, options);
+  if (open.length === 0) return [];
+
+  const marks = await client.records.marks({ patient, withEvidence: true }, options);
+  const restored: UploadRecord[] = [];
+  for (const earlier of (await findDisplaced(chart, all, open, options)).values())
+    restored.push({
+      ...copyOf(earlier, client.keys.id),
+      ...(isWithheld(marks, earlier.hit.recordId) && { mark: 'restricted' }),
+    });
+  const places = Map.groupBy(open, ({ compartment }) => `${compartment.category} ${compartment.period}`);
+  const notes = [...places.values()]
+    .flatMap((same) => chunks(same, SET_ASIDE_RECORDS_MAX))
+    .flatMap((some) => (some[0] ? setAsideNote(some[0].compartment, some) : []));
+  // The notes go last, so that the warning stays until everything is restored.
+  const written = await client.records.upload(
+    { patient, records: [...restored, ...notes], through: chart },
+    { ...options, summary: 'later' },
+  );
+  if (options.summary !== 'later') await bestEffort(client.emergencies.refresh(patient, options));
+  return written.slice(restored.length);
+}
+
+/**
+ * Opens the newest readable version that each of these unreadable records has replaced.
+ * @param all the hits among which their earlier versions are
+ */
+export async function findDisplaced(
+  chart: ChartRecords,
+  all: readonly Hit[],
+  unreadable: readonly Hit[],
+  options: CallOptions,
+): Promise<Map<Hit, OpenedRecord>> {
+  const chains = new Map(correctionChains(all).map((chain) => [chain.at(-1)?.recordId.join(), chain]));
+  const displaced = new Map<Hit, OpenedRecord>();
+  for (const hit of unreadable) {
+    const earlier = await chart.openReadable(chains.get(hit.recordId.join())?.slice(0, -1) ?? [], options);
+    const newest = earlier.findLast(tryParseResource);
+    // A summary is rewritten from its sources instead.
+    if (newest && isReplaced(newest.hit) && !isSummary(newest)) displaced.set(hit, newest);
+  }
+  return displaced;
+}
+
+/** A new entry with a version's content. With the same id, it could supersede the unreadable one for those who can read that. */
+function copyOf(record: OpenedRecord, author: Uint8Array): UploadRecord {
+  const { patient, compartment } = record.hit;
+  const stored = parseJsonKeepingDecimals(new TextDecoder().decode(record.resource)) as Resource;
+  const id = isOwner(stored, patient) ? stored['id'] : crypto.randomUUID();
+  const bytes = utf8(JSON.stringify(withExactDecimals({ ...stored, id })));
+  const init = { bytes, category: compartment.category, author: toHex(author) };
+  // The entry was checked for urgent values when it was first written.
+  return { ...resourceRecord(parseResource(bytes), init), urgent: [] };
+}
