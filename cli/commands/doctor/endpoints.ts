@@ -5,6 +5,7 @@ import { parseListenAddress, type Config } from '#node/config';
 import { describePagesFault } from '#node/monitoring/pages-advice.ts';
 import { PAGES_TIMEOUT_MS, probedOrigin, visitPages } from '#node/monitoring/pages-probe.ts';
 import { fetchNodeStatus, localApiUrl } from '../../fetch-status.ts';
+import { PRIVILEGED_PORT_MAX } from '../setup/systemd-units.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 import { describeCertificateExpiry } from './certificate.ts';
 
@@ -69,7 +70,7 @@ export async function diagnosePorts(config: Config, isRunning: boolean): Promise
       // A listener for peers takes one address family, so that two can share a port.
       const code = await bindFault(host, port, i < forPeers.length && isIPv6(host));
       if (code === undefined) return okDiagnostic('ports', `${port} is free`);
-      if (code === 'EACCES' && port === config.api.tls?.port)
+      if (code === 'EACCES' && port <= PRIVILEGED_PORT_MAX)
         return {
           part: 'ports',
           state: 'skipped',
@@ -93,7 +94,6 @@ const PORT_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]
     'is not an address of this machine',
     'Listen on 0.0.0.0 or on an address that "ip address" shows.',
   ],
-  EACCES: ['needs root privileges', 'Choose a port above 1023.'],
 };
 
 function bindFault(host: string, port: number, ipv6Only: boolean): Promise<string | undefined> {
