@@ -2,7 +2,7 @@
 export { BoundedMap, BoundedSet } from './bounded-map.ts';
 export { calendarDay, localDateTime, wallClockMs } from './calendar.ts';
 export { CodedError } from './coded-error.ts';
-export { DAY_MS, HOUR_MS, MINUTE_MS } from './durations.ts';
+export { DAY_MS, HOUR_MS, MINUTE_MS, PROXY_KEEP_ALIVE_MS } from './durations.ts';
 export { KeyedQueue, SerialQueue } from './serial-queue.ts';
 export { sleep } from './sleep.ts';
 export { decodeTextFile, decodeTextFileLeniently, parseJsonFile } from './text-file.ts';

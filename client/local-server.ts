@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { Server as TlsServer } from 'node:https';
+import { PROXY_KEEP_ALIVE_MS } from '#base';
 import { followRenewals, type ServerCertificate } from './server-certificate.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
@@ -22,7 +23,8 @@ export abstract class LocalServer {
   readonly #server: Server;
 
   constructor({ host = '127.0.0.1', port, connectionsMax, requestTimeoutMs, tls }: LocalServerInit) {
-    this.#server = tls === undefined ? createServer() : createTlsServer(tls);
+    this.#server =
+      tls === undefined ? createServer({ keepAliveTimeout: PROXY_KEEP_ALIVE_MS }) : createTlsServer(tls);
     this.#host = host;
     this.#port = port;
     this.#server.requestTimeout = requestTimeoutMs;

@@ -8,11 +8,6 @@ import type { DashboardLimits } from './options.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
 const HEADERS_MAX = 64;
-/**
- * The keep-alive timeout. It is longer than a client needs to encrypt a large batch, so that the client does
- * not reuse a connection that has just been closed.
- */
-const KEEP_ALIVE_MS = 20_000;
 const STOP_GRACE_MS = 1_000;
 
 /**
@@ -46,7 +41,7 @@ const boundsOf = (limits: DashboardLimits) => ({
   headersTimeout: limits.headersTimeoutMs,
   requestTimeout: limits.requestTimeoutMs,
   connectionsCheckingInterval: Math.min(limits.headersTimeoutMs, 5_000),
-  keepAliveTimeout: KEEP_ALIVE_MS,
+  keepAliveTimeout: limits.keepAliveMs,
 });
 
 function bounded<S extends Server>(

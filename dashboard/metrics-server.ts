@@ -184,6 +184,11 @@ const METRICS: readonly MetricDefinition[] = [
     (s) => s.pages && flag(s.pages.fault === undefined),
   ],
   [
+    'phr_certificate_start_seconds',
+    'when the certificate of the pages became valid, Unix time',
+    (s) => s.certificateStartsAtMs && s.certificateStartsAtMs / 1000,
+  ],
+  [
     'phr_certificate_end_seconds',
     'when the certificate of the pages expires, Unix time',
     (s) => s.certificateExpiresAtMs && s.certificateExpiresAtMs / 1000,

@@ -1,4 +1,4 @@
-import { CodedError } from '#base';
+import { CodedError, PROXY_KEEP_ALIVE_MS } from '#base';
 import type { Backend } from '#crypto';
 import { STREAMS_MAX_DEFAULT } from '#node/api';
 import type { RelyingPartyInit } from '#node/api/openid.ts';
@@ -45,6 +45,11 @@ export const DEFAULT_LIMITS = {
   requestTimeoutMs: 60_000,
   /** The timeout for handling one request. */
   serviceTimeoutMs: 60_000,
+  /**
+   * How long an idle connection stays open. It is longer than a client needs to encrypt a large batch, so that the
+   * client does not reuse a connection that has just been closed.
+   */
+  keepAliveMs: 20_000,
 };
 
 export type DashboardLimits = typeof DEFAULT_LIMITS;
@@ -178,5 +183,6 @@ export function checkOptions(options: DashboardOptions): { host: string; limits:
       );
     }
   }
-  return { host, limits: { ...DEFAULT_LIMITS, ...options.limits } };
+  const proxied = options.behindProxy && { keepAliveMs: PROXY_KEEP_ALIVE_MS };
+  return { host, limits: { ...DEFAULT_LIMITS, ...proxied, ...options.limits } };
 }

@@ -60,11 +60,12 @@ import {
 } from './security/allowed-hosts.ts';
 import { KnownBrowsers } from './security/known-browsers.ts';
 import { PassphraseBudget } from './security/passphrase-budget.ts';
+import { answerProbe, isProbe } from './security/probe-answer.ts';
 import { addressKey, AddressRateLimiter, RateLimiter } from './security/rate-limits.ts';
 import { SecurityLog } from './security/security-log.ts';
 import { plainCookie, readCookie, readSessionToken, Sessions, type Admission } from './security/sessions.ts';
 import { networkMatcher } from './security/trusted-networks.ts';
-import { startTlsListener } from './tls-listener.ts';
+import { startTlsListener, type TlsListener } from './tls-listener.ts';
 
 /** How long a rejected request body is drained. It is enough for 100 MB on a hospital's own network. */
 const READ_ON_MS = 10_000;
@@ -136,7 +137,7 @@ async function openListeners(
   const port = await startListening(plain, host, options.port);
   router.open(port);
   const secure = tls && (await startTlsListener({ ...init, tls, settings: router.settings }));
-  router.certificateExpiresAtMs = () => secure?.expiresAtMs();
+  router.certificate = () => secure?.certificate();
   const stop = async () => void (await Promise.all([secure?.stop(), closeGracefully(plain, clock)]));
   return { port, stop };
 }
@@ -169,7 +170,7 @@ class RequestRouter {
   readonly #states = new WeakMap<IncomingMessage, RequestState>();
   readonly #dataHeaders: Map<string, string>;
   /** See `NodeDashboard`. */
-  certificateExpiresAtMs: () => number | undefined = () => undefined;
+  certificate: TlsListener['certificate'] = () => undefined;
   #requests = 0;
   #hosts: AllowedHosts | undefined;
   #unsubscribe: (() => void) | undefined;
@@ -246,11 +247,14 @@ class RequestRouter {
   }
 
   status(): NodeStatus {
-    const certificateExpiresAtMs = this.certificateExpiresAtMs();
+    const certificate = this.certificate();
     const own = this.#options.services.status();
     const status = {
       // The certificate that the node has seen at its public address takes precedence.
-      ...(certificateExpiresAtMs && { certificateExpiresAtMs }),
+      ...(certificate && {
+        certificateStartsAtMs: certificate.startsAtMs,
+        certificateExpiresAtMs: certificate.expiresAtMs,
+      }),
       ...own,
       ...this.settings.status,
       ...(own.pilot && { pilot: { ...own.pilot, passphrases: this.#wraps.countHardenedByAtMost(1) } }),
@@ -290,6 +294,14 @@ class RequestRouter {
       const account = accountKey(caller.actor);
       if (account === undefined) this.#addresses.enforce(caller);
       else this.#accounts.enforce(account);
+      if (isProbe(ctx)) {
+        const { behindProxy } = this.#options;
+        return answerProbe(ctx, {
+          isPlain: this.#isPlain(ctx),
+          behindProxy,
+          forwarded: forwardedFor(ctx.req),
+        });
+      }
       await next();
       const cookie = ctx.res.getHeader('Set-Cookie');
       if (typeof cookie === 'string' && this.#isPlain(ctx)) ctx.set('Set-Cookie', plainCookie(cookie));
@@ -483,15 +495,8 @@ class RequestRouter {
     };
   }
 
-  /**
-   * Behind a proxy, only the last entry was written by the proxy; earlier ones come from the client and are
-   * untrusted.
-   */
   #addressOf(request: IncomingMessage): string | undefined {
-    if (this.#options.behindProxy !== true) return request.socket.remoteAddress;
-    const forwarded = request.headersDistinct['x-forwarded-for']?.at(-1)?.split(',').at(-1)?.trim();
-    // Some proxies append the client's port.
-    return forwarded?.replace(/^(?:([\d.]+)|\[(.+)\])(?::\d+)?$/, '$1$2') ?? request.socket.remoteAddress;
+    return (this.#options.behindProxy ? forwardedFor(request) : undefined) ?? request.socket.remoteAddress;
   }
 
   #endSessions(): void {
@@ -527,6 +532,13 @@ class RequestRouter {
     // The app shows its own "not found" page, in the reader's language.
     sendAsset(ctx, assets.isPage(ctx.path) ? 200 : 404, assets.page);
   }
+}
+
+/** The last entry of X-Forwarded-For, which a proxy writes. Earlier ones come from the client and are untrusted. */
+function forwardedFor(request: IncomingMessage): string | undefined {
+  const forwarded = request.headersDistinct['x-forwarded-for']?.at(-1)?.split(',').at(-1)?.trim();
+  // Some proxies append the client's port.
+  return forwarded?.replace(/^(?:([\d.]+)|\[(.+)\])(?::\d+)?$/, '$1$2');
 }
 
 /** A node whose app was not built still serves its API. */

@@ -15,8 +15,8 @@ interface TlsListenerInit {
 }
 
 export interface TlsListener {
-  /** When the certificate expires; undefined until one has been loaded. */
-  expiresAtMs(): number | undefined;
+  /** Undefined until a certificate has been loaded. */
+  readonly certificate: () => ServedCertificate['current'] | undefined;
   stop(): Promise<void>;
 }
 
@@ -38,7 +38,7 @@ export async function startTlsListener(init: TlsListenerInit): Promise<TlsListen
     await certificate?.renew((options) => server?.setSecureContext(options));
   });
   return {
-    expiresAtMs: () => certificate?.current.expiresAtMs,
+    certificate: () => certificate?.current,
     stop: async () => {
       watch[Symbol.dispose]();
       if (server !== undefined) await closeGracefully(server, clock);

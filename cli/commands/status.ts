@@ -94,9 +94,10 @@ export function rulesRows(status: NodeStatus): Row[] {
 }
 
 /** Rows about the TLS certificate of the pages. */
-function certificateRows({ certificateExpiresAtMs }: NodeStatus): Row[] {
-  if (certificateExpiresAtMs === undefined) return [];
-  const { isGood, text, mend } = describeCertificateExpiry(certificateExpiresAtMs);
+function certificateRows(status: NodeStatus): Row[] {
+  const { certificateStartsAtMs: startsAtMs, certificateExpiresAtMs: expiresAtMs } = status;
+  if (expiresAtMs === undefined) return [];
+  const { isGood, text, mend } = describeCertificateExpiry({ startsAtMs, expiresAtMs });
   return [
     isGood
       ? ['certificate', text]

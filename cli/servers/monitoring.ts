@@ -89,11 +89,18 @@ export function gatewayMonitor(
     ],
   ];
   if (certificate !== undefined)
-    metrics.push([
-      'phr_gateway_certificate_end_seconds',
-      "when the gateway's certificate expires, Unix time",
-      () => certificate.current.expiresAtMs / 1000,
-    ]);
+    metrics.push(
+      [
+        'phr_gateway_certificate_start_seconds',
+        "when the gateway's certificate became valid, Unix time",
+        () => certificate.current.startsAtMs / 1000,
+      ],
+      [
+        'phr_gateway_certificate_end_seconds',
+        "when the gateway's certificate expires, Unix time",
+        () => certificate.current.expiresAtMs / 1000,
+      ],
+    );
   return {
     metrics: () => metrics,
     problems() {

@@ -13,7 +13,7 @@ interface MonitorInit {
   readonly inbox: Inbox;
   readonly arrivals: ArrivalLists;
   readonly alarm: Pick<UrgentAlarm, 'isFailing'>;
-  readonly certificateExpiresAtMs?: (() => number) | undefined;
+  readonly certificate?: { readonly current: { startsAtMs: number; expiresAtMs: number } } | undefined;
 }
 
 export class Hl7Monitor implements Monitored {
@@ -51,7 +51,7 @@ export class Hl7Monitor implements Monitored {
   }
 
   metrics(): Metric[] {
-    const { feed, inbox, arrivals, alarm, certificateExpiresAtMs } = this.#init;
+    const { feed, inbox, arrivals, alarm, certificate } = this.#init;
     const lastHeard = () =>
       Object.fromEntries(inbox.senders.list().map(({ name, atMs }) => [name, atMs / 1000]));
     const held = () =>
@@ -106,12 +106,19 @@ export class Hl7Monitor implements Monitored {
         () => Number(alarm.isFailing),
       ],
     ];
-    if (certificateExpiresAtMs !== undefined)
-      metrics.push([
-        'phr_hl7_certificate_end_seconds',
-        "when the listener's certificate expires, Unix time",
-        () => certificateExpiresAtMs() / 1000,
-      ]);
+    if (certificate !== undefined)
+      metrics.push(
+        [
+          'phr_hl7_certificate_start_seconds',
+          "when the listener's certificate became valid, Unix time",
+          () => certificate.current.startsAtMs / 1000,
+        ],
+        [
+          'phr_hl7_certificate_end_seconds',
+          "when the listener's certificate expires, Unix time",
+          () => certificate.current.expiresAtMs / 1000,
+        ],
+      );
     return metrics;
   }
 

@@ -251,11 +251,12 @@ groups:
           summary: Deleted records have been on the disk or in the bucket for more than a day, or an old daily backup cannot be pruned.
           action: Run phr status. Check the free space, the backup disk, and that the bucket allows permanent deletion.
       - alert: PhrCertificateEnds
-        expr: phr_certificate_end_seconds - time() < 14 * 86400
+        expr: >-
+          phr_certificate_end_seconds - time() < 14 * 86400 unless phr_certificate_end_seconds - time() > (phr_certificate_end_seconds - phr_certificate_start_seconds) / 6
         for: 1h
         labels: { severity: ticket }
         annotations:
-          summary: The certificate for TLS ends in less than two weeks. Browsers refuse the pages from then on.
+          summary: The certificate for TLS expires soon, and should have been renewed by now. Browsers refuse the pages once it has expired.
           action: See why it was not renewed. The node takes renewed files within a minute; a proxy must be reloaded.
       - alert: PhrRulesTooOld
         expr: phr_rules_in_force > phr_rules_known
@@ -386,10 +387,11 @@ groups:
           summary: A desk is not getting its list of arrivals.
           action: Open /readyz on the metrics port. Correct --hl7-ward, or have the team's lead open a team page to renew its key.
       - alert: PhrHl7CertificateEnds
-        expr: phr_hl7_certificate_end_seconds - time() < 14 * 86400
+        expr: >-
+          phr_hl7_certificate_end_seconds - time() < 14 * 86400 unless phr_hl7_certificate_end_seconds - time() > (phr_hl7_certificate_end_seconds - phr_hl7_certificate_start_seconds) / 6
         labels: { severity: ticket }
         annotations:
-          summary: The HL7 listener's certificate expires in less than two weeks.
+          summary: The HL7 listener's certificate expires soon, and should have been renewed by now.
           action: Renew the files of --hl7-tls-cert and --hl7-tls-key. The listener takes them within a minute.
   # For "phr gateway serve --metrics-port", scraped as the job "phr-gateway".
   - name: phr-gateway
@@ -423,9 +425,10 @@ groups:
           summary: The readings of some apps are not reaching the records.
           action: Look for failure and left-out in the gateway's log.
       - alert: PhrGatewayCertificateEnds
-        expr: phr_gateway_certificate_end_seconds - time() < 14 * 86400
+        expr: >-
+          phr_gateway_certificate_end_seconds - time() < 14 * 86400 unless phr_gateway_certificate_end_seconds - time() > (phr_gateway_certificate_end_seconds - phr_gateway_certificate_start_seconds) / 6
         for: 1h
         labels: { severity: ticket }
         annotations:
-          summary: The gateway's certificate expires in less than two weeks.
+          summary: The gateway's certificate expires soon, and should have been renewed by now.
           action: Renew the files of --tls-cert and --tls-key. The gateway takes them within a minute.

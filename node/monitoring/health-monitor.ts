@@ -41,7 +41,7 @@ export class HealthMonitor {
     this.#pages = new PagesProbe(context.config, context.clock);
   }
 
-  get health(): Pick<NodeStatus, 'disk' | 'backup' | 'storageFault' | 'pages' | 'certificateExpiresAtMs'> {
+  get health(): Pick<NodeStatus, 'disk' | 'backup' | 'storageFault'> & PagesProbe['status'] {
     const storageFault = this.#parts.writeProbe.fault;
     return { ...this.#health, ...this.#pages.status, ...(storageFault && { storageFault }) };
   }

@@ -6,6 +6,8 @@ const OVERLOADED = [
   'drops or fails requests',
   'Check the log of the proxy, which may have run out of connections.',
 ] as const;
+const FORWARD_HOST =
+  'The proxy must forward the Host header unchanged, with its port. Apache: "ProxyPreserveHost On". nginx: "proxy_set_header Host $http_host;".';
 const PAGE_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]>> = {
   'other-node': ['leads to another node', 'Point the proxy at this node’s API port.'],
   'no-start-page': [
@@ -13,7 +15,32 @@ const PAGE_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]
     'The proxy must forward every path. In a checkout, run "npm run build".',
   ],
   timeout: ['does not answer in time', 'Check the firewall, and the proxy if you use one.'],
-  '421': ['is refused by the node (421)', 'The proxy must forward the Host header.'],
+  'host-replaced': ['has a proxy that replaces the Host header', FORWARD_HOST],
+  'origin-refused': [
+    'has a proxy that replaces the Host or Origin header, so nobody can sign in',
+    `${FORWARD_HOST} It must leave Origin as it is.`,
+  ],
+  'origin-dropped': [
+    'has a proxy that removes the Origin header, so nobody stays signed in',
+    'The proxy must forward the Origin and Sec-Fetch-Site headers.',
+  ],
+  'cookies-dropped': [
+    'has a proxy that removes cookies, so nobody stays signed in',
+    'The proxy must forward the Cookie and Set-Cookie headers.',
+  ],
+  'post-refused': [
+    'does not pass on a browser’s POST request, so nobody can sign in',
+    'The proxy and any web application firewall must forward every method, with its headers. Check their logs.',
+  ],
+  'address-not-written': [
+    'does not tell the node a visitor’s address in X-Forwarded-For, so visitors share one rate limit or can claim a trusted address',
+    'The proxy must add that address as the last entry. HAProxy: "option forwardfor". Apache: "ProxyAddHeaders On". nginx: "proxy_set_header X-Forwarded-For $remote_addr;". Without a proxy, set api.behindProxy to false.',
+  ],
+  'address-ignored': [
+    'has a proxy whose X-Forwarded-For the node ignores, so all visitors share one rate limit',
+    'Set api.behindProxy to true, and let only the proxy reach the node’s ports for the pages.',
+  ],
+  '421': ['is refused by the node (421)', FORWARD_HOST],
   '502': ['reaches the proxy, but not the node (502)', 'Point the proxy at the API port.'],
   '500': OVERLOADED,
   ECONNRESET: OVERLOADED,

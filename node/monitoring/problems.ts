@@ -82,6 +82,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     signInProblem,
     leaversProblem,
     pagesProblem,
+    proxyProblem,
     backupProblem,
   ]) {
     const problem = find(status);
@@ -279,6 +280,12 @@ function pagesProblem({ pages, unusableSettings = [] }: NodeStatus): Problem | u
   const lacksTls = unusableSettings.some(({ setting }) => setting === 'api.tls');
   const text = `The public address of the pages ${fault}. ${lacksTls ? 'Repair api.tls first.' : remedy}`;
   return { part: 'pages', state: 'failed', text };
+}
+
+function proxyProblem({ pages }: NodeStatus): Problem | undefined {
+  if (pages?.warning === undefined) return undefined;
+  const [fault, remedy] = describePagesFault(pages.warning);
+  return { part: 'pages', state: 'warning', text: `The public address of the pages ${fault}. ${remedy}` };
 }
 
 /** The most serious problem with the backups. */

@@ -61,6 +61,7 @@ export interface NodeStatusInit {
     | 'isErasureLate'
     | 'storageFault'
     | 'pages'
+    | 'certificateStartsAtMs'
     | 'certificateExpiresAtMs'
     | 'unusableSettings'
   >;

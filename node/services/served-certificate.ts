@@ -96,7 +96,7 @@ export class ServedCertificate {
 
   #logExpiry(): void {
     const { expiresAtMs } = this.#current;
-    const validity = certificateValidity(expiresAtMs, this.#clock.now());
+    const validity = certificateValidity(this.#current, this.#clock.now());
     if (validity === this.#loggedValidity) return;
     this.#loggedValidity = validity;
     const facts = { expires: new Date(expiresAtMs).toISOString() };

@@ -27,10 +27,16 @@ export interface CertificateFiles {
   readonly key: string;
 }
 
-export interface TlsCertificate {
+export interface CertificatePeriod {
+  /** A node of release 0.8.0 or earlier does not report it. */
+  readonly startsAtMs?: number | undefined;
+  readonly expiresAtMs: number;
+}
+
+export interface TlsCertificate extends CertificatePeriod {
   readonly cert: string;
   readonly key: string;
-  readonly expiresAtMs: number;
+  readonly startsAtMs: number;
   /** Whether the certificate's names match a URL's host. Trust and expiry are not checked. */
   covers(host: string, options?: X509CheckOptions): boolean;
 }
@@ -49,16 +55,21 @@ export const TLS_1_2_CIPHERS = [
 ].join(':');
 
 /**
- * Warn when a certificate expires within this time. Automatic renewal happens a month before expiry, so it is
- * probably failing by then.
+ * Warn when a certificate expires within this time, and within this share of its lifetime. Automatic renewal happens
+ * when a third is left, so it is probably failing by then. The rules in docs/monitoring/alerts.yml repeat both.
  */
 const EXPIRY_WARNING_MS = 14 * DAY_MS;
+const EXPIRY_WARNING_SHARE = 1 / 6;
 
 export type CertificateValidity = 'good' | 'ending' | 'expired';
 
-export function certificateValidity(expiresAtMs: number, nowMs: number): CertificateValidity {
+export function certificateValidity(
+  { startsAtMs = 0, expiresAtMs }: CertificatePeriod,
+  nowMs: number,
+): CertificateValidity {
   if (expiresAtMs < nowMs) return 'expired';
-  return expiresAtMs - nowMs < EXPIRY_WARNING_MS ? 'ending' : 'good';
+  const warningMs = Math.min(EXPIRY_WARNING_MS, (expiresAtMs - startsAtMs) * EXPIRY_WARNING_SHARE);
+  return expiresAtMs - nowMs < warningMs ? 'ending' : 'good';
 }
 
 /**
@@ -87,6 +98,7 @@ function parseCertificate(files: CertificateFiles, cert: string, key: string): T
   return {
     cert,
     key,
+    startsAtMs: Date.parse(first.validFrom),
     expiresAtMs: Date.parse(first.validTo),
     covers: (host, options) => {
       const address = host.replace(/^\[(.*)\]$/, '$1');

@@ -50,6 +50,12 @@ const CASES: readonly (readonly [Record<string, string>, string?])[] = [
   [{ phr_fhir_subscriptions_with_gap: '0x14 1x5' }, 'PhrFhirSubscriptionGap'],
   [{ phr_pages_reachable: '1x20' }],
   [{ phr_pages_reachable: '0x13 1 0x6' }, 'PhrPagesUnreachable'],
+  [{ phr_hl7_certificate_start_seconds: '0x20', phr_hl7_certificate_end_seconds: '43200x20' }],
+  [
+    { phr_hl7_certificate_start_seconds: '-40000x20', phr_hl7_certificate_end_seconds: '3200x20' },
+    'PhrHl7CertificateEnds',
+  ],
+  [{ phr_hl7_certificate_end_seconds: '43200x20' }, 'PhrHl7CertificateEnds'],
   [{ phr_backup_late: '1x20' }, 'PhrBackupLate'],
   [{ phr_backup_late: '1x20', 'phr_backup_job_late{backup="daily"}': '1x20' }, 'PhrBackupLate'],
   [{ phr_members: '4x20', phr_members_voting: '3x20', phr_quorum: '3x20' }, 'PhrNoSpareMember'],

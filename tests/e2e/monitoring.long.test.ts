@@ -5,7 +5,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, get, type Server } from 'node:http';
+import { createServer, request as httpRequest, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -78,16 +78,30 @@ async function operate(...words: string[]): Promise<void> {
 
 /** Restarts north from its unit, behind a proxy whose certificate has three days left. */
 async function setUpNorth(): Promise<void> {
-  const request =
-    'req -x509 -newkey ed25519 -nodes -keyout key.pem -out cert.pem -days 3 -subj /CN=north -addext subjectAltName=IP:127.0.0.1';
-  execFileSync('openssl', request.split(' '), { cwd: path(), stdio: 'ignore' });
+  // Before OpenSSL 3.4, only "ca" can date a certificate back.
+  writeFileSync(path('index'), '');
+  writeFileSync(
+    path('ca.cnf'),
+    '[ca]\ndefault_ca=c\n[c]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=default\npolicy=p\ncopy_extensions=copy\n[p]\ncommonName=supplied\n',
+  );
+  for (const line of [
+    'req -newkey ed25519 -nodes -keyout key.pem -out request.pem -subj /CN=north -addext subjectAltName=IP:127.0.0.1',
+    'ca -batch -notext -config ca.cnf -selfsign -keyfile key.pem -in request.pem -out cert.pem -startdate 20260101000000Z -days 3',
+  ])
+    execFileSync('openssl', line.split(' '), { cwd: path(), stdio: 'ignore' });
   const [cert, key] = ['cert.pem', 'key.pem'].map((name) => readFileSync(path(name)));
-  proxy = createTlsServer({ cert, key }, ({ url, headers }, response) => {
+  proxy = createTlsServer({ cert, key }, (incoming, response) => {
+    const { url, method } = incoming;
+    const headers = { ...incoming.headers, 'x-forwarded-for': '127.0.0.1' };
     // The proxy stands in for the start page, so that this test needs no build of the pages.
     if (url === '/') return void response.end();
-    get(`${nodes.plan.nodes[0]!.apiUrl}${url}`, { headers }, (answer) =>
-      answer.pipe(response.writeHead(answer.statusCode!)),
-    ).on('error', () => response.writeHead(502).end());
+    incoming
+      .pipe(
+        httpRequest(`${nodes.plan.nodes[0]!.apiUrl}${url}`, { method, headers }, (answer) =>
+          answer.pipe(response.writeHead(answer.statusCode!, answer.headers)),
+        ),
+      )
+      .on('error', () => response.writeHead(502).end());
   });
   await nodes.stop('north');
   const config = JSON.parse(readFileSync(atNorth('config.json'), 'utf8'));

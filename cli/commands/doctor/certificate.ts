@@ -1,22 +1,28 @@
 import { DAY_MS } from '#base';
-import { certificateValidity, readCertificate } from '#node/services/tls-certificate.ts';
+import { describeDuration } from '#node/monitoring/time-text.ts';
+import {
+  certificateValidity,
+  readCertificate,
+  type CertificatePeriod,
+} from '#node/services/tls-certificate.ts';
 import type { Config } from '#node/config';
 import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** Describes how long a certificate remains valid, and what to do if it expires soon. */
-export function describeCertificateExpiry(expiresAtMs: number): {
+export function describeCertificateExpiry(period: CertificatePeriod): {
   isGood: boolean;
   text: string;
   mend: string;
 } {
-  const days = Math.floor((expiresAtMs - Date.now()) / DAY_MS);
-  switch (certificateValidity(expiresAtMs, Date.now())) {
+  const leftMs = period.expiresAtMs - Date.now();
+  const left = leftMs < 2 * DAY_MS ? describeDuration(leftMs) : `${Math.floor(leftMs / DAY_MS)} days`;
+  switch (certificateValidity(period, Date.now())) {
     case 'good':
-      return { isGood: true, text: `valid for ${days} days`, mend: '' };
+      return { isGood: true, text: `valid for ${left}`, mend: '' };
     case 'ending':
       return {
         isGood: false,
-        text: `expires in ${days} days`,
+        text: `expires in ${left}`,
         mend: 'Find out why it was not renewed, and renew it.',
       };
     case 'expired':
@@ -33,7 +39,7 @@ export function diagnoseCertificate({ api }: Config): Diagnostic[] {
   if (api.tls === undefined) return [];
   const host = new URL(api.publicOrigin ?? '').hostname;
   try {
-    const { expiresAtMs, covers } = readCertificate(api.tls);
+    const { covers, ...period } = readCertificate(api.tls);
     // Browsers ignore the common name.
     if (!covers(host, { subject: 'never' }))
       return [
@@ -42,7 +48,7 @@ export function diagnoseCertificate({ api }: Config): Diagnostic[] {
           'Get a certificate with the host in api.publicOrigin as a subject alternative name.',
         ),
       ];
-    const { isGood, text, mend } = describeCertificateExpiry(expiresAtMs);
+    const { isGood, text, mend } = describeCertificateExpiry(period);
     return [isGood ? okDiagnostic('tls', `certificate for ${host}, ${text}`) : failed(text, mend)];
   } catch (error) {
     const safe = 'The node keeps working with the other institutions, and tries the files again by itself.';

@@ -107,14 +107,14 @@ function bindFault(host: string, port: number, ipv6Only: boolean): Promise<strin
 /** Checks that the dashboard's host names resolve to this node. */
 export async function diagnoseDashboard(config: Config, self: string): Promise<Diagnostic[]> {
   const { port, publicOrigin, behindProxy } = config.api;
-  const local = await addressDiagnostic(self, localApiUrl(config), `${config.name}.localhost:${port}`);
+  const local = await diagnoseAddress(self, localApiUrl(config), `${config.name}.localhost:${port}`);
   const probed = probedOrigin(config);
-  if (probed !== undefined) return [local, await addressDiagnostic(self, probed)];
+  if (probed !== undefined) return [...local, ...(await diagnoseAddress(self, probed))];
   if (publicOrigin !== undefined)
-    return [local, { part: 'pages', state: 'skipped', text: `this node does not watch ${publicOrigin}` }];
-  if (!behindProxy) return [local];
+    return [...local, { part: 'pages', state: 'skipped', text: `this node does not watch ${publicOrigin}` }];
+  if (!behindProxy) return local;
   return [
-    local,
+    ...local,
     failed(
       'pages',
       'the node is behind a proxy, but does not know its public name',
@@ -123,18 +123,23 @@ export async function diagnoseDashboard(config: Config, self: string): Promise<D
   ];
 }
 
-async function addressDiagnostic(node: string, origin: string, host?: string): Promise<Diagnostic> {
+async function diagnoseAddress(node: string, origin: string, host?: string): Promise<Diagnostic[]> {
   const name = host === undefined ? origin : `http://${host}`;
   const signal = AbortSignal.timeout(PAGES_TIMEOUT_MS);
-  const { fault, certificateExpiresAtMs } = await visitPages({ origin, node, signal, ...(host && { host }) });
+  const { fault, warning, certificate } = await visitPages({ origin, node, signal, ...(host && { host }) });
+  const found: Diagnostic[] = [];
   if (fault !== undefined) {
     const [text, mend] = describePagesFault(fault);
-    return failed('pages', `${name} ${text}`, mend);
+    found.push(failed('pages', `${name} ${text}`, mend));
   }
-  const expiry = describeCertificateExpiry(certificateExpiresAtMs ?? Number.POSITIVE_INFINITY);
-  return expiry.isGood
-    ? okDiagnostic('pages', `${name} leads to this node`)
-    : failed('pages', `the certificate at ${name} ${expiry.text}`, expiry.mend);
+  if (warning !== undefined) {
+    const [text, mend] = describePagesFault(warning);
+    found.push({ part: 'pages', state: 'warning', text: `${name} ${text}`, mend });
+  }
+  const expiry = certificate && describeCertificateExpiry(certificate);
+  if (expiry?.isGood === false)
+    found.push(failed('pages', `the certificate at ${name} ${expiry.text}`, expiry.mend));
+  return found.length > 0 ? found : [okDiagnostic('pages', `${name} leads to this node`)];
 }
 
 export function diagnoseTrustedNetworks({ api }: Config): Diagnostic[] {

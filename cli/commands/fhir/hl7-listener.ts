@@ -235,14 +235,7 @@ export async function openHl7Listener(
   };
   const feed = new Hl7Feed(init);
   const [arrivals, alarm] = [new ArrivalLists(feed, init), new UrgentAlarm({ inbox, onEvent, webhook })];
-  const certificate = address.tls?.certificate;
-  const monitor = new Hl7Monitor({
-    feed,
-    inbox,
-    arrivals,
-    alarm,
-    certificateExpiresAtMs: certificate && (() => certificate.current.expiresAtMs),
-  });
+  const monitor = new Hl7Monitor({ feed, inbox, arrivals, alarm, certificate: address.tls?.certificate });
   const server = new MllpServer({
     ...address,
     receive: (message) => feed.intake.receive(message),

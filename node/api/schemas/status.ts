@@ -249,8 +249,13 @@ export const statusSchema = z.object({
   isFetchingAccounts: z.optional(z.boolean()),
   /** Folders that a restore or a repair has set aside, and that are not deleted yet. */
   setAside: z.optional(integer),
-  /** Present once the node has tried its public address. `fault` is an HTTP status or an error code. */
-  pages: z.optional(z.object({ fault: z.optional(z.string()) })),
+  /**
+   * Present once the node has tried its public address. `fault` is an HTTP status or an error code. `warning` is the
+   * code of a fault of the proxy that does not keep people from signing in.
+   */
+  pages: z.optional(z.object({ fault: z.optional(z.string()), warning: z.optional(z.string()) })),
+  /** When the TLS certificate of the pages became valid. */
+  certificateStartsAtMs: z.optional(integer),
   /** When the TLS certificate of the pages expires, whether the node or a proxy serves it. */
   certificateExpiresAtMs: z.optional(integer),
   /** The settings whose file or port cannot be used, such as `api.tls`, each with an error code. */

@@ -15,6 +15,7 @@ beforeEach(async () => {
     rules: { inForce: 1, known: 2, next: null, coming: 2 },
     voting: 4,
     pages: {},
+    certificateStartsAtMs: 1_890_000_000_000,
     certificateExpiresAtMs: 1_900_000_000_000,
     othersAheadMs: 0,
     disk: { space: 'ok', damaged: 0, unrepaired: 0, syncMs: 2 },

@@ -591,7 +591,7 @@ it('reports a silent sender across a restart, reports refusals and the backlog, 
     inbox: init.inbox,
     arrivals: lists,
     alarm: { isFailing: false },
-    certificateExpiresAtMs: () => 1000,
+    certificate: { current: { startsAtMs: 0, expiresAtMs: 1000 } },
   });
   const metrics = new MetricsServer({
     host: undefined,

@@ -10,7 +10,13 @@ import { tlsFiles } from '../tls-files.ts';
 
 const TLS = tlsFiles();
 const node = 'a'.repeat(64);
-const sound: RequestListener = (_, response) => response.end(JSON.stringify({ node }));
+/** Answers as a node of release 0.8.0, which does not know the probe's POST. */
+const sound: RequestListener = ({ method }, response) =>
+  response.end(
+    JSON.stringify(
+      method === 'GET' ? { node } : { error: { code: 'method-refused', message: '', safe: '', action: '' } },
+    ),
+  );
 const visit = (origin: string, signal = new AbortController().signal) => visitPages({ origin, node, signal });
 
 async function listen(server: Server, scheme = 'http'): Promise<string> {
@@ -44,7 +50,9 @@ it('reports a proxy that hangs, and an expired certificate', async () => {
 it('reports a fault after three failures in a row, and ends it with one success', async () => {
   const codes = [200, 502, 502, 502, 200];
   const publicOrigin = await listen(
-    createServer((request, response) => sound(request, response.writeHead(codes.shift()!))),
+    createServer((request, response) =>
+      sound(request, response.writeHead(request.method === 'GET' ? codes.shift()! : 405)),
+    ),
   );
   const seen: unknown[] = [];
   const finished = Promise.withResolvers<void>();
