@@ -29,7 +29,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Two certified blocks of one height exist. More institutions than the network tolerates signed both.
-          action: Stop accepting new records, call the other institutions, compare the evidence that phr status --json shows.
+          action: Call the other institutions at once, and follow "A fork" in RECOVERY.md.
       - alert: PhrRecordsLost
         expr: phr_records_lost > 0
         labels: { severity: page }

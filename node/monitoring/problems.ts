@@ -17,6 +17,8 @@ import { describePagesFault } from './pages-advice.ts';
 /** A save waits for several syncs in a row, so slower ones are noticeable. */
 const SYNC_MS_MAX = 500;
 
+export const FORK_ADVICE = 'Call the other operators at once. RECOVERY.md has the steps, under "A fork".';
+
 export interface Problem {
   readonly part:
     | 'network'
@@ -55,11 +57,7 @@ export function findProblems(status: NodeStatus): Problem[] {
   const advice = networkAdvice(status);
   if (advice !== undefined) add('network', condition === 'stopped', advice);
   if (fork)
-    add(
-      'fork',
-      true,
-      `two certified blocks at height ${fork.height}: agreement is broken. Call the other operators at once.`,
-    );
+    add('fork', true, `two certified blocks at height ${fork.height}: agreement is broken. ${FORK_ADVICE}`);
   if (copies?.lost)
     add(
       'copies',

@@ -1,7 +1,7 @@
 import type { NodeStatus } from '#client/sdk';
 import { RULES } from '#consensus/ledger';
 import { allowsRestart, describeClock, namesOf, networkAdvice } from '#node/monitoring/network-advice.ts';
-import { findProblems, type Problem } from '#node/monitoring/problems.ts';
+import { findProblems, FORK_ADVICE, type Problem } from '#node/monitoring/problems.ts';
 import { describeDuration } from '#node/monitoring/time-text.ts';
 import { nodeVersion } from '#node/version.ts';
 import { DATA_LOSS_MESSAGES } from '../check/data-loss-messages.ts';
@@ -68,7 +68,7 @@ function networkDiagnostic(status: NodeStatus): Diagnostic {
 function* alarmDiagnostics({ fork, copies }: NodeStatus): Generator<Diagnostic> {
   if (fork) {
     const text = `two certified blocks at height ${fork.height}: agreement is broken`;
-    yield { part: 'network', state: 'failed', text, mend: 'Call the other operators at once.' };
+    yield { part: 'network', state: 'failed', text, mend: FORK_ADVICE };
   }
   if (copies?.lost) {
     const text = `${copies.lost} records are lost: every institution was asked and none has them`;
@@ -133,13 +133,15 @@ function releaseDiagnostic({ version }: NodeStatus): Diagnostic {
 function rulesDiagnostic({ rules }: NodeStatus): Diagnostic {
   if (rules === undefined)
     return { part: 'rules', state: 'skipped', text: 'this release does not report it' };
-  const { inForce, known, coming } = rules;
+  const { inForce, known, next } = rules;
   const text = `version ${inForce} in force, up to ${known} known`;
-  if (known >= (coming ?? inForce)) return okDiagnostic('rules', text);
+  // A version that other members merely know is not needed until they have voted for it.
+  const needed = Math.max(inForce, next?.version ?? 0);
+  if (known >= needed) return okDiagnostic('rules', text);
   return {
     part: 'rules',
     state: 'failed',
-    text: `${text}, version ${coming ?? inForce} needed`,
+    text: `${text}, version ${needed} needed${next && known >= inForce ? ` from block ${next.fromHeight}` : ''}`,
     safe: 'The data is intact and can still be read.',
     mend: 'Install the newest release and start the node again.',
   };

@@ -9,16 +9,9 @@ import {
   UNIT_REVISION,
   UNITS_DIRECTORY,
 } from '../setup/systemd-units.ts';
+import { backupDiskOf, parseUnit, valueOf, type Unit } from '../setup/unit-file.ts';
 import { renewalCommand } from '../setup/unit-installation.ts';
 import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
-
-interface Unit {
-  readonly name: string;
-  readonly user: string;
-  readonly revision: number;
-  /** The words of its command. */
-  readonly words: readonly string[];
-}
 
 /** Reports on the units of this node, and on those of the servers on its machine. */
 export function diagnoseUnits(configFile: string, directory = UNITS_DIRECTORY): Diagnostic[] {
@@ -92,25 +85,4 @@ function outdated(
     safe: 'The services run, but a faulty backup disk or a signal can leave them stopped.',
     mend: `As ${user}, run "${write}". Then, as root, run "${install}". The old units stay there with "~" after their names; repeat your own changes with "systemctl edit".`,
   };
-}
-
-function parseUnit(name: string, text: string): Unit {
-  const setting = (key: string): string | undefined =>
-    new RegExp(`^${key}=(.*)$`, 'm').exec(text)?.[1]?.trim();
-  const words = (setting('ExecStart') ?? '').match(/"(?:[^"\\]|\\.)*"|\S+/g) ?? [];
-  return {
-    name,
-    user: setting('User') ?? 'root',
-    revision: Number(setting('X-Revision') ?? 0),
-    words: words.map((word) => word.replace(/^"(.*)"$/, '$1').replaceAll(/\\(.)|([%$])\2/g, '$1$2')),
-  };
-}
-
-const valueOf = ({ words }: Unit, option: string): string | undefined =>
-  words.includes(option) ? words[words.indexOf(option) + 1] : undefined;
-
-/** A unit that runs `phr backup follow` names the continuous backup instead of its disk. */
-function backupDiskOf(unit: Unit): string | undefined {
-  const named = valueOf(unit, '--backup');
-  return named !== undefined && unit.words.includes('follow') ? dirname(named) : named;
 }

@@ -14,16 +14,17 @@ import {
 } from '../init.ts';
 import { createKeys } from '../keys.ts';
 import { manualDirectory } from '../../installed-paths.ts';
-import {
-  BACKUP_DIRECTORY_DEFAULT,
-  promptForBackupDirectory,
-  promptForSetup,
-  type SetupAnswers,
-} from './prompts.ts';
+import { promptForBackupDirectory, promptForSetup, type SetupAnswers } from './prompts.ts';
 import { PROMETHEUS_CONFIG } from './prometheus.ts';
 import { setUpServer } from './server.ts';
 import { NGINX_SITE, serviceFiles, writeServiceFiles, type ServiceOptions } from './service-files.ts';
-import { BACKUP_UNIT, FORMER_TIMERS, NODE_UNIT, UNITS_DIRECTORY } from './systemd-units.ts';
+import {
+  BACKUP_DIRECTORY_RECOMMENDED,
+  BACKUP_UNIT,
+  FORMER_TIMERS,
+  NODE_UNIT,
+  UNITS_DIRECTORY,
+} from './systemd-units.ts';
 import { renewalStep } from './unit-installation.ts';
 import { Options, type OptionValues } from '../../options.ts';
 import { shellWord } from '../../terminal/text.ts';
@@ -74,7 +75,7 @@ Founding a network takes four institutions, or two for a pilot, each with two ad
     ...TRUSTED_NETWORK_OPTION,
     '--certificate <file>': 'certificate for nginx or --tls (default: /etc/ssl/phr/fullchain.pem)',
     '--certificate-key <file>': 'its key (default: /etc/ssl/private/phr.pem)',
-    '--backup <directory>': `where the backup disk is mounted (default: ${BACKUP_DIRECTORY_DEFAULT})`,
+    '--backup <directory>': `where the backup disk is mounted (default: the one in use, or ${BACKUP_DIRECTORY_RECOMMENDED})`,
     '--config <file>': 'the configuration of an existing node',
     '--fhir <file>': 'the options file of "phr fhir", in a folder of its own',
     '--gateway <file>': 'the options file of "phr gateway serve", in a folder of its own',
@@ -205,8 +206,9 @@ async function completeExistingNode(
   if (given !== undefined)
     throw new UsageError(`--${given} is for a new node, and cannot be used with --config`);
   // Report an invalid configuration before prompting.
-  loadConfig(known.configFile);
-  const backupDirectory = await promptForBackupDirectory(io, options, dirname(known.configFile));
+  const { configFile } = known;
+  const node = { configFile, dataDir: loadConfig(configFile).dataDir };
+  const backupDirectory = await promptForBackupDirectory(io, options, dirname(configFile), node);
   const services = { ...known, backupDirectory };
   io.out(numbered(serviceSteps(services, writeNodeServices(io, services))));
   return EXIT.ok;

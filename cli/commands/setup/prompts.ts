@@ -8,6 +8,7 @@ import { EntryError, publicKeysTextSchema, readJsonFile } from '../../membership
 import { obtainPassphrase, readNewPassphraseFile } from '../../passphrase.ts';
 import { Options } from '../../options.ts';
 import { PEER_PORT_DEFAULT } from '../init.ts';
+import { defaultBackupDisk } from './backup-disk.ts';
 import { BACKUP_DIRECTORY_RECOMMENDED } from './systemd-units.ts';
 
 /** The answers that `phr setup` needs for a new node. */
@@ -39,7 +40,6 @@ interface Question {
   faultOf(answer: string): string | undefined;
 }
 
-export const BACKUP_DIRECTORY_DEFAULT = '/backup';
 const ADMINISTRATORS_MIN = 2;
 
 /** Uses the flags and prompts for the rest. Without a terminal, a missing flag is an error. */
@@ -121,19 +121,21 @@ export async function promptForBackupDirectory(
   io: CliIo,
   options: Options,
   nodeDirectory: string,
+  node?: Parameters<typeof defaultBackupDisk>[0],
 ): Promise<string> {
   const faultOf = (text: string): string | undefined => {
     if (/\p{Cc}/u.test(text)) return 'the path contains a control character';
     const isInside = `${resolve(io.cwd, text)}${sep}`.startsWith(`${nodeDirectory}${sep}`);
     return isInside ? 'backups must be outside the folder of the data, on another disk' : undefined;
   };
+  const given = options.text('backup');
   const question = {
     option: 'backup',
     text: `Where another machine's disk for backups is mounted; the node cannot even read one at ${BACKUP_DIRECTORY_RECOMMENDED}`,
-    otherwise: BACKUP_DIRECTORY_DEFAULT,
+    otherwise: given ?? defaultBackupDisk(node),
     faultOf,
   };
-  return resolve(io.cwd, await answerTo(io, question, options.text('backup')));
+  return resolve(io.cwd, await answerTo(io, question, given));
 }
 
 async function administratorsOf(

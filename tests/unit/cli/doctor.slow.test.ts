@@ -387,6 +387,17 @@ describe('phr doctor', () => {
     expect(code).toBe(3);
   });
 
+  it('asks for newer rules only once the members have voted for them', async () => {
+    const status = soundStatus();
+    await answering(status);
+    status.rules = { inForce: 4, known: 4, next: null, coming: 5 };
+    expect((await doctor()).of('rules')).toMatchObject([{ state: 'ok' }]);
+    status.rules.next = { version: 5, fromHeight: 30 };
+    expect((await doctor()).of('rules')).toMatchObject([
+      { state: 'failed', text: expect.stringContaining('version 5 needed from block 30') },
+    ]);
+  });
+
   it('reports an unreachable public name, and a proxy that has no public name', async () => {
     await answering(soundStatus());
     change({ api: { host: '0.0.0.0', port: ports['api'], behindProxy: true } });

@@ -1,7 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { diagnoseUnits } from '../../../cli/commands/doctor/units.ts';
+import { defaultBackupDisk } from '../../../cli/commands/setup/backup-disk.ts';
 import { serverUnit, systemdUnits } from '../../../cli/commands/setup/systemd-units.ts';
 import { renewalStep } from '../../../cli/commands/setup/unit-installation.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -96,4 +97,43 @@ it('the setup says to restart a service whose unit is already installed', () => 
   expect(step()).toBeUndefined();
   writeFileSync(join(directory, 'phr-fhir.service'), '');
   expect(step()).toMatch(/"install -b .*daemon-reload && systemctl restart phr-fhir.service"/);
+});
+
+it.each<[string, string[], Record<string, string>]>([
+  ['/mnt/phr/backup', [], {}],
+  ['/mnt/phr/backup', ['/backup', '/mnt/phr/backup'], {}],
+  ['/mnt/phr/backup', ['/backup/continuous', '/mnt/phr/backup/continuous'], {}],
+  ['/backup', ['/backup'], {}],
+  ['/backup', ['/backup/continuous', '/mnt/phr/backup'], {}],
+  [
+    '/backup',
+    ['/mnt/phr/backup'],
+    { '/etc/systemd/system/phr-backup.service': unitsFor('/backup')['phr-backup.service']! },
+  ],
+  [
+    '/mnt/phr/backup',
+    [],
+    {
+      '/etc/systemd/system/phr-backup.service': 'ExecStart=phr backup run --backup /east --config /east.json',
+    },
+  ],
+  [
+    '/mnt/safe',
+    [],
+    {
+      '/data/continuous-backup.json': JSON.stringify({
+        directory: '/mnt/safe/continuous',
+        intervalMs: 1,
+        atMs: 1,
+        missing: 0,
+        error: null,
+      }),
+    },
+  ],
+])('the setup offers %s on a machine with the folders %j (%#)', (disk, folders, files) => {
+  const root = scratchDirectory();
+  for (const folder of [...folders, ...Object.keys(files).map((file) => dirname(file))])
+    mkdirSync(join(root, folder), { recursive: true });
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(root, file), text);
+  expect(defaultBackupDisk({ configFile: CONFIG, dataDir: join(root, 'data') }, root)).toBe(disk);
 });
