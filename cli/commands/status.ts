@@ -197,6 +197,7 @@ export function memberRow(member: NodeStatus['validators'][number]): Row {
 function statusRows(status: NodeStatus): Row[] {
   return [
     ['node', `${status.name} ${status.node.slice(0, 16)}`],
+    ['release', `${status.version}${status.nodejs === undefined ? '' : `, on Node.js ${status.nodejs}`}`],
     [
       'network',
       `${status.network} ${status.chainId.slice(0, 16)}${status.devnet ? ' (development network)' : ''}`,

@@ -107,6 +107,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     node: toHex(init.self),
     name: init.name,
     version: nodeVersion,
+    nodejs: process.versions.node,
     chainId: toHex(init.chainId),
     network: init.network,
     devnet: init.devnet,

@@ -17,6 +17,7 @@ export interface Diagnostic {
     | 'member'
     | 'admins'
     | 'release'
+    | 'nodejs'
     | 'units'
     | Problem['part'];
   state: 'ok' | 'skipped' | 'warning' | 'failed';

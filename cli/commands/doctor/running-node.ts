@@ -39,6 +39,7 @@ export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
     })),
     clockDiagnostic(status),
     releaseDiagnostic(status),
+    ...runtimeDiagnostics(status),
     rulesDiagnostic(status),
     ...recoveryDiagnostics(status),
     ...diagnoseNetworkKey(status),
@@ -128,6 +129,16 @@ function releaseDiagnostic({ version }: NodeStatus): Diagnostic {
     safe: 'Nodes with different releases can work together.',
     mend: 'Restart the node to run the installed release.',
   };
+}
+
+/** A unit names the path of one Node.js, so installing another changes `phr` but not the service. */
+function runtimeDiagnostics({ nodejs }: NodeStatus): Diagnostic[] {
+  if (nodejs === undefined) return [];
+  const text = `the node runs on Node.js ${nodejs}`;
+  const own = process.versions.node;
+  if (own.localeCompare(nodejs, 'en', { numeric: true }) <= 0) return [okDiagnostic('nodejs', text)];
+  const mend = 'Renew the units and restart the node, as "Update Node.js" in OPERATING.md describes.';
+  return [{ part: 'nodejs', state: 'warning', text: `${text}, but ${own} is installed`, mend }];
 }
 
 function rulesDiagnostic({ rules }: NodeStatus): Diagnostic {

@@ -100,6 +100,8 @@ export const statusSchema = z.object({
    * not sufficient.
    */
   isReady: z.optional(z.boolean()),
+  /** The version of Node.js that runs this node, such as `24.24.0`. */
+  nodejs: z.optional(z.string()),
   /** Number of members that are connected and voting, including this one. */
   voting: z.optional(integer),
   /** Time since this node's last block, or since its start. */

@@ -387,6 +387,15 @@ describe('phr doctor', () => {
     expect(code).toBe(3);
   });
 
+  it('shows the Node.js of the node, and warns if a newer one is installed', async () => {
+    const status = { ...soundStatus(), nodejs: process.versions.node };
+    await answering(status);
+    expect((await doctor()).of('nodejs')).toMatchObject([{ state: 'ok' }]);
+    status.nodejs = '24.9.0';
+    expect((await doctor()).of('nodejs')).toMatchObject([{ state: 'warning' }]);
+    expect((await phr(['status', '--config', config])).out).toMatch(/^release .*, on Node\.js 24\.9\.0$/m);
+  });
+
   it('asks for newer rules only once the members have voted for them', async () => {
     const status = soundStatus();
     await answering(status);
