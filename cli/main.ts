@@ -88,6 +88,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage, sample
     gatewayAccount: config.gatewayAccount,
     ...(config.mail && { mail: config.mail }),
     ...(openid && { openid }),
+    staff: config.staff,
     ...(monitor && { answered: monitor.answered }),
     clock: systemClock,
     logger,

@@ -80,6 +80,12 @@ export interface OpenIdOptions extends RelyingPartyInit {
   readonly watchDays: number;
 }
 
+/** The `staff` section of the node's configuration. */
+export interface StaffOptions {
+  readonly secondFactor: boolean | 'announce';
+  readonly logSignIns: boolean;
+}
+
 export interface DashboardOptions {
   services: NodeServices;
   backend: Backend;
@@ -115,6 +121,7 @@ export interface DashboardOptions {
   /** Settings for e-mail notifications; without them no mail is sent. */
   mail?: MailOptions;
   openid?: OpenIdOptions;
+  staff?: StaffOptions | undefined;
   /** File URL of the built app, with a trailing slash; by default the output of `npm run build`. */
   assets?: URL;
   /** Called for every response. */

@@ -46,7 +46,7 @@ import {
   type DashboardOptions,
   type ResponseMetric,
 } from './options.ts';
-import { isCurrentSessionKey } from './security/authorize.ts';
+import { isApprovedStaff, isCurrentSessionKey } from './security/authorize.ts';
 import { Challenges } from './security/challenges.ts';
 import { FailingRoutes } from './failing-routes.ts';
 import { admitApplication, answerPreflight } from './security/cors.ts';
@@ -186,7 +186,12 @@ class RequestRouter {
     this.#dataHeaders = new Map(Object.entries(this.headersOf('data')));
     this.#sessions = new Sessions(backend, clock, limits);
     this.#hub = new SseHub({ services, failing: this.#failing, clock, logger, limits });
-    this.#log = new SecurityLog(logger, clock, backend.random(32));
+    this.#log = new SecurityLog(
+      logger,
+      clock,
+      backend.random(32),
+      (id) => options.staff?.logSignIns === true && isApprovedStaff(services.account(id)),
+    );
     this.#sessions.onEnd = (id, isClosed) => this.#hub.sessionEnded(id, isClosed);
     this.#hub.onWatch = (id, isWatched) => this.#sessions.watch(id, isWatched);
     this.#sessions.onReplace = (id, next) => this.#hub.sessionReplaced(id, next);
@@ -328,6 +333,7 @@ class RequestRouter {
       browsers,
       views: this.#views,
       provider: this.#provider,
+      staff: this.#options.staff,
       clock,
       status: () => this.status(),
       notifier: () => this.notifier,

@@ -167,6 +167,21 @@ const openIdSchema = z.strictObject({
     ),
 });
 
+const staffSchema = z.strictObject({
+  secondFactor: z
+    .literal([false, 'announce', true], 'expected true, false or "announce"')
+    .default(false)
+    .describe(
+      'With `true`, everybody but patients needs [more than a passphrase](SECOND-FACTOR.md). With `"announce"`, the pages only ask them to prepare',
+    ),
+  logSignIns: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Whether the log has the account number and IP address of [each professional who signs in](SECOND-FACTOR.md#log-who-signs-in)',
+    ),
+});
+
 const bucketSchema = z.strictObject({
   url: z
     .string()
@@ -253,6 +268,7 @@ export const configSchema = z
     monitor: monitorSchema.optional().describe('Health checks and metrics, on a separate port'),
     mail: mailSchema.optional(),
     openid: openIdSchema.optional(),
+    staff: staffSchema.optional(),
     bucket: bucketSchema.optional(),
     peers: z
       .array(peerSchema)
@@ -486,6 +502,8 @@ function checkCrossFieldRules(config: ParsedConfig): { path: string[]; message: 
     });
   if ((config.mail?.user === undefined) !== (config.mail?.passwordFile === undefined))
     issues.push({ path: ['mail', 'user'], message: 'must be set together with passwordFile' });
+  if (config.staff?.logSignIns === true && config.logLevel !== 'info' && config.logLevel !== 'debug')
+    issues.push({ path: ['staff', 'logSignIns'], message: 'needs the logLevel info or debug' });
   if (new Set(config.listen).size !== config.listen.length) {
     issues.push({ path: ['listen'], message: 'names an address twice' });
   }

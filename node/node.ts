@@ -33,6 +33,7 @@ import { detectDataLoss } from './startup/data-loss-check.ts';
 import { openComponents, type NodeComponents } from './startup/components.ts';
 import { ClientCensus } from './network/client-census.ts';
 import type { RosterPeer } from './network/roster.ts';
+import { StaffPolicies } from './network/staff-policies.ts';
 import { VERSION_EXCHANGE_LIMITS, VERSION_EXCHANGE_PROTOCOL } from './network/version-exchange.ts';
 import { networkKeyStatus } from './monitoring/network-key-status.ts';
 import { pendingGrowth } from './monitoring/pilot.ts';
@@ -111,6 +112,7 @@ class RunningNode implements PhrNode {
   readonly #unlock: () => void;
   #lost: readonly LostPart[];
   readonly #consults: ConsultRelay;
+  readonly #staffPolicies: StaffPolicies;
   readonly #monitor: HealthMonitor;
   readonly #ledgerScrub: LedgerScrub;
   readonly #setAside: SetAsideRemover;
@@ -163,8 +165,17 @@ class RunningNode implements PhrNode {
       onArrival: (reader) => this.#events.emit({ kind: 'advice', reader }),
     });
     parts.application.onCommit(({ events, block }) => this.#consults.committed(events, block.header.time));
+    this.#staffPolicies = new StaffPolicies({
+      self: context.keys.id,
+      own: { secondFactor: context.config.staff?.secondFactor === true },
+      members: () => parts.roster.members(),
+      network: parts.network,
+      rows: parts.store,
+      clock: context.clock,
+    });
     this.services = createNodeServices({
       ...parts,
+      staffPolicies: this.#staffPolicies,
       consults: this.#consults,
       clients: new ClientCensus({
         programs: new OlderPrograms(context.config.dataDir, context.clock),
@@ -235,6 +246,7 @@ class RunningNode implements PhrNode {
       this.#emitStatus();
     });
     await network.start();
+    this.#staffPolicies.start();
     await this.#monitor.start();
     this.#work = this.#begin();
     // The first snapshot may take minutes, so do not wait for it: the API must be up to show its progress.
@@ -284,6 +296,7 @@ class RunningNode implements PhrNode {
     const { repair, directoryLists, scrub, peerBackup, proxy, resharer, versions } = this.#parts;
     const { snapshotSync, lagDetector, backfill, snapshotServer } = this.#parts;
     this.#cancelStatus?.();
+    this.#staffPolicies.stop();
     snapshotSync.stop();
     await this.#work.catch(() => undefined);
     await this.#monitor.stop();

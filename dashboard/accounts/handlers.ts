@@ -13,17 +13,28 @@ import { HttpError } from '../api/errors.ts';
 import { admit, type AdmissionDeps } from '../openid/admission.ts';
 import type { KnownBrowsers } from '../security/known-browsers.ts';
 import type { PassphraseBudget } from '../security/passphrase-budget.ts';
+import type { SecurityEvent } from '../security/security-log.ts';
 import { SIGN_OUT_HEADERS } from '../security/sessions.ts';
 import { requireCredentialProof, type CredentialProofDeps } from './credential-proof.ts';
 import type { LegacyWrapMigration } from './legacy-wrap-migration.ts';
 import { canGainHardeners, mayLackHardener } from './pilot-passphrases.ts';
+import { requireSecondFactor, type SecondFactorDeps } from './second-factor.ts';
+import { staffReportHandlers } from './staff-report.ts';
 import type { EncryptedViewCache } from './view-cache.ts';
 import type { WrapStore } from './wrap-store.ts';
 
-export interface AccountHandlerDeps extends CredentialProofDeps, AdmissionDeps {
+export interface AccountHandlerDeps extends CredentialProofDeps, AdmissionDeps, SecondFactorDeps {
   services: Pick<
     NodeServices,
-    'account' | 'hardenings' | 'recoveredAccount' | 'signHost' | 'chainId' | 'nodeId' | 'status'
+    | 'account'
+    | 'hardenings'
+    | 'recoveredAccount'
+    | 'signHost'
+    | 'chainId'
+    | 'nodeId'
+    | 'status'
+    | 'selfSealer'
+    | 'staffPolicies'
   >;
   wraps: WrapStore;
   legacyWraps: LegacyWrapMigration;
@@ -41,6 +52,7 @@ export const accountHandlers = (deps: AccountHandlerDeps) => ({
   ...wrapHandlers(deps),
   ...viewHandlers(deps),
   ...sessionHandlers(deps),
+  ...staffReportHandlers(deps),
 });
 
 function wrapHandlers(deps: AccountHandlerDeps) {
@@ -79,13 +91,14 @@ function wrapHandlers(deps: AccountHandlerDeps) {
     },
     'POST /unlock': async (call) => {
       const lookup = fromHex(call.body.lookup);
-      await admitOwner(deps, lookup, call);
+      // Read before the decision, which may wait for the provider, so that it covers the box that is sent.
       const { box, isKnown } = wraps.find(lookup);
+      const event = isKnown ? await admitOwner(deps, lookup, call) : ({ name: 'unlock-missed' } as const);
       // Only hardened wraps get `isFormer`: clients of release 0.1.0 never ask for one, and would reject the field.
       const isFormer =
         wraps.isHardenedLegacyWrap(lookup) || canGainHardeners(deps.services.status(), wraps, lookup);
       const found = { box: toBase64Url(box), ...(isFormer && { isFormer }) };
-      return replyJson(found, isKnown ? {} : { event: { name: 'unlock-missed' } });
+      return replyJson(found, event && { event });
     },
     'POST /unlock/evaluations': (call) => evaluatePassphrase(deps, call),
     // Needs no session: only the holder of the new recovery code can compute the hash of its keys.
@@ -97,19 +110,28 @@ function wrapHandlers(deps: AccountHandlerDeps) {
 }
 
 /**
- * Withholds a wrapped root until the OpenID provider has admitted its owner. The owner's session is proof of
- * admission.
+ * Withholds a wrapped root until the OpenID provider has admitted its owner, and she has shown any second factor that
+ * she needs. The owner's session is proof of both. Returns the event to log.
  */
 async function admitOwner(
   deps: AccountHandlerDeps,
   lookup: Uint8Array,
   call: HandlerRequest<unknown>,
-): Promise<void> {
-  const id = deps.wraps.ownerOf(lookup);
-  const owner = id && deps.services.account(id);
+): Promise<SecurityEvent | undefined> {
+  // Only a passphrase has hardened wraps, and one of those might outlive its credential.
+  const { person, kind = 'passphrase' } = deps.wraps.describe(lookup) ?? {};
+  const owner = person && deps.services.account(person);
   const { actor } = call;
-  if (owner === undefined || (actor.kind === 'account' && equalBytes(actor.account.id, owner.id))) return;
-  await admit(deps, owner, call);
+  if (owner !== undefined) {
+    if (actor.kind === 'account' && equalBytes(actor.account.id, owner.id)) return undefined;
+    call.onProven(owner.id);
+    await admit(deps, owner, call);
+  }
+  requireSecondFactor(deps, { kind, owner, login: deps.provider?.userOf(call.openIdCookie())?.login });
+  // Clients that already hold the root ask for wraps of that kind too, so a line would wrongly say that the code was used.
+  return owner && kind !== 'recovery-code'
+    ? { name: 'unlocked', account: owner.id, facts: { kind } }
+    : undefined;
 }
 
 async function evaluatePassphrase(

@@ -210,9 +210,20 @@ export class WrapStore {
     return { box: encode({ version: 1, nonce, commitment, box: sealed }), isKnown: false };
   }
 
-  ownerOf(lookup: Uint8Array): Uint8Array | undefined {
+  /** The owner and kind of the credential that this id belongs to. */
+  describe(lookup: Uint8Array): { person: Uint8Array; kind: WrapKind } | undefined {
     const [row] = this.#select('wraps', 'lookup = ?', this.#wrapOf(lookup));
-    return row && blob(row['person']);
+    return row && { person: blob(row['person']), kind: String(row['kind']) as WrapKind };
+  }
+
+  /** Up to `limit` people who have a passphrase but no passkey, in the order of their ids, beginning after this one. */
+  listWithoutPasskey(after: Uint8Array, limit: number): Uint8Array[] {
+    const sql = `SELECT person FROM wraps WHERE person > ? GROUP BY person
+      HAVING MAX(${IS_PASSPHRASE}) AND NOT MAX(kind = 'passkey') ORDER BY person LIMIT ?`;
+    return this.#database
+      .prepare(sql)
+      .all(after, limit)
+      .map((row) => blob(row['person']));
   }
 
   /** Whether this id belongs to a hardened copy of a wrap that was made with a passphrase alone. */

@@ -24,6 +24,8 @@ export interface HandlerRequest<Body> {
   /** The account tag in the cookie of a browser that has signed in before (see `KnownBrowsers`). */
   browserTag: () => string | undefined;
   openIdCookie: () => string | undefined;
+  /** Tells the log whose secret the request has proved, so that a refusal from here on is recorded for that account. */
+  onProven: (account: Uint8Array) => void;
   signal: AbortSignal;
   /** Reports bytes that have moved between members for this request. Only for requests that may be repeated. */
   onProgress: (bytes: number) => void;

@@ -29,6 +29,8 @@ export interface Caller {
   session: Subscriber['session'];
   agent?: string | undefined;
   accept?: string | undefined;
+  /** The account whose secret the request has proved, without a session. */
+  proven?: Uint8Array;
 }
 
 export interface PipelineDeps {
@@ -99,6 +101,7 @@ export async function handleApiRequest(
         host: ctx.get('Host').toLowerCase(),
         browserTag: () => deps.browserTagOf(ctx),
         openIdCookie: () => deps.openIdCookieOf(ctx),
+        onProven: (account) => void (caller.proven = account),
         signal,
         onProgress,
       };
@@ -245,6 +248,6 @@ export function accountKey(actor: Requester): string | undefined {
 }
 
 /** The subject of a log line, as far as it is known. */
-export function logSubject({ request, address, actor }: Caller): LogSubject {
-  return { request, address, account: actor.kind === 'account' ? actor.account.id : undefined };
+export function logSubject({ request, address, ip, actor, proven }: Caller): LogSubject {
+  return { request, address, ip, proven, account: actor.kind === 'account' ? actor.account.id : undefined };
 }

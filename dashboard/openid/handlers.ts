@@ -1,28 +1,43 @@
 import { equalBytes } from '#crypto';
 import { ServiceError } from '#node/services';
+import { configuredStage, stageFor, type SecondFactorDeps } from '../accounts/second-factor.ts';
 import { accountOf, replyEmpty, replyJson, type RouteHandlers } from '../api/handler-types.ts';
 import type { Sessions } from '../security/sessions.ts';
 import type { AdmissionDeps } from './admission.ts';
 import { CLEARED_OPENID_COOKIE } from './cookie.ts';
 import type { OpenIdProvider } from './provider.ts';
 
-export function openIdHandlers({ provider, services, sessions }: AdmissionDeps & { sessions: Sessions }) {
+export function openIdHandlers(deps: AdmissionDeps & SecondFactorDeps & { sessions: Sessions }) {
+  const { provider, services, sessions } = deps;
   const configured = (): OpenIdProvider => {
     if (provider === undefined) throw new ServiceError('not-found');
     return provider;
   };
   return {
     'GET /openid': ({ actor, token = '', openIdCookie }) => {
-      if (provider === undefined) return replyJson({ provider: null });
+      const stage = actor.kind === 'account' ? stageFor(deps, actor.account) : 'off';
+      const secondFactor = stage === 'off' ? undefined : stage;
+      if (provider === undefined) return replyJson({ provider: null, secondFactor });
       const { name, outageHours } = provider.options;
       const user = provider.userOf(openIdCookie());
       const login = actor.kind === 'account' ? actor.account.login : undefined;
+      const isLinkable =
+        actor.kind === 'account' &&
+        login === null &&
+        actor.account.state === 'active' &&
+        equalBytes(actor.account.home, services.nodeId);
       const mayLink = login === null && sessions.use(token)?.admission.login === user?.login;
       return replyJson({
-        provider: { name, outageHours, isDown: provider.health.isDown },
+        provider: {
+          name,
+          outageHours,
+          isDown: provider.health.isDown,
+          ...(configuredStage(deps) === 'required' && { needsSecondFactor: true }),
+        },
         user: user?.name,
         loginToLink: mayLink ? user?.login : undefined,
         isLinked: typeof login === 'string',
+        ...(secondFactor && { secondFactor, isLinkable }),
       });
     },
     'GET /openid/authorization': async ({ host }) => {

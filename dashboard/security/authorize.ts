@@ -62,6 +62,13 @@ export function authorize(actor: Requester, action: RequestedAction): Authorizat
   }
 }
 
+/** Professionals, administrators, servers, and applicants for those roles. */
+export const isStaff = ({ role }: LedgerAccount): boolean => role !== 'patient' && role !== 'device';
+
+/** An applicant chooses her own role, so the state counts too. */
+export const isApprovedStaff = (account: LedgerAccount | undefined): boolean =>
+  (account?.state === 'active' || account?.state === 'suspended') && isStaff(account);
+
 /** States in which an account can hold a session. */
 export function mayHoldSession(account: LedgerAccount): boolean {
   return account.state === 'active' || account.state === 'pending' || account.state === 'suspended';

@@ -28,6 +28,7 @@ export const HTTP_ERROR_CODES = [
   'method-refused',
   'sessions-full',
   'streams-full',
+  'second-factor-required',
   'provider-required',
   'provider-refused',
   'provider-elsewhere',
@@ -206,6 +207,13 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
     message: 'Too many event streams are open for this account, address or node.',
     safe: 'Open streams and other requests are not affected.',
     action: 'Poll /api/v1/events/latest instead, as the pages do. An operator can raise api.streamsMax.',
+  },
+  'second-factor-required': {
+    status: 403,
+    message: 'A passphrase alone doesn’t open this staff account.',
+    safe: 'Your account and its records are unchanged.',
+    action:
+      'Sign in with your passkey. If you have none, use your recovery code, then add a passkey or link your staff sign-in. A program needs a keystore, from “phr keys --recovery-code-file”.',
   },
   'provider-required': {
     status: 403,

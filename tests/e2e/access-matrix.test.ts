@@ -176,6 +176,7 @@ const MATRIX: Record<string, readonly string[] | Record<string, Variant>> = {
   'GET /refusals': ACTIVE,
   'GET /backups': ['administrator'],
   'POST /backups/blocks': [],
+  'POST /staff/report': [],
   'GET /clients': ['administrator', 'outside administrator'],
   'GET /identity/key': ACTIVE,
   'GET /identity/emergency-searches': ['auditor'],

@@ -9,6 +9,7 @@ import { diagnoseMail } from './mail.ts';
 import { diagnoseOpenId } from './openid.ts';
 import { diagnosePeers } from './peers.ts';
 import { diagnoseRunningNode } from './running-node.ts';
+import { diagnoseSecondFactor } from './second-factor.ts';
 import { diagnoseStorage } from './storage.ts';
 import { diagnoseUnits } from './units.ts';
 import type { Diagnostic } from './diagnostic.ts';
@@ -25,7 +26,7 @@ export const doctorCommand: Command = {
   summary: "diagnose problems with a node's setup and suggest fixes",
   description: `
 Checks files, permissions, disk space, damage found, backups, the installed systemd units, the bucket,
-ports, dashboard addresses, the OpenID provider, the mail server, the other members, the clock, the release and the ledger
+ports, dashboard addresses, the OpenID provider, the staff's second factor, the mail server, the other members, the clock, the release and the ledger
 rules, whether or not the node is running. It also lists the older programs that newer rules lock out. It changes nothing, and contacts only the addresses in the configuration and
 the genesis. Run it as the node's user.
 
@@ -61,6 +62,7 @@ async function diagnoseNode(
     diagnosePeers(config, genesis, self, status),
     genesis && self !== undefined ? diagnoseBucket(configFile, config, backend, status) : [],
     diagnoseOpenId(config, status?.rules?.inForce),
+    diagnoseSecondFactor(config, backend, status !== undefined && self !== undefined),
     diagnoseMail(config, mailTo),
   ]);
   return [

@@ -16,6 +16,7 @@ export interface Diagnostic {
     | 'tls'
     | 'member'
     | 'admins'
+    | 'staff'
     | 'release'
     | 'nodejs'
     | 'units'

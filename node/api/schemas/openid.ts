@@ -5,13 +5,24 @@ const CALLBACK_QUERY_LENGTH_MAX = 8192;
 
 export const openIdStatusSchema = z.object({
   /** Null if the node has no OpenID provider. */
-  provider: z.nullable(z.object({ name: z.string(), isDown: z.boolean(), outageHours: integer })),
+  provider: z.nullable(
+    z.object({
+      name: z.string(),
+      isDown: z.boolean(),
+      outageHours: integer /** Present if this node requires a second factor of staff. */,
+      needsSecondFactor: z.optional(z.boolean()),
+    }),
+  ),
   /** The user who has signed in at the provider in this browser. */
   user: z.optional(z.string()),
   /** The signed-in user's login id, if the session's account can be linked to it. */
   loginToLink: z.optional(hex32),
   /** Whether the session's account is linked. */
   isLinked: z.optional(z.boolean()),
+  /** Whether the session's account, if it needs a second factor, could be linked at this node. */
+  isLinkable: z.optional(z.boolean()),
+  /** Present if the session's account needs a second factor at this node, or soon will. */
+  secondFactor: z.optional(z.enum(['announced', 'required'])),
 });
 export type OpenIdStatus = z.infer<typeof openIdStatusSchema>;
 

@@ -315,9 +315,12 @@ describe('phr doctor', () => {
     ]);
     await phr(['backup', 'key', '--confirm', '--config', config]);
     noteBackup(Date.now());
+    expect((await doctor()).of('staff').map(({ state }) => state)).toEqual(['warning', 'warning']);
+    change({ staff: { secondFactor: true, logSignIns: true } });
     const { code, points, of } = await doctor();
     expect(points.filter(({ state }) => state !== 'ok')).toMatchObject([
       { part: 'admins', state: 'skipped' },
+      { part: 'staff', state: 'skipped' },
     ]);
     expect(code).toBe(0);
     expect(of('member').map(({ text }) => text)).toHaveLength(3);

@@ -323,6 +323,9 @@ export class FakeServices implements NodeServices {
     open: (_context: Uint8Array, box: Uint8Array) => box.toReversed(),
   };
 
+  /** No other member has stated a policy. */
+  staffPolicies: NodeServices['staffPolicies'] = { of: () => undefined, exchange: () => Promise.resolve([]) };
+
   readonly reportDamage = (): void => undefined;
 
   /** A no-op, as if no other institution were reachable. Tests that need peers replace this method. */

@@ -1,4 +1,4 @@
-import { encode, linkOf, utf8 } from '#crypto';
+import { encode, linkOf, toBase64Url, utf8 } from '#crypto';
 import { API_PREFIX, ROUTES } from '#client/sdk';
 import { STORE_CONTENT_TYPE } from '#node/api';
 import { hexOf, type FakeServices } from './fake-services.ts';
@@ -27,6 +27,8 @@ const BODIES: Record<string, unknown> = {
   '/log/tags': { patient: hexOf('maria'), tags: 'A'.repeat(10_923) },
   '/store/read': { cids: [SAMPLE_CID] },
   '/backups/blocks': { request: 'AAAA' },
+  // The time at which a test's clock starts, as the fake node seals it.
+  '/staff/report': { request: toBase64Url(utf8(String(Date.UTC(2026, 10, 22, 12))).toReversed()) },
   '/receipts': { patient: hexOf('maria'), headers: [SAMPLE_CID] },
   '/conversions': { access: hexOf('access') },
   '/identity/evaluations': { applicant: hexOf('pia'), blinded: [hexOf('point')] },

@@ -60,7 +60,7 @@ export type ReplacementObstacle = 'not-active' | 'record-sealed' | 'too-many-cha
 export interface AccountAccess {
   clientOf(keys: PersonKeys): PhrClient;
   withFormerKeys(keys: PersonKeys, options: CallOptions): Promise<PersonKeys>;
-  unlock(unlock: Unlock, options: CallOptions): Promise<PersonKeys>;
+  unlock(owner: PhrClient, unlock: Unlock, options: CallOptions): Promise<PersonKeys>;
 }
 
 /**
@@ -201,7 +201,7 @@ async function requireNewPassphrase(
   const names = wraps.flatMap(({ kind, label }) => (kind === 'passphrase' ? [label || name.trim()] : []));
   for (const known of new Set(names)) {
     const opened = await access
-      .unlock({ kind: 'passphrase', name: known, passphrase }, options)
+      .unlock(client, { kind: 'passphrase', name: known, passphrase }, options)
       .catch((error: unknown) => {
         if (error instanceof CryptoError && error.code === 'open-failed') return undefined;
         throw error;

@@ -15,6 +15,7 @@ import {
   utf8,
   wipe,
   type AccountSecrets,
+  type PersonKeys,
 } from '#crypto';
 import {
   ClientError,
@@ -31,7 +32,13 @@ import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { addCredential, changeCredential, type NewCredential } from './credentials.ts';
 import { foldAccountName } from './known-device.ts';
-import { deriveAccountSecrets, legacyPassphrases, type Unlock } from './unlock.ts';
+import {
+  deriveAccountSecrets,
+  legacyPassphrases,
+  unlockThrough,
+  type AccountNode,
+  type Unlock,
+} from './unlock.ts';
 
 export const ACCOUNT_NAME_LENGTH_MAX = 64;
 
@@ -131,6 +138,14 @@ export class Account {
     } catch {
       return false;
     }
+  }
+
+  /**
+   * Like `unlockAccount`, but within this session, in which the node asks for no second factor.
+   * @internal
+   */
+  async unlockInSession(node: AccountNode, unlock: Unlock, options: CallOptions): Promise<PersonKeys> {
+    return await unlockThrough(this.#connection.api, node, unlock, options);
   }
 
   /** Lists the account's credentials. */

@@ -95,10 +95,19 @@ export async function unlockAccount(
   unlock: Unlock,
   options: CallOptions = {},
 ): Promise<PersonKeys> {
+  return await unlockThrough(new NodeHttpClient(node.baseUrl, node.fetch), node, unlock, options);
+}
+
+/** Like `unlockAccount`, but sends any session that `api` holds. @internal */
+export async function unlockThrough(
+  api: NodeHttpClient,
+  node: AccountNode,
+  unlock: Unlock,
+  options: CallOptions,
+): Promise<PersonKeys> {
   // No client exists yet to install the backend's Argon2id.
   usePrimitives(node.backend);
   const secrets = await deriveAccountSecrets(node, unlock);
-  const api = new NodeHttpClient(node.baseUrl, node.fetch);
   try {
     const isTyped = unlock.kind === 'passphrase';
     const opened = isTyped
@@ -139,7 +148,7 @@ async function fetchWrappedRoot(
   options: CallOptions,
 ): Promise<{ box: Uint8Array; isFormer: boolean }> {
   const json = { lookup: toHex(lookup) };
-  const { box, isFormer = false } = await api.post('/unlock', json, unlockedSchema, options, 'no-session');
+  const { box, isFormer = false } = await api.post('/unlock', json, unlockedSchema, options, 'no-renewal');
   return { box: fromBase64Url(box), isFormer };
 }
 

@@ -211,6 +211,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'DELETE /openid': nobodys('DELETE /openid', 204),
   'GET /openid/authorization': nobodys('GET /openid/authorization', 404),
   'POST /openid/callback': nobodys('POST /openid/callback', 404),
+  'POST /staff/report': nobodys('POST /staff/report'),
   'GET /openid/refusals': nobodys('GET /openid/refusals'),
   'GET /backups': { ...nobodys('GET /backups'), isByAsker: true },
   'GET /refusals': { ...nobodys('GET /refusals'), isByAsker: true },

@@ -40,9 +40,12 @@ const PROFILE: Profile = {
 const opened: FakeAccountNode[] = [];
 afterEach(() => Promise.all(opened.splice(0).map(({ served }) => served.dashboard.stop())));
 
-async function open(rules = RULES_KNOWN): Promise<Clinic & { node: FakeAccountNode; recoveryCode: string }> {
+async function open(
+  rules = RULES_KNOWN,
+  options = {},
+): Promise<Clinic & { node: FakeAccountNode; recoveryCode: string }> {
   const clinic = await openClinic(rules);
-  const node = await FakeAccountNode.open(clinic.network);
+  const node = await FakeAccountNode.open(clinic.network, options);
   opened.push(node);
   return { ...clinic, node, recoveryCode: newRecoveryCode(clinic.network.backend) };
 }
@@ -146,6 +149,25 @@ describe('taking over an account that a registrar made', () => {
 });
 
 describe('replacing keys', () => {
+  it('refuses a doctor’s old passphrase, and can be retried, at a node that requires a second factor', async () => {
+    const { node, alice, recoveryCode } = await open(RULES_KNOWN, { staff: { secondFactor: true } });
+    const { account, rotation } = await node.connect(alice.keys);
+    await account.addPassphrase(OLD);
+    await expect(rotation.replaceKeys({ recoveryCode, credential: OLD })).rejects.toMatchObject({
+      reason: 'passphrase-used',
+    });
+    node.intercept = (path) => {
+      if (path === '/transactions') throw new Error('cut');
+    };
+    await expect(rotation.replaceKeys({ recoveryCode, credential: NEW })).rejects.toThrow();
+    node.intercept = () => undefined;
+    await rotation.replaceKeys({ recoveryCode, credential: NEW });
+    expect(await node.opens(recoveryCodeUnlock(recoveryCode))).toBe(true);
+    await expect(node.connect({ kind: 'passphrase', ...NEW })).rejects.toMatchObject({
+      reason: 'second-factor-required',
+    });
+  });
+
   it('invalidates every old credential and session, and refuses to reuse the old passphrase or recovery code', async () => {
     const { node, maria, recoveryCode } = await open();
     const old = await node.connect(maria.keys);

@@ -8,6 +8,7 @@ import {
   type HardeningAnswer,
   type LedgerAccount,
 } from '#node/services';
+import type { DashboardOptions } from '#dashboard';
 import { FakeServices } from '../../dashboard/fake-services.ts';
 import { startTestDashboard, type TestDashboard } from '../../dashboard/harness.ts';
 import { selectAllRecords } from './clinic.ts';
@@ -40,7 +41,7 @@ export class FakeAccountNode {
     this.served = served;
   }
 
-  static async open(network: FakeNetwork): Promise<FakeAccountNode> {
+  static async open(network: FakeNetwork, options: Partial<DashboardOptions> = {}): Promise<FakeAccountNode> {
     const { backend, chainId, nodes } = network;
     const [nodeId, keys] = [nodes[0]!.id, nodes[1]!];
     const hardeningKeys = deriveHardeningKeys(new Uint8Array(32).fill(2));
@@ -68,7 +69,7 @@ export class FakeAccountNode {
       return { id, kind: 'person', role, state, home, signPublicKey: person.keys.sign };
     };
     const limits = { signInRate: UNLIMITED, addressRate: UNLIMITED, accountRate: UNLIMITED };
-    return new FakeAccountNode(network, await startTestDashboard({ services, limits }));
+    return new FakeAccountNode(network, await startTestDashboard({ services, limits, options }));
   }
 
   connect(way: Unlock | PersonKeys): Promise<PhrClient> {

@@ -1,0 +1,128 @@
+import { toBase64Url, utf8, type Backend } from '#crypto';
+import { API_PREFIX, STAFF_REPORT_CONTEXT, staffReportSchema, type StaffReport } from '#node/api';
+import { createSelfSealer } from '#node/backup/self-sealed-box.ts';
+import type { Config } from '#node/config';
+import { nodeKeysOf, readNodeKeyFile } from '#node/node-key.ts';
+import { localApiUrl } from '../../fetch-status.ts';
+import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
+
+const TIMEOUT_MS = 30_000;
+/** The pages show this many digits of an account number. */
+const ACCOUNT_DIGITS = 8;
+
+/** Says whether staff need a second factor, whom it stops, and which members would let a passphrase through. */
+export async function diagnoseSecondFactor(
+  config: Config,
+  backend: Backend,
+  isRunning: boolean,
+): Promise<Diagnostic[]> {
+  if (config.devnet && config.staff === undefined) return [];
+  return describeSecondFactor(config, isRunning ? await fetchStaffReport(config, backend) : undefined);
+}
+
+/** @param report undefined if the node gave none */
+export function describeSecondFactor(
+  { staff }: Pick<Config, 'staff'>,
+  report: StaffReport | undefined,
+): Diagnostic[] {
+  const { secondFactor = false, logSignIns = false } = staff ?? {};
+  const unlogged = warning(
+    'the log cannot say when or from where a professional’s account was used',
+    'Set staff.logSignIns to true, and restart the node.',
+  );
+  return [
+    settingDiagnostic(secondFactor, report),
+    ...(report === undefined ? [] : [...accountDiagnostics(report), ...memberDiagnostics(report)]),
+    ...(logSignIns ? [] : [unlogged]),
+  ];
+}
+
+function settingDiagnostic(setting: boolean | 'announce', report: StaffReport | undefined): Diagnostic {
+  const text = 'a passphrase alone opens a staff account';
+  if (setting === false && report?.secondFactor === 'required')
+    return warning(`after the next restart, ${text}`, 'Set staff.secondFactor to true again.');
+  if (setting === false)
+    return warning(
+      text,
+      'Set staff.secondFactor to "announce", so that the pages ask staff for a passkey or a link. Set it to true once they are ready: see SECOND-FACTOR.md.',
+    );
+  if (setting === 'announce')
+    return warning(
+      `${text}, because the second factor is only announced`,
+      `${report?.secondFactor === 'off' ? 'Restart the node, so that its pages announce it. ' : ''}Set staff.secondFactor to true once staff and programs are ready.`,
+    );
+  if (report === undefined)
+    return {
+      part: 'staff',
+      state: 'skipped',
+      text: 'staff.secondFactor is set, but the node has not confirmed that it applies',
+    };
+  return report.secondFactor === 'required'
+    ? okDiagnostic('staff', 'a passphrase alone opens no staff account at this node')
+    : {
+        part: 'staff',
+        state: 'failed',
+        text: `staff.secondFactor is set, but ${text} at the running node`,
+        mend: 'Restart the node.',
+      };
+}
+
+function* accountDiagnostics({
+  secondFactor,
+  passphraseOnly,
+  accounts,
+  linkedOnly,
+}: StaffReport): Generator<Diagnostic> {
+  const stops = secondFactor === 'required' ? 'stops' : 'would stop';
+  const listed = accounts.map(({ id, role }) => `${id.slice(0, ACCOUNT_DIGITS)} (${role})`);
+  if (passphraseOnly > accounts.length) listed.push(`and ${passphraseOnly - accounts.length} more`);
+  yield passphraseOnly === 0
+    ? okDiagnostic('staff', `the second factor ${stops} no account at this node`)
+    : {
+        ...warning(
+          `the second factor ${stops} ${counted(passphraseOnly, 'account')} with a passphrase, but no passkey or link: ${listed.join(', ')}`,
+          'Each person adds a passkey, or links the staff sign-in. Each program moves from --account to --keystore.',
+        ),
+        safe: 'Recovery codes and keystores keep working; the node cannot see who has one.',
+      };
+  if (linkedOnly > 0)
+    yield warning(
+      `with the second factor, ${counted(linkedOnly, 'linked account')} without a passkey can sign in only by recovery code while the provider is down`,
+      'Ask linked staff to add a passkey too.',
+    );
+}
+
+function* memberDiagnostics({ members }: StaffReport): Generator<Diagnostic> {
+  const namesOf = (wanted: StaffReport['members'][number]['answer']): string =>
+    members.flatMap(({ name, answer }) => (answer === wanted ? [name] : [])).join(', ');
+  if (namesOf('ignores') !== '')
+    yield warning(
+      `these members run a release that ignores staff.secondFactor: ${namesOf('ignores')}`,
+      'A passphrase that one of your staff has set there opens her account by itself. Ask them to update their nodes.',
+    );
+  if (namesOf('silent') !== '')
+    yield warning(
+      `these members did not answer, and may not know your staff.secondFactor: ${namesOf('silent')}`,
+      'Run this check again when they are connected.',
+    );
+}
+
+async function fetchStaffReport(config: Config, backend: Backend): Promise<StaffReport | undefined> {
+  const { root, lineage } = readNodeKeyFile(config.nodeKeyFile);
+  const sealer = createSelfSealer({ backend, keys: nodeKeysOf(backend, root, lineage) });
+  const request = toBase64Url(sealer.seal(utf8(STAFF_REPORT_CONTEXT), utf8(String(Date.now()))));
+  const answer: unknown = await fetch(`${localApiUrl(config)}${API_PREFIX}/staff/report`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ request }),
+    redirect: 'error',
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  })
+    .then((response) => response.json())
+    .catch(() => undefined);
+  return staffReportSchema.safeParse(answer).data;
+}
+
+const warning = (text: string, mend: string): Diagnostic => ({ part: 'staff', state: 'warning', text, mend });
+
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;

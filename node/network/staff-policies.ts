@@ -1,0 +1,110 @@
+/**
+ * Members tell each other whether their staff need a second factor. A professional can set a passphrase at any member,
+ * so every member must know the policy of her institution, also while that institution's node is down.
+ */
+import * as z from 'zod/mini';
+import { MINUTE_MS } from '#base';
+import { decode, encode, equalBytes, toHex } from '#crypto';
+import type { StaffReport } from '#node/api';
+import { StorageError, type LedgerStore } from '#storage';
+import type { Clock } from '../runtime/clock.ts';
+import { NetworkError } from './network-error.ts';
+import type { Network } from './network.ts';
+
+const PROTOCOL = '/phr/staff-policy/1.0.0';
+const BYTES_MAX = 4096;
+const LIMITS = { requestBytesMax: BYTES_MAX, responseBytesMax: BYTES_MAX, concurrentMax: 64 };
+const TIMEOUT_MS = 3_000;
+/** member -> its latest policy. */
+const ROW_NAMESPACE = 'staff-policies';
+
+/** Unknown fields are dropped, so that a later release can add some. */
+const policySchema = z.object({ secondFactor: z.boolean() });
+export type StaffPolicy = z.infer<typeof policySchema>;
+
+type MemberAnswer = StaffReport['members'][number];
+
+interface StaffPoliciesInit {
+  readonly self: Uint8Array;
+  readonly own: StaffPolicy;
+  readonly members: () => readonly { readonly id: Uint8Array; readonly name: string }[];
+  readonly network: Pick<Network, 'handle' | 'request' | 'onPeer'>;
+  readonly rows: Pick<LedgerStore, 'get' | 'put'>;
+  readonly clock: Clock;
+}
+
+/** A request has the sender's policy, and the answer has the receiver's. Each member speaks only for itself. */
+export class StaffPolicies {
+  readonly #init: StaffPoliciesInit;
+  /** The policies that a full disk kept from being stored. */
+  readonly #unsaved = new Map<string, StaffPolicy>();
+  readonly #stopped = new AbortController();
+  #cancel: (() => void) | undefined;
+
+  constructor(init: StaffPoliciesInit) {
+    this.#init = init;
+    init.network.handle(
+      PROTOCOL,
+      (from, bytes) => {
+        this.#keep(from, bytes);
+        return Promise.resolve(encode(init.own));
+      },
+      LIMITS,
+    );
+    init.network.onPeer((node, state) => void (state === 'up' && this.#exchangeWith(node)));
+  }
+
+  /** Repeats the exchange, in case the one at the start of a connection failed. */
+  start(): void {
+    this.#cancel = this.#init.clock.setTimeout(() => {
+      this.start();
+      void this.exchange();
+    }, MINUTE_MS);
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#stopped.abort();
+  }
+
+  /** The policy that another member stated last; undefined if it never has. */
+  of(member: Uint8Array): StaffPolicy | undefined {
+    const stored = this.#init.rows.get(ROW_NAMESPACE, member);
+    return this.#unsaved.get(toHex(member)) ?? (stored && policySchema.parse(decode(stored, BYTES_MAX)));
+  }
+
+  /** Exchanges policies with every other member now, and says how each of them answered. */
+  async exchange(): Promise<MemberAnswer[]> {
+    const { members, self } = this.#init;
+    const others = members().filter(({ id }) => !equalBytes(id, self));
+    return await Promise.all(
+      others.map(async ({ id, name }) => ({ name, answer: await this.#exchangeWith(id) })),
+    );
+  }
+
+  async #exchangeWith(member: Uint8Array): Promise<MemberAnswer['answer']> {
+    const { network, own } = this.#init;
+    const options = { signal: this.#stopped.signal, bytesMax: BYTES_MAX, timeoutMs: TIMEOUT_MS };
+    try {
+      this.#keep(member, await network.request(member, PROTOCOL, encode(own), options));
+      return 'applies';
+    } catch (error) {
+      // Releases up to 0.8.0 lack the protocol.
+      return error instanceof NetworkError && error.code === 'refused' ? 'ignores' : 'silent';
+    }
+  }
+
+  #keep(member: Uint8Array, bytes: Uint8Array): void {
+    const policy = policySchema.parse(decode(bytes, BYTES_MAX));
+    if (this.#stopped.signal.aborted) return;
+    const [stored, encoded] = [this.#init.rows.get(ROW_NAMESPACE, member), encode(policy)];
+    try {
+      if (stored === undefined || !equalBytes(stored, encoded))
+        this.#init.rows.put(ROW_NAMESPACE, member, encoded);
+      this.#unsaved.delete(toHex(member));
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      this.#unsaved.set(toHex(member), policy);
+    }
+  }
+}
