@@ -35,6 +35,11 @@ export const TRUSTED_NETWORK_OPTION = {
   },
 } as const;
 
+export const STAFF_OPTIONS = {
+  '--second-factor': 'require more than a passphrase of everybody but patients (recommended)',
+  '--log-sign-ins': "log the account number and IP address of each professional's sign-ins (recommended)",
+} as const;
+
 export const initCommand: Command = {
   name: 'init',
   summary: "create a new node's key, configuration and public entry",
@@ -61,6 +66,7 @@ to whoever runs "phr genesis", and confirm its fingerprint over a separate chann
     '--certificate <file>': 'PEM certificate chain, if the node serves TLS itself',
     '--certificate-key <file>': "the certificate's PEM key",
     ...TRUSTED_NETWORK_OPTION,
+    ...STAFF_OPTIONS,
     '--administrator <file>': {
       description:
         'public keys of an administrator, from "phr keys"; approving doctors takes two, so name three',
@@ -91,6 +97,7 @@ export function readNodeSettings({ options, io }: CommandContext) {
   const apiPort = options.integer('api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT;
   const monitorPort = options.integer('monitor-port', { min: 0, max: 65_535 }) ?? apiPort + 1;
   const trustedNetworks = options.list('trusted-network');
+  const staff = { secondFactor: options.flag('second-factor'), logSignIns: options.flag('log-sign-ins') };
   const input: ConfigInput = {
     name: options.requiredText('name'),
     listen,
@@ -100,6 +107,7 @@ export function readNodeSettings({ options, io }: CommandContext) {
       ...(trustedNetworks.length > 0 && { trustedNetworks }),
     },
     ...(monitorPort === 0 ? {} : { monitor: { port: monitorPort } }),
+    ...((staff.secondFactor || staff.logSignIns) && { staff }),
     ...(devnet ? { devnet } : {}),
   };
   parseConfig(input, directory);

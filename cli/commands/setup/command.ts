@@ -10,6 +10,7 @@ import {
   listenAddressesFor,
   PEER_PORT_DEFAULT,
   readNodeSettings,
+  STAFF_OPTIONS,
   TRUSTED_NETWORK_OPTION,
 } from '../init.ts';
 import { createKeys } from '../keys.ts';
@@ -41,6 +42,8 @@ const NEW_NODE_OPTIONS = [
   'api-port',
   'tls',
   'trusted-network',
+  'second-factor',
+  'log-sign-ins',
 ];
 
 export const setupCommand: Command = {
@@ -73,6 +76,7 @@ Founding a network takes four institutions, or two for a pilot, each with two ad
     '--api-port <port>': `loopback port of the API and dashboard (default: ${API_PORT_DEFAULT})`,
     '--tls': 'serve the dashboard over HTTPS without a proxy (recommended)',
     ...TRUSTED_NETWORK_OPTION,
+    ...STAFF_OPTIONS,
     '--certificate <file>': 'certificate for nginx or --tls (default: /etc/ssl/phr/fullchain.pem)',
     '--certificate-key <file>': 'its key (default: /etc/ssl/private/phr.pem)',
     '--backup <directory>': `where the backup disk is mounted (default: the one in use, or ${BACKUP_DIRECTORY_RECOMMENDED})`,
@@ -190,6 +194,8 @@ function initArguments(answers: SetupAnswers, plan: Plan, administrator: string[
     'api-port': String(apiPort),
     administrator,
     'trusted-network': answers.trustedNetworks,
+    'second-factor': answers.needsSecondFactor,
+    'log-sign-ins': answers.logsSignIns,
     ...(publicOrigin !== undefined && { 'public-origin': publicOrigin }),
     ...(isTls && { certificate, 'certificate-key': plan.certificateKey }),
   };
@@ -248,6 +254,9 @@ function foundingSteps(answers: SetupAnswers, { port, user, certificateKey }: Pl
           "List your institution's addresses in api.trustedNetworks, or its staff share one small sign-in limit.",
         ]
       : []),
+    answers.needsSecondFactor
+      ? `Tell staff to add a passkey as soon as they have registered, and start servers from a keystore: ${join(manualDirectory, 'SECOND-FACTOR.md')}.`
+      : `A passphrase alone will open a staff account. To prevent that, set staff.secondFactor before staff register: ${join(manualDirectory, 'SECOND-FACTOR.md')}.`,
   ];
 }
 

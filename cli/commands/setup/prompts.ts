@@ -28,6 +28,8 @@ export interface SetupAnswers {
   administrators: string[];
   /** The passphrases of the administrators whose keys are made here. */
   passphrases: string[];
+  needsSecondFactor: boolean;
+  logsSignIns: boolean;
 }
 
 interface Question {
@@ -86,7 +88,28 @@ export async function promptForSetup(
     trustedNetworks: await promptForNetworks(io, options.list('trusted-network'), isGuided),
     backupDirectory: await promptForBackupDirectory(io, options, resolve(io.cwd, directory)),
     ...(await administratorsOf(io, options)),
+    needsSecondFactor: await offer(io, options, {
+      option: 'second-factor',
+      text: 'Require a passkey, a keystore or your staff sign-in of everybody but patients? We recommend yes',
+    }),
+    logsSignIns: await offer(io, options, {
+      option: 'log-sign-ins',
+      text: "Log the account number and IP address of each professional's sign-ins? We recommend yes",
+    }),
   };
+}
+
+/** Offers a setting that is off by default. A script that gives the pages' address is not asked, even if it has a terminal. */
+async function offer(
+  io: CliIo,
+  options: Options,
+  question: Pick<Question, 'option' | 'text'>,
+): Promise<boolean> {
+  if (options.flag(question.option)) return true;
+  if (options.text('public-origin') !== undefined) return false;
+  const faultOf = (text: string): string | undefined =>
+    /^(?:y|yes|n|no)$/i.test(text) ? undefined : 'answer yes or no';
+  return /^y/i.test(await answerTo(io, { ...question, otherwise: 'no', faultOf }));
 }
 
 async function promptForTls(io: CliIo, files: CertificateFiles): Promise<boolean> {

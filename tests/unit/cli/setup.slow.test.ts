@@ -51,6 +51,8 @@ describe('phr setup', () => {
       behindProxy: true,
       publicOrigin: origin,
     });
+    expect(loadConfig(join(node, 'config.json')).staff).toBeUndefined();
+    expect(out).toContain('A passphrase alone will open a staff account');
     expect(readNodeKeyFile(join(node, 'node.key')).root).toHaveLength(32);
     const entry = JSON.parse(readFileSync(join(node, 'institution.json'), 'utf8')) as Record<string, unknown>;
     expect(entry).toMatchObject({ name: 'north', addresses: ['/dns4/phr.north.example/tcp/7400'] });
@@ -99,6 +101,9 @@ describe('phr setup', () => {
       '',
       PASSPHRASE,
       PASSPHRASE,
+      'perhaps',
+      'Yes',
+      '',
     ];
     const asked: string[] = [];
     const ask = (question: string): Promise<string> => {
@@ -119,10 +124,14 @@ describe('phr setup', () => {
       '/ip4/203.0.113.7/tcp/7400',
     );
     expect(existsSync(join(cwd, 'node', 'phr-nginx.conf'))).toBe(false);
+    expect(loadConfig(join(cwd, 'node', 'config.json')).staff).toEqual({
+      secondFactor: true,
+      logSignIns: false,
+    });
   });
 
   it("recommends the node's own TLS, and asks for the institution's addresses", async () => {
-    const answers = ['https://phr.hospital.example', '', 'wards', '198.51.100.7, 10.0.0.0/8', ''];
+    const answers = ['https://phr.hospital.example', '', 'wards', '198.51.100.7, 10.0.0.0/8', '', '', ''];
     const ask = async (question: string) => answers.shift() ?? expect.unreachable(question);
     const pair = ['--certificate', `${TLS}sound.pem`, '--certificate-key', `${TLS}sound.key`];
     expect(await phr([...FLAGS, ...pair], { cwd, ask })).toMatchObject({ code: 0 });
