@@ -22,6 +22,7 @@ import { OutboxNotice } from './outbox-notice.tsx';
 import { PendingAuditNotice } from './pending-audit-entries.tsx';
 import { ProfileBanner, ProfileGuard } from './profile-banner.tsx';
 import { RestartNotice } from './restart-notice.tsx';
+import { SecondFactorNotice } from './second-factor-notice.tsx';
 import { KeepDraftsDialog } from './keep-drafts-dialog.tsx';
 import { auditPrinting } from './print-audit.ts';
 import { namePrintedPages } from './print-name.ts';
@@ -104,6 +105,8 @@ export function Shell() {
   const isProfessional = (lastPerson.value?.role ?? 'patient') !== 'patient';
   const isLocked = now.kind === 'locked';
   const isActive = now.kind === 'signed-in' && now.person.state === 'active';
+  const mayNeedSecondFactor =
+    now.kind === 'signed-in' && role !== 'patient' && now.person.state !== 'suspended';
   const ward = role === 'patient' && isActive ? actingFor.value : '';
   const menu =
     now.kind === 'signed-in' && now.person.state !== 'suspended'
@@ -129,6 +132,9 @@ export function Shell() {
               <PendingAuditNotice key={person} />
             ) : null}
             {role === undefined ? null : <RestartNotice key={`restart ${person}`} />}
+            {mayNeedSecondFactor ? (
+              <SecondFactorNotice key={`factor ${person}`} isApplicant={!isActive} />
+            ) : null}
 
             <ProfileGuard>
               <RouterView key={personCount} />

@@ -15,6 +15,7 @@ import {
   TextField,
   Time,
 } from '../../design/index.ts';
+import { openIdStatus } from '../../state/openid.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { call } from '../../worker/rpc/call.ts';
@@ -22,7 +23,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { LinkedNotice } from '../openid/linked-notice.tsx';
 import { useAddPasskey } from './use-add-passkey.ts';
-import { useCredentials } from './use-credentials.ts';
+import { credentialsChanged, useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { createPasskey, supportsPasskeys } from './webauthn.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -50,9 +51,15 @@ export function Page() {
           />
         )}
       </CallResult>
-      <AddPanel step={adding} onStep={setAdding} onAdded={wraps.reload} accountName={name} />
+      <AddPanel step={adding} onStep={setAdding} onAdded={credentialsChanged} accountName={name} />
       <Panel title={t('account.devices.title')}>
-        <p>{t('account.devices.text')}</p>
+        <p>
+          {t(
+            openIdStatus.value.secondFactor === 'required'
+              ? 'account.devices.second-factor'
+              : 'account.devices.text',
+          )}
+        </p>
         <p>
           <Link to="/account/sessions">{t('account.sessions.title')}</Link>
         </p>
@@ -63,7 +70,7 @@ export function Page() {
           accountName={name}
           onClose={(isRemoved) => {
             setRemoving(undefined);
-            if (isRemoved) wraps.reload();
+            if (isRemoved) credentialsChanged();
           }}
         />
       )}

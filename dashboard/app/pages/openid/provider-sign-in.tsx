@@ -22,10 +22,14 @@ export function ProviderSignIn({ unlockError, onPasskey }: ProviderSignInProps) 
   useEffect(() => void refreshOpenIdStatus(), [unlockError, error]);
   const { provider, user } = openIdStatus.value;
   if (provider === null) return null;
-  const { name, isDown, outageHours } = provider;
+  const { name, isDown, outageHours, needsSecondFactor } = provider;
   if (user !== undefined) {
     return (
-      <Notice tone="good" title={t('openid.admitted.title', { name, user })} text={t('openid.admitted.text')}>
+      <Notice
+        tone="good"
+        title={t('openid.admitted.title', { name, user })}
+        text={t(needsSecondFactor ? 'openid.admitted.second-factor' : 'openid.admitted.text')}
+      >
         <div class="actions">
           {onPasskey === undefined ? null : <Button onClick={onPasskey}>{t('openid.passkey')}</Button>}
           <Button kind="quiet" onClick={forgetProviderSignIn}>
@@ -41,7 +45,9 @@ export function ProviderSignIn({ unlockError, onPasskey }: ProviderSignInProps) 
     setBusy(false);
   };
   const outageRule =
-    outageHours === 0 ? t('openid.down.closed') : t('openid.down.text', { count: outageHours });
+    outageHours === 0
+      ? t('openid.down.closed')
+      : t(needsSecondFactor ? 'openid.down.second-factor' : 'openid.down.text', { count: outageHours });
   return (
     <div class="stack">
       {isDown ? (

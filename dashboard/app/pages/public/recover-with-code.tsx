@@ -13,6 +13,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
+import { openIdStatus } from '../../state/openid.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { RecoveryCodeResult } from '../../worker/account/key-replacement.ts';
 import { t } from '../../i18n/translate.ts';
@@ -27,9 +28,13 @@ type CodeResult = Exclude<RecoveryCodeResult, { kind: 'replace' }>;
 export function Page() {
   const [result, setResult] = useState<CodeResult>();
   if (result?.kind === 'in') {
+    const needsPasskey = openIdStatus.value.secondFactor === 'required' && result.person.role !== 'patient';
     return (
       <FocusOnMount>
-        <PageLayout title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
+        <PageLayout
+          title={t('public.recover.inside')}
+          lead={t(needsPasskey ? 'public.recover.inside.second-factor' : 'public.recover.inside.lead')}
+        >
           {result.obstacle === 'too-many-changes' ? (
             <Notice tone="halt" text={t('keys.obstacle.too-many-changes')} />
           ) : null}

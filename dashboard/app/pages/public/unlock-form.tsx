@@ -33,6 +33,8 @@ interface UnlockFormProps {
 export function UnlockForm(props: UnlockFormProps) {
   const [name, setName] = useState(props.account ?? '');
   const [passphrase, setPassphrase] = useState('');
+  /** The recovery code, which the form takes once the node has refused a member of staff's passphrase. */
+  const [code, setCode] = useState<string>();
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [result, setResult] = useState<UnlockFormResult>();
   const [waiting, setWaiting] = useState<number | 'unknown'>(0);
@@ -40,6 +42,7 @@ export function UnlockForm(props: UnlockFormProps) {
   const unlock = useAction('account.unlock');
   const done = (next: UnlockFormResult | undefined): void => {
     setPassphrase('');
+    if (next?.kind === 'in') setCode(undefined);
     setResult(next);
     if (next !== undefined) props.onResult?.(next);
   };
@@ -57,13 +60,19 @@ export function UnlockForm(props: UnlockFormProps) {
     setProblems([]);
     await passkey.ask(async (prf) => done(await unlock.run({ kind: 'passkey', prf })));
   };
+  const submit = async (): Promise<void> => {
+    if (!code?.trim()) return await byPassphrase({ name, passphrase });
+    setProblems([]);
+    done(await unlock.run({ kind: 'recovery-code', code }));
+  };
 
+  useEffect(() => void (unlock.error?.code === 'second-factor-required' && setCode('')), [unlock.error]);
   // The worker loads while the person types, after the form has been painted.
   useEffect(() => void call('account.prepareSignIn', undefined).catch(() => undefined), []);
   useEffect(loadFastCryptoIfCheap, []);
   useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => setWaiting('unknown')), []);
   return (
-    <Form onSubmit={() => byPassphrase({ name, passphrase })} problems={problems}>
+    <Form onSubmit={submit} problems={problems}>
       <SampleAccounts
         only={props.account}
         isBusy={unlock.isRunning}
@@ -97,6 +106,15 @@ export function UnlockForm(props: UnlockFormProps) {
       />
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
       <ErrorMessage error={unlock.error ?? passkey.error} />
+      {code === undefined ? null : (
+        <TextField
+          name="recovery-code"
+          label={t('public.sign-in.code')}
+          value={code}
+          onInput={setCode}
+          lengthMax={120}
+        />
+      )}
       {result === undefined ? null : <Closed result={result} />}
       <PasskeyTrouble trouble={passkey.trouble} />
       <SubmitRow label={props.submitLabel ?? t('public.sign-in.action')} isBusy={unlock.isRunning}>

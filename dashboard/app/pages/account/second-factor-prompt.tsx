@@ -1,0 +1,42 @@
+import { Link, Notice } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { currentPath } from '../../router/location.ts';
+import { openIdStatus } from '../../state/openid.ts';
+import { useCredentials } from './use-credentials.ts';
+import { supportsPasskeys } from './webauthn.ts';
+
+const PASSKEYS_PATH = '/account/passkeys';
+
+/**
+ * Stays on every page until the account has a passkey or a linked login. Only the account's keys can tell whether a
+ * passkey still works, so the node does not decide this.
+ */
+export function SecondFactorPrompt({ stage }: { stage: 'announced' | 'required' }) {
+  const { wraps } = useCredentials();
+  const { provider, isLinked, isLinkable } = openIdStatus.value;
+  if (wraps.kind !== 'ready' || wraps.value.some(({ kind, isStale }) => kind === 'passkey' && !isStale))
+    return null;
+  // An applicant must save her recovery code first.
+  if (currentPath.value.startsWith('/register')) return null;
+  const isOnPasskeys = currentPath.value === PASSKEYS_PATH;
+  if (provider !== null && isLinked === true)
+    return isOnPasskeys ? (
+      <Notice tone="wait" text={t('account.second-factor.outage', { name: provider.name })} />
+    ) : null;
+  return (
+    <div class="no-print">
+      <Notice tone="wait" title={t('account.second-factor.title')} text={t(`account.second-factor.${stage}`)}>
+        {!supportsPasskeys() ? (
+          <p>{t('account.second-factor.unsupported')}</p>
+        ) : isOnPasskeys ? null : (
+          <p>
+            <Link to={PASSKEYS_PATH}>{t('account.second-factor.action')}</Link>
+          </p>
+        )}
+        {provider !== null && isLinkable === true ? (
+          <p>{t(`account.second-factor.link.${stage}`, { name: provider.name })}</p>
+        ) : null}
+      </Notice>
+    </div>
+  );
+}
