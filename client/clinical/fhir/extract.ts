@@ -37,6 +37,13 @@ export const isFromImport = (extract: unknown): boolean =>
 export const isNotice = (extract: unknown): boolean =>
   at(extract, 'section', 'emptyReason', 'coding', 'code') === 'withheld';
 
+/**
+ * Whether a treating colleague wrote this notice with his document. It stands for that upload alone. Its status differs
+ * from a key holder's, so the repair of every release replaces it with one that is filed and withheld correctly.
+ */
+export const isInterimNotice = (extract: unknown): boolean =>
+  isNotice(extract) && at(extract, 'status') === 'preliminary';
+
 /** The text of a notice's reason if it stands only for pictures, which nobody has withheld. Earlier releases ignore it. */
 export const UNREAD_PICTURES = 'unread pictures';
 

@@ -32,6 +32,10 @@ export interface Extract {
   readonly parts: readonly Part[];
   /** See `UNREAD_PICTURES`. */
   readonly isOfPictures?: boolean;
+  /** See `isInterimNotice`. */
+  readonly isInterim?: boolean;
+  /** A section's second notice, for the colleague who wrote the first one's document. */
+  readonly isForWriter?: boolean;
 }
 
 interface Part {
@@ -43,8 +47,13 @@ interface Part {
 /**
  * Plans an extract of each document that the key information quotes, and a notice for each section of which
  * documents say more. Problem lists only get the notice: an old letter's diagnoses are its history.
+ * @param delegates the hex ids of the people who have a share
  */
-export function planExtracts(whole: RecordContext, isWithheld: (resource: Resource) => boolean): Extract[] {
+export function planExtracts(
+  whole: RecordContext,
+  isWithheld: (resource: Resource) => boolean,
+  delegates: readonly string[] = [],
+): Extract[] {
   const context = withoutReasons(whole);
   const documents = context.resources.filter((one) => isDocument(one) && !isMedicationConfirmation(one));
   if (documents.length === 0) return [];
@@ -78,7 +87,14 @@ export function planExtracts(whole: RecordContext, isWithheld: (resource: Resour
     const noticed = candidates.findLast(isWithheld) ?? candidates.at(-1);
     if (noticed === undefined) return extracts;
     const isOfPictures = candidates.every((one) => isPicture(one) && !isWithheld(one));
-    return [...extracts, { section, sources: [noticed], parts: [], ...(isOfPictures && { isOfPictures }) }];
+    const notice: Extract = { section, sources: [noticed], parts: [], ...(isOfPictures && { isOfPictures }) };
+    // A treating colleague has his own notes, even if he has no other document.
+    const writer = authorshipOf(noticed)?.writer ?? '';
+    const other =
+      delegates.includes(writer) && !isWithheld(noticed)
+        ? candidates.findLast((one) => authorshipOf(one)?.writer !== writer)
+        : undefined;
+    return [...extracts, notice, ...(other ? [{ ...notice, sources: [other], isForWriter: true }] : [])];
   });
 }
 
@@ -96,7 +112,7 @@ const withoutReasons = (context: RecordContext): RecordContext => ({
  * @param ids see `extractSources`
  */
 export function extractResource(
-  { section, sources, date, parts, isOfPictures }: Extract,
+  { section, sources, date, parts, isOfPictures, isInterim }: Extract,
   ids: readonly string[],
 ): Resource {
   const tag = [
@@ -107,7 +123,7 @@ export function extractResource(
   return {
     resourceType: 'Composition',
     meta: tag.length > 0 ? { tag } : undefined,
-    status: 'final',
+    status: isInterim ? 'preliminary' : 'final',
     type: { coding: [{ system: EXTRACT_SYSTEM, code: section }] },
     date,
     relatesTo: ids.map((value) => ({ code: 'transforms', targetIdentifier: { value } })),

@@ -1,6 +1,13 @@
 /** Adds the extracts of the documents that a delegate cannot open to the sources of his key information. */
 import { equalBytes, toHex } from '#crypto';
-import { extractSectionOf, isFromImport, isNotice, isPictureNotice, type AuthorKind } from '#client/clinical';
+import {
+  extractSectionOf,
+  isFromImport,
+  isInterimNotice,
+  isNotice,
+  isPictureNotice,
+  type AuthorKind,
+} from '#client/clinical';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import { openingGaps, recordGaps, type ChartGap } from '../entries/gaps.ts';
 import { authorKindOf, oldestFirst, parseRecordResource } from '../../records/store/versions.ts';
@@ -24,9 +31,15 @@ export async function readExtracts(
   if (hits.length === 0) return { records: [], gaps: [] };
   const { records, ...lacking } = await chart.openAvailable(hits.toSorted(oldestFirst), options);
   const held = new Set(opened.map(({ hit }) => entryIdOf(hit)));
-  const needed = (await withSources(chart, records, options)).filter(
-    ({ sources: [document] }) => document === undefined || !held.has(toHex(document.id)),
-  );
+  const isNeeded = (one: StoredExtract): boolean => {
+    const [document] = one.sources;
+    if (document === undefined) return true;
+    // The writer of a corrected note has its next version, which came with notices of its own.
+    const isOwnEarlier =
+      document.amendedBy !== null && chart.isByReader(one.hit) && isInterimNotice(parseRecordResource(one));
+    return !isOwnEarlier && !held.has(toHex(document.id));
+  };
+  const needed = (await withSources(chart, records, options)).filter(isNeeded);
   const { current = [], outdated = [] } = Object.groupBy(needed, (one) =>
     isOutdated(one) ? 'outdated' : 'current',
   );

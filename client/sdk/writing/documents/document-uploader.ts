@@ -13,10 +13,8 @@ export async function uploadDocuments(
   options: CallOptions = {},
 ): Promise<UploadedRecord[]> {
   const { connection, uploader } = writer;
-  const { patient, records, keys } = init;
-  // A treating colleague has no keys with which to read the other documents.
-  if (keys !== undefined || !records.some((record) => documentOf(record)))
-    return await uploader.upload(init, options);
+  const { patient, records } = init;
+  if (!records.some((record) => documentOf(record))) return await uploader.upload(init, options);
   const { get } = await connection.state.read([listCountKey('grants-of', patient)], options);
   if (readCount(get, 'grants-of', patient) === 0) return await uploader.upload(init, options);
   const { uploadWithExtracts } = await import('./upload-with-extracts.ts').catch(throwUnreachable);

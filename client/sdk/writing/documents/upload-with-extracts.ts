@@ -1,9 +1,10 @@
 /**
  * Anchors a document's extracts in the document's own transaction, so that no interruption leaves a colleague unwarned.
- * Where that is impossible he gets notices, which have no content and are made from the upload alone.
+ * Where that is impossible he gets notices, which have no content and are made from the upload alone. A treating
+ * colleague cannot read the other documents, so he always writes notices.
  */
 import { equalBytes, RECORD_NONCE_BYTES, recordIdOf, toHex } from '#crypto';
-import { RecordsError } from '#client/clinical';
+import { EXTRACT_CATEGORIES, RecordsError } from '#client/clinical';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import type { Connection } from '../../network/connection.ts';
@@ -26,6 +27,7 @@ import {
 } from '../../reading/extracts/update-extracts.ts';
 import type { ReadingClient } from '../../reading/reading-client.ts';
 import { isWithheld } from '../../records/marks/marks.ts';
+import { hasLiveGrants } from '../../records/sharing/given-shares.ts';
 import { findDocumentOriginals } from '../../records/store/document-originals.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import {
@@ -35,6 +37,7 @@ import {
   type Uploader,
   type UploadInit,
   type UploadRecord,
+  type WriterKeys,
 } from '../../records/store/seal-and-upload.ts';
 import { asStored } from '../as-stored.ts';
 import { mayChangeExtracts } from './queued-documents.ts';
@@ -53,7 +56,7 @@ export async function uploadWithExtracts(
   options: CallOptions,
 ): Promise<UploadedRecord[]> {
   const { connection, keyrings, uploader, client } = writer;
-  const { patient } = given;
+  const { patient, keys } = given;
   // An extract names its document's id, which follows from the nonce.
   const records = given.records.map((one) => ({
     ...one,
@@ -63,9 +66,26 @@ export async function uploadWithExtracts(
   const ids = records.map(({ nonce }) => recordIdOf(patient, client.keys.id, nonce));
   const drafts = asStored(client, init, ids);
   const now = (): number => connection.clock.now();
-  const notices = noticesFor(await sourcesAmong(drafts), now());
-  const { seeds } = keyrings.remembered(patient);
+  const sources = await sourcesAmong(drafts);
   const reading = withView(withoutView(unlogged(options)));
+  const send = async (extracts: readonly QueuedRecord[]): Promise<UploadedRecord[]> => {
+    const own = new Set(ids.map((id) => toHex(id)));
+    const isOwn = ({ recordId }: UploadedRecord): boolean => own.has(toHex(recordId));
+    const onUploaded = (one: UploadedRecord): void => void (isOwn(one) && init.onUploaded?.(one));
+    const all = { ...init, records: [...records, ...extracts], onUploaded };
+    return (await uploader.upload(all, options)).filter(isOwn);
+  };
+  const sendWithNotices = async (warnings: readonly QueuedRecord[]): Promise<UploadedRecord[]> => {
+    if (warnings.length === 0 || fitsOneAnchor([...records, ...warnings])) return await send(warnings);
+    // Until its document follows, a reader reports a notice as a gap.
+    await uploader.upload({ patient, records: warnings, ...(keys && { keys }) }, unlogged(options));
+    return await send([]);
+  };
+  if (keys !== undefined)
+    return await sendWithNotices(await interimNotices(client, { patient, keys, sources, now }, reading));
+
+  const notices = noticesFor(sources, now());
+  const { seeds } = keyrings.remembered(patient);
   const update =
     seeds.length > 0 && (notices.length > 0 || records.some(mayChangeExtracts))
       ? await beginUpdate({ client, now, records: writer.chartOf(patient) }, reading)
@@ -77,13 +97,6 @@ export async function uploadWithExtracts(
     extracts
       .filter(({ category }) => seeds.some((seed) => seed.category === category))
       .map((one) => addressed(client, one, studies.grants));
-  const send = async (extracts: readonly QueuedRecord[]): Promise<UploadedRecord[]> => {
-    const own = new Set(ids.map((id) => toHex(id)));
-    const isOwn = ({ recordId }: UploadedRecord): boolean => own.has(toHex(recordId));
-    const onUploaded = (one: UploadedRecord): void => void (isOwn(one) && init.onUploaded?.(one));
-    const all = { ...init, records: [...records, ...extracts], onUploaded };
-    return (await uploader.upload(all, options)).filter(isOwn);
-  };
   // The rest of a series may still bring a restricted entry that a section quotes, or a newer list.
   const isWhole = options.summary !== 'later' || init.endsSeries === true;
   const planned = isWhole && fitsOneAnchor(records) ? await tryPlan(update, init, drafts) : undefined;
@@ -96,11 +109,42 @@ export async function uploadWithExtracts(
       if (!extracts.some(({ amends }) => amends) || !isLedgerRefusal(error, 'previous-amended')) throw error;
     }
   }
-  const warnings = ready(notices);
-  if (warnings.length === 0 || fitsOneAnchor([...records, ...warnings])) return await send(warnings);
-  // Until its document follows, a reader reports a notice as a gap.
-  await uploader.upload({ patient, records: warnings }, unlogged(options));
-  return await send([]);
+  return await sendWithNotices(ready(notices));
+}
+
+interface SharedUpload {
+  readonly patient: Uint8Array;
+  readonly keys: WriterKeys;
+  readonly sources: readonly OpenedRecord[];
+  readonly now: () => number;
+}
+
+/**
+ * A treating colleague's notices; see `isInterimNotice`. He sees the other shares' delegates but not their purposes, so he
+ * withholds the notices from researchers only.
+ */
+async function interimNotices(
+  client: ReadingClient,
+  { patient, keys, sources, now }: SharedUpload,
+  options: CallOptions,
+): Promise<QueuedRecord[]> {
+  const notices = noticesFor(sources, now(), { isInterim: true });
+  if (notices.length === 0) return [];
+  const grants = (await client.sharing.currentGrantsOf(patient, options)).filter((one) =>
+    hasLiveGrants([one], now()),
+  );
+  const roles = await client.records.writerRoles(
+    grants.map(({ delegate }) => ({ writer: delegate })),
+    options,
+  );
+  const studies = grants.flatMap(({ id, delegate }) =>
+    roles.get(toHex(delegate)) === 'researcher' ? [id] : [],
+  );
+  return notices.map((notice) => {
+    // His share may lack conditions, but every treating share has allergies.
+    const category = keys.has(notice.category, notice.month) ? notice.category : EXTRACT_CATEGORIES.allergies;
+    return addressed(client, { ...notice, category }, studies);
+  });
 }
 
 /** Undefined if the chart cannot be read in full now. */

@@ -16,8 +16,6 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 export interface ShareKeys extends WriterKeys {
   /** The compartments of all generations. */
   readonly compartments: readonly DelegateCompartment[];
-  /** Whether a category is shared in this month, or in any. */
-  has(category: string, month?: string): boolean;
 }
 
 export async function loadShareKeys(

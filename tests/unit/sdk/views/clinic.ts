@@ -107,9 +107,8 @@ export class Clinic implements AsyncDisposable {
 
   /**
    * Wakes the key holders' started clients, which must catch up without being read. Their own pages are asked last.
-   * @param isKnown the faults that are not waited for
    */
-  async checkUpkeep(isKnown: (fault: Fault) => boolean): Promise<Fault[]> {
+  async checkUpkeep(): Promise<Fault[]> {
     for (const tab of this.#tabs.values()) tab.wake();
     let faults: Fault[] = [];
     for (let round = 0; round < UPKEEP_ROUNDS_MAX; round += 1) {
@@ -121,7 +120,7 @@ export class Clinic implements AsyncDisposable {
         this.askAgain();
       }
       faults = [...(await this.#checkDerivedData()), ...(await this.#checkOpen(false, 'after upkeep'))];
-      if (faults.every(isKnown)) break;
+      if (faults.length === 0) break;
     }
     faults.push(...(await this.#checkOpen(true, 'after upkeep')));
     // Getting a patient's keys can add an audit line, so only somebody who has her chart open renews them.

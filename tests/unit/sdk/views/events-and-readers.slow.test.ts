@@ -11,24 +11,6 @@ import { EVENTS, type Event } from './events.ts';
 import type { StoredEntry } from './reference.ts';
 import { holdsKeys, type Scene } from './scenes.ts';
 
-interface SilentCase {
-  readonly rows: RegExp;
-  readonly readers: readonly string[];
-  /** Whether it ends when a key holder's client catches up. */
-  readonly isRepaired?: boolean;
-}
-
-/** Where readers are known to be wrong without saying so. A case that no longer occurs fails the test. */
-const SILENT_CASES: readonly SilentCase[] = [
-  // A treating colleague cannot write extracts, or the notice that stands for them.
-  {
-    rows: /^the colleague (?:adds|corrects) structured letter/,
-    readers: ["colleague's overview"],
-    isRepaired: true,
-  },
-  { rows: /^the colleague adds plain letter/, readers: ["colleague's overview"], isRepaired: true },
-];
-
 /** The rows that run are chosen by their names, such as `FHIR stops medicine, raced, short chart`. */
 const CHOSEN = byTier(
   [
@@ -115,16 +97,10 @@ beforeAll(() => {
 afterAll(closeClinic);
 
 it('has a row for every pattern', () => {
-  const patterns = [...CHOSEN, ...SILENT_CASES.map(({ rows }) => rows)];
-  expect(patterns.filter((rows) => !ALL_ROWS.some(({ title }) => rows.test(title)))).toEqual([]);
+  expect(CHOSEN.filter((rows) => !ALL_ROWS.some(({ title }) => rows.test(title)))).toEqual([]);
 });
 
-it.each(ROWS.map((row) => [row.title, row] as const))('%s', async (title, { scene, event, disturb }) => {
-  const cases = SILENT_CASES.filter(({ rows }) => rows.test(title));
-  const isKnown = ({ reader, when }: Fault): boolean =>
-    cases.some(
-      ({ readers, isRepaired }) => readers.includes(reader) && !(isRepaired && when === 'after upkeep'),
-    );
+it.each(ROWS.map((row) => [row.title, row] as const))('%s', async (_, { scene, event, disturb }) => {
   const faults: (Fault & { step: number })[] = [];
   for (let step = 1, hasStep = true; hasStep && step <= STEPS_MAX; step += 1) {
     const clinic = await clinicFor(scene);
@@ -142,20 +118,12 @@ it.each(ROWS.map((row) => [row.title, row] as const))('%s', async (title, { scen
         describeChart(await clinic.readReference()),
       );
       const { excused = holdsKeys(event.who) ? 'nothing' : 'copy is behind' } = outcome;
-      const found = [...(await clinic.checkBeforeUpkeep(excused)), ...(await clinic.checkUpkeep(isKnown))];
+      const found = [...(await clinic.checkBeforeUpkeep(excused)), ...(await clinic.checkUpkeep())];
       faults.push(...found.map((fault) => ({ ...fault, step })));
       if (found.length === 0) shared = clinic;
     } finally {
       if (shared === undefined) await clinic[Symbol.asyncDispose]();
     }
   }
-  expect(
-    faults
-      .filter((one) => !isKnown(one))
-      .map((one) => `${one.reader} (${one.when}, step ${one.step}) ${one.problem}`),
-  ).toEqual([]);
-  const mended = cases
-    .flatMap(({ readers }) => readers)
-    .filter((name) => !faults.some(({ reader }) => reader === name));
-  expect(mended, 'readers to remove from the silent cases').toEqual([]);
+  expect(faults.map((one) => `${one.reader} (${one.when}, step ${one.step}) ${one.problem}`)).toEqual([]);
 });
