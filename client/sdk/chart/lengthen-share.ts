@@ -81,6 +81,9 @@ async function findShare(context: Context, grant: Uint8Array, options: CallOptio
   const share = shares.find((one) => equalBytes(one.grant, grant));
   if (share?.state !== 'running' || share.parts.some(({ revokedHeight }) => revokedHeight !== null))
     throw new ClientError('not-found', { what: 'a running share' });
+  // An extension is its giver's own share. Anybody else's would outlive a bar of the issuer's team.
+  if (!equalBytes(share.issuer, context.client.keys.id))
+    throw invalid('only the person who gave a share can extend it; give a share of your own instead');
   const { terms } = share;
   if (!terms?.isExact) throw invalid('the share’s terms are not known exactly');
   if (isResearch(terms.purpose) || (await people.find(share.delegate, options))?.role === 'researcher')

@@ -1,10 +1,11 @@
 /** The steps of barring a team that the ledger's rule cannot perform itself. */
-import { equalBytes } from '#crypto';
+import { equalBytes, fromHex } from '#crypto';
 import {
   hasBoxSince,
   readAssignment,
   readCare,
   readEndedWith,
+  readGrant,
   RULES,
   readAdoptionHeight,
   standing,
@@ -20,6 +21,9 @@ import { readCountedList, readListedEntries } from '../../network/ledger/counted
 import { followState } from '../../network/ledger/follow-state.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { GivenShare } from '../../records/sharing/given-shares.ts';
+
+const HEX_ID = /^[0-9a-f]{64}$/;
 
 interface Bar {
   readonly patient: Uint8Array;
@@ -27,6 +31,8 @@ interface Bar {
   /** The patient's care periods before the team was barred. */
   readonly periods: readonly CarePeriod[];
   readonly submitted: Submitted;
+  /** The patient's shares that may still be in force. */
+  readonly shares: readonly GivenShare[];
 }
 
 /** Call this once the transaction that bars a team is committed. */
@@ -52,7 +58,11 @@ export async function finishBar(connection: Connection, bar: Bar, options: CallO
     await submission.acknowledgeEffect(submitted, grant, 'grant.revoke', { grant });
   for (const id of unreferred)
     await submission.acknowledgeEffect(submitted, id, 'care.end', { patient, team: id, bar: false });
-  for (const grant of await findUnrecordedShares(connection, patient, [team, ...unreferred], options))
+  const doubtful = [
+    ...(await findUnrecordedShares(connection, patient, options)),
+    ...(await findExtensionsByOthers(connection, bar.shares, options)),
+  ];
+  for (const grant of await givenByTeams(connection, doubtful, [team, ...unreferred], options))
     await submission.submit('grant.revoke', { grant }, options).catch((error: unknown) => {
       if (!isLedgerRefusal(error, 'grant-revoked')) throw error;
     });
@@ -61,18 +71,17 @@ export async function finishBar(connection: Connection, bar: Bar, options: CallO
 const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
   ids.some((one) => equalBytes(one, id));
 
-/**
- * Finds active shares that current or former members of these teams gave before the ledger recorded which
- * team's care a share depends on.
- */
+/** A running grant that must end if `issuer` belongs or belonged to a barred team. */
+type Doubtful = Pick<Grant, 'id' | 'issuer'>;
+
+/** Finds active shares that were given before the ledger recorded which team's care a share depends on. */
 async function findUnrecordedShares(
   connection: Connection,
   patient: Uint8Array,
-  teams: readonly Uint8Array[],
   options: CallOptions,
-): Promise<Uint8Array[]> {
+): Promise<Doubtful[]> {
   const grants = await readListedEntries(connection, STATE.grant, 'grants-of', patient, options);
-  const candidates = await followState(
+  return await followState(
     connection.state,
     (get, block) =>
       grants.filter(
@@ -84,8 +93,39 @@ async function findUnrecordedShares(
       ),
     options,
   );
+}
+
+/** Release 0.8.0 lets anybody who may share extend a ward doctor's share. The ledger does not link the two. */
+async function findExtensionsByOthers(
+  { state }: Connection,
+  shares: readonly GivenShare[],
+  options: CallOptions,
+): Promise<Doubtful[]> {
+  const extensions = shares.filter(
+    (share) => share.state === 'running' && HEX_ID.test(share.lengthens ?? ''),
+  );
+  if (extensions.length === 0) return [];
+  return await followState(
+    state,
+    (get, block) =>
+      extensions.flatMap(({ lengthens = '', issuer, parts }) => {
+        const original = readGrant(get, fromHex(lengthens));
+        if (!original || equalBytes(original.issuer, issuer) || restsOnOwnGround(get, original, block))
+          return [];
+        return parts.map(({ id }) => ({ id, issuer: original.issuer }));
+      }),
+    options,
+  );
+}
+
+async function givenByTeams(
+  connection: Connection,
+  grants: readonly Doubtful[],
+  teams: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<Uint8Array[]> {
   const found: Uint8Array[] = [];
-  for (const { id, issuer } of candidates) {
+  for (const { id, issuer } of grants) {
     const joined = await readCountedList(connection, 'teams-of', issuer, options);
     if (joined.some((team) => includes(teams, team))) found.push(id);
   }

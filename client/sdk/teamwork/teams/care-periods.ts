@@ -32,6 +32,7 @@ import { retryOnRefusal } from '../../network/transport/retry.ts';
 import { readCardStatus } from './card-status.ts';
 import type { RosterEntries } from './roster-entries.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
+import type { Sharing } from '../../records/sharing/sharing.ts';
 import { finishBar } from './barred-shares.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
 
@@ -53,6 +54,7 @@ export class CarePeriods {
   readonly #summaries: EmergencySummaryUpdater;
   readonly #roster: RosterEntries;
   readonly #records: Records;
+  readonly #sharing: Sharing;
 
   constructor(
     connection: Connection,
@@ -60,7 +62,9 @@ export class CarePeriods {
     summaries: EmergencySummaryUpdater,
     roster: RosterEntries,
     records: Records,
+    sharing: Sharing,
   ) {
+    this.#sharing = sharing;
     this.#roster = roster;
     this.#records = records;
     this.#summaries = summaries;
@@ -244,7 +248,8 @@ export class CarePeriods {
       { patient, team, bar: true },
       options,
     );
-    await finishBar(this.#connection, { patient, team, periods, submitted }, options);
+    const shares = await this.#sharing.currentShares(patient, options);
+    await finishBar(this.#connection, { patient, team, periods, submitted, shares }, options);
     // Always start a generation: teams that the barred team referred the patient to may hold the newest keys
     // even if it does not.
     if ((await this.#keyrings.load(patient, options)).seeds.length > 0)

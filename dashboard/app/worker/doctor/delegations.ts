@@ -43,7 +43,7 @@ export async function listDelegations(
         lookUpPeople(client, people, chart.options),
       ]);
       return shares.filter(isListed).map((share) => ({
-        ...shareRow(share, who),
+        ...shareRow(share, who, client.keys.id),
         patient: toHex(patient),
         patientName: person.name,
         isMine: toHex(share.issuer) === own,

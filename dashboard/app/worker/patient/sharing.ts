@@ -71,7 +71,7 @@ export async function grantRows(
     ),
   );
   return await mapConcurrently(all, async (share) => ({
-    ...shareRow(share, who),
+    ...shareRow(share, who, client.keys.id),
     study: await studyOf(share),
     invitation: invitations.get(toHex(share.grant)),
     delegateRole: who(share.delegate).role,

@@ -48,7 +48,7 @@ export async function listOtherShares(
   // A share ends with the extensions that the caller can stop.
   const original = named.lengthens ?? toHex(named.grant);
   return others.map((one) => {
-    const row = shareRow(one, who);
+    const row = shareRow(one, who, client.keys.id);
     const canStop = acts.has('share') || equalBytes(one.issuer, client.keys.id);
     const endsToo = canStop && (row.lengthens ?? row.id) === original;
     const extendedUntilMs = Math.max(one.expiresAtMs, named.expiresAtMs);

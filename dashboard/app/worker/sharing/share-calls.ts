@@ -1,5 +1,5 @@
 /** Translates between the pages and the chart's `share`, `shares`, `lengthenShare` and `revoke`. Ids are hex. */
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { ClientError, type GivenShare, type ShareInit, type ShareState, type ShareTerms } from '#client/sdk';
 import { purposeOf, studyPurpose } from '#client/clinical';
 import { parseHexId, type Directory } from '../directory.ts';
@@ -78,7 +78,7 @@ export async function toShareInit({ client, options }: ChartAccess, input: Share
   };
 }
 
-export function shareRow(share: GivenShare, who: Directory): ShareRow {
+export function shareRow(share: GivenShare, who: Directory, reader: Uint8Array): ShareRow {
   const { expiresAtMs, state, includesNew, mayTreat, isWholeHistory } = share;
   const terms = share.terms ?? { categories: [], scope: [], isExact: false, purpose: '' };
   const purpose = purposeOf(terms.purpose)?.code ?? terms.purpose;
@@ -96,7 +96,7 @@ export function shareRow(share: GivenShare, who: Directory): ShareRow {
     includesNew,
     mayTreat,
     isWholeHistory,
-    mayLengthen: state === 'running' && terms.isExact && !isStudy,
+    mayLengthen: state === 'running' && terms.isExact && !isStudy && equalBytes(share.issuer, reader),
     ...(share.lengthens && { lengthens: share.lengthens }),
   };
 }

@@ -121,8 +121,9 @@ it.each([0, 1, 2])(
     const until = (days: number) => ({ expiresAtMs: world.now + days * DAY_MS });
     const terms = { delegate: await world.id('bob'), categories: ['allergy'] };
     const grants = [(await alice.chart({ patient: world.patient }).share({ ...terms, ...until(7) })).grant];
+    const extender = await releasedClientOf('0.8.0', world.network, pat.keys);
     for (const days of [14, 21])
-      grants.push((await pat.chart().lengthenShare({ grant: grants.at(-1), ...until(days) })).grant);
+      grants.push((await extender.chart().lengthenShare({ grant: grants.at(-1), ...until(days) })).grant);
     const separate = await pat.chart().share({ ...terms, ...until(28) });
     const page = fakeWorkerContext(pat);
     const rows = foldLengthened(await patientCalls['patient.listGrants'](page));
@@ -140,6 +141,34 @@ it.each([0, 1, 2])(
     expect(
       (await older.chart().shares()).map(({ state, terms: own }) => `${state} ${own.categories.join()}`),
     ).toEqual(['running allergy', ...grants.map(() => 'revoked allergy')]);
+  },
+);
+
+it.each([0, 10])(
+  'a bar %d days later also ends a ward doctor’s share that she extended with 0.8.0',
+  async (days) => {
+    using world = await World.open();
+    await world.assign('alice');
+    await world.refer('alice', 'ward');
+    const [{ patient }, pat] = [world, await world.as('pat')];
+    const terms = {
+      delegate: await world.id('bob'),
+      categories: ['allergy'],
+      expiresAtMs: world.now + 7 * DAY_MS,
+    };
+    const wards = await (await world.as('chief')).chart({ patient }).share(terms);
+    const doctors = await (await world.as('alice')).chart({ patient }).share(terms);
+    const longer = ({ grant }) => ({ grant, expiresAtMs: world.now + 60 * DAY_MS });
+    expect(await failureCode(pat.chart().lengthenShare(longer(wards)))).toBe('input-invalid');
+    const rows = await patientCalls['patient.listGrants'](fakeWorkerContext(pat));
+    expect(rows.map(({ mayLengthen }) => mayLengthen)).toEqual([false, false]);
+
+    const old = (await releasedClientOf('0.8.0', world.network, pat.keys)).chart();
+    const extensions = [await old.lengthenShare(longer(wards)), await old.lengthenShare(longer(doctors))];
+    world.wait(days);
+    await pat.carePeriods.bar(patient, await world.team('ward'));
+    const states = new Map((await pat.chart().shares()).map(({ grant, state }) => [toHex(grant), state]));
+    expect(extensions.map(({ grant }) => states.get(toHex(grant)))).toEqual(['revoked', 'running']);
   },
 );
 
