@@ -1,6 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
 import {
   ClientError,
+  followState,
+  hasOutdatedDetails,
   readableProfile,
   type AcceptedMove,
   type MoveObstacle,
@@ -115,7 +117,12 @@ export const runMoveList: MoveSubcommand = async (client, args) => {
 };
 
 type Details = Pick<ProfileInit, 'family' | 'given' | 'birthDate'>;
-type Receipt = (client: PhrClient, details: Details | undefined, args: CommandArgs) => Promise<AcceptedMove>;
+/** `isOutdated`: the details in the request must not be used. */
+type Receipt = (
+  client: PhrClient,
+  given: { details: Details | undefined; isOutdated: boolean },
+  args: CommandArgs,
+) => Promise<AcceptedMove>;
 
 /** Run by an administrator. The patient's names and birth date let other institutions find her. */
 export const runMoveReceive: MoveSubcommand = async (client, args) => {
@@ -130,12 +137,19 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
         ...(birthDate !== undefined && { birthDate }),
       };
   const { obstacle } = await client.people.moveOptions(person, { signal: io.signal });
+  const isOutdated = await followState(client, (get) => hasOutdatedDetails(get, person), {
+    signal: io.signal,
+  });
   const askedHerself = obstacle === 'has-account' || obstacle === 'has-guardian';
   const { height, isFindable, ...found } = await (askedHerself ? receiveInPerson : receiveSent)(
     client,
-    details,
+    { details, isOutdated },
     args,
-  );
+  ).catch((error: unknown) => {
+    if (!(error instanceof ClientError) || error.reason !== 'move-details-needed') throw error;
+    const cause = isOutdated ? 'the details were corrected after the request' : 'the request has no details';
+    throw new UsageError(`${cause}: pass --family, --given and --birth-date from the chart`);
+  });
   const matches = found.matches.map((one) => toHex(one.person));
   const unchecked = found.unchecked.map((one) => toHex(one.institution));
   for (const id of unchecked)
@@ -155,7 +169,7 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
 };
 
 /** The patient wrote the details of her request herself, so only those of an identity document count. */
-const receiveInPerson: Receipt = async (client, details, { options, io: { signal } }) => {
+const receiveInPerson: Receipt = async (client, { details, isOutdated }, { options, io: { signal } }) => {
   const person = options.requiredId('person');
   const identity = details && {
     familyName: details.family,
@@ -166,12 +180,13 @@ const receiveInPerson: Receipt = async (client, details, { options, io: { signal
     ? await client.identities.check(person, identity, { signal })
     : { identifiers: [], matches: [], unchecked: [] };
   if (found.matches.length > 0 && !options.flag('yes')) return { ...found, height: null, isFindable: false };
-  const { height } = await client.people.receive(person, { signal, identifiers });
+  const typed = isOutdated && details && { profile: details };
+  const { height } = await client.people.receive(person, { signal, identifiers, ...typed });
   return { ...found, height, isFindable: identifiers.length > 0 };
 };
 
 /** An administrator asked for a patient who has only a card. Typed details replace those that he sent. */
-const receiveSent: Receipt = async (client, details, { options, io: { signal } }) => {
+const receiveSent: Receipt = async (client, { details, isOutdated }, { options, io: { signal } }) => {
   const person = options.requiredId('person');
   const [patient, move] = await Promise.all([
     client.people.find(person, { signal }),
@@ -179,18 +194,12 @@ const receiveSent: Receipt = async (client, details, { options, io: { signal } }
   ]);
   const sent =
     details &&
+    !isOutdated &&
     patient &&
     move &&
     (await readableProfile(client, { ...patient, profile: move.profile }, { signal }));
   const typed = details && { profile: { ...sent, ...details } };
-  return await client.people
-    .accept(person, { signal, allowMatches: options.flag('yes'), ...typed })
-    .catch((error: unknown) => {
-      if (!(error instanceof ClientError) || error.reason !== 'move-details-needed') throw error;
-      throw new UsageError(
-        'the request has no details: pass --family, --given and --birth-date from the chart',
-      );
-    });
+  return await client.people.accept(person, { signal, allowMatches: options.flag('yes'), ...typed });
 };
 
 export const moveCommand: Command = {

@@ -168,7 +168,11 @@ export const CLIENT_ERROR_REASONS = {
   ],
   'move-details-needed': [
     'input-invalid',
-    "the request lacks the patient's details; enter them from the chart",
+    "the request lacks the patient's current details; enter them from the chart",
+  ],
+  'move-waiting': [
+    'refused',
+    "a waiting move has a copy of the patient's details; withdraw the request first, or let the new institution correct them",
   ],
 } as const;
 

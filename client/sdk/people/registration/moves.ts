@@ -16,14 +16,17 @@ import {
   type Get,
   type Moment,
   type Move,
+  type Person,
 } from '#consensus/ledger';
 import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
+import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { PeopleClient } from '../people-client.ts';
 import type { IdentityCheck, IdentitySearch } from './identity-matching.ts';
+import { hasOutdatedDetails } from './outdated-details.ts';
 import { completeProfile, type Profile, type ProfileInit } from './profile.ts';
 import { readableProfile } from './readable-profile.ts';
 
@@ -55,7 +58,7 @@ export interface MoveOptions {
 
 /** The options of `people.accept`. */
 export interface AcceptOptions extends CallOptions {
-  /** Her details, which replace those that came with the request. Required if none came. */
+  /** Her details, which replace those that came with the request. Required if none came, or if they were corrected since. */
   readonly profile?: ProfileInit;
   /** Receives her even if somebody else is registered with her name and date of birth. */
   readonly allowMatches?: boolean;
@@ -149,6 +152,19 @@ export function readDueMs(get: Get, { person, receiveFromMs }: Move, block: Mome
   return home && hasLeftNetwork(get, home, block) ? 0 : receiveFromMs;
 }
 
+/** @throws ClientError `refused` (`move-waiting`) if the correction would be lost when a waiting move is received */
+export async function requireSameDetails(
+  client: PeopleClient,
+  person: Person,
+  profile: Profile,
+  options: CallOptions,
+): Promise<void> {
+  const stored = await readableProfile(client, person, options);
+  // Her number and her message stay with this institution.
+  const sent = (one: Profile): string => JSON.stringify(completeProfile({ ...one, number: '', message: '' }));
+  if (stored === null || sent(stored) !== sent(profile)) throw errorFor('move-waiting');
+}
+
 /** See `people.accept`. */
 export async function acceptMove(
   client: PeopleClient,
@@ -156,10 +172,14 @@ export async function acceptMove(
   patient: Uint8Array,
   { profile: typed, allowMatches = false, ...options }: AcceptOptions,
 ): Promise<AcceptedMove> {
-  const { person, move, isDuplicate, aheadMs } = await requireReceivable(connection, patient, options);
+  const { person, move, isDuplicate, isOutdated, aheadMs } = await requireReceivable(
+    connection,
+    patient,
+    options,
+  );
   const profile = typed
     ? completeProfile(typed)
-    : await readableProfile(client, { ...person, profile: move.profile }, options);
+    : await readableProfile(client, { ...person, profile: isOutdated ? null : move.profile }, options);
   if (!isDuplicate && !profile) throw errorFor('move-details-needed');
   // Tags need a date of birth. A search must find the surviving record, so a duplicate gets none either.
   const { identifiers, ...found } =
@@ -167,8 +187,8 @@ export async function acceptMove(
       ? await checkIdentity(client, { patient, home: move.home, profile }, options)
       : { identifiers: [], matches: [], unchecked: [] };
   if (found.matches.length > 0 && !allowMatches) return { ...found, height: null, isFindable: false };
-  const { height } = await client.people
-    .receive(patient, { ...options, identifiers })
+  const { height } = await connection.submission
+    .submit('person.receive', { person: patient, identifiers }, options)
     .catch((error: unknown) => {
       if (!isLedgerRefusal(error, 'window-open')) throw error;
       // This machine's clock is ahead. Give the time by that clock, because each early attempt uses an identity check.
@@ -176,6 +196,22 @@ export async function acceptMove(
     });
   if (typed) await client.people.correct(patient, typed, options);
   return { ...found, height, isFindable: identifiers.length > 0 };
+}
+
+/** See `people.receive`. */
+export async function receiveMove(
+  client: PeopleClient,
+  { state, submission }: Connection,
+  person: Uint8Array,
+  { identifiers = [], profile, ...options }: NonNullable<Parameters<PeopleClient['people']['receive']>[1]>,
+): Promise<Submitted> {
+  const typed = profile && completeProfile(profile);
+  const lacksDetails = (get: Get): boolean =>
+    hasOutdatedDetails(get, person) && readCare(get, person).closure?.reason !== 'duplicate';
+  if (!typed && (await followState(state, lacksDetails, options))) throw errorFor('move-details-needed');
+  const received = await submission.submit('person.receive', { person, identifiers }, options);
+  if (typed) await client.people.correct(person, typed, options);
+  return received;
 }
 
 /** Refuses before the identity check, because each patient has only a few checks. */
@@ -194,6 +230,7 @@ async function requireReceivable(
         office: readPerson(get, keys.id)?.home,
         isDuplicate: readCare(get, patient).closure?.reason === 'duplicate',
         isStopped: asked !== undefined && isMoveStopped(get, asked),
+        isOutdated: hasOutdatedDetails(get, patient),
         dueMs: asked ? readDueMs(get, asked, block) : 0,
         blockMs: block.timeMs,
       };
@@ -205,7 +242,7 @@ async function requireReceivable(
   if (found.isStopped) throw errorFor('move-stopped');
   const aheadMs = Math.max(0, clock.now() - found.blockMs);
   if (found.blockMs + aheadMs < found.dueMs) throw errorFor('move-not-due', { untilMs: found.dueMs });
-  return { person, move, isDuplicate: found.isDuplicate, aheadMs };
+  return { person, move, isDuplicate: found.isDuplicate, isOutdated: found.isOutdated, aheadMs };
 }
 
 /** Leaves out her own closed duplicates, and returns no tags if another patient here has them. */

@@ -200,13 +200,19 @@ export class People {
     return await acceptMove(this.#client(), this.#connection, patient, options);
   }
 
-  /** The last step of `accept`. Without the `identifiers` from `identities.check`, nobody finds her by name. */
+  /**
+   * The last step of `accept`. Without the `identifiers` from `identities.check`, nobody finds her by name.
+   * @throws ClientError `input-invalid` (`move-details-needed`) without `profile`, if her details were corrected after the request
+   */
   async receive(
     person: Uint8Array,
-    options: CallOptions & { readonly identifiers?: readonly Uint8Array[] } = {},
+    options: CallOptions & {
+      readonly identifiers?: readonly Uint8Array[];
+      readonly profile?: ProfileInit;
+    } = {},
   ): Promise<Submitted> {
-    const body = { person, identifiers: options.identifiers ?? [] };
-    return await this.#connection.submission.submit('person.receive', body, options);
+    const { receiveMove } = await import('./moves.ts').catch(throwUnreachable);
+    return await receiveMove(this.#client(), this.#connection, person, options);
   }
 
   /**
@@ -235,6 +241,7 @@ export class People {
    * Replaces the whole profile of a patient, as an administrator of her institution. A founding administrator can also set
    * her own. Needs rules version 4. If the name or birth date changes, pass the `identifiers` from `identities.check`, or
    * an empty list; otherwise she is still found under the old details.
+   * @throws ClientError `refused` (`move-waiting`) while a request to move has a copy of the old details
    */
   async correct(
     id: Uint8Array,
@@ -243,10 +250,14 @@ export class People {
   ): Promise<Submitted> {
     const { keys, blocks, submission } = this.#connection;
     const profile = completeProfile(details);
-    const person = await this.find(id, options);
+    const [person, move] = await Promise.all([this.find(id, options), this.moveOf(id, options)]);
     const isOwn = equalBytes(id, keys.id);
     if (person?.role !== (isOwn ? 'administrator' : 'patient'))
       throw new ClientError('not-found', { what: 'patient' });
+    if (move?.profile) {
+      const { requireSameDetails } = await import('./moves.ts').catch(throwUnreachable);
+      await requireSameDetails(this.#client(), person, profile, options);
+    }
     const administrators = await this.#administratorsOf(person.home, options);
     const whose = isOwn
       ? ({ role: 'administrator' } as const)

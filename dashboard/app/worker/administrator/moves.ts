@@ -14,7 +14,13 @@ import {
   type Person,
   type Move,
 } from '#consensus/ledger';
-import { ClientError, followState, type MoveObstacle, type ProfileInit } from '#client/sdk';
+import {
+  ClientError,
+  followState,
+  hasOutdatedDetails,
+  type MoveObstacle,
+  type ProfileInit,
+} from '#client/sdk';
 import {
   displayName,
   institutionDisplayName,
@@ -154,10 +160,11 @@ export async function getMove(context: WorkerContext, { id: text }: { id: string
   const { client, options } = callerOf(context);
   const id = parseHexId(text);
   const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
-  const { found, hasLeft, isHanded, caring, isDuplicate } = await followState(
+  const { found, isOutdated, hasLeft, isHanded, caring, isDuplicate } = await followState(
     client,
     (get, block) => ({
       found: moveTo(get, home.id, id),
+      isOutdated: hasOutdatedDetails(get, id),
       hasLeft: hasLeftNetwork(get, readPerson(get, id)?.home ?? home.id, block),
       isHanded: rulesAt(get, block.height + 1) >= RULES.handedMoves && hasOnlyCard(get, id, block.timeMs),
       caring: caringInstitutions(get, id, block),
@@ -170,6 +177,7 @@ export async function getMove(context: WorkerContext, { id: text }: { id: string
   const timeMs = await appliedAtMs(client, patient, options);
   return {
     ...(await applicantRow(client, { ...patient, timeMs }, options)),
+    ...(isOutdated && { profile: null }),
     destination: institutionDisplayName(client, home.id),
     isHanded,
     isDuplicate,
@@ -230,8 +238,9 @@ export const acceptMove = transaction(
       ownInstitution(client, options),
       client.people.find(id, options),
     ]);
-    if (!isSameId(person?.home, home.id)) await client.people.receive(id, { ...options, identifiers });
-    return await client.people.correct(id, profile, options);
+    return isSameId(person?.home, home.id)
+      ? await client.people.correct(id, profile, options)
+      : await client.people.receive(id, { ...options, identifiers, profile });
   },
 );
 

@@ -1,7 +1,12 @@
 /** Administrators move a patient who has only a card, and nobody takes her over that way. */
 import { expect, it } from 'vitest';
+import { DAY_MS } from '#base';
+import { toHex } from '#crypto';
 import { countLeftBehind } from '../../../../cli/commands/member/left-behind.ts';
-import { refused, Scene } from './scene.ts';
+import { getMove } from '../../../../dashboard/app/worker/administrator/moves.ts';
+import { releasedClientOf } from '../../../support/released-programs.ts';
+import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
+import { DEATH, refused, Scene } from './scene.ts';
 
 const ask = (by, { patient }, to) => by.admin.people.move({ patient, home: to.id });
 const obstacle = async (by, { patient }) => (await by.admin.people.moveOptions(patient)).obstacle;
@@ -165,4 +170,45 @@ it('counts a ward as unable to move unless a guardian has her keys, and moves he
   await nephew.guardians.end(patient, nephew.keys.id);
   await ask(west, aunt, east);
   expect(await east.admin.people.accept(patient, { profile })).toMatchObject({ isFindable: true });
+});
+
+it('never restores details that were corrected while the move waited', async () => {
+  const scene = await Scene.open();
+  const { network, north, east } = scene;
+  const [rut, eva] = [await scene.enrol('Rut'), await scene.enrol('Eva')];
+  await scene.nameSuccessor();
+  const corrected = ({ profile }) => ({ ...profile, birthDate: '1950-02-03' });
+  for (const one of [rut, eva]) {
+    await north.doctor.carePeriods.setHomeTeam({ patient: one.patient, team: east.team });
+    await ask(north, one, east);
+    await refused('move-waiting', north.admin.people.correct(one.patient, corrected(one)));
+  }
+  // A correction before the newest request is in that request.
+  await ask(north, eva, north);
+  await north.admin.people.correct(eva.patient, corrected(eva));
+  await ask(north, eva, east);
+  const old = await releasedClientOf('0.8.0', network, north.admin.keys);
+  await old.people.correct(rut.patient, corrected(rut));
+  for (let i = 0; i < 10; i++) await scene.read(east.doctor, rut.patient);
+
+  network.timeMs += 3 * DAY_MS;
+  await east.admin.people.accept(eva.patient);
+  const page = await getMove(fakeWorkerContext(east.admin, 'administrator'), { id: toHex(rut.patient) });
+  expect(page.profile).toBeNull();
+  await refused('move-details-needed', east.admin.people.receive(rut.patient));
+  await refused('move-details-needed', east.admin.people.accept(rut.patient));
+  await east.admin.people.accept(rut.patient, { profile: corrected(rut) });
+  for (const one of [rut, eva])
+    expect(await scene.findByName({ profile: corrected(one) })).toEqual([one.patient]);
+});
+
+it("counts other members' patients whose keys a leaving member's team has", async () => {
+  const scene = await Scene.open();
+  const { north, east } = scene;
+  await scene.enrol('Rut');
+  const eva = await scene.enrol('Eva');
+  await scene.close(north.doctor, north.admin, eva.patient, DEATH);
+  await scene.nameSuccessor();
+  await north.doctor.teams.handOver(north.team);
+  expect(await countLeftBehind(north.admin, east.id, {})).toMatchObject({ closedRecords: 1, inHomeCare: 1 });
 });
