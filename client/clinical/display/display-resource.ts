@@ -14,6 +14,7 @@ import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording
 import type { ResourceDisplay } from './types.ts';
 import { createRecordContext, isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
 import { hasOnlyKnownModifiers, isDoNotPerform, statusRuleOf } from '../meaning/status.ts';
+import { selfReportWarning } from '../meaning/self-reported.ts';
 import { needsNarrative } from './resources/rule.ts';
 import { displayRuleFor } from './resources/rules-by-type.ts';
 import { choiceText, notesPhrase } from '../datatypes/value.ts';
@@ -150,6 +151,7 @@ export function displayResource(
       isStaffEntry(json) ? keyedPhrase('staff-entry') : '',
       ...(draft.qualifiers ?? []),
       correctionPhrase(json, context),
+      selfReportWarning(json),
       refilingPhrase(json),
       ...warnings,
     ].filter((one): one is Phrase => !isEmptyPhrase(one)),

@@ -6,6 +6,7 @@ import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
 import { renderPhrase } from '../wording/phrase.ts';
 import { authorshipOf, withAuthorship } from '../identity/authorship.ts';
 import { originOf, withOrigin } from '../identity/origin.ts';
+import { withoutFalseClaim } from '../identity/own-statement.ts';
 import { referencesIn } from '../identity/reference.ts';
 import { at, isObject, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { SummaryEntry } from './ips-composition.ts';
@@ -91,7 +92,7 @@ export function selfContained(
     renderPhrase(resourceName(target, context), ENGLISH_DISPLAY_MESSAGES);
   return [patient, ...included].map(({ fullUrl, resource }) => {
     const hers = patientReferenceIn(resource, context);
-    const closed = mapReferences(resource, (reference, text) => {
+    const closed = mapReferences(withoutFalseClaim(resource), (reference, text) => {
       const target = context.resolve(text, resource);
       if (text === hers || isPatient(target)) return { ...reference, reference: patient.fullUrl };
       const entry = target && entryOf.get(target);

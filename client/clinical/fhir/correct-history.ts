@@ -1,6 +1,6 @@
 /** Corrects an implant, an operation, a relative's condition, a next of kin or a patient's wishes, and keeps whatever its form does not show. */
 import { contactPointsOf } from '../datatypes/person.ts';
-import { ownWishesOf } from '../meaning/self-reported.ts';
+import { ownWishesOf } from '../identity/own-statement.ts';
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 import { chartEntryResource, type HistoryEntry } from './chart-entry.ts';
 import type { KeyInformationAuthor } from './key-information-entry.ts';

@@ -2,7 +2,8 @@
  * Decides which resources with the same type and id are versions of each other. They always are within one
  * server, and never across servers. If a server is unknown, a resource is replaced only on evidence;
  * otherwise both are kept as a clash. A patient's or guardian's version never replaces a clinician's, but is
- * attached to it as a correction. An import that would undo a clinician's edit is kept beside it, as a clash.
+ * attached to it as a correction. An import that would undo a clinician's edit, or reword the patient's own wishes, is
+ * kept beside that entry, as a clash.
  */
 import { categoryOf } from '../category.ts';
 import { changeOf } from './clinical-change.ts';
@@ -13,6 +14,7 @@ import { decimalOf } from '../datatypes/decimal.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { importedCorrections } from './imported-corrections.ts';
 import { declaredHostOf, isSameFile, originOf, withOrigin, type Origin } from './origin.ts';
+import { rewordsOwnWishes, speakerOf } from './own-statement.ts';
 import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from './reference.ts';
 import { contentDigest, differingElements, judgeArrival, type ClinicianEdit } from './source-version.ts';
 import { isForeignTo } from './undone-merge.ts';
@@ -49,6 +51,7 @@ export function findVersions(all: readonly Resource[]): Versions {
   const arrivals: Arrival[] = [];
   const supersede = (older: Resource, newer: Resource): void => {
     if (isForeignTo(newer, older)) return;
+    if (speakerOf(newer) !== 'patient' && rewordsOwnWishes(older, newer)) return;
     related.add(older).add(newer);
     if (standsBeside(newer, older)) return void links.push([newer, older]);
     if (isLinked(older, newer)) return;

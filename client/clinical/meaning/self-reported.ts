@@ -1,43 +1,48 @@
-/** A patient's own statements: a laboratory result that she or a guardian copied from paper, and her wishes. */
-import { codingsOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
-
-const CODING = { system: 'urn:phr-mesh:writer', code: 'self-reported' };
+/** Results that a patient or a guardian copied from paper, and the words that say who wrote such an entry. */
+import { authorshipOf, isClinicianKind } from '../identity/authorship.ts';
+import { hasOwnStatementCode, OWN_STATEMENT_CODING, speakerOf } from '../identity/own-statement.ts';
+import { at, textOf, type JsonObject } from '../resource.ts';
+import { joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 
 /**
  * The members that mark a copied result. FHIR's `preliminary` includes "unverified". Release 0.6.0 shows the method's
  * text, and keeps the last final result beside a preliminary one.
  */
-export const SELF_REPORTED = { status: 'preliminary', method: { coding: [CODING], text: 'self-reported' } };
-
-export const isSelfReported = ({ status, method }: JsonObject): boolean =>
-  status === SELF_REPORTED.status && isMarked(method);
-
-const isMarked = (concept: unknown): boolean =>
-  codingsOf(concept).some(({ system, code }) => system === CODING.system && code === CODING.code);
-
-/**
- * The category of a Consent that holds a patient's own wishes. Its text says so to the readers that show no
- * author, such as a banner or another system.
- */
-export const OWN_WISHES = {
-  coding: [{ system: 'http://terminology.hl7.org/CodeSystem/consentcategorycodes', code: 'acd' }, CODING],
-  text: 'Patient’s own statement, not a clinician’s order',
+export const SELF_REPORTED = {
+  status: 'preliminary',
+  method: { coding: [OWN_STATEMENT_CODING], text: 'self-reported' },
 };
-export const LIVING_WILL_PREFIX = 'Living will: ';
-export const DONATION_WISHES = { yes: 'Wishes to donate organs', no: 'Does not wish to donate organs' };
+/** Ends the value of a blood group that no doctor or nurse entered. */
+export const SELF_REPORTED_SUFFIX = ' (self-reported)';
 
-export interface OwnWishes {
-  readonly will: string;
-  readonly donation: keyof typeof DONATION_WISHES | '';
+/** Whether a result has these members, and so is no laboratory's. It may be anybody's version. */
+export const isSelfReported = ({ status, method }: JsonObject): boolean =>
+  status === SELF_REPORTED.status && hasOwnStatementCode(method);
+
+/** Says how a version's writer came by it, e.g. `changed by a doctor`. */
+export function writerPhrase(resource: JsonObject): Phrase {
+  const { kind = 'patient', repeats = kind, isImported, previous } = authorshipOf(resource) ?? {};
+  const who = keyedPhrase(`author.${repeats}`);
+  return keyedPhrase(isImported ? 'imported-by' : previous ? 'changed-by' : 'entered-by', { who });
 }
 
-/** Undefined unless the resource is such a Consent, and provides nothing else. */
-export function ownWishesOf({ category, provision }: JsonObject): OwnWishes | undefined {
-  const [{ code, ...rest } = {}] = objectsOf(provision);
-  const texts = objectsOf(code).map(({ text }) => textOf(text) ?? '');
-  const will =
-    texts.find((text) => text.startsWith(LIVING_WILL_PREFIX))?.slice(LIVING_WILL_PREFIX.length) ?? '';
-  const donation = (['yes', 'no'] as const).find((one) => texts.includes(DONATION_WISHES[one])) ?? '';
-  const isWhole = Object.keys(rest).length === 0 && [will, donation].filter(Boolean).length === texts.length;
-  return isWhole && isMarked(category) ? { will, donation } : undefined;
+/** The status of a result for which `isSelfReported` holds. */
+export function selfReportedStatus(result: JsonObject): Phrase {
+  const speaker = speakerOf(result);
+  if (speaker === 'patient' || speaker === 'guardian')
+    return keyedPhrase('stated-by', { who: keyedPhrase(`author.${speaker}`) });
+  return joinPhrases([
+    keyedPhrase(speaker === 'file' ? 'stated-in-file' : 'preliminary'),
+    writerPhrase(result),
+  ]);
+}
+
+/** Names the clinician behind a blood group or a final result that still calls itself self-reported. */
+export function selfReportWarning(resource: JsonObject): Phrase {
+  const isClaimed =
+    hasOwnStatementCode(resource['method']) ||
+    textOf(at(resource, 'valueCodeableConcept', 'text'))?.endsWith(SELF_REPORTED_SUFFIX) === true;
+  return isClaimed && !isSelfReported(resource) && isClinicianKind(speakerOf(resource))
+    ? writerPhrase(resource)
+    : '';
 }

@@ -3,8 +3,7 @@ import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.t
 import { conceptCodes, conceptName, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
 import { keyedPhrase, type Phrase } from '../wording/phrase.ts';
-import { authorshipOf } from '../identity/authorship.ts';
-import { isSelfReported } from './self-reported.ts';
+import { isSelfReported, selfReportedStatus } from './self-reported.ts';
 
 /**
  * `excluded`: looked for and not found, or refuted. `not-done`: not given, taken or carried out. `void`:
@@ -107,11 +106,7 @@ export function statusRuleOf(resource: JsonObject, lasts = false): StatusRule {
     .toLowerCase()
     .replaceAll(/[\s_]+/g, '-');
   if (code === '') return PLAIN;
-  if (isSelfReported(resource)) {
-    const { kind, claimed = kind } = authorshipOf(resource) ?? {};
-    const who = keyedPhrase(claimed === 'guardian' ? 'author.guardian' : 'author.patient');
-    return { standing: 'current', aside: keyedPhrase('stated-by', { who }) };
-  }
+  if (isSelfReported(resource)) return { standing: 'current', aside: selfReportedStatus(resource) };
   // An unknown status is shown as written, never dropped.
   return (
     (lasts ? lookupOwn(DONE, code) : undefined) ??

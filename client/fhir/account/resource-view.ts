@@ -23,6 +23,7 @@ import {
   textOf,
   toR4,
   withDescription,
+  withoutFalseClaim,
   type EntryDescription,
   type JsonObject,
   type LedgerFacts,
@@ -153,7 +154,7 @@ export function buildResourceView(
 ): ResourceView {
   const { patient, key, kept, link = (stored) => stored, describe } = init;
   const { resource: stored, timeMs } = newestVersion(kept);
-  const { resourceType, id: _, meta, ...rest } = withoutServerTags(link(stored));
+  const { resourceType, id: _, meta, ...rest } = withoutServerTags(link(withoutFalseClaim(stored)));
   const version = {
     versionId: String(kept.versions.length + (kept.unavailableVersions ?? 0)),
     lastUpdated: new Date(timeMs).toISOString(),

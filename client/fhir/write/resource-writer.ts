@@ -27,6 +27,7 @@ import { shouldReturnResource, type FhirRequest } from '../request-response.ts';
 import { requireAtomic } from './atomicity.ts';
 import { eraseResource } from './erase-resource.ts';
 import { isMarkedDeleted } from './meta-tags.ts';
+import { besideOwnWishes } from './own-wishes.ts';
 import { PatientDrafts, requireSameLinks } from './patient-drafts.ts';
 import { contentOf, type ResourceDraft } from './resource-draft.ts';
 import { retractCopies } from './retract-copies.ts';
@@ -99,7 +100,12 @@ export class ResourceWriter {
     const isNamesakeConfirmed = this.#request.header('x-confirm-namesake') === 'true';
     const identified = new Map<ResourceDraft, ResourceDraft>();
     for (const draft of sent)
-      identified.set(draft, isPatient(draft) ? await people.identify(draft, isNamesakeConfirmed) : draft);
+      identified.set(
+        draft,
+        isPatient(draft)
+          ? await people.identify(draft, isNamesakeConfirmed)
+          : besideOwnWishes(records, draft),
+      );
     const drafts = [...identified.values()];
     requireDistinct(drafts);
     people.requireDistinctNumbers(drafts.filter(isPatient));
@@ -251,7 +257,8 @@ export class ResourceWriter {
     if (write === undefined || view === undefined) throw erased(draft.place);
     const { current, isNeeded } = write;
     const wasAbsent = current === undefined || current.isDeleted || isPlaceholder(current);
-    const isCreated = isNeeded && wasAbsent && draft.replaces === undefined && !this.#repeated.has(write);
+    const isNew = besideOwnWishes(this.#records, draft).replaces === undefined;
+    const isCreated = isNeeded && wasAbsent && isNew && !this.#repeated.has(write);
     return { status: isCreated ? 201 : 200, view: underId(view, draft.id) };
   }
 

@@ -1,6 +1,7 @@
 /** Writes to a chart under a submission key. */
+import { equalBytes } from '#crypto';
 import { deviceStreamOf, isCurrentListEntry, isEnteredInError } from '#client/clinical';
-import { isListEntry, isServerWrite, objectsOf } from '#client/clinical';
+import { isListEntry, isServerWrite, objectsOf, rewordsOwnWishes, separateWishes } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import type { Act, SubmissionKey } from '../network/submission-key.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
@@ -15,7 +16,9 @@ import {
 } from '../records/store/resources.ts';
 import type { UploadedRecord, UploadRecord } from '../records/store/seal-and-upload.ts';
 import { tryParseResource } from '../records/store/resource-record.ts';
-import { parseRecordResource } from '../records/store/versions.ts';
+import { isWithheld } from '../records/marks/marks.ts';
+import type { OpenedRecord } from '../records/store/open-record.ts';
+import { isReplaced, parseRecordResource } from '../records/store/versions.ts';
 import { throwUnreachable } from '../network/transport/on-demand.ts';
 import type { ChartClient } from './chart-client.ts';
 
@@ -110,6 +113,8 @@ async function writeVersion(
   );
   const write = async (upload: Upload): Promise<UploadedRecord[]> => {
     const before = await openVersionToChange(context.records, id, seen, options);
+    const beside = await besideOwnWishes(context, before, records, options);
+    if (beside) return await upload(beside);
     // The check costs a search, so it is made only where the change could undo a stop.
     if (records.some((record) => isCurrentListEntry(tryParseResource(record), context.now())))
       await requireNoLaterImport(context.records, before, options);
@@ -129,6 +134,23 @@ async function writeVersion(
   };
   const content = ['update', id, input ?? resource, options.month, options.labels];
   return onlyRecord(await writeOnce(context, { patient, key, content }, write, options));
+}
+
+/** The new entry for somebody else's rewording of the patient's own wishes, which must not replace her words. */
+async function besideOwnWishes(
+  { client }: ChartContext<ChartClient>,
+  before: OpenedRecord,
+  [record]: readonly UploadRecord[],
+  options: WriteOptions,
+): Promise<UploadRecord[] | undefined> {
+  const { patient } = before.hit;
+  if (equalBytes(patient, client.keys.id) || isReplaced(before.hit)) return undefined;
+  const hers = parseRecordResource(before);
+  const reworded = record && tryParseResource(record);
+  if (!hers || !reworded || !rewordsOwnWishes(hers, reworded)) return undefined;
+  const marks = await client.records.marks({ patient }, options);
+  const separate = separateWishes(reworded, hers, isWithheld(marks, before.hit.recordId));
+  return (await prepareResource(client, separate, { ...options, patient }, async () => hers)).records;
 }
 
 const loadReadingCopies = () => import('./reading-copies.ts').catch(throwUnreachable);

@@ -13,7 +13,8 @@ import { referenceKeyOf } from '../../identity/reference.ts';
 import { narrativeText } from '../../datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
-import { ownWishesOf, type OwnWishes } from '../../meaning/self-reported.ts';
+import { claimsOwnWishes, ownWishesOf, speakerOf, type OwnWishes } from '../../identity/own-statement.ts';
+import { writerPhrase } from '../../meaning/self-reported.ts';
 
 /**
  * Lists what is refused and what is permitted. A nested provision is an exception that reverses its parent.
@@ -87,6 +88,16 @@ const wishesPhrase = ({ will, donation }: OwnWishes): Phrase =>
     '; ',
   );
 
+/** The name of a Consent that calls itself the patient's own statement. */
+function wishesName(consent: JsonObject): Phrase {
+  const speaker = speakerOf(consent);
+  if (speaker === 'patient') return keyedPhrase('own-wishes');
+  return joinPhrases([
+    keyedPhrase(speaker === 'file' ? 'own-wishes-in-file' : 'wishes'),
+    writerPhrase(consent),
+  ]);
+}
+
 /** Displays a consent: the patient's treatment wishes, or who may see which data. */
 export const consentRule: DisplayRule = (consent, context) => {
   const { language } = context;
@@ -114,7 +125,8 @@ export const consentRule: DisplayRule = (consent, context) => {
       : [],
     value: joinPhrases([decided, isEmptyPhrase(decided) ? narrativeText(consent['text']) : '']),
     time: given === null ? period : { ...given, end: period?.end ?? null, text },
-    ...(wishes && { statement: keyedPhrase('own-wishes'), value: wishesPhrase(wishes) }),
+    ...(claimsOwnWishes(consent) && { statement: wishesName(consent) }),
+    ...(wishes && { value: wishesPhrase(wishes) }),
   };
   return endIfExpired(draft, context);
 };

@@ -5,7 +5,7 @@ import { changeOf } from '../../identity/clinical-change.ts';
 import { isListEntry } from '../../filing.ts';
 import { isDirective, mentionsResuscitation } from '../../meaning/directive.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
-import { ownWishesOf } from '../../meaning/self-reported.ts';
+import { ownWishesOf } from '../../identity/own-statement.ts';
 import { isDoNotPerform } from '../../meaning/status.ts';
 import { objectsOf, type Resource } from '../../resource.ts';
 import { displayResource } from '../display-resource.ts';

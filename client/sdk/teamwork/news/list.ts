@@ -116,7 +116,15 @@ async function buildList(client: TeamworkClient, query: NewsQuery, options: Call
     const { records } = last && keyOf(last.news.grant) === grant ? last : client.chart(share ?? target);
     // A share's conversions must read the state after their own access request.
     const reading = share ? options : quiet;
-    const init = { ...target, ...found, client, records, sinceMs: sinceOf(id), untilMs };
+    const init = {
+      ...target,
+      ...found,
+      client,
+      records,
+      sinceMs: sinceOf(id),
+      untilMs,
+      withOwnEntries: patient !== undefined,
+    };
     const failed: ChartNews = { ...target, items: [], omitted: 0, gap: 'failed' };
     const news = (await readChartNews(init, reading).catch(tolerateFailure(options))) ?? failed;
     if (news.items.length + news.omitted === 0 && !news.gap) return;

@@ -7,7 +7,8 @@ import { throwUnreachable } from '../../network/transport/on-demand.ts';
 
 /** One thing that somebody else did in a chart. */
 export interface NewsItem {
-  readonly kind: 'medicine' | 'allergy' | 'document' | 'note' | 'acknowledgement';
+  /** `entry` is somebody else's version of another entry that the patient wrote. Only the list of one chart has it. */
+  readonly kind: 'medicine' | 'allergy' | 'directive' | 'document' | 'note' | 'entry' | 'acknowledgement';
   /** `proposed` is a patient's or guardian's version that stands beside a clinician's entry. */
   readonly action: 'added' | 'changed' | 'imported' | 'proposed';
   /** The id of the record, for `chart.history`. */
@@ -64,7 +65,7 @@ export interface NewsQuery {
 
 const load = () => import('./list.ts').catch(throwUnreachable);
 
-/** "Changed since you last looked": other people's medicines, allergies, notes and acknowledgements. */
+/** "Changed since you last looked": other people's medicines, allergies, directives, notes and acknowledgements. */
 export class News {
   readonly #client: () => TeamworkClient;
 

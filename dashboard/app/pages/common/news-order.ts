@@ -19,9 +19,13 @@ export function arrangeNews(rows: readonly NewsRow[], isForPatient: boolean): Ar
   const given = (kind: NewsRow['kind']): NewsRow[] =>
     rows.filter((row) => isForPatient && row.kind === kind && isByClinician(row));
   const instructions = [...given('medicine'), ...given('note').slice(0, NOTES_SHOWN)];
-  const rest = rows.filter((row) => !instructions.includes(row));
+  // A change to what the patient wrote herself is never folded away from her.
+  const hers = rows.filter(
+    ({ kind, action }) => isForPatient && (kind === 'directive' || kind === 'entry') && action !== 'imported',
+  );
+  const rest = rows.filter((row) => !instructions.includes(row) && !hers.includes(row));
   const count = instructions.length === 0 ? ROWS_SHOWN : OTHERS_SHOWN;
-  return { instructions, others: rest.slice(0, count), folded: rest.slice(count) };
+  return { instructions, others: [...hers, ...rest.slice(0, count)], folded: rest.slice(count) };
 }
 
 const isByClinician = ({ author, action }: NewsRow): boolean =>

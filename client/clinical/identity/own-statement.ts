@@ -1,0 +1,110 @@
+/**
+ * A patient's own statements. A code in the resource says that it is one, but anybody can write that code, so only
+ * its authorship makes it hers.
+ */
+import { RESTRICTED_LABEL } from '../cda/confidentiality.ts';
+import { codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { authorshipOf, type AuthorKind } from './authorship.ts';
+import { claimedAuthorOf } from './origin.ts';
+
+export const OWN_STATEMENT_CODING = { system: 'urn:phr-mesh:writer', code: 'self-reported' };
+
+export const hasOwnStatementCode = (concept: unknown): boolean =>
+  codingsOf(concept).some(
+    ({ system, code }) => system === OWN_STATEMENT_CODING.system && code === OWN_STATEMENT_CODING.code,
+  );
+
+/**
+ * Whose words a version holds. `file`: an imported file says that they are the patient's, and she has not vouched for
+ * that by importing her own export. A resource from outside a chart has only its own word.
+ */
+export function speakerOf(resource: unknown): AuthorKind | 'file' {
+  const author = authorshipOf(resource);
+  if (author === undefined) return 'patient';
+  const writer = author.repeats ?? author.kind;
+  if (!author.isImported) return writer;
+  const speaker = author.claimed ?? writer;
+  if (speaker !== 'patient') return speaker;
+  const isVouched = writer === 'patient' && author.claimed && !claimedAuthorOf(resource)?.isImported;
+  return isVouched ? 'patient' : 'file';
+}
+
+/** Whether a version is known not to hold the patient's words. */
+export const isBySomebodyElse = (resource: unknown): boolean =>
+  !['patient', 'file'].includes(speakerOf(resource));
+
+const DIRECTIVE_CODING = {
+  system: 'http://terminology.hl7.org/CodeSystem/consentcategorycodes',
+  code: 'acd',
+};
+
+/**
+ * The category of a Consent that holds a patient's own wishes. Its text says so to the readers that show no
+ * author, such as another system.
+ */
+export const OWN_WISHES = {
+  coding: [DIRECTIVE_CODING, OWN_STATEMENT_CODING],
+  text: 'Patient’s own statement, not a clinician’s order',
+};
+const OTHERS_WISHES = { coding: [DIRECTIVE_CODING], text: 'Wishes, not written by the patient' };
+export const LIVING_WILL_PREFIX = 'Living will: ';
+export const DONATION_WISHES = { yes: 'Wishes to donate organs', no: 'Does not wish to donate organs' };
+
+export interface OwnWishes {
+  readonly will: string;
+  readonly donation: keyof typeof DONATION_WISHES | '';
+}
+
+/** Undefined unless the resource is such a Consent, and provides nothing else. It may be anybody's; see `speakerOf`. */
+export function ownWishesOf({ category, provision }: JsonObject): OwnWishes | undefined {
+  const [{ code, ...rest } = {}] = objectsOf(provision);
+  const texts = objectsOf(code).map(({ text }) => textOf(text) ?? '');
+  const will =
+    texts.find((text) => text.startsWith(LIVING_WILL_PREFIX))?.slice(LIVING_WILL_PREFIX.length) ?? '';
+  const donation = (['yes', 'no'] as const).find((one) => texts.includes(DONATION_WISHES[one])) ?? '';
+  const isWhole = Object.keys(rest).length === 0 && [will, donation].filter(Boolean).length === texts.length;
+  return isWhole && hasOwnStatementCode(category) ? { will, donation } : undefined;
+}
+
+const isOwnCategory = (concept: JsonObject): boolean =>
+  hasOwnStatementCode(concept) || concept['text'] === OWN_WISHES.text;
+
+/** Whether a Consent calls itself the patient's own statement, whatever it provides. */
+export const claimsOwnWishes = ({ resourceType, category }: JsonObject): boolean =>
+  resourceType === 'Consent' && objectsOf(category).some(isOwnCategory);
+
+/** Whether `after` would put other words in place of the wishes that the patient wrote. A retraction has no words. */
+export function rewordsOwnWishes(before: Resource | undefined, after: JsonObject): boolean {
+  const hers = before && speakerOf(before) === 'patient' ? ownWishesOf(before) : undefined;
+  if (hers === undefined || after['status'] === 'entered-in-error') return false;
+  const next = ownWishesOf(after);
+  return next?.will !== hers.will || next.donation !== hers.donation;
+}
+
+/** Takes the patient's name off wishes that somebody else wrote, for readers who cannot check the author. */
+export const withoutFalseClaim = (resource: Resource): Resource =>
+  claimsOwnWishes(resource) && isBySomebodyElse(resource) ? disclaimed(resource) : resource;
+
+/**
+ * Somebody else's rewording of her wishes, as a new entry that stands beside hers. It does not take her date.
+ * @param isWithheld whether hers is kept out of shares, as a new version would be
+ */
+export function separateWishes(reworded: Resource, hers: Resource, isWithheld: boolean): Resource {
+  const { id: _id, meta, text: _text, dateTime, ...rest } = disclaimed(reworded);
+  const security = isWithheld ? [RESTRICTED_LABEL] : objectsOf(meta)[0]?.['security'];
+  return {
+    ...rest,
+    ...(security !== undefined && { meta: { security } }),
+    ...(dateTime !== undefined && dateTime !== hers['dateTime'] && { dateTime }),
+  };
+}
+
+function disclaimed({ performer: _, ...consent }: Resource): Resource {
+  const others = objectsOf(consent['category']).filter((one) => !isOwnCategory(one));
+  const hasOwnRule = objectsOf(consent['policyRule']).some(isOwnCategory);
+  return {
+    ...consent,
+    category: [OTHERS_WISHES, ...others],
+    ...(hasOwnRule && { policyRule: { text: OTHERS_WISHES.text } }),
+  };
+}
