@@ -1,13 +1,14 @@
 import { HOUR_MS, MINUTE_MS } from '#base';
 import type { NodeStatus } from '#node/api';
-import type { OpenIdError, ProviderSession, RelyingParty } from '#node/api/openid.ts';
+import { COLLEAGUES_MAX, corroborate, EVERYBODY_REFUSED } from '#node/api/openid-refusals.ts';
+import { failureOf, type OpenIdError, type ProviderSession, type RelyingParty } from '#node/api/openid.ts';
 import { monotonicTime, type Clock, type Logger } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
 import type { Sessions } from '../security/sessions.ts';
 import type { Leavers } from './leavers.ts';
 import type { LoginStore, LoginTimes } from './login-store.ts';
 import type { ProviderHealth } from './provider-health.ts';
-import { ANSWER_REUSE_MS, failureOf, reuseCheck, type Check } from './shared-check.ts';
+import { ANSWER_REUSE_MS, reuseCheck, type Check } from './shared-check.ts';
 
 /** The interval between checks of a login that has an open session. */
 export const RECHECK_MS = 60_000;
@@ -18,6 +19,11 @@ export const RECHECK_MS = 60_000;
 export const IDLE_RECHECK_MS = 15 * MINUTE_MS;
 /** The interval for a login that is too old to admit anybody. These checks only find somebody who has left. */
 const DORMANT_RECHECK_MS = 6 * HOUR_MS;
+/**
+ * How long a refusal may be the first sign of an outage, because a provider's cache lets its users fail one by one.
+ * The login is checked at every sweep, and if it is accepted again, so are its browsers.
+ */
+const DOUBT_MS = HOUR_MS;
 const CHECKS_CONCURRENT_MAX = 8;
 /**
  * The time budget for idle logins in each sweep, so that thousands of them cannot delay the checks of open
@@ -41,6 +47,8 @@ interface Login extends LoginTimes {
   confirmedAtMs?: number;
   /** When this login last had its turn. A throttled check does not count. */
   askedAtMs?: number;
+  /** When this process refused the login, until the refusal is undone. */
+  lockedOutAtMs?: number | undefined;
 }
 
 interface Sweep {
@@ -65,12 +73,12 @@ interface LoginMonitorInit {
 /**
  * Polls the provider to check that its users are still enabled, and ends the sessions of any that it refuses.
  * A provider gives the same response for a disabled user and an expired token, so a refusal lasts only until
- * the next sign-in.
+ * the next sign-in, or until the provider accepts the same token again.
  */
 export class LoginMonitor {
   readonly #init: LoginMonitorInit;
   readonly #logins: Map<string, Login>;
-  /** The monotonic time of each login's latest refusal in this process. */
+  /** The monotonic time of each login's latest refusal that is over, but still bars the browsers from before it. */
   readonly #lockouts = new Map<string, number>();
   /** As of the last sweep. */
   #unsuspended: ReturnType<Leavers['find']>;
@@ -123,9 +131,10 @@ export class LoginMonitor {
     const signedInAtMs = this.#init.clock.now();
     // A refusal precedes this sign-in, even if the clock has been set back since.
     const refusedAtMs = Math.min(this.#logins.get(id)?.refusedAtMs ?? 0, signedInAtMs - 1);
-    const login = { signedInAtMs, refusedAtMs, session };
+    const login = { signedInAtMs, refusedAtMs, session, confirmedAtMs: monotonicTime(this.#init.clock) };
+    this.#keepLockout(id);
     this.#logins.set(id, login);
-    this.#write((store) => store.put(id, login, session));
+    this.#save(id, login);
   }
 
   find(id: string): Readonly<LoginTimes> | undefined {
@@ -134,7 +143,8 @@ export class LoginMonitor {
 
   /** Whether the login is known, and has not been refused since this monotonic time. */
   isAdmittedSince(id: string, monotonicMs: number): boolean {
-    return this.#logins.has(id) && monotonicMs > (this.#lockouts.get(id) ?? -Infinity);
+    const login = this.#logins.get(id);
+    return login !== undefined && !isRefused(login) && monotonicMs > (this.#lockouts.get(id) ?? -Infinity);
   }
 
   refusals(): { login: string; atMs: number }[] {
@@ -147,38 +157,106 @@ export class LoginMonitor {
   async check(id: string): Promise<Verdict | undefined> {
     const login = this.#logins.get(id);
     if (login === undefined || this.#isStopped) return undefined;
-    if (isRefused(login)) return 'refused';
+    if (!this.#isWatched(login)) return 'refused';
     login.check = reuseCheck(this.#init.clock, login.check, ANSWER_REUSE_MS, () => this.#recheck(id, login));
     return await login.check.answer;
   }
 
   async #recheck(id: string, login: Login): Promise<Verdict> {
-    const { party, health, store, sessions, clock, logger } = this.#init;
-    const session = (login.session ??= party.resume(store.readSession(id)));
-    const { refreshToken } = session;
-    const failure = await failureOf(session.recheck());
+    const { health, clock, logger } = this.#init;
+    let failure = await this.#ask(id, login);
+    if (failure?.isUserRefused && !isRefused(login)) failure = await this.#corroborate(id, login, failure);
     // A newer sign-in may have revoked the token that was being checked.
     if (this.#logins.get(id) !== login) return (await this.check(id)) ?? 'refused';
     // Only a login's first refusal counts, so that one odd token cannot keep up an outage that others disprove.
-    if (failure?.isClientRefused && !login.failure?.isClientRefused) health.refused(failure);
+    if (failure?.isClientRefused && !login.failure?.isClientRefused && !isRefused(login))
+      health.refused(failure);
     login.failure = failure;
     if (!failure?.isThrottled) login.askedAtMs = monotonicTime(clock);
-    if (failure === undefined) {
-      login.confirmedAtMs = monotonicTime(clock);
-      health.accepted();
-    } else if (failure.code === 'refused') {
-      login.refusedAtMs = Math.max(clock.now(), login.signedInAtMs);
-      this.#lockouts.set(id, monotonicTime(clock));
-      session.refreshToken = undefined;
-      sessions.endUnless((_account, _binding, admission) => admission.login !== id);
-      logger.warn({ reason: failure.reason }, 'openid-login-refused');
-    } else if (!health.isDown) {
-      logger.warn({ reason: failure.reason }, 'openid-check-failed');
-    }
-    if (session.refreshToken !== refreshToken) this.#write(() => store.put(id, login, session));
+    if (failure === undefined) return 'confirmed';
+    if (isRefused(login)) return 'refused';
+    if (failure.code === 'refused') this.#lockOut(id, login, failure);
+    else if (!health.isDown) logger.warn({ reason: failure.reason }, 'openid-check-failed');
     // Callers can cause throttling, so it must not admit them as an outage does.
-    if (failure?.reason === 'too_many_requests' && !health.isDown) return 'throttled';
-    return failure?.code ?? 'confirmed';
+    return failure.reason === 'too_many_requests' && !health.isDown ? 'throttled' : failure.code;
+  }
+
+  /** Redeems the login's token. It acts on an acceptance, and leaves a failure to the caller. */
+  async #ask(id: string, login: Login): Promise<OpenIdError | undefined> {
+    const session = this.#sessionOf(id, login);
+    const { refreshToken } = session;
+    const failure = await failureOf(session.recheck());
+    if (failure === undefined) this.#init.health.accepted();
+    if (this.#logins.get(id) !== login) return failure;
+    if (session.refreshToken !== refreshToken) this.#save(id, login);
+    if (failure !== undefined) return failure;
+    login.confirmedAtMs = monotonicTime(this.#init.clock);
+    if (isRefused(login)) this.#readmit(id, login);
+    return undefined;
+  }
+
+  async #corroborate(id: string, login: Login, refusal: OpenIdError): Promise<OpenIdError | undefined> {
+    const { health } = this.#init;
+    if (health.fault === EVERYBODY_REFUSED.reason) return EVERYBODY_REFUSED;
+    const confirmedAtMs = (each: Login): number => each.confirmedAtMs ?? Number.MIN_SAFE_INTEGER;
+    const colleagues = [...this.#logins]
+      .filter(([other, each]) => other !== id && (!isRefused(each) || this.#isInDoubt(each)))
+      .toSorted(([, a], [, b]) => confirmedAtMs(b) - confirmedAtMs(a) || b.signedInAtMs - a.signedInAtMs)
+      .slice(0, COLLEAGUES_MAX)
+      .filter(([other, each]) => this.#sessionOf(other, each).refreshToken !== undefined)
+      .map(([other, each]) => this.#ask.bind(this, other, each));
+    const failure = await corroborate(refusal, () => this.#ask(id, login), colleagues);
+    if (failure === EVERYBODY_REFUSED) health.refused(failure);
+    return failure;
+  }
+
+  #lockOut(id: string, login: Login, { reason }: OpenIdError): void {
+    const { sessions, clock, logger } = this.#init;
+    login.refusedAtMs = Math.max(clock.now(), login.signedInAtMs);
+    login.lockedOutAtMs = monotonicTime(clock);
+    sessions.endUnless((_account, _binding, admission) => admission.login !== id);
+    logger.warn({ reason }, 'openid-login-refused');
+    this.#save(id, login);
+  }
+
+  #readmit(id: string, login: Login): void {
+    if (!this.#isInDoubt(login)) this.#keepLockout(id);
+    login.refusedAtMs = 0;
+    login.lockedOutAtMs = undefined;
+    // A finished check would still answer with the refusal.
+    if (login.check?.atMs !== Infinity) delete login.check;
+    this.#init.logger.info({}, 'openid-login-readmitted');
+    this.#save(id, login);
+  }
+
+  /** Makes the browsers that signed in before the current refusal go to the provider again, even after it ends. */
+  #keepLockout(id: string): void {
+    const atMs = this.#logins.get(id)?.lockedOutAtMs;
+    if (atMs !== undefined) this.#lockouts.set(id, atMs);
+  }
+
+  /** Whether the provider is still asked about this login. A refusal may be false, so it does not end that at once. */
+  #isWatched(login: Login): boolean {
+    return !isRefused(login) || this.#init.clock.now() - login.refusedAtMs < this.#init.recentMs;
+  }
+
+  #isInDoubt(login: LoginTimes | undefined): boolean {
+    return login !== undefined && isRefused(login) && this.#init.clock.now() - login.refusedAtMs < DOUBT_MS;
+  }
+
+  #discardToken(id: string, login: Login): void {
+    const session = this.#sessionOf(id, login);
+    if (session.refreshToken === undefined) return;
+    session.refreshToken = undefined;
+    this.#save(id, login);
+  }
+
+  #sessionOf(id: string, login: Login): ProviderSession {
+    return (login.session ??= this.#init.party.resume(this.#init.store.readSession(id)));
+  }
+
+  #save(id: string, login: Login): void {
+    this.#write((store) => store.put(id, login, this.#sessionOf(id, login)));
   }
 
   async #sweep(): Promise<void> {
@@ -186,6 +264,7 @@ export class LoginMonitor {
     await health.refresh();
     const active = sessions.logins();
     for (const [id, login] of this.#logins) {
+      if (!this.#isWatched(login)) this.#discardToken(id, login);
       if (active.has(id) || isRefused(login) || clock.now() - login.signedInAtMs < retentionMs) continue;
       this.#logins.delete(id);
       this.#write((store) => store.remove(id));
@@ -193,13 +272,24 @@ export class LoginMonitor {
     const checksMax = monotonicTime(clock) < this.#throttle.untilMs ? this.#throttle.checksMax : Infinity;
     const sweep = { answered: 0, isThrottled: false };
     await this.#checkAll(this.#due(active, ANSWER_REUSE_MS, checksMax), Infinity, sweep);
-    const { idle = [], dormant = [] } = Object.groupBy(
+    const {
+      doubtful = [],
+      idle = [],
+      dormant = [],
+    } = Object.groupBy(
       [...this.#logins.keys()].filter((id) => !active.has(id)),
-      (id) => (clock.now() - (this.find(id)?.signedInAtMs ?? 0) < recentMs ? 'idle' : 'dormant'),
+      (id) => {
+        if (this.#isInDoubt(this.find(id))) return 'doubtful';
+        return clock.now() - (this.find(id)?.signedInAtMs ?? 0) < recentMs ? 'idle' : 'dormant';
+      },
     );
     const idleMax = Math.max(checksMax - sweep.answered, Math.ceil(checksMax / 10));
+    // Only a token ends this outage, and there may be no open session to bring one.
+    const probesMax = health.fault === EVERYBODY_REFUSED.reason ? COLLEAGUES_MAX : 0;
     const due = [
+      ...this.#due([...idle, ...dormant], ANSWER_REUSE_MS, probesMax),
       ...this.#due(idle, IDLE_RECHECK_MS, idleMax),
+      ...this.#due(doubtful, ANSWER_REUSE_MS, idleMax),
       ...this.#due(dormant, DORMANT_RECHECK_MS, idleMax),
     ];
     await this.#checkAll(due.slice(0, idleMax).values(), monotonicTime(clock) + IDLE_SWEEP_MS_MAX, sweep);
@@ -220,7 +310,7 @@ export class LoginMonitor {
     return [...ids]
       .flatMap((id) => {
         const login = this.#logins.get(id);
-        return login === undefined || isRefused(login)
+        return login === undefined || !this.#isWatched(login)
           ? []
           : { id, atMs: login.askedAtMs ?? Number.MIN_SAFE_INTEGER };
       })

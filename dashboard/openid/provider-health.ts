@@ -1,11 +1,11 @@
 /**
- * Decides whether the provider has an outage: it does not answer, or it rejects this client. An outage waives
- * `required`, so nothing that a browser can cause counts as one: neither a callback nor throttling.
+ * Decides whether the provider has an outage: it does not answer, rejects this client, or refuses every user. An
+ * outage waives `required`, so nothing that a browser can cause counts as one: neither a callback nor throttling.
  */
 import { MINUTE_MS } from '#base';
-import type { OpenIdError, RelyingParty } from '#node/api/openid.ts';
+import { failureOf, type OpenIdError, type RelyingParty } from '#node/api/openid.ts';
 import { monotonicTime, type Clock, type Logger } from '#node/services';
-import { ANSWER_REUSE_MS, failureOf, reuseCheck, type Check } from './shared-check.ts';
+import { ANSWER_REUSE_MS, reuseCheck, type Check } from './shared-check.ts';
 
 /** The interval between tests of the client's credentials while no user's token proves them. */
 const CLIENT_PROBE_MS = 5 * MINUTE_MS;
@@ -22,8 +22,10 @@ export class ProviderHealth {
   #discoveryFailure: OpenIdError | undefined;
   #probe: Check<void> | undefined;
   #probeFailure: OpenIdError | undefined;
-  /** A refusal of the client that the check of a user has met, and that the probe has not seen. */
+  /** A refusal of the client, or of everybody, that the check of a user has met, and that the probe has not seen. */
   #refusal: OpenIdError | undefined;
+  /** An ID token that no sign-in can use. The probes cannot see this, because they get no token. */
+  #unusableToken: OpenIdError | undefined;
   #acceptedAtMs = -Infinity;
   #wasDown = false;
 
@@ -35,9 +37,9 @@ export class ProviderHealth {
     return this.#outage !== undefined;
   }
 
-  /** The code of an outage, or of any other failure of the node's probes. */
+  /** The code of an outage, or of any other failure of the provider. */
   get fault(): string | undefined {
-    return (this.#outage ?? this.#discoveryFailure ?? this.#probeFailure)?.reason;
+    return (this.#outage ?? this.#discoveryFailure ?? this.#probeFailure ?? this.#unusableToken)?.reason;
   }
 
   get #outage(): OpenIdError | undefined {
@@ -48,13 +50,17 @@ export class ProviderHealth {
   /** Notes that the provider has issued a token. */
   accepted(): void {
     this.#acceptedAtMs = monotonicTime(this.#init.clock);
-    this.#refusal = this.#probeFailure = undefined;
+    this.#refusal = this.#probeFailure = this.#unusableToken = undefined;
     this.#logChange();
   }
 
   refused(refusal: OpenIdError): void {
     if (!this.#probeFailure?.isClientRefused) this.#refusal = refusal;
     this.#logChange();
+  }
+
+  issuedUnusableToken(failure: OpenIdError): void {
+    this.#unusableToken = failure;
   }
 
   /** Brings `isDown` and `fault` up to date. */

@@ -70,6 +70,7 @@ export class OpenIdProvider {
     const session = await this.#party.finish(begun.pending, query).catch(async (error: unknown) => {
       // The browser chose the code, so the node confirms the refusal with a request of its own.
       if (error instanceof OpenIdError && error.isClientRefused) await this.health.probeClient(0);
+      if (error instanceof OpenIdError && error.isAlgorithmUnusable) this.health.issuedUnusableToken(error);
       return this.#fail(error);
     });
     // Without a refresh token, the node would never learn that the user was disabled.

@@ -1,4 +1,3 @@
-import { OpenIdError } from '#node/api/openid.ts';
 import { monotonicTime, type Clock } from '#node/services';
 
 /** How long a response from the provider is cached, so that the requests of one sign-in share it. */
@@ -22,14 +21,4 @@ export function reuseCheck<T>(
     answer: ask().finally(() => (check.atMs = monotonicTime(clock))),
   };
   return check;
-}
-
-export async function failureOf(request: Promise<void>): Promise<OpenIdError | undefined> {
-  try {
-    await request;
-    return undefined;
-  } catch (error) {
-    if (error instanceof OpenIdError) return error;
-    throw error;
-  }
 }

@@ -17,6 +17,7 @@ const MICROSOFT_RECHECK_MS_MIN = 30_000;
 const SCOPE_DEFAULT = 'openid profile offline_access';
 /** A refresh token that no provider has issued. */
 const PROBE_TOKEN = 'phr-probe';
+const UNUSABLE_ALGORITHM = 'unusable_algorithm_';
 const LOOPBACK_HOSTS = ['127.0.0.1', '[::1]', 'localhost'];
 
 /**
@@ -87,8 +88,28 @@ export class OpenIdError extends CodedError<'refused' | 'unreachable'> {
     return this.status !== undefined && !this.isThrottled && CLIENT_REFUSALS.includes(this.reason);
   }
 
+  /** Whether the provider itself said no to this user, unlike a refusal that we conclude, as from a missing token. */
+  get isUserRefused(): boolean {
+    return this.code === 'refused' && this.status !== undefined;
+  }
+
   get isThrottled(): boolean {
     return this.status === 429;
+  }
+
+  /** Whether the provider signed an ID token in a way that we do not accept. The reason ends with the algorithm. */
+  get isAlgorithmUnusable(): boolean {
+    return this.reason.startsWith(UNUSABLE_ALGORITHM);
+  }
+}
+
+export async function failureOf(request: Promise<void>): Promise<OpenIdError | undefined> {
+  try {
+    await request;
+    return undefined;
+  } catch (error) {
+    if (error instanceof OpenIdError) return error;
+    throw error;
   }
 }
 
@@ -171,6 +192,15 @@ export class RelyingParty {
   /** Checks that the provider answers now, bypassing the cached discovery document. */
   async probe(): Promise<void> {
     await new RelyingParty(this.#init).#discover();
+  }
+
+  /** The signature algorithms that the provider offers for ID tokens. It does not say which one this client gets. */
+  async algorithms(): Promise<{ usable: string[]; unusable: string[] }> {
+    const offered = (await this.#discover()).serverMetadata().id_token_signing_alg_values_supported ?? [];
+    return {
+      usable: offered.filter((name) => !isUnusableAlgorithm(name)),
+      unusable: offered.filter(isUnusableAlgorithm),
+    };
   }
 
   /**
@@ -273,6 +303,9 @@ export class ProviderSession {
     const tokens = await oidc
       .refreshTokenGrant(configuration, this.refreshToken)
       .catch(async (error: unknown) => {
+        const { reason, status } = toTokenError(error);
+        // LemonLDAP::NG answers so for a token that has expired, or that it deleted when it refused its user.
+        if (reason === 'invalid_request') throw new OpenIdError('refused', reason, status);
         if (toOpenIdError(error).code !== 'refused' || !toTokenError(error).isClientRefused)
           return throwTokenError(error);
         // `access_denied` with 401 can mean the user or the client. The answer to another token tells which.
@@ -394,8 +427,21 @@ function toOpenIdError(error: unknown): OpenIdError {
   if (error instanceof oidc.WWWAuthenticateChallengeError)
     return unreachable(safeReason(error.cause[0]?.parameters.error ?? 'invalid_client'));
   if (status !== undefined && status >= 400) return unreachable(`http_${status}`);
+  const algorithm = algorithmOf(error);
+  if (isUnusableAlgorithm(algorithm)) return unreachable(`${UNUSABLE_ALGORITHM}${String(algorithm)}`);
   // `fetch` gives the system's code, such as that of an untrusted certificate, in its cause.
   return unreachable(codeOf(error) ?? codeOf((error as Error).cause) ?? 'no_answer');
+}
+
+/** ID tokens are verified with the provider's public keys, which rules out a MAC or no signature. */
+const isUnusableAlgorithm = (name: unknown): boolean =>
+  typeof name === 'string' && /^(?:HS\d{3}|none)$/.test(name);
+
+/** The library gives the algorithm, or the whole header, of a token that it rejects as the innermost cause. */
+function algorithmOf(error: unknown): unknown {
+  if (error instanceof Error) return algorithmOf(error.cause);
+  const facts = error as { alg?: unknown; header?: { alg?: unknown } } | null | undefined;
+  return facts?.alg ?? facts?.header?.alg;
 }
 
 const codeOf = (error: unknown): string | undefined =>

@@ -254,15 +254,23 @@ function mailProblem({ urgentMail, mailServer }: NodeStatus): Problem | undefine
 function signInProblem({ staffSignIn }: NodeStatus): Problem | undefined {
   const meanwhile = 'To lock somebody out meanwhile, suspend their account.';
   if (staffSignIn?.fault !== undefined) {
-    const remedy = staffSignIn.fault.endsWith('_client')
-      ? 'Check the client at the provider. If its secret has expired, put the new one in openid.clientSecretFile.'
-      : 'Check the provider, and run "phr doctor".';
+    const remedy = signInRemedy(staffSignIn.fault);
     const text = `Staff sign-in is failing (${staffSignIn.fault}), and the node cannot learn who has been disabled. ${remedy} ${meanwhile}`;
     return { part: 'openid', state: 'failed', text };
   }
   if (!staffSignIn?.unchecked) return undefined;
   const text = `The sign-in provider has not confirmed some signed-in staff for five minutes (people: ${staffSignIn.unchecked}). Check its rate limit; the log gives its answers under "openid-check-failed". ${meanwhile}`;
   return { part: 'openid', state: 'warning', text };
+}
+
+function signInRemedy(fault: string): string {
+  if (fault === 'everybody_refused')
+    return 'The provider refuses every user, as it does when it cannot reach its directory. Check the directory. If the provider has only lost its tokens, the next sign-in there ends this.';
+  if (fault.startsWith('unusable_algorithm'))
+    return 'At the provider, have this client’s ID tokens signed with an asymmetric algorithm, such as RS256, and sign in again.';
+  return fault.endsWith('_client')
+    ? 'Check the client at the provider. If its secret has expired, put the new one in openid.clientSecretFile.'
+    : 'Check the provider, and run "phr doctor".';
 }
 
 function leaversProblem({ staffSignIn }: NodeStatus): Problem | undefined {

@@ -75,12 +75,21 @@ async function diagnoseAuthorization(
       if (!(error instanceof OpenIdError)) throw error;
       return error.reason;
     });
+  const { usable, unusable } = await party.algorithms();
+  if (usable.length === 0 && unusable.length > 0)
+    return {
+      part: 'openid',
+      state: 'failed',
+      text: `${issuer} signs ID tokens only with ${unusable.join(', ')}, which the node cannot use`,
+      mend: 'Give the provider a signing key for an asymmetric algorithm, such as RS256.',
+    };
+  const caution = unusable.length > 0 ? `. This client’s ID tokens must not use ${unusable.join(', ')}` : '';
   // The result is inconclusive: some providers show errors on an ordinary page, and a real sign-in needs a
   // password.
   if (refusal === undefined)
     return okDiagnostic(
       'openid',
-      `${issuer} accepts this client and begins a sign-in for ${redirectUri}; finish one in a browser to confirm that it works`,
+      `${issuer} accepts this client and begins a sign-in for ${redirectUri}; finish one in a browser to confirm that it works${caution}`,
     );
   return {
     part: 'openid',

@@ -5,6 +5,7 @@ import { OpenIdError, type ProviderSession } from '#node/api/openid.ts';
 import { FhirError } from '../fhir-error.ts';
 import { matchingRules } from './access-rules.ts';
 import type { StaffUser } from './access.ts';
+import { Colleagues } from './colleagues.ts';
 import { sha256 } from './oauth-messages.ts';
 import type { AccessRule, OpenIdSettings } from './settings.ts';
 
@@ -34,13 +35,14 @@ export class StaffIdentity {
   readonly rules: readonly AccessRule[];
   readonly #init: OpenIdInit;
   readonly #session: ProviderSession;
+  readonly #colleagues: Colleagues;
   #confirmedMs = Date.now();
   #retryMs = 0;
   #checking: Promise<void> | undefined;
   #isNodeAtFault = false;
   #isLockedOut = false;
 
-  constructor(init: OpenIdInit, session: ProviderSession) {
+  constructor(init: OpenIdInit, session: ProviderSession, colleagues = new Colleagues()) {
     const { issuer } = init.settings;
     const { subject, claims } = session;
     const name = textOf(claims['name']) ?? textOf(claims['preferred_username']) ?? subject;
@@ -49,6 +51,8 @@ export class StaffIdentity {
     this.rules = matchingRules(init.settings, subject, claims);
     this.#init = init;
     this.#session = session;
+    this.#colleagues = colleagues;
+    colleagues.accepted(session);
   }
 
   /**
@@ -92,7 +96,7 @@ export class StaffIdentity {
   async #check(): Promise<void> {
     const askedMs = Date.now();
     try {
-      await this.#session.recheck();
+      await this.#colleagues.recheck(this.#session);
       const current = matchingRules(this.#init.settings, this.user.subject, this.#session.claims);
       if (!this.rules.every((rule) => current.includes(rule))) this.#lockOut('left_group');
       else if (await this.#init.isReceptionist?.(this.user.subject)) this.#lockOut('receptionist');

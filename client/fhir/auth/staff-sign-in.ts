@@ -5,6 +5,7 @@ import { OpenIdError, RelyingParty, type PendingSignIn } from '#node/api/openid.
 import { fhirError } from '../fhir-error.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { hasTooManyGroups } from './access-rules.ts';
+import { Colleagues } from './colleagues.ts';
 import { AUTH_PATHS } from './discovery.ts';
 import { alertBox, hiddenField, htmlPage, link, redirect, TOKEN_FIELD } from './html-page.ts';
 import { isSameSecret, postedForm, sha256 } from './oauth-messages.ts';
@@ -37,6 +38,7 @@ interface Attempt {
 export class StaffSignIn {
   readonly #token: string;
   readonly #provider: { readonly init: OpenIdInit; readonly party: RelyingParty } | undefined;
+  readonly #colleagues = new Colleagues();
   readonly #sessions = new TokenStore<StaffSession>(SESSION_MS);
   readonly #attempts = new TokenStore<Attempt>(ATTEMPT_MS, ATTEMPTS_MAX);
   /**
@@ -122,7 +124,7 @@ export class StaffSignIn {
         return await this.#begin(request, attempt.returnTo, signedOutMs);
       // Without a refresh token, the server could not learn that the user has been disabled.
       if (session.refreshToken === undefined) throw new OpenIdError('unreachable', 'no_refresh_token');
-      const identity = new StaffIdentity(init, session);
+      const identity = new StaffIdentity(init, session, this.#colleagues);
       if (identity.rules.length === 0)
         return this.#refusal(request, attempt.returnTo, {
           subject: session.subject,

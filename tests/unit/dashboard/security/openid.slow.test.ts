@@ -359,6 +359,49 @@ describe('a provider that still serves its discovery document', () => {
     },
   );
 
+  it('has an outage while it refuses every user, as when its directory is down', async () => {
+    const browser = await linked();
+    await admitted('bob');
+    answerTokens(json('invalid_grant', 400));
+    await later(fault).toBe('everybody_refused');
+    expect([await browser.session(), await new Browser().signIn()]).toEqual(['ok', 'ok']);
+    await start();
+    expect(await new Browser().signIn()).toBe('ok');
+    vi.restoreAllMocks();
+    await later(fault).toBeUndefined();
+    expect(await new Browser().signIn()).toBe('provider-required');
+  });
+
+  it.each(['invalid_grant', 'invalid_request'])(
+    'readmits a user whose token it accepts after %s',
+    async (error) => {
+      const browser = await linked();
+      answerTokens(json(error, 400));
+      await later(browser.session).toBe('unauthorized');
+      expect(await browser.signIn()).toBe('provider-refused');
+      vi.restoreAllMocks();
+      node.clock.advance(ANSWER_REUSE_MS);
+      expect([await browser.signIn(), await new Browser().signIn()]).toEqual(['ok', 'provider-required']);
+    },
+  );
+
+  it.each(['HS512', 'none'])('is reported, without an outage, if it signs ID tokens with %s', async (alg) => {
+    const browser = new Browser();
+    const callback = await browser.visitProvider('alice');
+    const idToken = `${Buffer.from(JSON.stringify({ alg })).toString('base64url')}.e30.AAAA`;
+    answerTokens((isProbe) =>
+      isProbe ? undefined : Response.json({ token_type: 'Bearer', access_token: 'a', id_token: idToken }),
+    );
+    expect(await browser.post('/openid/callback', callback)).toBe('provider-unavailable');
+    expect([fault(), (await browser.status()).provider?.isDown]).toEqual([
+      `unusable_algorithm_${alg}`,
+      false,
+    ]);
+    vi.restoreAllMocks();
+    await admitted();
+    expect(fault()).toBeUndefined();
+  });
+
   it('has an outage if it refuses the client only for real tokens', async () => {
     await linked();
     answerTokens((isProbe) => (isProbe ? undefined : json('invalid_client', 401)()));
@@ -458,6 +501,13 @@ describe('the configuration', () => {
     provider.addClient({ ...CLIENT, redirectUris: ['http://north.localhost:7401/sign-in/callback'] });
     expect(await diagnose(`\uFEFF${CLIENT.clientSecret}\r\n`)).toMatch(/^ok: .*\/sign-in\/callback;/);
     expect(await diagnose(undefined, 3)).toMatch(/failed: .* until version 4/);
+    const real = fetch;
+    vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
+      const response = await real(url, init);
+      if (!response.url.includes('.well-known')) return response;
+      return Response.json({ ...(await response.json()), id_token_signing_alg_values_supported: ['HS512'] });
+    });
+    expect(await diagnose()).toMatch(/^failed: .* only with HS512/);
     cutProvider();
     expect(await diagnose()).toMatch(/^failed: .* discovery/);
   });

@@ -307,15 +307,16 @@ describe('lock-out', () => {
     );
   });
 
-  it('keeps serving for five minutes without the provider, then refuses until it is back', async () => {
+  it.each([
+    ['the provider', () => Promise.reject(new TypeError('down'))],
+    ['its directory', async () => Response.json({ error: 'invalid_grant' }, { status: 400 })],
+  ])('keeps serving for five minutes without %s, then refuses until it is back', async (_, answer) => {
     const held = await smart.approve(await smart.signIn('ed', 'doctors'), OFFLINE);
     const realFetch = fetch;
     const outage = vi
       .spyOn(globalThis, 'fetch')
       .mockImplementation((url, init) =>
-        new Request(url).url.startsWith(smart.provider.issuer)
-          ? Promise.reject(new TypeError('down'))
-          : realFetch(url, init),
+        new Request(url).url.startsWith(smart.provider.issuer) ? answer() : realFetch(url, init),
       );
     onTestFinished(() => outage.mockRestore());
     skipSeconds(240);
