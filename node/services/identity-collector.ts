@@ -26,7 +26,8 @@ export interface IdentityCollectorInit {
 
 /**
  * Sends one query to every institution, including this one. The answers are not verified here: the client
- * checks each proof against the published keys.
+ * checks each proof against the published keys. Another institution's desk gets no answers, so that it can enrol
+ * a patient and leave the check to its administrators.
  * @throws ServiceError `forbidden` unless an administrator of this institution asks about one of its
  * applicants or patients, or one of its doctors, auditors or staff searches under their own id
  */
@@ -42,6 +43,16 @@ export async function collectIdentities(
     asker?.role === 'administrator' && asker.status === 'active' && equalBytes(asker.home, init.nodeId);
   const isAboutApplicant = isAdministrator && isApplicantAt(get, applicant, init.nodeId);
   const isSearch = equalBytes(applicant, requester) && maySearchPatientsAt(get, requester, init.nodeId);
+  const isGuest =
+    asker !== undefined &&
+    !equalBytes(asker.home, init.nodeId) &&
+    equalBytes(applicant, requester) &&
+    maySearchPatientsAt(get, requester, asker.home);
+  if (isGuest) {
+    if (question.purpose !== 'check') throw new ServiceError('forbidden', { what: 'names' });
+    // Her client would take this node's tags for her institution's, and enrol under tags that nobody searches.
+    return { answers: [], refusals: init.institutions().map((node) => ({ node, code: 'unavailable' })) };
+  }
   if (!isAboutApplicant && !isSearch) throw new ServiceError('forbidden');
   const bytes = IdentityOracle.request(question);
   const result: IdentityAnswers = { answers: [], refusals: [] };

@@ -39,6 +39,22 @@ it('completes an identity check later, and refers a possible duplicate to the ad
   expect((await findPatient(contextOf(dayNurse), ERNA)).found).toMatchObject([{ id: toHex(patient) }]);
 });
 
+it('lets the desk enrol at another member, and leaves the check to its own administrators', async () => {
+  const { desk, dayNurse, network, practice } = region;
+  const profile = { ...NILS, family: 'Sand' };
+  const guest = network.client(desk.keys, { node: 1 });
+  expect(await findDuplicates(contextOf(guest), profile)).toMatchObject({
+    failure: 'unavailable',
+    identifiers: [],
+  });
+  expect(await failureCode(guest.identities.find(identityOf(profile)))).toBe('forbidden');
+  const id = toHex((await guest.cards.enrol({ profile, team: practice, emergency: false })).patient);
+  const office = contextOf(administratorsAt(network, 0)[0]!, 'administrator');
+  expect((await listUntagged(office)).rows).toContainEqual(expect.objectContaining({ id }));
+  await finishCheck(office, { id });
+  expect((await findPatient(contextOf(dayNurse), profile)).found).toMatchObject([{ id }]);
+});
+
 it('enrols somebody by a year of birth, and says that full dates were not compared', async () => {
   const { desk, dayNurse, network, practice } = region;
   const byYear = { ...NILS, ...ERNA, birthDate: '1941' };
