@@ -14,6 +14,7 @@ import {
   HOME_BYTES_MAX,
   HOME_LATER_SOURCES,
   HOME_SOURCES,
+  OFFLINE_SOURCES,
   SIGN_IN_ROUND_TRIPS_MAX,
 } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
 import { uiText } from './support/ui-text.ts';
@@ -419,7 +420,13 @@ describe('a doctor’s first visit', () => {
     await navigateInApp(page, `/doctor/patients/${toHex(all.maria.keys.id)}`);
     await page.getByRole('tabpanel').waitFor();
     await eventually(() => page.locator('.loading').count()).toBe(0);
-    const files = [...received.keys()].filter((name) => /\.(js|css)$/.test(name));
+    // Nobody waits for the scripts that only an outage needs.
+    const forChart = filesAdded([
+      'dashboard/app/pages/doctor/patient-record.tsx',
+      'dashboard/app/worker/staff-calls.ts',
+    ]);
+    const later = filesAdded(OFFLINE_SOURCES).filter((name) => !forChart.includes(name));
+    const files = [...received.keys()].filter((name) => /\.(js|css)$/.test(name) && !later.includes(name));
     expect(files.length, files.join(' ')).toBeLessThanOrEqual(DOCTOR_FILES_MAX);
     await context.close();
   });

@@ -3,6 +3,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { emptyProfile, OUTBOX_TAG, resourceRecord, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { BundleGraph, OFFLINE_SOURCES } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
 import { countRows } from './support/browser-store.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { inspect } from './support/desk-steps.ts';
@@ -151,4 +152,30 @@ describe('on a failing connection', () => {
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     expect(fixture.complaints).toEqual([]);
   });
+});
+
+it('a new browser that has opened a chart takes a note and vital signs while the node is away', async () => {
+  const { page: fresh, context } = await fixture.window({ serviceWorkers: 'block' });
+  page = fresh;
+  const fetched = new Set<string>();
+  context.on('requestfinished', (request) => fetched.add(new URL(request.url()).pathname.slice(1)));
+  await signIn();
+  await navigateInApp(page, chart);
+  const needed = [...new BundleGraph().filesFor(OFFLINE_SOURCES)];
+  await expect.poll(() => needed.filter((name) => !fetched.has(name))).toEqual([]);
+  await expect.poll(() => page.locator('.loading').count()).toBe(0);
+  // A missing script hangs, as it does behind the service worker.
+  await context.route('**/assets/**', () => undefined);
+  (await hang())();
+  await navigateInApp(page, `${chart}?form=note`);
+  await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Night round');
+  await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Asleep.');
+  await press('doctor.note.action');
+  await notice('outbox.pending.text').waitFor();
+  await navigateInApp(page, `${chart}?form=reading`);
+  await page.locator('#oxygen').fill('97');
+  await press('patient.reading.add');
+  await page.locator('.workspace').getByText(uiText('outbox.pending.text')).waitFor();
+  await inspect(page, 'unsaved-new-browser');
+  expect(await countRows(page, 'reports', OUTBOX_TAG)).toBe(2);
 });

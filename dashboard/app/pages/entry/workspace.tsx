@@ -161,7 +161,8 @@ function Content({ chart, open: { form, record, row, close } }: { chart: ChartLo
         <Form chart={chart} record={record} row={row} carried={carried} onSaved={onSaved} />
       </>
     );
-  if (!hasFailed) return <Loading />;
+  // The service worker waits for the node, so a script that it lacks does not fail.
+  if (!hasFailed && connectionState.value !== 'lost') return <Loading />;
   return <NotLoaded onRetry={retry} />;
 }
 

@@ -12,6 +12,7 @@ import { categoryName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 import { MissingLimitsNotice } from '../alerts/missing-limits.tsx';
 import { AppointmentsPanel } from '../entry/upcoming-appointments.tsx';
+import { useOfflineForms } from '../entry/use-offline-forms.ts';
 import { useOpenForm, Workspace, type OpenForm } from '../entry/workspace.tsx';
 import { ChartHeader } from './chart-header.tsx';
 import { CheckpointNote } from './checkpoint-note.tsx';
@@ -74,6 +75,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   useWatchedChart(chart.chartRef);
   const state = useCall('record.getKeyInformation', { ...chart.chartRef, ...(isWhole && { isWhole }) });
   useReportedView(chart.chartRef, state);
+  useOfflineForms(chart, state.kind === 'ready');
   const calls = useOverviewCalls(chart, state, !isSummary);
   const isLong = useIsReadingLongLog(state);
   const letters = state.kind === 'ready' ? state.value.resultLetters : undefined;

@@ -1,3 +1,4 @@
+import { loadOutboxScripts } from '#client/sdk';
 import {
   addChartEntry,
   getReadingCopies,
@@ -19,6 +20,7 @@ const history = () => import('./history.ts');
 export const entryCalls = {
   /** Reads a record for the form that corrects it. */
   'entry.readEntry': readEntry,
+  'entry.loadOutboxScripts': async (): Promise<void> => void (await loadOutboxScripts()),
   'entry.hasEntries': hasEntries,
   'entry.isSummaryOutdated': isSummaryOutdated,
   'entry.saveEntry': saveEntry,

@@ -53,6 +53,7 @@ const BACKGROUND_CALLS: ReadonlySet<CallName> = new Set([
   'account.prepareSignIn',
   'doctor.loadChartScripts',
   'doctor.watchOpenings',
+  'entry.loadOutboxScripts',
   'live.follow',
   'live.watchChart',
   'record.reportViewed',

@@ -43,6 +43,14 @@ export const HOME_LATER_SOURCES = [
 export const BACKGROUND_SOURCES = ['crypto/backend/wasm-argon2.ts', 'crypto/backend/libsodium-group.ts'];
 export const BACKGROUND_BYTES_MAX = 175_000;
 
+/** What a chart fetches once it is on the screen, so that notes and vital signs can be typed without the node. */
+export const OFFLINE_SOURCES = [
+  'dashboard/app/pages/entry/note-form.tsx',
+  'dashboard/app/pages/entry/observations-form.tsx',
+  'client/sdk/writing/alerts/early-warning.ts',
+  'client/sdk/writing/treating/upload.ts',
+];
+
 /** The scripts and styles of the built app, and which of them a browser fetches. */
 export class BundleGraph {
   readonly #chunks: Chunks;
