@@ -18,6 +18,7 @@ import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';
 import { WrapStore } from './accounts/wrap-store.ts';
 import { BodyReader } from './api/body-reader.ts';
+import { unlessCatchingUp } from './api/catching-up.ts';
 import { describeFailure, HttpError, toErrorResponse } from './api/errors.ts';
 import { createHandlers } from './api/handlers.ts';
 import { openApiDocument } from './api/openapi.ts';
@@ -359,7 +360,9 @@ class RequestRouter {
       const handler = handlers[routeKey(route)] as AnyHandler;
       const answer = (ctx: Context): Promise<void> => {
         const state = Object.assign(this.#stateOf(ctx.req), { route: routeKey(route) });
-        return handleApiRequest(ctx, route, handler, state.caller, deps);
+        return unlessCatchingUp(services, route, () =>
+          handleApiRequest(ctx, route, handler, state.caller, deps),
+        );
       };
       if (route.path.includes(':')) router.register(route.path, [route.method], answer);
       else plain.set(`${route.method} ${API_PREFIX}${route.path}`, answer);

@@ -15,7 +15,7 @@ import { IDENTITY_LIMITS, IDENTITY_PROTOCOL } from './services/identity-oracle.t
 import { identityKeyStatement } from './services/identity-collector.ts';
 import type { SettingWatcher } from './runtime/setting-watcher.ts';
 import { throttle } from './runtime/throttle.ts';
-import type { NodeServices } from './services/service-types.ts';
+import type { Lag, NodeServices } from './services/service-types.ts';
 import { damageBehind, DamageError, isMaintenanceHeight, lockDirectory } from '#storage';
 import { LedgerScrub } from './ledger/ledger-scrub.ts';
 import { SetAsideRemover } from './retention/set-aside.ts';
@@ -38,6 +38,7 @@ import { VERSION_EXCHANGE_LIMITS, VERSION_EXCHANGE_PROTOCOL } from './network/ve
 import { networkKeyStatus } from './monitoring/network-key-status.ts';
 import { pendingGrowth } from './monitoring/pilot.ts';
 import { buildNodeStatus, stillLost } from './monitoring/status.ts';
+import { lagOf } from './sync/lag.ts';
 
 export type { NodeInit } from './startup/node-context.ts';
 
@@ -201,6 +202,7 @@ class RunningNode implements PhrNode {
           .toSorted((a, b) => a.index - b.index)
           .map(({ id }) => id),
       status: () => this.#status(),
+      lag: () => this.#lag(),
       quorumInReach: () => this.#reachableCount() >= quorum(parts.roster.members().length),
       subscribe: (listener) => this.#events.subscribe(listener),
       converted: (answers) => parts.evidence.answers(answers, (items) => Math.floor(Math.random() * items)),
@@ -418,6 +420,20 @@ class RunningNode implements PhrNode {
     const reached = driver.status().lastSeen.filter(({ height }) => height <= application.height);
     this.#hasCaughtUp = reached.length + 1 >= quorum(roster.members().length);
     return !this.#hasCaughtUp;
+  }
+
+  #lag(): Lag {
+    const { application, driver, peerBackup, roster, snapshotSync } = this.#parts;
+    const { lastSeen, syncing } = driver.status();
+    return lagOf({
+      height: application.height,
+      otherHeights: lastSeen.map(({ height }) => height),
+      memberCount: roster.members().length,
+      isSyncing: syncing || snapshotSync.progress !== undefined,
+      mayBeBehind: this.#mayBeBehind(),
+      isDiskIncomplete: this.#isDiskIncomplete,
+      hasAskedForAccounts: peerBackup.isSettled,
+    });
   }
 
   #status(): NodeStatus {

@@ -9,6 +9,7 @@ import {
   type HandlerResponse,
   type RouteHandlers,
 } from '../api/handler-types.ts';
+import { catchingUp, mayLackCredentials } from '../api/catching-up.ts';
 import { HttpError } from '../api/errors.ts';
 import { admit, type AdmissionDeps } from '../openid/admission.ts';
 import type { KnownBrowsers } from '../security/known-browsers.ts';
@@ -33,6 +34,7 @@ export interface AccountHandlerDeps extends CredentialProofDeps, AdmissionDeps, 
     | 'chainId'
     | 'nodeId'
     | 'status'
+    | 'lag'
     | 'selfSealer'
     | 'staffPolicies'
   >;
@@ -93,6 +95,7 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       const lookup = fromHex(call.body.lookup);
       // Read before the decision, which may wait for the provider, so that it covers the box that is sent.
       const { box, isKnown } = wraps.find(lookup);
+      if (!isKnown && mayLackCredentials(deps.services)) throw catchingUp();
       const event = isKnown ? await admitOwner(deps, lookup, call) : ({ name: 'unlock-missed' } as const);
       // Only hardened wraps get `isFormer`: clients of release 0.1.0 never ask for one, and would reject the field.
       const isFormer =

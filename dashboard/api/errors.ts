@@ -1,6 +1,8 @@
 import { CodedError } from '#base';
 import type { ApiErrorBody } from '#node/api';
 import {
+  CATCHING_UP,
+  CATCHING_UP_MESSAGE,
   ERROR_TEXTS,
   OUTSIDE_SCOPE,
   OUTSIDE_SCOPE_MESSAGE,
@@ -58,6 +60,7 @@ function buildErrorResponse(
   const { status, message, safe, action } = ERROR_TEXTS[code];
   const error: ApiErrorBody = { code, message, safe, action };
   if (facts['reason'] === OUTSIDE_SCOPE) error.message = OUTSIDE_SCOPE_MESSAGE;
+  if (facts['what'] === CATCHING_UP) error.message = CATCHING_UP_MESSAGE;
   if (Object.keys(facts).length > 0) error.facts = facts;
   return { status, headers, body: { error } };
 }

@@ -1,7 +1,13 @@
 /** The English messages of a `ClientError`. The pages have their own, so their build omits this file (dashboard/build.ts). */
 import type { ClientErrorCode } from './client-error.ts';
 import { CLIENT_ERROR_TEXTS } from './client-texts.ts';
-import { ERROR_TEXTS, OUTSIDE_SCOPE, OUTSIDE_SCOPE_MESSAGE } from './error-texts.ts';
+import {
+  CATCHING_UP,
+  CATCHING_UP_MESSAGE,
+  ERROR_TEXTS,
+  OUTSIDE_SCOPE,
+  OUTSIDE_SCOPE_MESSAGE,
+} from './error-texts.ts';
 import { LEDGER_REFUSAL_TEXTS } from './ledger-texts.ts';
 import type { ApiErrorBody } from './schemas/error.ts';
 
@@ -19,6 +25,7 @@ function describeRefusal({ code, facts }: ApiErrorBody, reason: string | undefin
   if (reason === undefined) return UNKNOWN;
   if (reason === 'forbidden' && facts?.['reason'] === OUTSIDE_SCOPE)
     return `${code}: ${OUTSIDE_SCOPE_MESSAGE}`;
+  if (reason === 'unavailable' && facts?.['what'] === CATCHING_UP) return `${code}: ${CATCHING_UP_MESSAGE}`;
   return reason === code
     ? `${code}: ${lookUp(ERROR_TEXTS, code)?.message ?? UNKNOWN}`
     : `${code} (${reason}): ${lookUp(LEDGER_REFUSAL_TEXTS, reason)?.[0] ?? UNKNOWN}`;

@@ -261,6 +261,10 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
 /** The text for every code. A test checks that docs/ERRORS.md lists exactly the same codes. */
 export const ERROR_TEXTS: Readonly<Record<ApiErrorCode, ErrorText>> = { ...SERVICE_TEXTS, ...HTTP_TEXTS };
 
+/** The `facts.what` of `unavailable` from a node that lacks data of the other members, and its text. */
+export const CATCHING_UP = 'catching-up';
+export const CATCHING_UP_MESSAGE = 'This node is still catching up with the network.';
+
 /** The `facts.reason` of a `forbidden` read of the ledger, and its text. */
 export const OUTSIDE_SCOPE = 'outside-scope';
 export const OUTSIDE_SCOPE_MESSAGE =

@@ -135,6 +135,8 @@ export class FakeServices implements NodeServices {
     return this.#listeners.size;
   }
 
+  lag: NodeServices['lag'] = () => ({ ledger: 'none', isFetchingAccounts: false });
+
   status(): NodeStatus {
     return this.current;
   }
