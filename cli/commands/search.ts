@@ -7,7 +7,7 @@ import {
   readerMessages,
   renderPhraseInline,
   timePhrase,
-  valuePhrase,
+  notedValuePhrase,
   type ResourceDisplay,
 } from '#client/clinical';
 import { JSON_OPTION, printResult, type Command, type CommandArgs, type ExitCode } from '../command.ts';
@@ -92,7 +92,7 @@ async function searchChart(args: CommandArgs): Promise<ExitCode> {
 /** An entry with the start of its value, which may negate its name. */
 function resultLine(display: ResourceDisplay): string {
   const words = readerMessages();
-  const value = renderPhraseInline(valuePhrase(display), words);
+  const value = renderPhraseInline(notedValuePhrase(display), words);
   const start =
     value.length > VALUE_CHARACTERS_MAX
       ? `${value.slice(0, VALUE_CHARACTERS_MAX).replace(/ \S*$/, '')} …`

@@ -8,7 +8,7 @@ import { extensionOriginalText, isBareCode, nonEmptyText } from '../datatypes/co
 import { resourceTypeText } from '../meaning/element.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
 import { identityWarnings } from './identity-warnings.ts';
-import { otherSubject } from './other-subject.ts';
+import { otherSubject, unknownFocus } from './other-subject.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import type { ResourceDisplay } from './types.ts';
@@ -105,13 +105,18 @@ export function displayResource(
   const isVoid = isEnteredInError(json) || context.isSuperseded(json);
   const isMistake = isEnteredInError(json) && at(json, 'extension', 'url') !== HL7_REPLACED_URL;
   const draft = displayRuleFor(json)(json, context);
-  const about = otherSubject(json, context);
+  const focus = unknownFocus(json, context);
+  const about = focus ?? otherSubject(json, context);
   const warnings = isVoid || about !== null ? [] : identityWarnings(json, context);
   const safe = hasOnlyKnownModifiers(json);
   // Flags describe the patient, so they are not set on void or implausible values, or on other people's
   // values.
   const isUsed =
-    !isVoid && safe && about === null && draft.isBelieved !== false && draft.standing !== 'not-done';
+    !isVoid &&
+    safe &&
+    (about === null || focus !== undefined) &&
+    draft.isBelieved !== false &&
+    draft.standing !== 'not-done';
   const valueFlags = isUsed ? (draft.valueFlags ?? []) : [];
   const isStandIn = (name: Phrase): boolean => plainOf(name) === 'unnamed' || isBareCode(name, json);
   const isNameless = isEmptyPhrase(draft.statement) || isStandIn(draft.statement);
@@ -134,10 +139,11 @@ export function displayResource(
   const isSaid = more !== '' && JSON.stringify(draft.value ?? '').includes(JSON.stringify(more).slice(1, -1));
   const unsaid = (text: Phrase = ''): Phrase =>
     typeof text === 'string' && bare(text) === bare(plainOf(statement)) ? '' : text;
-  const parts = (draft.parts ?? []).map(({ name, value, flags }) => ({
+  const parts = (draft.parts ?? []).map(({ name, value, flags, rangeNote }) => ({
     name: unsaid(isBareCode(name, json) ? [keyedPhrase('unnamed'), ' (', name, ')'] : name),
     value,
     flags: isUsed ? flags : [],
+    ...(isUsed && rangeNote && { rangeNote }),
   }));
   return {
     type: textOf(json['resourceType']) ?? '',
@@ -176,6 +182,7 @@ export function displayResource(
     valueFlags,
     flags: [...new Set([...valueFlags, ...parts.flatMap(({ flags }) => flags)])],
     ...(isUsed && draft.unchecked && { unchecked: draft.unchecked }),
+    ...(isUsed && draft.rangeNote && { rangeNote: draft.rangeNote }),
     time: draft.time ?? null,
     isBelieved: draft.isBelieved ?? true,
     isSafe: safe,

@@ -2,7 +2,7 @@ import type { Resource } from '../resource.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
 import type { Phrase } from '../wording/phrase.ts';
 import { displayResource } from './display-resource.ts';
-import { headPhrase, valuePhrase } from './line.ts';
+import { headPhrase, notedValuePhrase } from './line.ts';
 import { noteExcerpt } from './note-excerpt.ts';
 
 /** Long enough for a note of instructions to be read in full. */
@@ -12,5 +12,5 @@ const NOTE_LENGTH_MAX = 600;
 export function newsPhrase(resource: Resource, context: RecordContext): [head: Phrase, value: Phrase] {
   const display = displayResource(resource, context);
   const excerpt = display.standing === 'void' ? '' : noteExcerpt(resource, context, NOTE_LENGTH_MAX);
-  return [headPhrase(display), excerpt || valuePhrase(display)];
+  return [headPhrase(display), excerpt || notedValuePhrase(display)];
 }

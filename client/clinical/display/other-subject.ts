@@ -1,3 +1,5 @@
+import { isLabResult } from '../category.ts';
+import { analyteIn } from '../laboratory/analytes.ts';
 import { conceptName } from '../datatypes/codeable-concept.ts';
 import { parseReference } from '../identity/reference.ts';
 import { referenceText } from '../meaning/element.ts';
@@ -6,6 +8,7 @@ import { objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.
 import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 
 const FOCUS_CODE = 'http://hl7.org/fhir/StructureDefinition/observation-focusCode';
+const PERSON_TYPE = /^(?:Patient|RelatedPerson|Person|Practitioner|Group)/;
 
 function focusType(focus: JsonObject, resource: JsonObject, context: RecordContext): string {
   const [path = ''] = textOf(focus['reference'])?.split('?') ?? [];
@@ -18,8 +21,10 @@ function focusType(focus: JsonObject, resource: JsonObject, context: RecordConte
 }
 
 /** A focus may also be a tumour, an implant or an order, which is not another person. */
-const isThing = (focus: JsonObject, resource: JsonObject, context: RecordContext): boolean =>
-  /^(?!Patient|RelatedPerson|Person|Practitioner|Group)[A-Z][a-z]/.test(focusType(focus, resource, context));
+function isThing(focus: JsonObject, resource: JsonObject, context: RecordContext): boolean {
+  const type = focusType(focus, resource, context);
+  return /^[A-Z][a-z]/.test(type) && !PERSON_TYPE.test(type);
+}
 
 /** The subject of a resource, if it is not the patient who owns the record. */
 export function otherSubject(resource: JsonObject, context: RecordContext): Phrase | null {
@@ -36,6 +41,28 @@ export function otherSubject(resource: JsonObject, context: RecordContext): Phra
       : [subject];
   const names = others.map((one) => referenceText(one, resource, context) || keyedPhrase('somebody-else'));
   return others.length === 0 ? null : joinPhrases(uniquePhrases(names));
+}
+
+/**
+ * The source's words for a focus that may be a thing or a person, because it has no type and this reader cannot resolve
+ * it. Undefined if the Observation is known to be the patient's, or somebody else's. A vital sign whose focus is only a
+ * text, such as "Fetus", counts as somebody else's.
+ */
+export function unknownFocus(observation: JsonObject, context: RecordContext): Phrase | undefined {
+  if (!('focus' in observation) || resourceTypeOf(observation) !== 'Observation') return undefined;
+  const subject = resourceSubject(observation);
+  const people = objectsOf(observation['focus']).filter(
+    (one) => !isThing(one, observation, context) && !isSameReference(one, subject),
+  );
+  const isTest = isLabResult(observation) || analyteIn(observation['code']) !== undefined;
+  const isUnknown = (one: JsonObject): boolean =>
+    !PERSON_TYPE.test(focusType(one, observation, context)) && (isTest || 'reference' in one);
+  const isOthers =
+    objectsOf(observation['extension']).some(({ url }) => url === FOCUS_CODE) ||
+    (subject !== undefined && context.isSomebodyElse(subject, observation));
+  if (people.length === 0 || isOthers || !people.every(isUnknown)) return undefined;
+  const names = people.map((one) => referenceText(one, observation, context) || keyedPhrase('unknown-focus'));
+  return joinPhrases(uniquePhrases(names));
 }
 
 /** The tumours, implants and diseases that an observation is about. */

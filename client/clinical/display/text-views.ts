@@ -9,6 +9,7 @@ import { hasTable } from '../wording/columns.ts';
 import { keyedPhrase, renderPhrase, renderPhraseInline, type Phrase } from '../wording/phrase.ts';
 import { displayResource } from './display-resource.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
+import { withBorrowedMarks } from './measurements/lab-results.ts';
 import { holdersOf } from './report-parts.ts';
 import { patientSummarySections } from './summary/patient-summary.ts';
 
@@ -18,10 +19,11 @@ import { patientSummarySections } from './summary/patient-summary.ts';
  */
 export function resourceListLines(context: RecordContext, words: DisplayMessages): string[] {
   const current = new Set(context.resources.filter((resource) => !context.isSuperseded(resource)));
+  const marked = withBorrowedMarks(context);
   const holderOf = (resource: Resource): Resource =>
     holdersOf(resource, context).findLast((holder) => current.has(holder)) ?? resource;
   const linesOf = (resource: Resource): string[] => {
-    const display = displayResource(resource, context);
+    const display = displayResource(resource, marked);
     const tables: string[] = [];
     const inline = (text: Phrase): Phrase => {
       if (display.standing === 'void' || !hasTable(text)) return text;
@@ -62,6 +64,6 @@ export const emergencyViewLines = (context: RecordContext, words: DisplayMessage
 
 /** The sections of a patient summary, each line under the title of its section. */
 export const patientSummaryLines = (context: RecordContext, words: DisplayMessages): string[] =>
-  patientSummarySections(context, words).flatMap(({ title, lines, quotes, omitted }) =>
+  patientSummarySections(withBorrowedMarks(context), words).flatMap(({ title, lines, quotes, omitted }) =>
     [...lines, ...quotes, ...omitted].map((line) => `${title}: ${line.replaceAll('\n', ' ')}`),
   );

@@ -15,7 +15,7 @@ import type { RecordContext } from '../meaning/record-context.ts';
 import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
 import { displayResource } from './display-resource.ts';
-import { renderDisplayLine } from './line.ts';
+import { withoutRangeNotes, renderDisplayLine } from './line.ts';
 
 /** A detail of the source that an entry's line does not show. */
 export interface AlsoSent {
@@ -69,7 +69,7 @@ export function unshownElements(stored: JsonObject, entry: JsonObject, context: 
   if (isFromMessage(entry) || resourceTypeOf(entry) === 'Bundle') return [];
   const display = displayResource(entry, context);
   if (display.standing === 'void') return [];
-  const line = renderDisplayLine(display, ENGLISH_DISPLAY_MESSAGES);
+  const line = renderDisplayLine(withoutRangeNotes(display), ENGLISH_DISPLAY_MESSAGES);
   const phrases = JSON.stringify(display);
   const numbers = JSON.stringify([display.value, display.parts]).match(/-?\d+(?:\.\d+)?/g) ?? [];
   const isShownRounded = (sent: number): boolean =>

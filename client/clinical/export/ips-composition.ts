@@ -199,6 +199,8 @@ export interface SummaryInit extends Pick<RecordContext, 'share'> {
   readonly entries: readonly SummaryEntry[];
   /** How many findings the whole record has, if `entries` holds only the newest. */
   readonly findings?: FindingCounts;
+  /** Set for the emergency summary, whose text every release must word alike. @internal */
+  readonly isStored?: boolean;
   /** Counts of older entries that `entries` leaves out. */
   readonly history?: readonly HistoryCount[] | undefined;
   /** Whether the record has an entry that cannot be read. The summary then says so, and never says "none". */
@@ -227,12 +229,14 @@ export function composeSummary(init: SummaryInit): {
       init.share ??
       (init.hasUnreadable ? { shared: LIST_CATEGORIES, incomplete: [], hasGaps: true } : undefined),
   });
-  const sections = patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES, init.findings).map(
-    (section) => ({
-      section: init.hasUnreadable ? withUnreadableNotice(section) : section,
-      entries: section.resources.flatMap((resource) => entryOf.get(resource) ?? []),
-    }),
-  );
+  const sections = patientSummarySections(
+    { ...context, isStored: init.isStored },
+    ENGLISH_DISPLAY_MESSAGES,
+    init.findings,
+  ).map((section) => ({
+    section: init.hasUnreadable ? withUnreadableNotice(section) : section,
+    entries: section.resources.flatMap((resource) => entryOf.get(resource) ?? []),
+  }));
   const named = new Set(sections.flatMap((section) => section.entries));
   const surroundings = [...new Set([...named].flatMap(({ resource }) => surroundingsOf(resource, context)))]
     .flatMap((resource) => entryOf.get(resource) ?? [])

@@ -1,4 +1,6 @@
 import type { Clock } from '../datatypes/clock.ts';
+import type { ResultFlag } from '../measurement/flags.ts';
+import type { Phrase } from '../wording/phrase.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { authorshipOf } from '../identity/authorship.ts';
 import { originOf, sourceNameOf } from '../identity/origin.ts';
@@ -26,6 +28,13 @@ export interface IdentityDoubts {
 
 /** Record-wide information needed to interpret a single resource. */
 export interface RecordContext extends Clock {
+  /** The marks that values without a range borrow from other results. See `withBorrowedMarks`. @internal */
+  readonly borrowedMarks?: ReadonlyMap<
+    JsonObject,
+    { readonly flags: readonly ResultFlag[]; readonly rangeNote: Phrase }
+  >;
+  /** Set while the emergency summary is composed. See `withoutRangeNotes`. @internal */
+  readonly isStored?: boolean | undefined;
   /** The patient who owns the record; null if no Patient resource identifies the owner. */
   readonly patient: Resource | null;
   /** The patient as she is shown: the chart's own details, completed from imports. @internal */

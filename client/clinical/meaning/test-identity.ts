@@ -56,6 +56,8 @@ const TIMING =
 
 /** A glucose sensor's codes. Their official names end in "Interstitial fluid", which is no other specimen. */
 const SENSOR_CODES = new Set(['99504-3', '105272-9', '160212']);
+export const hasSensorCode = ({ code }: JsonObject): boolean =>
+  conceptCodes(code).some((one) => SENSOR_CODES.has(one));
 /** The tests whose values depend on the kind of blood: saturation, pO2, pCO2 and pH. */
 const BLOOD_GASES = ['2708-6', '2703-7', '2019-8', '11558-4'];
 /** The two of them whose limits would make normal venous blood urgent. */

@@ -12,6 +12,7 @@ const ONCE = new Set<CallName>([
   'entry.readEntry',
   'entry.readHistoryEntry',
   'patient.listShareRecipients',
+  'record.getLastRange',
   // What the user is about to confirm, which must not change unseen.
   'doctor.openResultsToReview',
   'patient.lastImport',

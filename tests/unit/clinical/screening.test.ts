@@ -61,7 +61,10 @@ describe('an urgent value', () => {
       '|',
     ),
   )('flags a platelet count of 8 %s as urgent, but not a count of 250', (unit) => {
-    expect([8, 250].map((value) => outcome(result('777-3', [value, unit])))).toEqual(['urgent', 'fine']);
+    expect([8, 250].map((value) => outcome(result('777-3', [value, unit])))).toEqual([
+      'urgent',
+      'fine, review',
+    ]);
   });
 
   it.each<[string, Resource]>([
@@ -335,7 +338,7 @@ describe("a child's value", () => {
       'fine',
       result('8867-4', [150, '/min'], VITAL),
     ],
-    ['a usual haemoglobin', NEWBORN, 'fine', result('718-7', [215, 'g/L'])],
+    ['a usual haemoglobin', NEWBORN, 'fine, review', result('718-7', [215, 'g/L'])],
     ['a usual glucose', NEWBORN, 'fine', result('2345-7', [2.8, 'mmol/L'])],
     ['jaundice', NEWBORN, 'urgent', result('1975-2', [22, 'mg/dL'])],
     [
@@ -411,7 +414,7 @@ describe("an institution's local codes", () => {
       'urgent',
       result('Ammonia', [300, 'umol/L'], { interpretation: [{ text: 'CH' }] }),
     ],
-    ['move a limit', 'urgent', 'fine', result('2823-3', [6.2, 'mmol/L'])],
+    ['move a limit', 'urgent', 'fine, review', result('2823-3', [6.2, 'mmol/L'])],
     [
       'keep the default for the bound that they do not override',
       'urgent',
@@ -419,7 +422,7 @@ describe("an institution's local codes", () => {
       result('2823-3', [2.2, 'mmol/L']),
     ],
     ['do not apply an adult limit to a child', 'urgent', 'urgent', result('2823-3', [6.2, 'mmol/L']), CHILD],
-    ['set a limit for newborns', 'fine', 'urgent', result('718-7', [90, 'g/L']), NEWBORN],
+    ['set a limit for newborns', 'fine, review', 'urgent', result('718-7', [90, 'g/L']), NEWBORN],
     [
       'set a limit for a test that has no built-in limits',
       'test, review',
@@ -441,7 +444,7 @@ it.each([
   [result('SARS-CoV-2 Target 1', 'Detected'), 'test, review'],
   [result(coded('http://loinc.org', '6301-6', 'INR (target)'), [9], flag('N')), 'target, review'],
   [result(coded('http://loinc.org', '6301-6', 'INR (above therapeutic target)'), [9]), 'target, review'],
-  [result(coded('http://loinc.org', '6301-6', 'INR (target)'), [2.5]), 'target'],
+  [result(coded('http://loinc.org', '6301-6', 'INR (target)'), [2.5]), 'target, review'],
   [result(coded('http://loinc.org', '29463-7', 'Target weight'), [71, 'kg'], VITAL), 'fine'],
   [result('85354-9', '220/130 off target', VITAL), 'target, review'],
   [result('85354-9', '130/80 target', VITAL), 'target'],
@@ -649,7 +652,7 @@ it('reads a range from zero as an upper limit', () => {
 it("has a local flag reviewed that claims HL7's system", () => {
   const outcomes = ['CH', 'U'].map((code) => {
     const interpretation = [coded('http://terminology.hl7.org/CodeSystem/v2-0078', code)];
-    return outcome(result('2823-3', [5.5, 'mmol/L'], { interpretation }));
+    return outcome(result('2823-3', [5.5, 'mmol/L'], range('3.5-5.6'), { interpretation }));
   });
   expect(outcomes).toEqual(['flag, review', 'fine']);
 });

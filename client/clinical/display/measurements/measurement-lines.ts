@@ -13,17 +13,8 @@ import {
 } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { boundedText } from '../resources/observation.ts';
-import { isListedResult, labResultSeries, type LabResult, type LabResultSeries } from './lab-results.ts';
-import { latestValues, seriesOf, type LatestValue, type SeriesReading, type SeriesRecord } from './series.ts';
-
-const recordsIn = (context: RecordContext): SeriesRecord[] =>
-  context.resources.map((resource, i) => ({ recordId: String(i), writer: '', isAmended: false, resource }));
-
-const labSeriesIn = (context: RecordContext): LabResultSeries[] =>
-  labResultSeries(
-    recordsIn(context).filter(({ resource }) => isListedResult(resource, context)),
-    context,
-  );
+import { listedResultSeries, recordsIn, type LabResult } from './lab-results.ts';
+import { latestValues, readingDetails, seriesOf, type LatestValue, type SeriesReading } from './series.ts';
 
 /**
  * Weights are shown in grams for newborns and to ten grams for small children, because doses are calculated
@@ -90,12 +81,18 @@ export function latestValueLines(context: RecordContext, words: DisplayMessages)
     return [
       signName(code),
       ': ',
-      withAsides(latestValuePhrase(newest), flagsPhrase(outside), later, uncheckedPhrase(newest.unchecked)),
+      withAsides(
+        latestValuePhrase(newest),
+        flagsPhrase(outside),
+        readingDetails(newest.readings).details ?? '',
+        later,
+        uncheckedPhrase(newest.unchecked),
+      ),
       ', ',
       datePhrase(newest),
     ];
   });
-  const tests = labSeriesIn(context).flatMap(({ name, current }) =>
+  const tests = listedResultSeries(recordsIn(context), context).flatMap(({ name, current }) =>
     current.map((result): Phrase => [
       name,
       ': ',
@@ -121,7 +118,10 @@ export function trendLines(context: RecordContext, words: DisplayMessages): stri
       if (first === undefined) return [];
       const believed = row.filter(({ flags }) => !flags.includes('implausible'));
       const doubted = row.length - believed.length;
-      const values = believed.length === 0 ? '' : readingsPhrase(believed, sign.ucum, ', ');
+      const values =
+        believed.length === 0
+          ? ''
+          : withAsides(readingsPhrase(believed, sign.ucum, ', '), first.details ?? '');
       const doubts = doubted === 0 ? '' : keyedPhrase('doubted', { count: doubted });
       return [
         [
@@ -134,7 +134,7 @@ export function trendLines(context: RecordContext, words: DisplayMessages): stri
       ];
     }),
   );
-  const trends = labSeriesIn(context).filter(({ isApart }) => !isApart);
+  const trends = listedResultSeries(recordsIn(context), context).filter(({ isApart }) => !isApart);
   const tests = trends.map(({ name, unit, results }): Phrase => {
     const points = results.map((result): Phrase => {
       const { text, value = 0, bound, isConverted, flags, status } = result;

@@ -8,6 +8,7 @@ import { at, objectsOf, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { isEmptyPhrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
+import { withoutRangeNotes } from '../line.ts';
 import { isBlankObservation } from '../resources/rule.ts';
 import { otherSubject } from '../other-subject.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
@@ -121,7 +122,7 @@ export function newestResults(
   // Results with the same time stay in record order.
   const kept = results.filter((result) => current.has(result));
   // Remove duplicates, since the same result may have come from two sources.
-  const distinct = new Map(kept.map((result) => [JSON.stringify(result.display), result]));
+  const distinct = new Map(kept.map((result) => [JSON.stringify(withoutRangeNotes(result.display)), result]));
   return [...distinct.values()]
     .toSorted((a, b) => b.fromMs - a.fromMs || 0)
     .map(({ resource, display }) => ({ resource, display }));

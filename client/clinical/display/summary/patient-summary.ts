@@ -16,7 +16,7 @@ import {
   MEDICATION_SECTIONS,
   type KeyInformationSectionId,
 } from '../../meaning/sections.ts';
-import { renderDisplayLine } from '../line.ts';
+import { renderDisplayLine, withoutRangeNotes } from '../line.ts';
 import { keyedPhrase, renderPhrase, renderPhraseInline, type Phrase } from '../../wording/phrase.ts';
 import { newestResults } from '../measurements/newest-results.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
@@ -95,9 +95,13 @@ export function patientSummarySections(
   // A revoked directive must not be listed among the results.
   const isOther = (one: Resource): boolean =>
     isResult(one) && !known.has(one) && keyInformationSectionFor(one) !== 'directives';
-  const results = newestResults(context, isOther);
+  const newest = (isMeant: (one: Resource) => boolean): Entry[] =>
+    newestResults(context, isMeant).map((one) =>
+      context.isStored ? { ...one, display: withoutRangeNotes(one.display) } : one,
+    );
+  const results = newest(isOther);
   const blood = keySection('', '', bloodGroups === undefined ? [] : [bloodGroups], words);
-  const vitals = newestResults(context, isVital);
+  const vitals = newest(isVital);
   const shown = countFindings([
     ...new Set([
       ...[...held, ...blood]

@@ -158,6 +158,7 @@ function compose({ patient, sources, history, unreadable, before, timeMs }: Summ
     author: owner.fullUrl,
     timeMs,
     history,
+    isStored: true,
     hasUnreadable: unreadable.some(({ recordId }) => !decrypted.has(toHex(recordId))),
     entries: entries.filter((entry) => entry !== owner).flatMap(withoutReportAround),
   });

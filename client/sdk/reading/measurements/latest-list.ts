@@ -53,6 +53,9 @@ export const hasUnsavedList = (chart: ChartRecords): boolean => unsaved.has(char
 const markOf = (height: number, provisionalDays = 0): number =>
   fingerprintOf(provisionalDays === 0 ? `latest/${height}` : `latest/${height}/${provisionalDays}`);
 
+/** Releases up to 0.8.0 leave out the results that a sender filed under another category, and write no such mark. */
+const placementMarkOf = (height: number): number => fingerprintOf(`latest-placed/${height}`);
+
 /** A checkpoint's pivots with the marks of `list`, and without those of the checkpoint that it replaces. */
 export function withMarks(
   pivots: ReadonlySet<number>,
@@ -61,13 +64,17 @@ export function withMarks(
 ): Set<number> {
   const marked = new Set(pivots);
   if (replaced) for (const days of [0, ...PROVISIONAL_DAYS]) marked.delete(markOf(replaced.height, days));
-  return list ? marked.add(markOf(list.height)).add(markOf(list.height, list.provisionalDays)) : marked;
+  if (replaced) marked.delete(placementMarkOf(replaced.height));
+  if (list === undefined) return marked;
+  const { height, provisionalDays } = list;
+  return marked.add(markOf(height)).add(markOf(height, provisionalDays)).add(placementMarkOf(height));
 }
 
 export function listOf(checkpoint: Checkpoint | undefined): LatestList | undefined {
   const entries = checkpoint?.lists.measurements;
   if (!checkpoint?.history.pivots.has(markOf(checkpoint.height)) || entries === undefined) return undefined;
   const { height, timeMs, history } = checkpoint;
+  if (!history.pivots.has(placementMarkOf(height))) return undefined;
   const provisionalDays = PROVISIONAL_DAYS.find((days) => history.pivots.has(markOf(height, days))) ?? 0;
   return { height, timeMs, entries, provisionalDays };
 }

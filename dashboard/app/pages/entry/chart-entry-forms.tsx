@@ -1,5 +1,6 @@
 /** The forms for laboratory results, vaccinations and blood groups. */
 import type { ComponentChildren } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { ANALYTES, unitText, type BloodGroup, type ChartEntry } from '#client/clinical';
 import { fieldErrorIf, RadiosField, SelectField, TextField, type FieldError } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
@@ -8,6 +9,7 @@ import { DraftForm } from '../common/draft-form.tsx';
 import { dateOrToday, isNowOrPast, NowField, timeOrNow } from '../common/now-field.tsx';
 import { parseErrors, type Parsed } from '../common/typed-text.ts';
 import type { ChartFormProps } from './chart-forms.ts';
+import { LastRange } from './last-range.tsx';
 import { parseLimit, parseResultValue } from './parse-result.ts';
 import { SavedNotice } from './saved-notice.tsx';
 import { parsePastDate } from '../common/typed-date.ts';
@@ -68,6 +70,8 @@ const EMPTY_RESULT = {
   unit: '',
   low: '',
   high: '',
+  /** The test and unit whose last range was taken over. */
+  rangeOf: '',
   flag: '',
   when: null as string | null,
   day: '',
@@ -87,6 +91,16 @@ export function ResultForm(props: ChartFormProps) {
   const unit = result?.unit ?? values.unit;
   const limits = { low: parseLimit(values.low, unit), high: parseLimit(values.high, unit) };
   const [low, high] = [limits.low.value, limits.high.value];
+  const testName = isOther ? name : test;
+  const rangeOf = JSON.stringify([testName, unit]);
+  // An offered range must not stay behind for another test or unit.
+  useEffect(() => {
+    if (values.rangeOf && values.rangeOf !== rangeOf) set({ low: '', high: '', rangeOf: '' });
+  }, [rangeOf]);
+  const mayOffer =
+    !isBlank(testName) &&
+    isBlank(values.low + values.high) &&
+    (isOther ? typeof result?.value === 'number' : unit !== '');
   // A patient's paper is rarely of today, so its date has no default.
   const day = writesAsClinician(props.chart) ? undefined : parsePastDate(values.day);
   const check = (): FieldError[] => [
@@ -106,7 +120,7 @@ export function ResultForm(props: ChartFormProps) {
   ];
   const entry = (nowMs: number): ChartEntry => ({
     kind: 'result',
-    test: isOther ? name : test,
+    test: testName,
     value: '',
     ...result,
     unit,
@@ -154,6 +168,14 @@ export function ResultForm(props: ChartFormProps) {
           ]}
         />
       )}
+      {mayOffer ? (
+        <LastRange
+          chartRef={props.chart.chartRef}
+          test={testName}
+          unit={unit}
+          onUse={(used) => set({ ...used, rangeOf })}
+        />
+      ) : null}
       <ReportFields {...{ form, flag }} isFromPaper={day !== undefined} />
     </EntryForm>
   );

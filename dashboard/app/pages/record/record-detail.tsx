@@ -260,7 +260,7 @@ function Finding({ read }: { read: ResourceDisplayView }) {
           ))}
         </ul>
       )}
-      {isReport || (read.flags.length === 0 && read.unchecked === undefined) ? null : (
+      {isReport || (read.flags.length === 0 && (read.unchecked ?? read.rangeNote) === undefined) ? null : (
         <p>
           <ResourceTags read={read} />
         </p>
@@ -277,6 +277,7 @@ function FindingPart({ part }: { part: ResourceDisplayView['parts'][number] }) {
       {name === '' ? null : `${name}: `}
       {isText(value) ? <TextLines text={value} /> : <strong>{value}</strong>}{' '}
       <ResultFlags flags={part.flags} />
+      {part.rangeNote && <span class="soft small"> {formatPhrase(part.rangeNote)}</span>}
     </li>
   );
 }

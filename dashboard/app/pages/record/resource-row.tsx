@@ -1,4 +1,4 @@
-import { hasColumns, markedPhrase } from '#client/clinical';
+import { hasColumns, notedPhrase } from '#client/clinical';
 import { Literal, ResultFlags, Tag, UncheckedNote } from '../../design/index.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
@@ -61,7 +61,7 @@ export function ResourceTitle({ read }: { read: ResourceDisplayView }) {
 
 /** Tags that say why a resource is void, or which values are abnormal. */
 export function ResourceTags({
-  read: { struck, flags, borrowedRemark, unchecked, correction },
+  read: { struck, flags, rangeNote, unchecked, correction },
 }: {
   read: ResourceDisplayView;
 }) {
@@ -70,7 +70,7 @@ export function ResourceTags({
       {struck === null ? null : <Tag>{formatPhrase(struck)}</Tag>}
       {correction === undefined ? null : <Tag>{t('record.corrected')}</Tag>}
       <ResultFlags flags={flags} />{' '}
-      {borrowedRemark === undefined ? null : <span class="soft small">{formatPhrase(borrowedRemark)} </span>}
+      {rangeNote === undefined ? null : <span class="soft small">{formatPhrase(rangeNote)} </span>}
       <UncheckedNote reason={unchecked} />
     </>
   );
@@ -105,7 +105,7 @@ export function resourceValueText(read: ResourceDisplayView): string {
   const { parts } = read;
   const isMarked = hasSeveralResults(read);
   const named = parts.map((part) => {
-    const found = isMarked ? markedPhrase(part.value, part.flags) : part.value;
+    const found = notedPhrase(isMarked ? part : { ...part, flags: [] });
     const text = formatPhrase(found);
     return listText([formatPhrase(part.name), hasColumns(text) ? `\n${text}` : text].filter(Boolean), ': ');
   });

@@ -9,6 +9,7 @@ import type { LatestObservations } from '../../worker/team/latest-observations.t
 import type { WardBanner } from '../../worker/team/ward-banners.ts';
 import { Ago } from '../alerts/alert-value.tsx';
 import { News2 } from '../record/measurements/news2.tsx';
+import { ValueDetails } from '../record/measurements/value-details.tsx';
 import { inOwnUnit } from '../record/measurements/other-units.ts';
 
 const Loading = () => <span class="soft">{t('design.loading')}</span>;
@@ -61,7 +62,7 @@ function Values({ moments, news2, isPartial }: Exclude<LatestObservations, strin
       )}
       {moments.map(({ timeMs, values }) => (
         <ul key={timeMs} class="latest-observations">
-          {values.map(({ code, value, reading, flags, unchecked }) => (
+          {values.map(({ code, value, reading, details, flags, unchecked }) => (
             <li key={code}>
               <span class="soft small">{measurementName(code)}</span>{' '}
               <strong>
@@ -69,6 +70,7 @@ function Values({ moments, news2, isPartial }: Exclude<LatestObservations, strin
               </strong>{' '}
               <ResultFlags flags={flags} />
               <UncheckedNote reason={unchecked} />
+              <ValueDetails of={details} />
             </li>
           ))}
           <li class="soft small">

@@ -2,7 +2,7 @@ import { fromHex, toHex } from '#crypto';
 import { isReplaced, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
 import { loadDisplayContext } from '../record/display-context.ts';
 import { allowingGaps, findHits, openHits, openVersions } from '../record/find-and-open.ts';
-import { borrowedFlags, openLenders } from '../record/measurements/borrowed-flags.ts';
+import { withBorrowedFlags } from '../record/measurements/borrowed-flags.ts';
 import { requireReadAccess } from '../record/resolve-access.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
@@ -72,7 +72,11 @@ export async function openResultsToReview(
       chart,
       opened.map(({ hit }) => hit),
     );
-    const displayContext = await loadDisplayContext(chart, [...opened, ...around]);
+    const displayContext = await withBorrowedFlags(
+      chart,
+      opened,
+      await loadDisplayContext(chart, [...opened, ...around]),
+    );
     const reports = new Map<unknown, NonNullable<ResultsToReview['results'][number]['report']>>();
     for (const record of around) {
       const report = parseRecordResource(record);
@@ -82,15 +86,13 @@ export async function openResultsToReview(
           read: resourceDisplayView(report, displayContext),
         });
     }
-    await openLenders(chart, opened, displayContext);
-    const judge = borrowedFlags(chart, opened, displayContext);
     const found = opened.flatMap((record) => {
       const resource = parseRecordResource(record);
       if (!resource) return [];
       return {
         id: toHex(record.hit.recordId),
         grant,
-        read: judge(toHex(record.hit.recordId), resourceDisplayView(resource, displayContext)),
+        read: resourceDisplayView(resource, displayContext),
         isCorrected: isReplaced(record.hit) || successors.has(toHex(record.hit.recordId)),
         report: reports.get(parentsOf(resource, displayContext).at(-1)),
       };

@@ -61,6 +61,12 @@ export const recordCalls = {
   'record.getResultTable': reading((chart, input: { isWhole: boolean }) =>
     getResultTable(allowingGaps(chart), input),
   ),
+  'record.getLastRange': reading(
+    lazyCall(
+      () => import('./measurements/last-range.ts'),
+      (module) => module.getLastRange,
+    ),
+  ),
   /** Works with the patient's keys or with a grant. */
   'record.saveStoredFile': lazyCall(
     () => import('./stored-file.ts'),

@@ -15,7 +15,7 @@ import {
   parseResource,
   textOf,
   timePhrase,
-  valuePhrase,
+  notedValuePhrase,
   type Phrase,
   type Resource,
 } from '#client/clinical';
@@ -84,7 +84,7 @@ function itemOf(entry: OutboxEntry): OutboxItem {
   const summary = resources
     .filter(({ resourceType }) => resourceType !== 'Binary')
     .map((resource) => displayResource(resource))
-    .flatMap((display) => [headPhrase(display), valuePhrase(display), timePhrase(display.time)]);
+    .flatMap((display) => [headPhrase(display), notedValuePhrase(display), timePhrase(display.time)]);
   return {
     id,
     content: {

@@ -40,7 +40,7 @@ import { foldReports, openUnreadColumns, withUnchecked } from './report-parts.ts
 import { recordFacts, type RecordFacts } from './resource-view.ts';
 import type { ChartMatches, SearchNotes } from './search.ts';
 import type { TextCoverageView } from './text-matches.ts';
-import { borrowedFlags } from './measurements/borrowed-flags.ts';
+import { withBorrowedFlags } from './measurements/borrowed-flags.ts';
 import type { SampledRow } from './measurements/sampled-rows.ts';
 import { dropPartialDay, takeWholeDays } from './day-paging.ts';
 
@@ -294,6 +294,7 @@ function newestMonths(hits: readonly Hit[], count: number): Hit[] {
  * Records as rows, newest first; those without a time come last.
  *
  * @param entries the records that get a row, each with the records that are grouped under it
+ * @param isFirstLook leaves out borrowed marks, which need the whole log
  */
 export async function recordRows(
   chart: ChartAccess,
@@ -303,25 +304,25 @@ export async function recordRows(
     withoutRepeatedReadings(records),
     displayContext,
   ),
+  isFirstLook = false,
 ): Promise<RecordListRow[]> {
   const { client, options } = chart;
   const writers = records.map(({ hit }) => originalOf(hit).writer);
   const [who, withheld] = await Promise.all([lookUpPeople(client, writers, options), withheldEntries(chart)]);
+  const marked = isFirstLook ? displayContext : await withBorrowedFlags(chart, records, displayContext);
   const sampled = records.filter(hasSamples);
   const series =
     sampled.length === 0
       ? undefined
       : (await import('./measurements/sampled-rows.ts')).sampledRows(sampled, displayContext);
   const rows = [...entries].map(([record, behind]) => ({
-    ...withUnchecked(recordFacts(client, record, displayContext), behind, displayContext),
+    ...withUnchecked(recordFacts(client, record, marked), behind, displayContext),
     ...writerFacts(chart, who(originalOf(record.hit).writer)),
     isWithheld: withheld.has(toHex(record.hit.recordId)),
     isByPatient: equalBytes(originalOf(record.hit).writer, record.hit.patient),
     excerpt: noteExcerpt(parseRecordResource(record), displayContext),
     series: series?.get(toHex(record.hit.recordId)) ?? null,
   }));
-  const judge = borrowedFlags(chart, [...entries.keys()], displayContext);
-  for (const row of rows) row.read &&= judge(row.id, row.read);
   const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
   return rows.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
 }
@@ -347,7 +348,13 @@ export async function newestRecordRows(
   const months = recentMonths(MONTHS, nowMs);
   const hits = found.hits.filter(({ compartment }) => months.includes(compartment.period)).slice(0, count);
   const records = await openExactMatches(chart, hits, keywords);
-  return recordRows(chart, records, await loadDisplayContext(chart, records, { isFirstLook: true }));
+  return recordRows(
+    chart,
+    records,
+    await loadDisplayContext(chart, records, { isFirstLook: true }),
+    undefined,
+    true,
+  );
 }
 
 function hasSamples(record: OpenedRecord): boolean {

@@ -56,7 +56,7 @@ import {
   resourceDisplayView,
   type RecordFacts,
 } from './resource-view.ts';
-import { borrowedFlags, openLenders } from './measurements/borrowed-flags.ts';
+import { withBorrowedFlags } from './measurements/borrowed-flags.ts';
 import { openRelatedResults } from './related-results.ts';
 import { openReportParts, openUnreadColumns } from './report-parts.ts';
 import { proofAtHeight, withUnavailable, type ProofView } from './proof.ts';
@@ -142,12 +142,9 @@ export async function recordView(
   await openRelatedResults(tolerant, [opened], { withPanels: true });
   const displayContext = await loadDisplayContext(chart, [opened, ...behind, ...counterparts]);
   const { isOwn, writerName } = writerFacts(chart, author);
-  await openLenders(chart, [opened], displayContext);
-  const judge = borrowedFlags(chart, [opened, ...behind], displayContext);
-  const factsOf = (record: OpenedRecord): Omit<RecordFacts, 'writerName'> => {
-    const { read, ...rest } = recordFacts(chart.client, record, displayContext);
-    return { ...rest, read: read && judge(rest.id, read) };
-  };
+  const marked = await withBorrowedFlags(chart, [opened, ...behind], displayContext);
+  const factsOf = (record: OpenedRecord): Omit<RecordFacts, 'writerName'> =>
+    recordFacts(chart.client, record, marked);
   const facts = factsOf(opened);
   // The ledger shows that the entry was corrected, even if the correction cannot be opened.
   const correction = toHex(hit.upheld?.recordId ?? new Uint8Array());

@@ -65,8 +65,8 @@ export interface ResourceDisplayView {
   reading?: PlainReading;
   parts: readonly DisplayPart[];
   flags: readonly ResultFlag[];
-  /** Set if the flags rest on another result's range, and says so. */
-  borrowedRemark?: Phrase;
+  /** Says that the value has no range, and whose range its flags rest on, if it has any. */
+  rangeNote?: Phrase;
   unchecked?: UncheckedReason;
   time: Phrase;
   /** The date under which lists show it, at its original precision; empty if there is none. */
@@ -189,6 +189,7 @@ export function resourceDisplayView(
     parts: isVoid ? [] : display.parts,
     flags: isVoid ? [] : display.flags,
     ...(!isVoid && display.unchecked && { unchecked: display.unchecked }),
+    ...(display.rangeNote && { rangeNote: display.rangeNote }),
     time: timePhrase(display.time),
     written: listedDate(resource, display),
     by: performerOf(resource, displayContext) || (cda?.author ?? ''),

@@ -31,7 +31,7 @@ export type LatestObservations =
       /** The newest value of each sign, grouped by their time, newest first. */
       moments: {
         timeMs: number;
-        values: Pick<VitalView, 'code' | 'value' | 'reading' | 'flags' | 'unchecked'>[];
+        values: Pick<VitalView, 'code' | 'value' | 'reading' | 'details' | 'flags' | 'unchecked'>[];
       }[];
       news2: ScoredSet | undefined;
       /** Set if a recent record was not opened, which may have a newer value. */
@@ -162,10 +162,11 @@ async function readRow(chart: ChartAccess, signs: NewestSigns): Promise<Row> {
   if (vitals.length === 0) return { latest: isEmpty && !isPartial ? 'none' : 'unread', isSettled };
   const moments = [...Map.groupBy(vitals, ({ timeMs }) => timeMs)].map(([timeMs, same]) => ({
     timeMs,
-    values: same.map(({ code, value, reading, flags, unchecked }) => ({
+    values: same.map(({ code, value, reading, details, flags, unchecked }) => ({
       code,
       value,
       ...(reading && { reading }),
+      ...(details && { details }),
       flags,
       ...(unchecked && { unchecked }),
     })),

@@ -35,7 +35,7 @@ describe('a displayed resource', () => {
         status,
         valueQuantity: { value, unit: 'mmol/L' },
       });
-    const corrected = ['Potassium (corrected): 4.1 mmol/L, 10-Dec-2026 08:00 UTC'];
+    const corrected = ['Potassium (corrected): 4.1 mmol/L (no range or flag), 10-Dec-2026 08:00 UTC'];
     const [old, fixed] = [version(8.9, '1', 'final'), version(4.1, '2', 'corrected')];
     expect(listOf([old, fixed])).toEqual(corrected);
     expect(listOf([fixed, old])).toEqual(corrected);

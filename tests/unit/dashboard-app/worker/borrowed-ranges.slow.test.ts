@@ -30,10 +30,10 @@ const USUAL = [3.5, 5.1];
 it.each([
   [5.9, {}, ['high'], USUAL],
   [3.2, {}, ['low'], USUAL],
-  [5.1, {}, [], USUAL],
-  [5.9, { comparator: '<' }, [], USUAL],
+  [5.1, {}, [], undefined],
+  [5.9, { comparator: '<' }, [], undefined],
   [5.1, { comparator: '>' }, ['high'], USUAL],
-  [7, {}, ['critical', 'high'], USUAL],
+  [7, {}, ['critical', 'high'], undefined],
   [5.5, range(4, 5.6), [], [4, 5.6]],
   [5.5, { interpretation: [{ coding: [{ code: 'N' }] }] }, [], undefined],
   [5.9, { interpretation: [{ coding: [{ code: 'N' }] }], ...range(...USUAL) }, ['high'], USUAL],
@@ -85,5 +85,21 @@ it('marks a patient’s result by an earlier range in every view, says so, and l
   });
   const own = await recordCalls['record.recordView'](await device(), { patient, record });
   for (const { read } of [rows.find(({ id }) => id === record), review.results[0], own])
-    isMarked(read.flags, read.borrowedRemark);
+    isMarked(read.flags, read.rangeNote);
+});
+
+it('offers the last range in the unit of the new result, and none for another test', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const [page, patient] = [pageOf(await world.as('alice')), toHex(world.patient)];
+  const add = (entry) =>
+    entryCalls['entry.addChartEntry'](page, { patient, entry: { kind: 'result', flag: '', ...entry } });
+  await add({ test: 'Creatinine', value: 1, unit: 'mg/dL', low: 0.6, high: 1.2, effective: '2025-03-04' });
+  await add({ test: 'Creatinine', value: 2, unit: 'mg/dL', effective: '2025-06-04' });
+  await add({ test: 'Copeptin', value: 4, unit: 'pmol/L', high: 12, effective: '2025-03-04' });
+  const offered = (test, unit) => recordCalls['record.getLastRange'](page, { patient, test, unit });
+  expect(await offered('Creatinine', 'mg/dL')).toEqual({ low: 0.6, high: 1.2, time: { date: '2025-03-04' } });
+  expect(await offered('Creatinine', 'umol/L')).toMatchObject({ low: 53, high: 106 });
+  expect(await offered('Copeptin', 'pmol/L')).toMatchObject({ low: undefined, high: 12 });
+  expect([await offered('Copeptin', 'mg'), await offered('Sodium', 'mmol/L')]).toEqual([null, null]);
 });

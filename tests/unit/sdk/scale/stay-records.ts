@@ -18,7 +18,10 @@ function observation(category: string, code: string, display: string, unit: stri
 }
 
 const pulse = observation('vital-signs', '8867-4', 'Heart rate', '/min', 64);
-const sodium = observation('laboratory', '2951-2', 'Sodium', 'mmol/L', 137);
+const sodium: Entry = (n, time) => ({
+  ...observation('laboratory', '2951-2', 'Sodium', 'mmol/L', 137)(n, time),
+  referenceRange: [{ text: '135-145' }],
+});
 
 function document(title: string, textOf: (n: number) => string): Entry {
   return (n, time) => ({

@@ -54,7 +54,7 @@ export function LabResults({ view, base }: { view: LatestView; base: string }) {
               { label: t('record.results.result'), cell: (result) => <LabValue result={result} /> },
               {
                 label: t('record.results.range'),
-                cell: (result) => <Range result={result} />,
+                cell: ({ course }) => course.range && <Literal>{rangeText(course.range)}</Literal>,
               },
               {
                 label: t('record.results.date'),
@@ -120,17 +120,6 @@ export function AbnormalResultsMark(props: OverviewResults) {
         {t('latest.abnormal', { count: flagged.length })} <Icon name="expand" />
       </LevelTag>
     </a>
-  );
-}
-
-function Range({ result: { course, rangeFrom } }: { result: LabResultView }) {
-  return course.range === undefined ? null : (
-    <>
-      <Literal>{rangeText(course.range)}</Literal>
-      {rangeFrom === undefined ? null : (
-        <div class="soft small">{t('record.results.borrowed', { date: formatPhrase(rangeFrom) })}</div>
-      )}
-    </>
   );
 }
 

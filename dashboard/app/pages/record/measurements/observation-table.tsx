@@ -15,6 +15,7 @@ import type {
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { BLOOD_PRESSURE, MANUAL_MEASURES } from '../../entry/observation-fields.ts';
 import { News2, News2Source } from './news2.tsx';
+import { ValueDetails } from './value-details.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
 import { displayScale } from './display-scale.ts';
 import { isInOtherUnit } from './other-units.ts';
@@ -148,6 +149,7 @@ function Cell({ value, base }: { value: ObservationValue | undefined; base: stri
       </a>{' '}
       <ResultFlags flags={value.flags} isCompact />
       <UncheckedNote reason={value.unchecked} />
+      <ValueDetails of={value.details} />
       {value.mayBeOtherPatient && <div class="small">{formatPhrase({ word: 'other-patient' })}</div>}
     </td>
   );

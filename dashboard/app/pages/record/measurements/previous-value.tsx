@@ -6,6 +6,7 @@ import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { LabValueView } from '../../../worker/record/measurements/lab-results.ts';
 import type { ReadingView } from '../../../worker/record/measurements/vitals.ts';
+import { ValueDetails } from './value-details.tsx';
 import { inOwnUnit } from './other-units.ts';
 
 const CLOCK_SHOWN_MS = 7 * DAY_MS;
@@ -36,6 +37,7 @@ export function PreviousValue(props: { of: ReadingView | LabValueView | undefine
         <span class="previous-value">
           <Literal>{formatPhrase(inOwnUnit(previous))}</Literal>
         </span>
+        {'details' in previous ? <ValueDetails of={previous.details} /> : null}
         {'status' in previous && previous.status !== '' ? (
           <Literal> ({formatPhrase(previous.status)})</Literal>
         ) : null}

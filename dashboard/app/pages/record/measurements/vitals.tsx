@@ -14,6 +14,7 @@ import { formPath } from '../chart-location.ts';
 import { emptyText, latestTitle, WholeHistory } from './latest-coverage.tsx';
 import { isOld, ReadingTime } from './previous-value.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
+import { ValueDetails } from './value-details.tsx';
 import { inOwnUnit } from './other-units.ts';
 
 /** The strip of latest vital signs, each of which leads to its trend. */
@@ -72,6 +73,7 @@ function Vital({ vital, all, base }: { vital: VitalView; all: readonly VitalView
         <ResultFlags flags={flags} />
         <UncheckedNote reason={vital.unchecked} />
       </span>
+      <ValueDetails of={vital.details} />
       <span class="soft">
         <ReadingTime reading={vital} isDayOnly={isOld(vital)} />{' '}
         {origin === 'sensed' ? (

@@ -2,11 +2,11 @@ import { toHex } from '#crypto';
 import { parseRecordResource, toSeriesRecord, type OpenedRecord, type RecordQuery } from '#client/sdk';
 import {
   isLabResult,
-  isListedResult,
   isSettledResult,
   joinPhrases,
   labResultSeries,
   labResultTime,
+  listedResultSeries,
   previousResult,
   seriesOf,
   type LabResult,
@@ -17,7 +17,7 @@ import {
   type UncheckedReason,
 } from '#client/clinical';
 import type { IsGapless } from './vitals.ts';
-import { labResultPlot, type SeriesView } from './series.ts';
+import { bandOf, labResultPlot, type SeriesView } from './series.ts';
 import { findAndOpenRecords, openVersions, recordById } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import type { ChartWithGaps } from '../proof.ts';
@@ -45,8 +45,6 @@ export interface LabValueView {
 export interface LabResultView extends LabValueView {
   /** The test: a key for it, its name, and the range that this result was judged by, of which an open side is infinite. */
   course: { code: string; name: Phrase; range?: [number, number] };
-  /** Set if the range is borrowed, and `status` does not say so: the date of the result that has it. */
-  rangeFrom?: Phrase;
   /** Its `status` is empty unless it is preliminary or doubtful. */
   previous?: LabValueView;
 }
@@ -69,20 +67,16 @@ export function labResultViews(
   isGapless: IsGapless,
 ): LabResultView[] {
   const urgency = ({ flags }: LabResultView): number => Number(flags.includes('critical'));
-  const results = records
-    .map(toSeriesRecord)
-    .filter(({ resource }) => isListedResult(resource, displayContext));
-  return labResultSeries(results, displayContext)
+  return listedResultSeries(records.map(toSeriesRecord), displayContext)
     .flatMap((series) => {
       const course = { code: `${series.test} ${series.unit}`, name: series.name };
       return series.current.map((result): LabResultView => {
-        const { range, rangeFrom, borrowedRemark, isConverted } = result;
+        const { range, isConverted } = result;
         const view: LabResultView = { ...valueView(result), course };
         // The range is shown without a unit, so it must not stand beside a value in another one.
         if (range && !isConverted) {
           view.reading = undefined;
           view.course = { ...course, range: [range[0] ?? -Infinity, range[1] ?? Infinity] };
-          if (rangeFrom && !borrowedRemark) view.rangeFrom = rangeFrom;
         }
         const previous = previousResult(series, result);
         if (previous === undefined || !isGapless(previous.fromMs, series.results)) return view;
@@ -153,7 +147,8 @@ export async function getTrend(chart: ChartWithGaps, input: { record: string }):
       .flat()
       .some(
         ({ range, results }) =>
-          range && results.some((one) => one.rangeFrom ?? String(one.range) !== String(range)),
+          bandOf({ range, results }) &&
+          results.some((one) => one.borrowedRemark ?? String(one.range) !== String(range)),
       ),
     histories: tests
       .map((units) => ({ name: units[0]?.name ?? '', results: resultsOf(units) }))

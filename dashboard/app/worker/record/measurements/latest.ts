@@ -1,6 +1,14 @@
 /** The latest values, for the overview, the laboratory tab and the patient's home page. */
 import { toHex } from '#crypto';
-import { monthAt, PERIOD_ALL, seriesOf, type RecordContext } from '#client/clinical';
+import {
+  isSelfReported,
+  listedResultSeries,
+  monthAt,
+  PERIOD_ALL,
+  seriesOf,
+  type LabResultSeries,
+  type RecordContext,
+} from '#client/clinical';
 import {
   readLatest,
   RECORD_VIEW_NAMES,
@@ -8,16 +16,19 @@ import {
   toSeriesRecord,
   type Hit,
   type LatestRecords,
+  type OpenedRecord,
 } from '#client/sdk';
 import { cachedRecordView } from '../../cache/record-view-cache.ts';
 import type { WorkerContext } from '../../rpc/context.ts';
 import { chartOf, type ChartAccess } from '../chart-access.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import { openDocumentReports } from '../document-reports.ts';
-import { allowingGaps, recentMonths } from '../find-and-open.ts';
+import { allowingGaps, openHits, openVersions, recentMonths } from '../find-and-open.ts';
 import { patientIdentity } from '../key-information.ts';
 import { noteLeftOut, searchProofView, withUnavailable, type ProofView } from '../proof.ts';
 import { requireReadAccess, type ChartRef } from '../resolve-access.ts';
+import { lacksRange, withLenders } from './borrowed-flags.ts';
+import { findInOtherCategories } from './filed-elsewhere.ts';
 import { labResultViews, type LabResultView } from './lab-results.ts';
 import { observationSets, type ObservationSet } from './observation-sets.ts';
 import { latestVitals, withBodyMassIndex, type IsGapless, type VitalView } from './vitals.ts';
@@ -81,9 +92,10 @@ async function latestOf(
     { months, reach, findOwner: (identity) => patientIdentity(chart, identity) },
     options,
   );
-  const { records, unopened, streams } = reading;
+  const { unopened, streams } = reading;
   noteLeftOut(chart, reading);
-  await openDocumentReports(chart, records);
+  const records = reach === 'recent' ? reading.records : await withFurtherResults(chart, reading, months);
+  if (reach === 'recent') await openDocumentReports(chart, records);
   const displayContext = await loadDisplayContext(chart, records);
   const proof = withUnavailable(await searchProofView(client, reading.found, options), chart);
   const isGapless: IsGapless = (timeMs, readings) =>
@@ -111,6 +123,29 @@ async function latestOf(
   if (reading.isCheckpointDue) await chartOf(chart).keepUp({ only: 'checkpoint', isCheckpointDue: true });
   return view;
 }
+
+/** Adds the measurements under other categories, and the results that lend the latest ones a range. */
+async function withFurtherResults(
+  chart: ChartAccess,
+  { records, unopened, isListed = false }: LatestRecords,
+  months: readonly string[],
+): Promise<OpenedRecord[]> {
+  // A checkpoint spares its reader the older log, and the view then says that older results may be unopened.
+  const period = isListed ? { months, sinceMs: Date.parse(months.toSorted()[0] ?? '') } : {};
+  const elsewhere = await openHits(chart, await findInOtherCategories(chart, period));
+  const all = [...records, ...elsewhere];
+  await Promise.all([openVersions(chart, elsewhere), openDocumentReports(chart, all)]);
+  if (!isListed && unopened.length === 0) return all;
+  const tests = listedResultSeries(all.map(toSeriesRecord), await loadDisplayContext(chart, all));
+  return await withLenders(chart, all, tests.filter(needsLender));
+}
+
+/** A test's two newest results are always open. */
+const needsLender = ({ current, results }: LabResultSeries): boolean =>
+  current.some(lacksRange) &&
+  !results
+    .slice(-2)
+    .some(({ range, borrowedRemark, resource }) => range && !borrowedRemark && !isSelfReported(resource));
 
 function periodOf({ share }: ChartAccess, { since, streams }: LatestRecords, category: string): ListPeriod {
   const shared = share?.coverage.compartments

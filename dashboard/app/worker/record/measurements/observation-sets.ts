@@ -3,6 +3,7 @@ import {
   BLOOD_PRESSURE_PANEL,
   DIASTOLIC,
   latestValuePhrase,
+  readingDetails,
   SYSTOLIC,
   type Phrase,
   type ResultFlag,
@@ -23,6 +24,7 @@ export interface ObservationValue {
   /** The value with its unit. */
   value: Phrase;
   reading?: PlainReading;
+  details?: Phrase;
   /** In the sign's own unit; systolic and diastolic for a blood pressure, with null for a missing part. */
   numbers: (Pick<SeriesReading, 'value' | 'bound'> | null)[];
   flags: ResultFlag[];
@@ -93,6 +95,7 @@ function valueOf(parts: readonly SignReading[]): ObservationValue {
     record: first.recordId,
     value: latestValuePhrase({ ucum: first.sign.ucum, readings }),
     ...plainPoint(code, readings),
+    ...readingDetails(readings),
     numbers: readings.map((one) =>
       one ? { value: one.value, ...(one.bound && { bound: one.bound }) } : null,
     ),

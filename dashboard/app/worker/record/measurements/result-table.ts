@@ -1,8 +1,9 @@
 /** The cumulative table of laboratory results: a row for each test, whose results are labelled with their days. */
+import { toHex } from '#crypto';
 import { toSeriesRecord } from '#client/sdk';
 import {
   ANALYTES,
-  labResultSeries,
+  listedResultSeries,
   type LabResult,
   type LabResultSeries,
   type Phrase,
@@ -10,8 +11,10 @@ import {
 import { localDay } from '../../../i18n/local-time.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import { openDocumentReports } from '../document-reports.ts';
-import { findAndOpenRecords, openVersions, recentMonths } from '../find-and-open.ts';
+import { findAndOpenRecords, openHits, openVersions, recentMonths } from '../find-and-open.ts';
 import { withUnavailable, type ChartWithGaps, type ProofView } from '../proof.ts';
+import { lacksRange, withLenders } from './borrowed-flags.ts';
+import { findOutsideLaboratory } from './filed-elsewhere.ts';
 import { valueView, type LabValueView } from './lab-results.ts';
 
 /** The present month and the twelve before it. */
@@ -36,17 +39,25 @@ export async function getResultTable(
   chart: ChartWithGaps,
   { isWhole }: { isWhole: boolean },
 ): Promise<{ rows: ResultRow[]; proof: ProofView }> {
-  const { records, proof } = await findAndOpenRecords(chart, {
-    categories: ['laboratory'],
-    ...(!isWhole && { months: recentMonths(YEAR_MONTHS, Date.now()) }),
-  });
+  const period = isWhole ? {} : { months: recentMonths(YEAR_MONTHS, Date.now()) };
+  const [{ records: filed, proof }, outside] = await Promise.all([
+    findAndOpenRecords(chart, { categories: ['laboratory'], ...period }),
+    findOutsideLaboratory(chart, period),
+  ]);
+  const records = [...filed, ...(await openHits(chart, outside))];
   await Promise.all([openVersions(chart, records), openDocumentReports(chart, records)]);
-  const series = labResultSeries(records.map(toSeriesRecord), await loadDisplayContext(chart, records));
+  const seriesIn = async (some: typeof records): Promise<LabResultSeries[]> =>
+    listedResultSeries(some.map(toSeriesRecord), await loadDisplayContext(chart, some));
+  const own = await seriesIn(records);
+  const borrowing = isWhole ? [] : own.filter(({ results }) => results.some(lacksRange));
+  const series = borrowing.length === 0 ? own : await seriesIn(await withLenders(chart, records, borrowing));
+  const shown = new Set(records.map(({ hit }) => toHex(hit.recordId)));
   const rows = [...Map.groupBy(series.toSorted(inReportOrder), ({ test }) => test)].map(([test, units]) => ({
     test,
     name: units[0]?.name ?? '',
     results: units
       .flatMap(({ results }) => results)
+      .filter(({ recordId }) => shown.has(recordId))
       .map(cellOf)
       .toSorted((a, b) => b.timeMs - a.timeMs),
   }));
@@ -54,9 +65,9 @@ export async function getResultTable(
 }
 
 function cellOf(result: LabResult): ResultCell {
-  const { written = '', range, rangeFrom, isConverted } = result;
+  const { written = '', range, borrowedRemark, isConverted } = result;
   const cell = { ...valueView(result), day: localDay(written), hasTime: written.includes('T') };
-  if (range === undefined || rangeFrom !== undefined || isConverted) return cell;
+  if (range === undefined || borrowedRemark !== undefined || isConverted) return cell;
   // The range has no unit, so the value must not be shown in the reader's.
   return { ...cell, reading: undefined, range: [range[0] ?? -Infinity, range[1] ?? Infinity] };
 }

@@ -144,7 +144,7 @@ export function labResultPlot(
     lines: [
       {
         code,
-        usual: range === null ? null : [range[0] ?? -Infinity, range[1] ?? Infinity],
+        usual: bandOf({ range, results }),
         values: Float64Array.from(numbers, ({ value = Number.NaN }) => value),
         isEntered: null,
         bounds: Int8Array.from(numbers, ({ bound }) => sideOf(bound)),
@@ -155,6 +155,15 @@ export function labResultPlot(
     hasOtherPatient: numbers.some((one) => one.mayBeOtherPatient),
   };
 }
+
+/** The band of a test's plot. There is none if it would make a result look normal that nobody has judged. */
+export const bandOf = ({
+  range,
+  results,
+}: Pick<LabResultSeries, 'range' | 'results'>): [number, number] | null =>
+  range === null || results.some(({ unjudged, flags }) => unjudged && flags.length === 0)
+    ? null
+    : [range[0] ?? -Infinity, range[1] ?? Infinity];
 
 /** Aligns readings with the same time into rows, with a column for each vital sign. No reading is dropped. */
 function rowsOf(columns: readonly (readonly SeriesReading[])[]): (SeriesReading | undefined)[][] {

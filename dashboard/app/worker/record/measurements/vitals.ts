@@ -7,6 +7,7 @@ import {
   latestValuePhrase,
   latestValues,
   previousValue,
+  readingDetails,
   seriesOf,
   seriesWithCode,
   type LatestValue,
@@ -25,6 +26,8 @@ export interface ReadingView {
   /** The value with its unit. */
   value: Phrase;
   reading?: PlainReading;
+  /** What qualifies it, such as the flow of oxygen. */
+  details?: Phrase;
   timeMs: number;
   /** Set if the source gave no time of day. */
   date?: string;
@@ -117,6 +120,7 @@ function vitalOf(newest: LatestValue, all: readonly Series[], isGapless: IsGaple
 const readingOf = (one: LatestValue): ReadingView => ({
   value: latestValuePhrase(one),
   ...plainPoint(one.code, one.readings),
+  ...readingDetails(one.readings),
   timeMs: one.timeMs,
   ...(one.written?.includes('T') === false && { date: one.written }),
   ...(one.readings.some((part) => part?.mayBeOtherPatient) && { mayBeOtherPatient: true }),

@@ -1,0 +1,51 @@
+/**
+ * Finds the laboratory values that their source shows neither to be normal nor to be abnormal. We have no normal ranges
+ * for laboratory tests, and a value within the urgent limits may be far from normal.
+ */
+import { categoryOf, isLabResult } from '../category.ts';
+import type { RecordContext } from '../meaning/record-context.ts';
+import { parentsOf } from '../meaning/result-parents.ts';
+import { hasSensorCode } from '../meaning/test-identity.ts';
+import { objectsOf, type JsonObject } from '../resource.ts';
+import { oxygenTherapyIn } from '../vitals/bedside-findings.ts';
+import type { Measurement } from './interpret.ts';
+import type { PatientDemographics } from './reference-range.ts';
+import { isShownNormal, isUrgent, standsOut, type ScreenedMeasurement } from './screen.ts';
+
+/** Whether an Observation comes from a laboratory, by its category, its specimen or its report. */
+export const isFromLaboratory = (observation: JsonObject, context: RecordContext): boolean =>
+  isLabResult(observation) ||
+  (categoryOf(observation) === 'other' &&
+    (observation['specimen'] !== undefined || parentsOf(observation, context).some(isLabResult)));
+
+/**
+ * Whether a value is a laboratory test's. A common blood test is one under any category. Glucose is also a vital sign,
+ * so it counts only if a laboratory measured it.
+ */
+export function isLabValue(
+  { test, part }: Measurement,
+  observation: JsonObject,
+  context: RecordContext,
+): boolean {
+  if (test?.sign === undefined && test?.analyte !== undefined) return true;
+  const isTest =
+    test?.sign === undefined
+      ? oxygenTherapyIn(part) === undefined
+      : test.analyte !== undefined && !('valueSampledData' in part) && !hasSensorCode(part);
+  return isTest && isFromLaboratory(observation, context);
+}
+
+/** `unusable-range`: the range is for somebody else, cannot be read, or does not decide a value such as "<5". */
+export type UnjudgedReason = 'no-range' | 'unusable-range';
+
+/** Why a laboratory's number has no mark although it may be abnormal. Undefined for any other value. */
+export function unjudgedReason(
+  one: ScreenedMeasurement,
+  observation: JsonObject,
+  patient: PatientDemographics,
+  context: RecordContext,
+): UnjudgedReason | undefined {
+  if (one.reported === undefined || isUrgent(one) || !isLabValue(one, observation, context)) return undefined;
+  if (standsOut(one) || isShownNormal(one, patient)) return undefined;
+  return objectsOf(one.part['referenceRange']).length === 0 ? 'no-range' : 'unusable-range';
+}

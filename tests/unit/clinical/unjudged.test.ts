@@ -1,0 +1,103 @@
+import { expect, it } from 'vitest';
+import {
+  createRecordContext,
+  ENGLISH_DISPLAY_MESSAGES,
+  latestValueLines,
+  patientSummaryLines,
+  resourceListLines,
+  screenRecord,
+  trendLines,
+} from '#client/clinical';
+import {
+  flag,
+  observation,
+  part,
+  pressure,
+  range,
+  result,
+  RESULT_TIME,
+  SENSED,
+  snomed,
+  VITAL,
+} from './results.ts';
+
+const contextOf = (...resources) => createRecordContext(resources, { nowMs: Date.parse(RESULT_TIME) });
+const linesOf = (view, ...resources) => view(contextOf(...resources), ENGLISH_DISPLAY_MESSAGES).join('\n');
+const VIEWS = [resourceListLines, latestValueLines, trendLines, patientSummaryLines];
+const potassium = (value, ...more) => result('2823-3', [value, 'mmol/L'], ...more);
+const UNKNOWN_FOCUS = { focus: [{ reference: 'urn:uuid:1' }] };
+
+it.each([
+  ['a haemoglobin without a range', true, result('718-7', [72, 'g/L'])],
+  ['a number in a text', true, result('718-7', '72 g/L')],
+  ['a laboratory’s glucose', true, result('14749-6', [7.5, 'mmol/L'])],
+  [
+    'a component',
+    true,
+    observation({ code: { text: 'Panel' }, component: [part('2823-3', [5.9, 'mmol/L'])] }),
+  ],
+  ['a result inside a report', true, { resourceType: 'DiagnosticReport', contained: [potassium(5.9)] }],
+  ['an INR among the vital signs', true, result('6301-6', [4.9, '{INR}'], VITAL)],
+  ['a device’s high INR among the vital signs', true, result('6301-6', [4.9, '{INR}'], SENSED, range('2-3'))],
+  ['a range that cannot be read', true, potassium(5.9, range('see report'))],
+  ['a flag that only says "up"', true, potassium(5.9, flag('U'))],
+  ['an urgent value with an unknown focus', true, potassium(7, UNKNOWN_FOCUS)],
+  ['a value within its range', false, potassium(4.2, range('3.5-5.1'))],
+  ['a value flagged as normal', false, potassium(4.2, flag('N'))],
+  ['a meter’s glucose', false, result('15074-8', [7.5, 'mmol/L'], VITAL)],
+  ['a sensor’s glucose', false, result('105272-9', [7.5, 'mmol/L'])],
+  ['an old result', false, potassium(5.9, { effectiveDateTime: '2025-01-01' })],
+  ['a withdrawn result', false, potassium(5.9, UNKNOWN_FOCUS, { status: 'entered-in-error' })],
+  ['a relative’s result', false, potassium(5.9, { focus: [{ reference: 'RelatedPerson/1' }] })],
+])('%s needs a review: %s', (_, needsReview, resource) => {
+  expect(screenRecord(resource, contextOf(resource))).toMatchObject({ findings: [], needsReview });
+});
+
+it.each(VIEWS)('%o says that a result has no range, and borrows one only to warn', (view) => {
+  const lender = potassium(4, range('3.5-5.1'), { effectiveDateTime: '2025-01-01' });
+  expect(linesOf(view, lender)).not.toMatch(/range/);
+  expect(linesOf(view, lender, potassium(4.4))).toContain('4.4 mmol/L (no range or flag)');
+  expect(linesOf(view, lender, potassium(5.9))).toMatch(
+    /5.9 mmol\/L \(high, no range or flag, marked by .*2025/,
+  );
+  expect(linesOf(view, potassium(5.9, range('see report')))).toContain(
+    'could not be compared with its range',
+  );
+});
+
+it('says which of a report’s results has no range', () => {
+  const contained = [
+    potassium(5.9, { id: 'k' }),
+    result('2951-2', [140, 'mmol/L'], range('135-145'), { id: 'na' }),
+  ];
+  const report = {
+    resourceType: 'DiagnosticReport',
+    contained,
+    result: [{ reference: '#k' }, { reference: '#na' }],
+  };
+  expect(linesOf(resourceListLines, report)).toMatch(/5.9 mmol\/L \(no range or flag\); [^(]*140 mmol\/L$/);
+});
+
+const saturation = (...more) => result('59408-5', [93, '%'], VITAL, ...more);
+const named = (code, text) => ({ coding: [{ system: 'http://loinc.org', code }], text });
+const flow = part(named('3151-8', 'Flow'), [6, 'L/min']);
+
+it.each([
+  [/93 % \(.*Flow: 6 L\/min/, [saturation({ component: [flow] })]],
+  [/93 % \(.*Flow: 6 L\/min/, [saturation(), observation(flow, VITAL)]],
+  [
+    /93 % \(.*On oxygen/,
+    [saturation(), observation({ code: { ...snomed('371825009'), text: 'On oxygen' } }, VITAL)],
+  ],
+  [/^(?!.*Flow)/s, [saturation(), observation(flow, VITAL, { effectiveDateTime: '2026-11-21T07:00:00Z' })]],
+  [
+    /\(Position: Standing\)/,
+    [pressure(110, 70, { component: [...pressure(110, 70).component, part('Position', 'Standing')] })],
+  ],
+  [
+    /11 kPa \(.*FiO2: 60 %/,
+    [result('2703-7', [11, 'kPa'], { component: [part(named('3150-0', 'FiO2'), [60, '%'])] })],
+  ],
+])('the latest value and its trend match %s', (expected, resources) => {
+  for (const view of [latestValueLines, trendLines]) expect(linesOf(view, ...resources)).toMatch(expected);
+});
