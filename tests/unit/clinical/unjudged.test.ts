@@ -65,6 +65,18 @@ it.each(VIEWS)('%o says that a result has no range, and borrows one only to warn
   );
 });
 
+it.each([latestValueLines, patientSummaryLines])(
+  '%o shows a result with an unknown focus, which replaces nothing',
+  (view) => {
+    const lines = linesOf(
+      view,
+      potassium(4, { effectiveDateTime: '2025-01-01' }),
+      potassium(7, UNKNOWN_FOCUS),
+    );
+    expect(lines).toMatch(/not identified here.*7 mmol\/L \(critical, high\).*\n.*4 mmol\/L/);
+  },
+);
+
 it('says which of a report’s results has no range', () => {
   const contained = [
     potassium(5.9, { id: 'k' }),

@@ -10,7 +10,7 @@ import { isEmptyPhrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import { withoutRangeNotes } from '../line.ts';
 import { isBlankObservation } from '../resources/rule.ts';
-import { otherSubject } from '../other-subject.ts';
+import { otherSubject, unknownFocus } from '../other-subject.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import type { ResourceDisplay } from '../types.ts';
 import { AHEAD_MS, hasDoubtedOwner } from './series.ts';
@@ -102,8 +102,15 @@ export function newestResults(
   context: RecordContext,
   isMeant: (resource: Resource) => boolean,
 ): { resource: Resource; display: ResourceDisplay }[] {
+  // A focus that is only a text, such as "Donor", is more likely a person than one that refers to an entry.
+  const isApart = (resource: Resource): boolean =>
+    !context.isStored &&
+    unknownFocus(resource, context) !== undefined &&
+    objectsOf(resource['focus']).every((one) => 'reference' in one);
   const results = context.resources
-    .filter((resource) => isMeant(resource) && otherSubject(resource, context) === null)
+    .filter(
+      (resource) => isMeant(resource) && (otherSubject(resource, context) === null || isApart(resource)),
+    )
     .map((resource) => ({ resource, display: displayResource(resource, context) }))
     .filter(({ display }) => display.standing === 'current' && display.isSafe && display.isBelieved)
     .map(({ resource, display }) => ({
@@ -116,7 +123,10 @@ export function newestResults(
     }));
   const tests = Map.groupBy(
     results,
-    ({ resource }) => resource.resourceType + testIdentity(resource, resource, context).key,
+    ({ resource }) =>
+      resource.resourceType +
+      testIdentity(resource, resource, context).key +
+      (isApart(resource) ? JSON.stringify(resource['focus']) : ''),
   );
   const current = new Set([...tests.values()].flatMap((test) => currentResults(test, context)));
   // Results with the same time stay in record order.

@@ -65,6 +65,21 @@ it.each([
   expect(sent.map((input) => JSON.stringify(input).includes('2024-12-31'))).toEqual([true, true]);
 });
 
+it('the result form stores the last range only on request, and only for its test', async () => {
+  worker.answer('record.getLastRange', { low: 3.5, high: 5.1, time: { date: '2024-03-04' } });
+  await openForm('result', 'doctor');
+  await fill('Test', 'Sodium');
+  await fill('Result', '5.9 mmol/L');
+  await press(/^Use the range of .*2024.*3.5.*5.1/);
+  await fill('Test', 'Potassium');
+  expect(field('Upper reference limit').value).toBe('');
+  await press(/^Use the range/);
+  await submit();
+  expect(worker.inputs('entry.addChartEntry')).toMatchObject([
+    { entry: { test: 'Potassium', value: 5.9, low: 3.5, high: 5.1 } },
+  ]);
+});
+
 it('the form for wishes needs a living will or an answer about donation', async () => {
   await openForm('wishes', 'patient');
   await submit();

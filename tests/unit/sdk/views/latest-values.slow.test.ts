@@ -78,6 +78,8 @@ async function openChart() {
     ],
     effectiveDateTime: new Date(network.timeMs - days * DAY_MS).toISOString(),
     ...coded(test, value),
+    // A result without a range or flag would make readers open its test's other newest results.
+    ...(TESTS[test][2] === 'laboratory' && { interpretation: [{ coding: [{ code: 'N' }] }] }),
     ...more,
   });
   const write = (resources: Resource[], writer = alice) =>
@@ -155,6 +157,23 @@ it('names the period first, then walks, and lists its result for the next device
   expect(await list()).toBeUndefined();
   expect((await read()).lines).toEqual(FIRST);
   expect(await list()).toBeDefined();
+});
+
+it('replaces a list of 0.8.0, which lacks a test filed as a vital sign, and 0.8.0 then keeps ours', async () => {
+  const { network, alice, patient, result, write, read, list, renew, pass } = await openChart();
+  await write([result('egfr', 12, 62, { category: [{ coding: [{ code: 'vital-signs' }] }] })]);
+  pass(200 * DAY_MS);
+  await read();
+  const installed = await releasedClientOf('0.8.0', network, alice.keys);
+  expect([await renew(installed), await list()]).toEqual([true, undefined]);
+  expect((await read()).lines).toContain('eGFR 12 24');
+
+  const ours = await list();
+  const chart = (await releasedClientOf('0.8.0', network, alice.keys)).chart({ patient });
+  await chart.keyInformation({ isWhole: true });
+  expect(await chart.updateCheckpoint()).toBe(false);
+  expect((await read()).lines).toContain('eGFR 12 24');
+  expect((await list())?.height).toBe(ours.height);
 });
 
 it('lets writers keep the list, and leaves the walk for a withdrawn value’s predecessor to a reader', async () => {
