@@ -4,6 +4,7 @@ import * as z from 'zod/mini';
 import { parseJsonFile } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
+import { ERROR_TEXTS } from '#node/api/error-texts.ts';
 import {
   EXIT,
   JSON_OPTION,
@@ -54,15 +55,19 @@ interface Difference {
   what: 'absent' | 'other' | 'too-long';
 }
 
-type FileResponse = { kind: 'served'; hash: string } | { kind: 'absent' | 'too-long' | 'no-answer' };
+type FileResponse =
+  | { kind: 'served'; hash: string }
+  | { kind: 'absent' | 'too-long' }
+  | { kind: 'no-answer'; status?: number };
 
 /** Requests a file as a browser does. */
 async function fetchFile(url: string, signal: AbortSignal): Promise<FileResponse> {
   try {
     const limits = AbortSignal.any([signal, AbortSignal.timeout(FILE_TIMEOUT_MS)]);
     const response = await fetch(url, { redirect: 'manual', signal: limits });
-    // A busy node, or a proxy whose node is down, says nothing about the file.
-    if (response.status === 429 || response.status >= 502) return { kind: 'no-answer' };
+    const { status } = response;
+    // A refusal or a failure, of the node or of its proxy, says nothing about the file.
+    if (status >= 400 && status !== 404 && status !== 410) return { kind: 'no-answer', status };
     if (!response.ok) return { kind: 'absent' };
     const bytes = new Uint8Array(await response.arrayBuffer());
     if (bytes.length > FILE_BYTES_MAX) return { kind: 'too-long' };
@@ -73,15 +78,25 @@ async function fetchFile(url: string, signal: AbortSignal): Promise<FileResponse
   }
 }
 
+function noAnswer(node: string, status: number | undefined): ClientError {
+  if (status === undefined) return new ClientError('unreachable', { node });
+  const { status: hostRefused, ...text } = ERROR_TEXTS['host-refused'];
+  if (status === hostRefused)
+    return new ClientError('refused', { node }, { api: { code: 'host-refused', ...text } });
+  const what = `The server answered with status ${status}, so the files were not compared.`;
+  return new ClientError('unreachable', { node, status, what });
+}
+
+/** @throws ClientError if a file could not be fetched */
 async function findDifferences(
   origin: string,
   manifest: Manifest,
   signal: AbortSignal,
-): Promise<Difference[] | undefined> {
+): Promise<Difference[]> {
   const found: Difference[] = [];
   for (const [path, wanted] of Object.entries(manifest.files)) {
     const answer = await fetchFile(`${origin}${path}`, signal);
-    if (answer.kind === 'no-answer') return undefined;
+    if (answer.kind === 'no-answer') throw noAnswer(origin, answer.status);
     if (answer.kind !== 'served') found.push({ path, what: answer.kind });
     else if (answer.hash !== wanted) found.push({ path, what: 'other' });
   }
@@ -101,7 +116,6 @@ async function verify(args: CommandArgs): Promise<ExitCode> {
   const origin = parseNodeOrigin(options.requiredText('node'));
   const manifest = readManifest(args);
   const differences = await findDifferences(origin, manifest, io.signal);
-  if (differences === undefined) throw new ClientError('unreachable', { node: origin });
   const declared = await declaredRelease(args);
   const isDeclared = declared === undefined ? undefined : declared === manifest.hash;
   const isSame = differences.length === 0;

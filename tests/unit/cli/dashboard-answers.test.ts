@@ -23,11 +23,21 @@ async function verify(status: number, words: string[] = [], signal = new AbortCo
 it.each([
   [200, 0],
   [302, 1],
+  [403, 4],
   [404, 1],
   [429, 4],
+  [500, 4],
   [502, 4],
 ])('phr dashboard verify turns the status %i into exit code %i', async (status, code) => {
   expect(await verify(status)).toMatchObject({ code });
+});
+
+it.each([
+  [421, 'api.publicOrigin'],
+  [403, 'status 403'],
+])('phr dashboard verify explains the status %i, and claims no difference', async (status, text) => {
+  const { out, err } = await verify(status);
+  expect([out, err.replaceAll(/\s+/g, ' ')]).toEqual(['', expect.stringContaining(text)]);
 });
 
 it('phr dashboard verify reports an interruption', async () => {
