@@ -166,6 +166,7 @@ export const CLIENT_ERROR_REASONS = {
     'refused',
     'a patient cannot move while suspended, or during a claim or recovery; the same goes for a guardian who asked',
   ],
+  'profile-too-long': ['input-invalid', 'profile'],
   'move-details-needed': [
     'input-invalid',
     "the request lacks the patient's current details; enter them from the chart",

@@ -17,6 +17,8 @@ export function messageOf(
   { what, api, reason }: { what: unknown; api: ApiErrorBody | undefined; reason: string | undefined },
 ): string {
   if (api !== undefined) return `${code}: ${describeRefusal(api, reason)}`;
+  if (reason === 'profile-too-long')
+    return `${code}: The details are too long (${String(what)}). Shorten the message or another long field.`;
   return `${code}: ${typeof what === 'string' ? sentenceFor(code, what) : (lookUp(CLIENT_ERROR_TEXTS, code)?.[0] ?? UNKNOWN)}`;
 }
 

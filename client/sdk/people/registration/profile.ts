@@ -13,7 +13,7 @@ import {
 } from '#crypto';
 
 import type { Person, PersonRole } from '#consensus/ledger';
-import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
+import { ClientError, errorFor, PROFILE_BYTES_MAX } from '#node/api';
 import { uniqueBy } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -88,8 +88,14 @@ export function completeProfile(init: ProfileInit): Profile {
     field === undefined
       ? `a profile has only ${Object.keys(emptyProfile).join(', ')}`
       : `profile.${String(field)}`;
-  throw new ClientError('input-invalid', { what });
+  throw refusalOf(parsed.error, what);
 }
+
+/** The only custom check of a text is that of its length. */
+const refusalOf = ({ issues: [issue] }: z.core.$ZodError, what: string): ClientError =>
+  issue?.code === 'too_big' || (issue?.code === 'custom' && issue.path[0] !== 'birthDate')
+    ? errorFor('profile-too-long', { what })
+    : new ClientError('input-invalid', { what });
 
 /** The context that binds a profile box to its network, sender and recipient. */
 const profileBoxContext = (chainId: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array =>
@@ -206,7 +212,7 @@ export function profileBlock(
 ): Uint8Array {
   const { backend, chainId, keys } = connection;
   const parsed = profileSchema.safeParse(init.profile);
-  if (!parsed.success) throw new ClientError('input-invalid', { what: 'profile' });
+  if (!parsed.success) throw refusalOf(parsed.error, 'profile');
   const shown = { ...parsed.data, birthDate: '', sex: '', contact: '', message: '' } satisfies Profile;
   const author = { id: keys.id, keys: keys.publicKeys };
   const { about = author } = init;
@@ -221,6 +227,7 @@ export function profileBlock(
     shown: isPublic(init.role) ? shown : null,
     boxes,
   });
-  if (block.length > PROFILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'profile' });
+  // Each administrator gets a copy, so fields that are within their own limits may not fit.
+  if (block.length > PROFILE_BYTES_MAX) throw errorFor('profile-too-long');
   return block;
 }

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { nobleBackend } from '#crypto';
 import { emptyProfile, type PhrClient, type Profile } from '#client/sdk';
+import { profileBlock } from '../../../../client/sdk/people/registration/profile.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 
 const network = new FakeNetwork(nobleBackend);
@@ -95,5 +96,18 @@ describe('the profile of a registration', () => {
       code: 'input-invalid',
     });
     expect(network.requests.length).toBe(before);
+  });
+
+  it.each([
+    ['one field', 'x'.repeat(1001), 0],
+    ['the copies for eight administrators', 'م'.repeat(1000), 8],
+  ])('says that it is too long for %s', (_, message, count) => {
+    const administrators = Array.from({ length: count }, (_, i) => network.person(`office ${i}`)).map(
+      ({ id, publicKeys: keys }) => ({ id, keys }),
+    );
+    const connection = { backend: nobleBackend, chainId: network.chainId, keys: maria.keys };
+    expect(() =>
+      profileBlock(connection, { role: 'patient', administrators, profile: { ...MARIA, message } }),
+    ).toThrow('too long');
   });
 });
