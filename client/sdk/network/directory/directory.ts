@@ -104,9 +104,12 @@ export class Directory {
 
   /** Returns the newest events in a time range, with a cursor for the older ones. */
   async eventsIn(range: EventRange, options: CallOptions = {}): Promise<LedgerEventPage> {
-    const limit = range.patient === undefined ? DIRECTORY_LINES_MAX : 1;
+    const { patient, ...everybody } = range;
+    const limit = patient === undefined ? DIRECTORY_LINES_MAX : 1;
     const busy = await this.#newest([directoryListKeys.blocks], decodeNonEmptyBlock, { ...options, limit });
-    const { readEventPage } = await import('./event-pages.ts').catch(throwUnreachable);
+    const { PAGE_BLOCKS, readEventPage } = await import('./event-pages.ts').catch(throwUnreachable);
+    // Some events leave no audit line, so no block is skipped while one page holds them all.
+    if (patient !== undefined && busy.older < PAGE_BLOCKS) return await this.eventsIn(everybody, options);
     return await readEventPage(this.#connection, busy, range, options);
   }
 

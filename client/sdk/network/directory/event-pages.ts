@@ -12,7 +12,7 @@ import { chunks } from '../collections.ts';
  * Page size limits. A page always ends at a block boundary, once it has reached this many events or blocks.
  */
 const PAGE_EVENTS = 1_000;
-const PAGE_BLOCKS = 256;
+export const PAGE_BLOCKS = 256;
 const BLOCKS_AT_ONCE = 32;
 
 export interface EventRange {

@@ -61,7 +61,7 @@ export interface EventPage {
   found: number;
   /** Where to continue scanning, and the time reached; null if no older event can match. */
   next: LedgerEventPage['next'];
-  /** Set if a patient's own audit list was used, which omits added records. */
+  /** Set if a patient's own audit list was used, which omits added records and whatever else leaves no line. */
   isWithoutRecords: boolean;
   /** The number of events in the whole ledger. */
   total: number;
@@ -141,7 +141,7 @@ export async function allMatchingEvents(
   return { rows: rows.toReversed(), height };
 }
 
-/** A patient's audit list covers all of that patient's events, however old, except added records. */
+/** A patient's audit list finds her events however old they are, except those that leave no line in it. */
 async function rangeOf(client: PhrClient, filter: EventFilter, options: CallOptions): Promise<EventRange> {
   const { groups, fromMs, toMs } = filter;
   const times = { ...(fromMs === null ? {} : { fromMs }), ...(toMs === null ? {} : { toMs }) };

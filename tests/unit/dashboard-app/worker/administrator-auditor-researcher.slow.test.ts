@@ -192,9 +192,7 @@ describe('auditor worker calls', () => {
     expect(hers.found).toBeLessThan(all.total);
     const { rows, isWithoutRecords } = await page({ concerning: maria });
     expect(isWithoutRecords).toBe(true);
-    expect(rows).toEqual(
-      hers.rows.filter(({ kind }) => kind !== 'record.anchor' && kind !== 'emergency.confirm'),
-    );
+    expect(rows).toEqual(hers.rows.filter(({ kind }) => kind !== 'record.anchor'));
     expect((await page({ concerning: maria, groups: ['records'] })).found).toBe(
       hers.rows.filter(({ kind }) => kind === 'record.anchor').length,
     );
