@@ -7,6 +7,7 @@ import {
   HEART_RATE,
   STEPS,
   SYSTOLIC,
+  TEMPERATURE,
   WEIGHT,
   type VitalSign,
 } from '../../codes/vital-sign-codes.ts';
@@ -166,8 +167,9 @@ function withUnitsInNames(columns: readonly ImportColumn[]): ImportColumn[] {
     const unit = unitOf(column);
     // Beside `WeightM`, the G of `WeightG` is an initial.
     const isPerson = person?.length === 1 && columns.some((one) => one.person && unitOf(one) === undefined);
+    const wasUnread = column.role === TEMPERATURE && /degrees/i.test(column.text);
     return unit === undefined || isPerson || (qualified && column.role)
-      ? column
+      ? { ...column, ...(wasUnread && { wasUnread }) }
       : { ...rest, role: qualified?.role ?? column.role, unit, wasUnread: person === undefined };
   });
 }

@@ -47,6 +47,7 @@ export const isEvening = (word: string): boolean => EVENING.has(word);
 
 export function isNeutralWord(word: string, role?: VitalRole): boolean {
   const isCuff = role === 'pressure' || role === HEART_RATE || role?.ucum === 'mm[Hg]';
+  if (role === TEMPERATURE && word === 'degrees') return true;
   return NEUTRAL.has(word) || /^\d{1,2}h?$/.test(word) || (isCuff && CUFF.has(word));
 }
 

@@ -240,6 +240,22 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['1.95 ms: 58 -6 -13 3'],
   },
   {
+    name: 'a table in degrees C',
+    file: 'diary.csv',
+    content: `Date,Temperature (degrees C)\n${TIME},38.5\n`,
+    options: { columns: { 'Temperature (degrees C)': 'temperature' } },
+    show: quantity,
+    shown: [38.5],
+  },
+  {
+    name: 'an ECG with symptoms',
+    file: 'ecg.csv',
+    content:
+      'Recorded Date,2024-04-12 10:15:00 +0000\nClassification,Sinus Rhythm\nSymptoms,Fainting,Fatigue\nSample Rate,512 hertz\n\n1.5\n2.5\n',
+    show: ({ component, note }) => component && note?.[0].text,
+    shown: ['Symptoms: Fainting, Fatigue'],
+  },
+  {
     name: 'DSTU2 XML with two dosages',
     file: 'order.xml',
     content: `<MedicationOrder xmlns="http://hl7.org/fhir"><id value="m"/><dateWritten value="${TIME}"/><status value="active"/><medicationCodeableConcept><text value="Prednisolone"/></medicationCodeableConcept><dosageInstruction><text value="40 mg"/></dosageInstruction><dosageInstruction><text value="then 5 mg"/></dosageInstruction></MedicationOrder>`,
