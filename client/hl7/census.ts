@@ -2,6 +2,8 @@
  * An in-memory list of the patients in the server's care, so that messages about other people need no lookup.
  */
 import {
+  birthYearOf,
+  compareBirthDates,
   compareDetails,
   detailsAgree,
   differInScript,
@@ -30,7 +32,7 @@ export class Census {
   readonly #known: KnownPatients;
   #entries = new Map<string, Entry>();
   #byNumber = new Map<unknown, Entry[]>();
-  #byBirthDate = new Map<unknown, Entry[]>();
+  #byBirthYear = new Map<string, Entry[]>();
   #isRead = false;
   #isComplete = true;
 
@@ -74,7 +76,7 @@ export class Census {
     this.#entries = entries;
     this.#isRead = true;
     if (isSame) return;
-    this.#byBirthDate = Map.groupBy(entries.values(), ({ person }) => person['birthDate']);
+    this.#byBirthYear = Map.groupBy(entries.values(), ({ person }) => birthYearOf(person['birthDate']));
     this.#byNumber = new Map();
     for (const entry of entries.values())
       for (const value of new Set(identifiersOf(entry.person).map((one) => one['value'])))
@@ -126,25 +128,20 @@ export class Census {
 
   /** The patients who may be this person by their details. */
   lookalikes(sent: JsonObject): string[] {
-    const birthDate = textOf(sent['birthDate']);
-    if (birthDate === undefined) return [];
-    // If the patient has another number in the same system, a duplicate registration is assumed only if the
-    // family name matches too.
-    const sharesFamily = (person: JsonObject): boolean =>
-      nameWords(person, 'family').some((word) => nameWords(sent, 'family').includes(word));
-    return (this.#byBirthDate.get(birthDate) ?? [])
-      .filter(
-        ({ person }) =>
-          mayBeSame(sent, person) && (!this.numbers.differ(sent, person) || sharesFamily(person)),
-      )
-      .map(({ id }) => id);
+    const isAlike = ({ person }: Entry): boolean => {
+      const born = compareBirthDates(sent['birthDate'], person['birthDate']);
+      if (born === 'different' || born === 'unknown' || !mayBeSame(sent, person)) return false;
+      // The family name must match too if only the year agrees, or if she has another number in the same system.
+      return (born === 'same' && !this.numbers.differ(sent, person)) || shareFamilyName(sent, person);
+    };
+    return (this.#byBirthYear.get(birthYearOf(sent['birthDate'])) ?? []).filter(isAlike).map(({ id }) => id);
   }
 }
 
 /** Whether too few details can be compared to notice a wrong number. */
 export function restsOnNumber(sent: JsonObject, stored: JsonObject): boolean {
   const { given, family, born } = compareDetails(sent, stored);
-  return given === 'unknown' || (family === 'unknown' && born === 'unknown');
+  return given === 'unknown' || (family === 'unknown' && born !== 'same');
 }
 
 /** Whether the details are alike enough to leave the decision to staff. This never files a message. */
@@ -152,12 +149,18 @@ export function mayBeSame(sent: JsonObject, stored: JsonObject): boolean {
   const details = compareDetails(sent, stored);
   const isOtherScript = differInScript(sent, stored);
   const sharesGiven = nameWords(stored, 'given').includes(nameWords(sent, 'given')[0] ?? '');
+  // A family name may change, but a year of birth is too little to show that it has.
+  const mayBeRenamed =
+    details.born === 'same' || (details.born === 'partial' && shareFamilyName(sent, stored));
   return detailsAgree({
     ...details,
     ...((isOtherScript || sharesGiven) && { given: 'same' }),
-    ...((isOtherScript || details.born !== 'unknown') && { family: 'same' }),
+    ...((isOtherScript || mayBeRenamed) && { family: 'same' }),
   });
 }
+
+const shareFamilyName = (a: JsonObject, b: JsonObject): boolean =>
+  nameWords(a, 'family').some((word) => nameWords(b, 'family').includes(word));
 
 const identifiersOf = (person: JsonObject): JsonObject[] => objectsOf(person['identifier']);
 

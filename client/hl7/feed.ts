@@ -17,6 +17,7 @@ import {
   confirmationsOf,
   identitiesOf,
   labelsOf,
+  matchingLabels,
   numberLabels,
   urgentLabelsOf,
 } from './identities.ts';
@@ -166,14 +167,14 @@ export class Hl7Feed {
       const entry = inbox.find(id);
       if (entry === undefined) return 'gone';
       if (entry.reason === 'too-large' || entry.reason === 'partly-read') return entry.reason;
-      const { message } = this.read(entry);
+      const reading = this.read(entry);
+      const { message } = reading;
       if (message === undefined) return 'unreadable';
       const failure = await this.#attempt((filing) => filing.write(patient, [message], decision));
       if (failure !== undefined) return failure;
       this.#confirm(entry, message.patient, patient);
-      inbox.finish([id]);
+      this.#finish([{ ...reading, message }], patient);
       inbox.retryAll();
-      this.counts.filed += 1;
       return 'filed';
     });
   }
@@ -232,9 +233,9 @@ export class Hl7Feed {
     this.#censusDueMs = performance.now() + CENSUS_MS[filing.records.isInstitution ? 'indexed' : 'unindexed'];
     const isDaily = Date.now() >= this.#inCareDueMs;
     await this.census.refresh(filing.records, (changed, everybody) => {
-      if (changed.length > 0) inbox.release(changed.flatMap(urgentLabelsOf));
+      if (changed.length > 0) inbox.release(matchingLabels(changed, urgentLabelsOf));
       if (changed.length > 0 || isDaily)
-        inbox.patients.noteInCare((isDaily ? everybody() : changed).flatMap(careLabels));
+        inbox.patients.noteInCare((isDaily ? everybody() : changed).flatMap((one) => careLabels(one)));
     });
     if (isDaily) this.#inCareDueMs = Date.now() + DAY_MS;
   }
@@ -397,6 +398,6 @@ function placementOf([{ entry, people, prior }, reason]: Outcome): Placement {
     id,
     reason,
     dueMs,
-    labels: isLabelled ? [] : [...people, prior].flatMap(urgent ? urgentLabelsOf : labelsOf),
+    labels: isLabelled ? [] : [...people, prior].flatMap((one) => (urgent ? urgentLabelsOf : labelsOf)(one)),
   };
 }

@@ -5,6 +5,7 @@
 import { utf8 } from '#crypto';
 import {
   at,
+  compareBirthDates,
   compareDetails,
   detailsAgree,
   isObject,
@@ -119,7 +120,7 @@ export class Filing {
 
   #planNumbers(patient: string, draft: ChartDraft, sent: JsonObject): Map<string, Resource> {
     const person = draft.get(draft.subject) ?? { resourceType: 'Patient' };
-    const isComparable = sent['birthDate'] !== undefined && person['birthDate'] !== undefined;
+    const isComparable = compareBirthDates(sent['birthDate'], person['birthDate']) !== 'unknown';
     if (
       !isComparable ||
       !detailsAgree(compareDetails(sent, person)) ||

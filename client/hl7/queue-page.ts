@@ -136,7 +136,7 @@ export class QueuePage implements StaffPage {
     // A looser match would disclose patients for whom the message cannot be filed anyway.
     const given = textOf([at(sent, 'name', 'given')].flat()[0])?.match(/\p{L}+/u)?.[0];
     const birthdate = textOf(sent['birthDate']);
-    if (given !== undefined && birthdate !== undefined) {
+    if (given !== undefined && birthdate?.length === 'YYYY-MM-DD'.length) {
       const matches = await this.#get(request, 'Patient', { given, birthdate });
       found.push(...objectsOf(at(matches, 'entry')).flatMap((entry) => objectsOf(entry['resource'])));
     }

@@ -4,7 +4,7 @@ import type { PatientMessage } from '#client/clinical/hl7';
 import { restsOnNumber, type Census } from './census.ts';
 import { teamOfWard, type Hl7FeedInit } from './feed-init.ts';
 import type { HoldReason } from './hold.ts';
-import { careLabels, numberLabels } from './identities.ts';
+import { careLabels, matchingLabels, numberLabels } from './identities.ts';
 import type { InboxEntry } from './inbox.ts';
 import { placeOf } from './skim.ts';
 
@@ -128,7 +128,7 @@ function strangerReason(
   const isOnLiveWard = (ward: string | undefined): boolean =>
     ward !== undefined && teamOfWard(wards, ward) !== undefined;
   const isExpected =
-    inbox.patients.wasInCare(people.flatMap(careLabels)) ||
+    inbox.patients.wasInCare(matchingLabels(people, careLabels)) ||
     people.some((one) => isOnLiveWard(inbox.visits.find(objectsOf(one['identifier']))?.place.ward)) ||
     (wards !== undefined && isOnLiveWard(bytes && placeOf(bytes, settings).ward));
   if (isExpected) return 'not-in-care';

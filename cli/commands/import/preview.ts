@@ -195,7 +195,7 @@ const plural = (count: number, one: string): string => `${count} ${one}${count =
 /** Lists fixable problems first, then other skipped items, then all unread columns on one line. */
 function skippedLines(leftOut: readonly SkippedImportItem[]): string[] {
   const isUnread = ({ code, about }: SkippedImportItem): boolean =>
-    code === 'column-unknown' && about?.column !== undefined;
+    code === 'column-unknown' && about?.column !== undefined && about.holds === undefined;
   const unread = leftOut.filter(isUnread).map(({ about }) => `"${about?.column}"`);
   const others = leftOut
     .filter((left) => !isUnread(left))

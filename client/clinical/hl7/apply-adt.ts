@@ -9,6 +9,7 @@ import { TERMINOLOGY } from './datatypes.ts';
 import type { PatientMessage } from './message.ts';
 import { HL7_SYSTEM } from '../codes/hl7-names.ts';
 import type { Visit } from './visit.ts';
+import { compareBirthDates } from '../identity/birth-date.ts';
 import { isRetiredName, isStated, retiredNames } from '../identity/stated-details.ts';
 
 const STATED_URL = `${HL7_SYSTEM}:stated`;
@@ -81,7 +82,11 @@ function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boo
     const retired = retiredNames(stored).filter((one) => !objectsOf(name).some((sent) => isEqual(sent, one)));
     next['name'] = [...objectsOf(name), ...retired];
   }
-  if (typeof birthDate === 'string' && !textOf(stored['birthDate'])?.startsWith(birthDate))
+  const born = textOf(stored['birthDate']) ?? '';
+  if (
+    typeof birthDate === 'string' &&
+    (compareBirthDates(birthDate, born) === 'different' || birthDate.length > born.length)
+  )
     next['birthDate'] = birthDate;
   if (telecom !== undefined) {
     const replaced = telecom === null ? ['phone'] : objectsOf(telecom).map(({ system }) => system);

@@ -4,7 +4,8 @@
  */
 import { decimalOf } from '../datatypes/decimal.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
-import { foldName, shareBirthDate } from './people.ts';
+import { compareBirthDates } from './birth-date.ts';
+import { foldName } from './people.ts';
 
 /**
  * `partial`: one side is less precise, such as an initial or a year. `close`: they differ, perhaps by a typo.
@@ -111,8 +112,8 @@ function compareNames(a: string, b: string): Agreement {
 }
 
 function compareDates(a: string, b: string): Agreement {
-  if (shareBirthDate({ birthDate: a }, { birthDate: b }))
-    return Math.min(a.length, b.length) >= 10 ? 'same' : 'partial';
+  const match = compareBirthDates(a, b);
+  if (match !== 'different') return match === 'compatible' ? 'partial' : match;
   const [year, month, day] = a.split('-');
   return b === `${year}-${day}-${month}` || isOneEditApart(a, b) ? 'close' : 'different';
 }

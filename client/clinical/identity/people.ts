@@ -1,5 +1,6 @@
 /** Compares two Patient resources. Only structured facts make them different people; names can only raise a doubt. */
 import { codingsOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { compareBirthDates } from './birth-date.ts';
 import { identifiersOf } from './versions.ts';
 
 /**
@@ -81,14 +82,6 @@ const unspaced = (parts: unknown): string =>
       .join(''),
   ).replaceAll(/\s/g, '');
 
-/** Whether two birth dates agree, allowing for one that has only a year. Undefined if a date is missing. */
-export function shareBirthDate(a: JsonObject, b: JsonObject): boolean | undefined {
-  const [first, second] = [textOf(a['birthDate']), textOf(b['birthDate'])];
-  return first === undefined || second === undefined
-    ? undefined
-    : first.startsWith(second) || second.startsWith(first);
-}
-
 export const differInSex = (a: JsonObject, b: JsonObject): boolean =>
   [a['gender'], b['gender']].includes('male') && [a['gender'], b['gender']].includes('female');
 
@@ -101,15 +94,15 @@ const personalNumbers = (person: JsonObject): string[] =>
 
 export function comparePeople(a: JsonObject, b: JsonObject): PersonMatch {
   if (a === b) return 'same';
-  const isBornAlike = shareBirthDate(a, b);
+  const born = compareBirthDates(a['birthDate'], b['birthDate']);
   const birthOrders = new Set([a, b].flatMap((one) => one['multipleBirthInteger'] ?? []));
-  if (isBornAlike === false || birthOrders.size > 1) return 'different';
+  if (born === 'different' || birthOrders.size > 1) return 'different';
   const numbers = personalNumbers(b);
   if (personalNumbers(a).some((number) => numbers.includes(number)) && !differInSex(a, b)) return 'same';
   const given = shareGivenName(a, b);
   if (given === false) return 'unsure';
-  // A family name may change, so it is compared only if the birth dates cannot confirm the match.
-  if (isBornAlike === true) return 'same';
+  // A family name may change, and a record stays hers. Whatever writes to a record also uses `compareDetails`.
+  if (born !== 'unknown') return 'same';
   const family = shareWord(nameWords(a, 'text', 'family'), nameWords(b, 'text', 'family'));
   if (family === false) return 'unsure';
   const [wordsA, wordsB] = [a, b].map((one) => new Set(nameWords(one, 'text', 'given', 'family')));

@@ -1,7 +1,8 @@
 /** Identifies the record's patient, and the resources that are about somebody else. */
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { originOf } from './origin.ts';
-import { comparePeople, differInSex, isSamePerson, lacksNameOf, shareBirthDate } from './people.ts';
+import { compareBirthDates } from './birth-date.ts';
+import { comparePeople, differInSex, isSamePerson, lacksNameOf } from './people.ts';
 import {
   isAccountReference,
   parseReference,
@@ -127,7 +128,7 @@ export class Subjects {
     // If a source already has a Patient resource for the record's owner, a second one is somebody else,
     // unless it could be a duplicate.
     const couldBeDuplicate =
-      shareBirthDate(person, this.patient) === true &&
+      ['same', 'compatible'].includes(compareBirthDates(person['birthDate'], this.patient['birthDate'])) &&
       !differInSex(person, this.patient) &&
       ![person, this.patient].some(isTwin);
     return about !== 'patient' && !couldBeDuplicate && this.#knowsHer(person) ? 'other' : 'unsure';

@@ -1,10 +1,15 @@
+import { compareBirthDates } from '../identity/birth-date.ts';
 import { fileDetailsAgree } from '../identity/details.ts';
 import { comparePeople, isSamePerson, lacksNameOf, type PersonMatch } from '../identity/people.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 
-/** Whether both have a birth date or both have a name, so that they can be compared. */
+/** Whether both have a name, or birth dates that decide without one. */
 const isComparable = (a: JsonObject, b: JsonObject): boolean =>
-  ['birthDate', 'name'].some((member) => [a, b].every((one) => hasValue(one[member])));
+  [a, b].every(({ name }) => hasValue(name)) ||
+  ['same', 'different'].includes(compareBirthDates(a['birthDate'], b['birthDate']));
+/** Whether the sex or birth order tells apart two people whose years of birth agree. */
+const isContradicted = (a: JsonObject, b: JsonObject): boolean =>
+  compareBirthDates(a['birthDate'], b['birthDate']) === 'compatible' && !fileDetailsAgree(a, b);
 const hasValue = (value: unknown): boolean => textOf(value) !== undefined || objectsOf(value).length > 0;
 
 /**
@@ -24,7 +29,9 @@ function compare(person: JsonObject, other: JsonObject): PersonMatch {
  * @param known Patients that identify the owner, from the account or the record
  */
 export function matchPatient(person: JsonObject, known: readonly JsonObject[]): PersonMatch {
-  const matches = known.filter((one) => isComparable(person, one)).map((one) => compare(person, one));
+  const matches = known.flatMap((one) =>
+    isComparable(person, one) || isContradicted(person, one) ? compare(person, one) : [],
+  );
   return (['same', 'unsure', 'different'] as const).find((match) => matches.includes(match)) ?? 'unknown';
 }
 

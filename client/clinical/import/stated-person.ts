@@ -1,9 +1,11 @@
 /**
- * The person whom a table or a device's export names. Only a date of birth is compared with the patient's, or else a
- * name that has columns of its own for its parts. Any other name may be a nickname, such as "Papa" or "Default User".
+ * The person whom a table or a device's export names. A name may be a nickname, such as "Papa" or "Default User". It is
+ * therefore compared only if it has columns of its own for its parts, or if no more than the year of birth agrees.
  */
-import { lacksNameOf, shareBirthDate } from '../identity/people.ts';
-import { textOf, type JsonObject } from '../resource.ts';
+import { compareBirthDates } from '../identity/birth-date.ts';
+import { fileDetailsAgree } from '../identity/details.ts';
+import { lacksNameOf } from '../identity/people.ts';
+import type { JsonObject } from '../resource.ts';
 import { parseTimeCell } from './table/parse-time.ts';
 import { formatSerialDate, SPREADSHEET_EPOCHS } from './table/serial-date.ts';
 
@@ -11,6 +13,8 @@ export interface StatedPerson {
   /** What the table calls the person, if it has a column or titles for people. */
   readonly label?: string;
   readonly name?: string | undefined;
+  /** The name to compare beside a year of birth, since `name` may be a number or a whole title. */
+  readonly spelledName?: string | undefined;
   /** Set if `name` is a given name with a family name. */
   readonly isFullName?: boolean;
   /** The date of birth, as it is written. */
@@ -47,27 +51,42 @@ export function birthDatesOf(text = ''): string[] {
 }
 
 /** Undefined unless the details can be compared with a patient's. */
-export function statedPerson({ name, isFullName = false, born }: StatedPerson): StatedPerson | undefined {
+export function statedPerson(details: StatedPerson): StatedPerson | undefined {
+  const { name, spelledName, isFullName = false, born } = details;
   const isDated = birthDatesOf(born).length > 0;
   return isDated || isFullName
-    ? { ...(name && { name }), ...(isFullName && { isFullName }), ...(isDated && { born }) }
+    ? {
+        ...(name && { name }),
+        ...(spelledName && { spelledName }),
+        ...(isFullName && { isFullName }),
+        ...(isDated && { born }),
+      }
     : undefined;
 }
+
+/** False for a number, such as "P-104" or "User 2". */
+export const isSpelledName = (text: string): boolean => /\p{L}/u.test(text) && !/\d/.test(text);
 
 /** The id by which a user chooses this person. */
 export const statedPersonId = ({ label, name, born = '' }: StatedPerson): string => label ?? name ?? born;
 
 /** @param known the Patients that identify the record's owner */
 export function compareStated(
-  { name = '', isFullName, born }: StatedPerson,
+  { name = '', spelledName = name, isFullName, born }: StatedPerson,
   known: readonly JsonObject[],
 ): 'same' | 'different' | 'unsure' | 'unknown' {
-  const dated = known.filter(({ birthDate }) => textOf(birthDate) !== undefined);
   const dates = birthDatesOf(born);
-  if (dates.length > 0 && dated.length > 0)
-    return dated.some((one) => dates.some((birthDate) => shareBirthDate({ birthDate }, one)))
-      ? 'same'
-      : 'different';
+  const found = new Set(
+    known.flatMap(({ birthDate }) => dates.map((one) => compareBirthDates(one, birthDate))),
+  );
+  if (found.has('same')) return 'same';
+  if (found.has('compatible')) {
+    const named = known.filter((one) => one['name'] !== undefined);
+    if (!isSpelledName(spelledName) || named.length === 0) return 'unknown';
+    const stated = { name: [{ text: spelledName }] };
+    return named.some((one) => fileDetailsAgree(stated, one)) ? 'same' : 'unsure';
+  }
+  if (found.has('different')) return 'different';
   return isFullName && known.length > 0 && known.every((one) => lacksNameOf(name, one))
     ? 'unsure'
     : 'unknown';

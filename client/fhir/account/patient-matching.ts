@@ -3,12 +3,12 @@
  * record.
  */
 import {
+  compareBirthDates,
   compareDetails,
   detailsAgree,
   isSamePerson,
   objectsOf,
   PERSON_SYSTEM,
-  shareBirthDate,
   textOf,
   type JsonObject,
   type Resource,
@@ -125,7 +125,7 @@ function claimTo({ system, value }: JsonObject, sent: JsonObject, stored: JsonOb
   const isDeskNumber = withValue.length > 0 && withValue.every((one) => one['system'] === DESK_SYSTEM);
   // The desk may use a different numbering scheme, so a match on a desk number also requires details that can
   // be compared.
-  const isCheckable = sent['birthDate'] !== undefined && stored['birthDate'] !== undefined;
+  const isCheckable = compareBirthDates(sent['birthDate'], stored['birthDate']) !== 'unknown';
   return isDeskNumber && isCheckable && ofSystem.length === 0 && system !== PERSON_SYSTEM
     ? 'desk'
     : undefined;
@@ -168,7 +168,8 @@ export class PatientMatcher {
 }
 
 export const areNamesakes = (a: Resource, b: Resource): boolean =>
-  shareBirthDate(a, b) !== false && shortNames(a).some((name) => shortNames(b).includes(name));
+  compareBirthDates(a['birthDate'], b['birthDate']) !== 'different' &&
+  shortNames(a).some((name) => shortNames(b).includes(name));
 
 /** The first and last word of each name. Middle names are ignored, because senders often leave them out. */
 const shortNames = (person: Resource): string[] =>
@@ -199,7 +200,10 @@ export function personConflict(
     place,
   }: { numbers: PatientNumbers; foundBy: 'account' | 'alias' | 'number'; place: string },
 ): FhirError | undefined {
-  const looksSame = isSamePerson({ ...sent, identifier: undefined }, stored);
+  const born = compareBirthDates(sent['birthDate'], stored['birthDate']);
+  const looksSame =
+    isSamePerson({ ...sent, identifier: undefined }, stored) &&
+    (born !== 'compatible' || compareDetails(sent, stored).family !== 'different');
   const advice = 'to correct these details, update Patient/<account number>';
   if (numbers.differ(sent, stored) && !(foundBy === 'account' && looksSame))
     return fhirError(
@@ -208,7 +212,7 @@ export function personConflict(
       `${place}: this patient has a different number in the same system; ${advice}`,
       `${place}.identifier`,
     );
-  if (foundBy === 'number' && shareBirthDate(sent, stored) === false)
+  if (foundBy === 'number' && born === 'different')
     return fhirError(
       422,
       'conflict',

@@ -3,7 +3,7 @@
  */
 import { HOUR_MS } from '#base';
 import { derivePersonKeys, equalBytes, recoveryCodeOf, toHex, type PersonKeys } from '#crypto';
-import { objectsOf, textOf } from '#client/clinical';
+import { birthYearOf, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
 import { canonicalJson } from '../format/exact-json.ts';
 import { FhirError, fhirError } from '../fhir-error.ts';
@@ -242,21 +242,45 @@ function keyOf(applicant: Applicant): string {
   ]);
 }
 
-/** The check across institutions needs a given name and a full date of birth. */
+/** The check across institutions needs a given name, and a date or year of birth. */
 const isCheckable = ({ birthDate, given }: Profile): boolean => birthDate !== '' && given !== NO_NAME;
 
 /** Placeholder for a person who has only one name. */
 const NO_NAME = '-';
 
+const wordsOf = (parts: unknown): string[] =>
+  [parts].flat().flatMap((part) => textOf(part)?.match(/[^\s,]+/g) ?? []);
+
+/** The parts of a HumanName. One that it lacks is what the others leave of its text. */
+function splitName(name: JsonObject): { family: string; given: string } {
+  const family = textOf(name['family']) ?? '';
+  const given = [name['given']]
+    .flat()
+    .flatMap((part) => textOf(part) ?? [])
+    .join(' ')
+    .trim();
+  const text = textOf(name['text'])?.trim() ?? '';
+  const known = wordsOf([family, given, name['prefix'], name['suffix']].flat()).map((word) =>
+    word.toLowerCase(),
+  );
+  const rest = wordsOf(text).filter((word) => !known.includes(word.toLowerCase()));
+  if (family !== '') return { family, given: given || rest.join(' ') };
+  if (given !== '' && rest.length > 0) return { family: rest.at(-1) ?? '', given };
+  const words = given === '' ? rest : wordsOf(given);
+  // "Neri, Maria" begins with the family name.
+  const at = given === '' && text.startsWith(`${words[0]},`) ? 0 : words.length - 1;
+  return { family: words[at] ?? '', given: words.toSpliced(at, 1).join(' ') };
+}
+
 /** The application's profile, as an administrator would see it. */
 function profileOf({ resource, place, numbers }: Applicant): Profile {
   const names = objectsOf(resource['name']);
-  const name = names.find(({ use }) => use === 'official') ?? names[0] ?? {};
-  const parts = [name['given']].flat().filter((one) => typeof one === 'string');
-  const words = (textOf(name['text']) ?? parts.join(' ')).trim().split(/\s+/);
-  const family = textOf(name['family']) ?? words.at(-1) ?? '';
-  const given = (name['family'] ?? name['text']) === undefined ? [] : parts;
-  const other = given.length > 0 ? given : textOf(name['family']) === undefined ? words.slice(0, -1) : [];
+  const { family, given } = splitName(
+    names.find(({ use }) => use === 'official') ??
+      names.find(({ use }) => use !== 'old' && use !== 'maiden') ??
+      names[0] ??
+      {},
+  );
   if (family.trim() === '')
     throw fhirError(422, 'required', `${place} needs a name to be registered`, `${place}.name`);
   const birthDate = textOf(resource['birthDate']) ?? '';
@@ -264,9 +288,9 @@ function profileOf({ resource, place, numbers }: Applicant): Profile {
   const number = textOf(numbers[0]?.['value']) ?? '';
   return {
     family,
-    given: other.join(' ').trim() || NO_NAME,
-    // An application needs a full date, not just a year.
-    birthDate: birthDate.length === 10 ? birthDate : '',
+    given: given || NO_NAME,
+    // A profile has a day or a year, but no month alone.
+    birthDate: birthDate.length === 10 ? birthDate : birthYearOf(birthDate),
     sex: sex ?? '',
     number: number.slice(0, 60),
     speciality: '',

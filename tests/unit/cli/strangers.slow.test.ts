@@ -9,6 +9,7 @@ import { utf8 } from '#crypto';
 import { IMPORT_FORMATS, type ImportFormat } from '#client/clinical';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
+import { formatImportPreview } from '../../../cli/commands/import/preview.ts';
 import { workbook } from '../clinical/import/workbook-inputs.ts';
 import { openClinic, registerAndApprove } from '../sdk/support/clinic.ts';
 
@@ -19,7 +20,8 @@ const UTC = { zone: 'UTC' };
 
 const { network } = await openClinic();
 let patients = 0;
-const newPatient = () => registerAndApprove(network, `rossi ${(patients += 1)}`, 'patient', 0, HER);
+const newPatient = (birthDate = HER.birthDate) =>
+  registerAndApprove(network, `rossi ${(patients += 1)}`, 'patient', 0, { ...HER, birthDate });
 
 const nameOf = ({ given, family }) => `${given} ${family}`;
 const resourcesOf = ({ given, family, birthDate }) => [
@@ -91,7 +93,8 @@ const FILES: Record<ImportFormat, (person: typeof HER) => File | { files: object
         Results: rowsOf(person),
       }),
     ),
-  json: ({ birthDate }) => file('a.json', JSON.stringify([{ birthDate, date: DAY, pulse: 60 }])),
+  json: ({ given, family, birthDate }) =>
+    file('a.json', JSON.stringify([{ firstName: given, lastName: family, birthDate, date: DAY, pulse: 60 }])),
   zip: (person) => file('export.zip', zipSync({ 'export/export.xml': utf8(phoneOf(person)) })),
   folder: (person) => ({ files: [{ path: 'a.csv', file: file('a.csv', tableOf(person)) }] }),
 };
@@ -119,7 +122,68 @@ it.each(Object.keys(FILES))(
   },
 );
 
+const byYear = (await newPatient('1961')).chart();
+/** These formats have no name, so a year is all that can be compared. */
+const NAMELESS = ['apple-health', 'zip'];
+
+it.each(Object.keys(FILES))('tells a patient with only a year of birth from others in %s', async (format) => {
+  const isTaken = async (person) =>
+    (await byYear.previewImport(FILES[format](person), UTC)).people.every((one) => one.isTaken);
+  const born = { birthDate: '1961-07-21' };
+  const peers = [STRANGER, { ...HER, given: 'Bob' }, { ...HER, family: 'Stone' }];
+  expect([await isTaken(HER), await isTaken({ ...HER, birthDate: '1950-04-12' })]).toEqual([true, false]);
+  for (const peer of NAMELESS.includes(format) ? [] : peers)
+    await expect(byYear.import(FILES[format]({ ...peer, ...born }), UTC)).rejects.toMatchObject({
+      code: 'somebody-else',
+    });
+});
+
+it.each([
+  [`Patient: Bob Stone  DOB: 21/07/1961||Date,Pulse|${DAY},60`, true],
+  [`Patient ID,Patient name,DOB,Date,Pulse|P17,Bob Stone,1961-07-21,${DAY},60`, true],
+  [`Patient ID,Patient name,DOB,Date,Pulse|P17,"ROSSI, MARIA",1961-07-21,${DAY},60`, false],
+  [`Name: Maria Rossi (born 21 July 1961)|User: nurse||Date,Pulse|${DAY},60`, false],
+  [`Patient: Bob Stone|Date of birth: 21/07/1961||Date,Pulse|${DAY},60`, true],
+  [`Name,Date of birth|Bob Stone,1961-07-21||Date,Pulse|${DAY},60`, true],
+  [`Date,Pulse|${DAY},60||Patient: Bob Stone  DOB: 21/07/1961`, true],
+  [`Date,Pulse|${DAY},60||Patient: Maria Rossi  DOB: 21/07/1961`, false],
+  [`Patient ID,DOB,Date,Pulse|P17,1961-07-21,${DAY},60`, false],
+  [`User,DOB,Date,Pulse|Maria,1961-07-21,${DAY},60`, false],
+])('needs the name beside her year of birth in %s', async (text, isAsked) => {
+  const { people } = await byYear.previewImport(file('a.csv', text.replaceAll('|', '\n')), UTC);
+  expect(people.some(({ isTaken }) => !isTaken)).toBe(isAsked);
+});
+
 const reader = (await newPatient()).chart();
+
+const { birthDate: HIS_BIRTH } = STRANGER;
+it.each([
+  [{ personalInfo: { dateOfBirth: HIS_BIRTH } }, true],
+  [{ export: { account: { dob: HIS_BIRTH } } }, true],
+  [{ ownerBirthDate: HIS_BIRTH }, true],
+  [{ users: [{ birthday: HIS_BIRTH }] }, true],
+  [{ dob: '0000-00-00', profile: { dob: HIS_BIRTH } }, true],
+  [{ personalInfo: { firstName: 'Bob', lastName: 'Stone' } }, true],
+  [{ personalInfo: { dateOfBirth: HER.birthDate } }, false],
+  [{ mother: { dateOfBirth: HIS_BIRTH } }, false],
+  [{ doctor: { dob: HIS_BIRTH }, patient: { dob: HER.birthDate } }, false],
+  [{ doctor: { firstName: 'Bob', lastName: 'Stone' } }, false],
+  [{ birthWeight: 1950 }, false],
+])('judges readings below %j', async (above, isStranger) => {
+  const json = file('a.json', JSON.stringify({ ...above, weights: [{ date: DAY, weight_kg: 80 }] }));
+  const { people, records } = await reader.previewImport(json, UTC);
+  expect([records, people.some(({ isTaken }) => !isTaken)]).toEqual([1, isStranger]);
+});
+
+it.each([
+  [{ name: 'Bob Stone' }, ['Bob Stone']],
+  [{ personalInfo: { fullName: 'Bob Stone' } }, ['Bob Stone']],
+  [{ profile: { name: 'Bob Stone', dob: HIS_BIRTH } }, ['Bob Stone']],
+  [{ device: { name: 'Bathroom scale' } }, []],
+])('shows the name in %j', async (above, names) => {
+  const json = file('a.json', JSON.stringify({ ...above, weights: [{ date: DAY, weight_kg: 80 }] }));
+  expect((await reader.previewImport(json, UTC)).people.map(({ name }) => name)).toEqual(names);
+});
 
 it.each([
   ['a nickname', `User,Date,Pulse|Papa,${DAY},60`, false],
@@ -188,6 +252,7 @@ it.each([
   'id_user',
   'Baby name',
   'Client no',
+  'user_code',
   'Date of birth',
 ])('asks whose rows to take if "%s" tells people apart', async (heading) => {
   const [first, second] = heading === 'Date of birth' ? ['2019-01-05', '2021-06-07'] : ['7a1', '9c4'];
@@ -234,8 +299,14 @@ it.each([
   ['asks', 'Kid,Date,Measure,Value,Unit|Anna,@1,Weight,23.5,kg|Anna,@1,Height,121,cm|Ben,@1,Weight,14.6,kg'],
   ['asks', 'Kid,Date,Weight (kg)|Anna,@1,23.5|Ben,@1,14.6|Cleo,@1,14.6|Dan,@1,14.2'],
   ['asks', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99', { Kid: 'person' }],
+  ['asks', 'Slot,Date,Weight (kg)|1,@1,62|2,@1,95|1,@2,62.2|2,@2,95.1|,@3,62.1'],
+  ['asks', 'Zq,Date,Weight (kg)|F,@1,62|M,@1,95'],
   ['warns', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99'],
+  ['warns', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99|,@2,81'],
+  ['reads', 'Zq,Date,Weight (kg)|,@1,75|Holiday,@1,57|,@2,75'],
   ['warns', 'Twin,Date,Weight (kg)|Anna,@1,14.1|Ben,@1,14.6'],
+  ['reads', 'Date,Temperature (degrees C)|@1,38.5'],
+  ['reads', 'Date,temp_degrees_f|@1,101'],
   ['reads', 'Arm,Date,Blood pressure|Left,@1,120/80|Right,@1,150/95'],
   ['reads', 'When,Date,Weight (kg)|Before,@1,74|After,@1,70.5'],
   ['reads', 'Nurse,Date,Pulse|Anna,@1,80|Ben,@2,99'],
@@ -255,12 +326,22 @@ it.each([
     expected,
     expected === 'asks',
   ]);
-  if (asked) expect(asked.about.choices.join()).toMatch(/^(Anna,Ben|1,2$)/);
+  if (asked) expect(asked.about.choices.join()).toMatch(/^(Anna,Ben|1,2$|F,M$)/);
 });
 
 it('takes one child from every table with her column', async () => {
   const table = rowsOn('Kid,Date,Weight (kg)|Anna,@1,23.5|Ben,@1,14.6||Kid,Date,Pulse|Anna,@2,80|Ben,@3,99');
   expect(await reader.previewImport(table, { ...UTC, people: ['Ben'] })).toMatchObject({ records: 2 });
+});
+
+it('shows its advice on a column in the text of a dry run', async () => {
+  const table = file(
+    'a.csv',
+    'ID,TimeStamp,BloodPressure\n1,21/11/2024 07:30,124/78\n1,22/11/2024 07:50,182/104\n',
+  );
+  expect(formatImportPreview('a.csv', await reader.previewImport(table, UTC), 200)).toContain(
+    '--column "TimeStamp=time"',
+  );
 });
 
 it('leaves only the stranger’s table out of a folder', async () => {

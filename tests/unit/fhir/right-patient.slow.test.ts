@@ -309,6 +309,27 @@ describe('registering a patient', () => {
     expect(await ward.create(person('Ann', { identifier: [mrn('Ann II')] }))).not.toBe(ward.a);
   });
 
+  it.each(['1950', '1950-03'])('checks the year of birth %s at every institution', async (birthDate) => {
+    const match = { institution: ward.bob.nodeId, person: ward.bob.keys.id, basis: 'names' } as const;
+    const check = vi
+      .spyOn(ward.administrators[0]!.identities, 'check')
+      .mockResolvedValueOnce({ identifiers: [], unchecked: [], matches: [match] });
+    expect((await ward.post(person('Amina', { birthDate }))).status).toBe(409);
+    expect(check.mock.lastCall?.[1]).toMatchObject({ givenNames: 'Amina', birthDate: '1950' });
+    check.mockRestore();
+  });
+
+  it.each([
+    ['Maria Neri', [{ text: 'Maria Neri', family: 'Neri' }]],
+    ['Lia De Luca', [{ text: 'Dr DE LUCA, Lia', family: 'De Luca', prefix: ['Dr'] }]],
+    ['Eva Conti', [{ text: 'Conti Eva', given: ['Eva'] }]],
+    ['Rita Gallo', [{ text: 'Gallo, Rita' }]],
+    ['Ada Greco', [{ use: 'maiden', family: 'Bruno' }, { text: 'Ada Greco' }]],
+  ])('registers %s under her whole name', async (registered, name) => {
+    await ward.create(person(registered, { name }));
+    expect(JSON.stringify(ward.letters.at(-1))).toContain(`"${registered}"`);
+  });
+
   it('asks the sender to confirm when another institution has a patient with the same name, and approves nobody meanwhile', async () => {
     const { identities, people } = ward.administrators[0]!;
     const match = { institution: ward.bob.nodeId, person: ward.bob.keys.id, basis: 'names' } as const;

@@ -17,6 +17,7 @@ for (const [number, more] of Object.entries({
   I: named('Berg', 'Twin I'),
   M: named('Hassan', 'Mohamed Ali'),
   Nina: {},
+  Y: { ...named('Warsame', 'Amina'), birthDate: '1950', identifier: undefined },
 }))
   accounts[number] = await ward.create(person(number, more));
 
@@ -64,6 +65,28 @@ it.each([
 ])('holds a result and a death with the number %s and the name %s', async (number, name) => {
   const who = pid(number, { 5: name, 30: 'Y' });
   expect(await deliver(result(who), adt(1, 'A08', who))).toEqual(['details-differ', 'details-differ']);
+});
+
+it('holds a result for a patient with only a year of birth, and parks those of her peers', async () => {
+  const sent = (name: string) => result(pid('77', { 5: name, 7: '19500101', 8: '' }));
+  expect(await deliver(sent('Hassan^Amina'), sent('Warsame^Hodan'))).toEqual([]);
+  expect(await deliver(sent('Warsame^Amina'))).toEqual(['unknown-patient']);
+});
+
+it('releases a parked result when its patient is registered with only a year of birth', async () => {
+  expect(await deliver(result(pid('78', { 5: 'Abdi^Sahra', 7: '19510101', 8: '' })))).toEqual([]);
+  await ward.create(person('S', { ...named('Abdi', 'Sahra'), birthDate: '1951', identifier: undefined }));
+  // The server keeps its list of patients for a moment.
+  await expect.poll(() => deliver()).toEqual(['unknown-patient']);
+});
+
+it('leaves a notice when staff file a message that is only partly read', async () => {
+  const damaged = 'OBX|2|ED|PDF^Report||^application^pdf^Base64^@@@@||||||F';
+  expect(await deliver(`${result(pid('M', { 5: 'Ali^Mohamed' })).trimEnd()}\r${damaged}`)).toEqual([
+    'details-differ',
+  ]);
+  expect(await fileFor(inbox.held(0, 1)[0].id, 'M')).toBe('filed');
+  expect(await deliver()).toEqual(['partly-read']);
 });
 
 it('files by a shortened name, and by a number alone', async () => {

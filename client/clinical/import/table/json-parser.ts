@@ -6,13 +6,14 @@ import { readAppUpload } from '../apps/detect-app.ts';
 import { importAppUpload, isUnderstood } from '../apps/import-upload.ts';
 import { parseFhirJson } from '../fhir/json-parser.ts';
 import type { ParsedItem } from '../import-item.ts';
+import { statedPerson, type StatedPerson } from '../stated-person.ts';
 import { readAllBytes, type ByteCounter, type ByteSource } from '../../streams/byte-reader.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
-import { isFillerWord, isVitalRole, namesOtherEvent } from './column-names.ts';
-import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
+import { isVitalRole, namesOtherEvent } from './column-names.ts';
+import { ownerIn, saysNothing } from './json-owner.ts';
+import { isPlannedWord } from './qualifiers.ts';
 import { isUnreadable, readParts, type TablePart } from './table-parts.ts';
 import { COLUMNS_MAX, type TableImportOptions } from './table-reader.ts';
-import { isBirthLabel } from './table-people.ts';
 import { LIST_CELL, type SourceRow } from './table-row.ts';
 
 /** Maximum depth searched for lists and values. Anything deeper in a row is reported as one cell. */
@@ -49,11 +50,6 @@ const flagTexts = (flag: unknown): unknown[] =>
 const isFlagList = (value: unknown): value is unknown[] =>
   Array.isArray(value) && value.length > 0 && value.every((one) => flagTexts(one).length > 0);
 
-const saysNothing = (name: string): boolean =>
-  normalizeHeading(name)
-    .split(' ')
-    .every((word) => isNeutralWord(word) || isFillerWord(word));
-
 /** Builds a field's heading, with its parent keys as qualifiers, except for keys that only group values. */
 function headingOf(path: readonly string[], hasOwnTime: boolean): string {
   const name = path.at(-1) ?? '';
@@ -68,7 +64,7 @@ function headingOf(path: readonly string[], hasOwnTime: boolean): string {
   return standsAlone ? name : [...parents, name].join('.');
 }
 
-function* rowsOf(list: readonly JsonObject[], born: string | undefined): Generator<SourceRow> {
+function* rowsOf(list: readonly JsonObject[], owner: StatedPerson | undefined): Generator<SourceRow> {
   const columns = new Map<string, { readonly path: readonly string[]; readonly index: number }>();
   for (const row of list)
     for (const [path] of cellsOf(row)) {
@@ -82,27 +78,22 @@ function* rowsOf(list: readonly JsonObject[], born: string | undefined): Generat
   for (const [i, row] of list.entries()) {
     const fields = paths.map(() => '');
     for (const [path, text] of cellsOf(row)) fields[columns.get(path.join('\0'))?.index ?? 0] = text;
-    yield { line: i + 2, fields, born };
+    yield { line: i + 2, fields, owner };
   }
 }
 
-const isOwners = (name: string): boolean => saysNothing(name) || parseHeading(name).role === 'person';
-
-/** The date of birth beside an object's lists, as in `dateOfBirth` or `patient.birthDate`. */
-function birthIn(holder: JsonObject): string | undefined {
-  for (const [path, text] of cellsOf(holder))
-    if (/\d/.test(text) && isBirthLabel(path.at(-1) ?? '') && path.slice(0, -1).every(isOwners)) return text;
-  return undefined;
+interface JsonList extends TablePart {
+  readonly owner: StatedPerson | undefined;
 }
 
 /** Yields the lists of objects in a file (or the file itself if it is one), named by their paths. */
-function* listsIn(value: unknown, path: readonly string[] = [], born?: string): Generator<TablePart> {
+function* listsIn(value: unknown, path: readonly string[] = [], owner?: StatedPerson): Generator<JsonList> {
   const rows = Array.isArray(value) ? objectsOf(value) : [];
   if (rows.length > 0) {
     const named = path.filter((name) => !saysNothing(name));
-    yield { name: (named.length > 0 ? named : path).join('.'), rows: () => rowsOf(rows, born) };
+    yield { name: (named.length > 0 ? named : path).join('.'), owner, rows: () => rowsOf(rows, owner) };
   } else if (isObject(value) && path.length < DEPTH_MAX) {
-    const nearest = birthIn(value) ?? born;
+    const nearest = ownerIn(value, owner);
     for (const [name, inner] of Object.entries(value)) yield* listsIn(inner, [...path, name], nearest);
   }
 }
@@ -130,11 +121,22 @@ export async function* parseJsonTable(
   if (lists.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });
   if (lists.length > LISTS_MAX) throw new RecordsError('too-large', { entriesMax: LISTS_MAX });
   const upload = readAppUpload(value, options.nowMs ?? Date.now());
-  if (upload !== undefined && upload.lists.length <= LISTS_MAX && isUnderstood(upload)) {
-    const byName = new Map(lists.map((list) => [list.name, list]));
-    return yield* importAppUpload(upload, options.subject, (name) => tryReadList(byName.get(name), options));
-  }
-  yield* readParts(lists, { ...options, source: 'json' });
+  const byName = new Map(lists.map((list) => [list.name, list]));
+  const items =
+    upload !== undefined && upload.lists.length <= LISTS_MAX && isUnderstood(upload)
+      ? importAppUpload(upload, options.subject, (name) => tryReadList(byName.get(name), options))
+      : readParts(lists, { ...options, source: 'json' });
+  const owners = new Set(lists.map(({ owner }) => JSON.stringify(owner)));
+  const owner = owners.size === 1 ? lists[0]?.owner : undefined;
+  for await (const item of items) yield owner ? withOwner(item, owner) : item;
+}
+
+/** Gives the file's only owner to a reading that names nobody. The preview then shows even a name that is not compared. */
+function withOwner(item: ParsedItem, owner: StatedPerson): ParsedItem {
+  if (item.kind !== 'record' || item.person !== undefined) return item;
+  const stated = item.stated ?? statedPerson(owner);
+  const person = stated?.name ?? owner.name;
+  return { ...item, ...(stated && { stated }), ...(person !== undefined && { person }) };
 }
 
 /** The items of a list; none if it is not a table of readings. */

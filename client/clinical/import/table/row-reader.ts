@@ -134,8 +134,8 @@ export class RowReader {
     this.#personColumns = named.length > 0 ? named : this.#unnamedPersonColumns(rows, nowMs);
     for (const cells of rows) this.#people.add(personIn(cells, this.#personColumns));
     for (const { person = '' } of layout.values) this.#people.add(person);
-    const born = this.#people.names.length < 2 ? (options.survey?.born ?? options.coverBirth) : undefined;
-    this.#statedIn = statedPersonReader(layout.columns, born);
+    const owner = this.#people.names.length < 2 ? (options.survey?.owner ?? options.cover) : undefined;
+    this.#statedIn = statedPersonReader(layout.columns, owner);
     this.#times = layout.groups.map((group) => new RowTimeReader(group, layout, nowMs, day));
     const earlier = columns.some(({ role, text }) => role === 'time' && namesOtherEvent(text))
       ? inferTableLayout(columns, rows, options, () => false)

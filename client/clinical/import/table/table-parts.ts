@@ -54,8 +54,9 @@ export async function* readParts(
   const [only] = parts;
   if (only && parts.length === 1) return yield* readPart(only, options);
   const people = await peopleAmong(measured, options);
-  const covers = measured.flatMap(({ survey }) => (survey?.hasHeading === false && survey.born) || []);
-  const coverBirth = people.length === 0 && new Set(covers).size === 1 ? covers[0] : undefined;
+  const covers = measured.flatMap(({ survey }) => (survey?.hasHeading === false && survey.owner) || []);
+  const cover =
+    people.length === 0 && new Set(covers.map(({ born }) => born)).size === 1 ? covers[0] : undefined;
   const warnings = new WarningCounter();
   /**
    * The columns of parts that are not tables of readings. They are reported only if no part is such a table.
@@ -74,7 +75,7 @@ export async function* readParts(
     else {
       let waiting: ParsedItem[] | undefined = [];
       try {
-        for await (const item of readPart(part, { ...options, coverBirth })) {
+        for await (const item of readPart(part, { ...options, cover })) {
           const one = {
             ...item,
             part: name,

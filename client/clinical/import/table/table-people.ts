@@ -1,6 +1,6 @@
 /** Tells apart the people in the tables of one file. */
 import { isBlankCell } from '../../datatypes/parse-value.ts';
-import { statedPerson, type StatedPerson } from '../stated-person.ts';
+import { isSpelledName, statedPerson, type StatedPerson } from '../stated-person.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
 import { isFillerWord } from './column-names.ts';
 import { isMonthName, isWeekday } from './parse-time.ts';
@@ -11,11 +11,11 @@ import { sampleCells, subdivides, type SampleRows } from './time-columns.ts';
 
 const PEOPLE_MAX = 2_000;
 const MENTIONS_MAX = 10;
-const WHO =
+export const WHO =
   'pat|patient|patienten|person|subject|participant|member|resident|user|child|baby|client|nhs|medical record';
-const LABEL = 'id|no|nr|number|nummer|name';
-const GIVEN_NAME = /^(?:(?:first|given) ?name|forename|vorname|prenom)$/;
-const FAMILY_NAME = /^(?:(?:last|family) ?name|surname|nachname|apellidos?|cognome)$/;
+const LABEL = 'id|no|nr|number|nummer|name|code';
+export const GIVEN_NAME = /^(?:(?:first|given) ?name|forename|vorname|prenom)$/;
+export const FAMILY_NAME = /^(?:(?:last|family) ?name|surname|nachname|apellidos?|cognome)$/;
 const PERSONAL_DETAIL = new RegExp(
   `^(?:(?:${WHO}) ?(?:${LABEL})|(?:${LABEL}) ?(?:${WHO})|full ?name|mrn|user|patient|participant|child|baby|paciente|paziente)$|${GIVEN_NAME.source}|${FAMILY_NAME.source}`,
 );
@@ -40,24 +40,35 @@ export const tellsPeopleApart = (columns: readonly ImportColumn[]): boolean =>
 
 /**
  * Returns a function that reads the details in a row, or else in its titles, that can be compared with the patient's.
- * @param elsewhere the date of birth in a footer or on a cover sheet
+ * @param elsewhere the details in a footer or on a cover sheet
  */
 export function statedPersonReader(
   columns: readonly ImportColumn[],
-  elsewhere: string | undefined,
-): (cells: readonly string[], titled: Pick<SourceRow, 'person' | 'born'>) => StatedPerson | undefined {
+  elsewhere: StatedPerson | undefined,
+): (cells: readonly string[], titled: Pick<SourceRow, 'person' | 'owner'>) => StatedPerson | undefined {
   const births = columns.filter(isBirthColumn).slice(0, 1);
   const parts = [GIVEN_NAME, FAMILY_NAME].flatMap(
     (part) => columns.find(({ words }) => part.test(words)) ?? [],
   );
-  const labels = columns.filter((column) => column.role === 'person' || isDetail(column)).slice(0, 1);
+  const labels = columns.filter((column) => column.role === 'person' || isDetail(column));
   let above: StatedPerson | undefined;
-  return (cells, { person, born }) => {
-    const isFullName = parts.filter((part) => personIn(cells, [part]) !== '').length === 2;
-    const name = personIn(cells, isFullName ? parts : labels) || person;
-    const own = personIn(cells, births) || (born ?? (births.length === 0 ? elsewhere : undefined));
+  return (cells, { person, owner }) => {
+    const hasParts = parts.filter((part) => personIn(cells, [part]) !== '').length === 2;
+    const inTable = personIn(cells, hasParts ? parts : labels.slice(0, 1)) || person;
+    const name = inTable || owner?.name;
+    const isFullName = inTable ? hasParts : owner?.isFullName === true;
+    const own =
+      personIn(cells, births) || (owner?.born ?? (births.length === 0 ? elsewhere?.born : undefined));
     // A table may give the details only in a person's first row.
-    if (own || (name && name !== above?.name)) above = statedPerson({ name, isFullName, born: own });
+    if (!own && (!name || name === above?.name)) return above;
+    const spelledName = [
+      hasParts ? name : undefined,
+      ...labels.map((one) => personIn(cells, [one])),
+      owner?.spelledName ?? owner?.name,
+      person,
+      elsewhere?.spelledName,
+    ].find((text = '') => isSpelledName(text));
+    above = statedPerson({ name, spelledName, isFullName, born: own });
     return above;
   };
 }

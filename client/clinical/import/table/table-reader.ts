@@ -7,6 +7,7 @@ import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { RecordsError } from '../../records-error.ts';
 import { WithFoldedText, type RowSink } from '../earlier-conversions/misread-text.ts';
 import { WarningCounter, type ImportAnswers, type ImportOptions, type ParsedItem } from '../import-item.ts';
+import { statedPerson, type StatedPerson } from '../stated-person.ts';
 import { isVitalRole } from './column-names.ts';
 import {
   hasMeasure,
@@ -58,8 +59,8 @@ export type TableImportOptions = ImportOptions &
     readonly tablePeople?: TablePeople;
     /** The findings of the first pass over this table. @internal */
     readonly survey?: TableSurvey | undefined;
-    /** The date of birth on the workbook's cover sheet. @internal */
-    readonly coverBirth?: string | undefined;
+    /** The details on the workbook's cover sheet. @internal */
+    readonly cover?: StatedPerson | undefined;
     /** See `TableHints`. @internal */
     readonly isEarlierReading?: boolean;
   };
@@ -135,7 +136,8 @@ export class TableReader {
         options.signal?.throwIfAborted();
         const section = table.#section;
         survey.add(row, section?.header);
-        if (row.born && options.tablePeople) options.tablePeople.hasStatedDetails = true;
+        if (row.owner && statedPerson(row.owner) && options.tablePeople)
+          options.tablePeople.hasStatedDetails = true;
         // The digits of a footer in the time column make it pass for data.
         if (section?.hasWordsForTime(row)) table.#person.noteBirth(row, table.#previous);
         const isNameless =
@@ -152,7 +154,7 @@ export class TableReader {
       if (!(error instanceof RecordsError)) throw error;
     }
     survey.hasHeading = table.#titles === undefined;
-    survey.born = table.#person.trailingBirth;
+    survey.owner = table.#person.trailingDetails;
     return survey;
   }
 
@@ -335,7 +337,7 @@ export class TableReader {
       ...(day && { day }),
       subheading: this.#subheading,
       person: this.#person.current,
-      born: this.#person.born ?? row?.born,
+      owner: row?.owner?.born === undefined ? (this.#person.details ?? row?.owner) : row.owner,
     };
     for (const one of rows)
       if (one && this.#section) yield* this.#section.push({ ...one, ...context });

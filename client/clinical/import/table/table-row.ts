@@ -1,4 +1,5 @@
 import { isBlankCell } from '../../datatypes/parse-value.ts';
+import type { StatedPerson } from '../stated-person.ts';
 import type { TimeCell } from './parse-time.ts';
 
 /** A row as it is in the file. */
@@ -13,8 +14,8 @@ export interface SourceRow {
   readonly endsCaption?: boolean;
   /** The person in the title above the row. */
   readonly person?: string | undefined;
-  /** The date of birth in the titles above the row. */
-  readonly born?: string | undefined;
+  /** The details in the titles above the row, or beside its JSON list. */
+  readonly owner?: StatedPerson | undefined;
   /** Workbooks: the text of merged cells that begin in a row above, by column. */
   readonly covered?: ReadonlyMap<number, string>;
   /** Workbooks: the columns of formulas that were saved without their result. */

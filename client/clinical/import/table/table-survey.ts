@@ -1,4 +1,5 @@
 /** What a first pass over a table finds out before any row is stored. Its people are in `TablePeople`. */
+import type { StatedPerson } from '../stated-person.ts';
 import { mayBeMisread } from '../earlier-conversions/misread-text.ts';
 import { inferDateOrder, parseTimeCell, type DateOrder } from './parse-time.ts';
 import type { TableHeader } from './row-reader.ts';
@@ -12,8 +13,8 @@ export class TableSurvey {
   wasMisread = false;
   /** Whether it has a heading of readings, unlike a cover sheet. */
   hasHeading = false;
-  /** See `TitledPerson.trailingBirth`. */
-  born: string | undefined;
+  /** See `TitledPerson.trailingDetails`. */
+  owner: StatedPerson | undefined;
   /** The orders of day and month that each time column shows, by its heading's line and its index. */
   readonly #orders = new Map<string, Set<DateOrder>>();
 

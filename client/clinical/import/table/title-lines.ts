@@ -1,6 +1,6 @@
 /** Reads the lines that stand above and between tables, such as "Patient: Maria" or "Collected: 2026-03-13". */
 import { isBlankCell } from '../../datatypes/parse-value.ts';
-import { birthDatesOf } from '../stated-person.ts';
+import { birthDatesOf, isSpelledName } from '../stated-person.ts';
 import { normalizeHeading } from './column-heading.ts';
 import { columnRoleFor, isEntryTime } from './column-names.ts';
 import { parseHeaderRow } from './header-row.ts';
@@ -88,6 +88,23 @@ export function birthInTitle(row: SourceRow, above: SourceRow | undefined): stri
   return [...parts.map((text, i) => wordsIn(`${text} ${parts[i + 1] ?? ''}`)), ...afterNames, ...below]
     .map(birthAfterLabel)
     .find(Boolean);
+}
+
+/** The name in a title or below its label, without what follows it, as in "Patient: Bob Stone (born …)". */
+export function nameInTitle(row: SourceRow, above: SourceRow | undefined): string | undefined {
+  const labels = above?.fields ?? [];
+  const below = labels.some(isBirthLabel)
+    ? labels.flatMap((label, i) => (namesPeople(parseHeaderRow([label], {})) ? [row.fields?.[i] ?? ''] : []))
+    : [];
+  return [...peopleInTitle(row).map(({ text }) => text), below.filter(isSpelledName).join(' ')]
+    .map((text) => {
+      const words = text.split(/[\s(),;]+/, TITLE_WORDS_MAX);
+      const end = words.findIndex(
+        (word, i) => /[\d:]/.test(word) || leadingPhrases(words.slice(i)).some(isBirthLabel),
+      );
+      return (end < 0 ? words : words.slice(0, end)).join(' ').trim();
+    })
+    .find(isSpelledName);
 }
 
 /** The date after a label such as "Collected:" in the rows above a table; undefined if they disagree. */

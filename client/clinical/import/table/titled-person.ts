@@ -1,6 +1,7 @@
 /** Tracks whose rows are being read, according to the titles and captions above them. */
 import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { WarningCounter } from '../import-item.ts';
+import type { StatedPerson } from '../stated-person.ts';
 import { normalizeHeading } from './column-heading.ts';
 import { isVitalRole } from './column-names.ts';
 import { parseTimeCell } from './parse-time.ts';
@@ -10,7 +11,7 @@ import type { TableHeader } from './row-reader.ts';
 import { kindOfName, namesPeople, type TablePeople } from './table-people.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import { plainText, type SourceRow } from './table-row.ts';
-import { birthInTitle, peopleInTitle } from './title-lines.ts';
+import { birthInTitle, nameInTitle, peopleInTitle } from './title-lines.ts';
 
 const USER = /user|nutzer|anwender|utilisateur|usuario/;
 /** Labels that mean the patient only if no other label does. */
@@ -30,7 +31,7 @@ export class TitledPerson {
   readonly #firstNames = new Set<string>();
   /** The line of the last name that may be a person's. */
   #mentionLine: number | undefined;
-  #born: string | undefined;
+  #details: StatedPerson | undefined;
   /** The dates of birth since the last heading. */
   readonly #lastBirths = new Set<string>();
 
@@ -45,21 +46,26 @@ export class TitledPerson {
     return this.#byLabel.get(this.#people?.varyingLabel ?? '') ?? first;
   }
 
-  /** The last date of birth in a title, as it is written. */
-  get born(): string | undefined {
-    return this.#born;
+  /** The last date of birth and the last name in the titles, as they are written. */
+  get details(): StatedPerson | undefined {
+    return this.#details;
   }
 
-  /** The date of birth that no table follows, as in a footer or on a cover sheet. Undefined if there are several. */
-  get trailingBirth(): string | undefined {
-    return this.#lastBirths.size === 1 ? this.#born : undefined;
+  /** The details that no table follows, as in a footer or on a cover sheet. Undefined unless they have one date of birth. */
+  get trailingDetails(): StatedPerson | undefined {
+    return this.#lastBirths.size === 1 ? this.#details : undefined;
   }
 
   /** Notes a line such as "DOB: 12/04/1961". */
   noteBirth(row: SourceRow, above: SourceRow | undefined): void {
+    const spelledName = nameInTitle(row, above);
+    // The user who printed a report does not replace its patient.
+    const mayBeStaff = peopleInTitle(row).some(({ label }) => USER.test(label));
+    if (spelledName !== undefined && !(mayBeStaff && this.#details?.spelledName))
+      this.#details = { ...this.#details, spelledName };
     const born = birthInTitle(row, above);
     if (born === undefined) return;
-    this.#born = born;
+    this.#details = { ...this.#details, born };
     this.#lastBirths.add(born);
     if (this.#people) this.#people.hasStatedDetails = true;
   }

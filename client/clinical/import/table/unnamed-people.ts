@@ -1,6 +1,6 @@
 /** Finds a column that tells people apart by its cells, whatever its heading. */
 import { DAY_MS } from '#base';
-import { knownUnit } from '../../codes/units.ts';
+import { convertUnit, knownUnit } from '../../codes/units.ts';
 import { HEIGHT, WEIGHT, type VitalSign } from '../../codes/vital-sign-codes.ts';
 import { isBlankCell, parseQuantityCell } from '../../datatypes/parse-value.ts';
 import { parseHeading } from './column-heading.ts';
@@ -24,6 +24,7 @@ interface Size {
   readonly cells: readonly string[];
   readonly timeMs: number;
   readonly value: number;
+  readonly sign: VitalSign;
   readonly ratioMax: number;
 }
 
@@ -42,13 +43,13 @@ export function columnOfBodies(
   const columns = unreadColumns(layout);
   const sizes =
     columns.length === 0 ? [] : sizesIn(layout, rows, nowMs).toSorted((a, b) => a.timeMs - b.timeMs);
-  const series = [...Map.groupBy(sizes, (size) => size.series).values()]
-    .map((all) => all.flatMap((size, i): Step[] => (i === 0 ? [] : [[all[i - 1] ?? size, size]])))
-    .filter((steps) => steps.some(isJump));
+  const series = [...Map.groupBy(sizes, (size) => size.series).values()].filter((all) =>
+    stepsOf(all).some(isJump),
+  );
   // An age or a row's number may vary with the person, but has more values.
   const valuesIn = ({ index }: ImportColumn): number => new Set(sampleCells(rows, index)).size;
   return columns
-    .filter((column) => series.some((steps) => explainsJumps(column, steps)))
+    .filter((column) => series.some((all) => explainsJumps(column, all)))
     .toSorted((a, b) => valuesIn(a) - valuesIn(b))[0];
 }
 
@@ -61,7 +62,9 @@ export function possibleNames(layout: TableLayout, rows: SampleRows): string[] {
     const names = [...new Set(cells)];
     const areNames =
       names.length <= NAMES_MAX && names.every((name) => /^\P{Ll}\P{Lu}/u.test(name) && mayBeName(name));
-    if (areNames && cells.length === rows.length && subdivides(column, key, rows)) return names;
+    // A column that is mostly blank holds remarks.
+    const named = rows.filter((row) => !isBlankCell(row[column.index] ?? ''));
+    if (areNames && 2 * named.length > rows.length && subdivides(column, key, named)) return names;
   }
   return [];
 }
@@ -89,19 +92,27 @@ function sizesIn(
         const time = (day.date ?? day.epochMs) ? toFhirDateTime(day, { order }, nowMs) : undefined;
         if (!value || time === undefined || 'fault' in time) return [];
         const series = [column.index, name, unit, ...units.map((one) => cellOf(cells, one))].join();
-        return [{ series, cells, timeMs: time.localMs, value, ratioMax }];
+        return [{ series, cells, timeMs: time.localMs, value, sign, ratioMax }];
       }),
     ),
   );
 }
 
+const stepsOf = (sizes: readonly Size[]): Step[] =>
+  sizes.flatMap((size, i): Step[] => (i === 0 ? [] : [[sizes[i - 1] ?? size, size]]));
+
 const isJump = ([a, b]: Step): boolean => Math.max(a.value / b.value, b.value / a.value) > a.ratioMax;
 
 /** Whether the size jumps where the column changes, in a way that neither growth nor one typing error explains. */
-function explainsJumps({ index }: ImportColumn, steps: readonly Step[]): boolean {
+function explainsJumps({ index }: ImportColumn, sizes: readonly Size[]): boolean {
   const labelOf = ({ cells }: Size): string => cells[index] ?? '';
-  const labels = new Set(steps.flat().map(labelOf));
-  if ([...labels].some((label) => isBlankCell(label) || knownUnit(label) !== undefined)) return false;
+  const labelled = sizes.filter((size) => !isBlankCell(labelOf(size)));
+  // One initial may also be a unit, as G and M are.
+  const isUnit = (size: Size): boolean =>
+    convertUnit(1, knownUnit(labelOf(size)) ?? '', size.sign.ucum) !== undefined;
+  if (labelled.every(isUnit)) return false;
+  const labels = new Set(labelled.map(labelOf));
+  const steps = stepsOf(labelled);
   // Numbers that never recur may only count the rows, or measure something.
   if (labels.size > steps.length && ![...labels].every((label) => /\p{L}/u.test(label))) return false;
   const changes = steps.filter(([a, b]) => labelOf(a) !== labelOf(b));

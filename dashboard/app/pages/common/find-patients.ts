@@ -1,5 +1,5 @@
 /** Searches a list of patients that the browser already has. */
-import { isTypoOf } from '#client/clinical';
+import { compareBirthDates, isTypoOf } from '#client/clinical';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { matchesName, transliterated } from '../../i18n/name-match.ts';
 import { possibleDates } from './typed-date.ts';
@@ -33,7 +33,7 @@ export function findPatients<Row>(
       if (person.number && unspaced(person.number) === whole) return true;
       return splits.some(
         ({ date, words }) =>
-          person.born.startsWith(date) &&
+          isBornOn(person, date, words) &&
           words.every((word) => hasWord(person, word) || (isLoose && isSimilarName(person.name, word))),
       );
     });
@@ -41,6 +41,11 @@ export function findPatients<Row>(
   const found = exact.length > 0 ? exact : matching(true);
   return { found, isSimilar: found.length > exact.length };
 }
+
+/** A patient of whom less is known than was typed, such as only the year, is found together with a name. */
+const isBornOn = ({ born }: Identity, date: string, words: readonly string[]): boolean =>
+  born.startsWith(date) ||
+  (compareBirthDates(born, date) === 'compatible' && words.some((word) => /\p{L}/u.test(word)));
 
 /** Every way to read a query as a date and other words. */
 function splitsOf(query: string): { date: string; words: string[] }[] {

@@ -1,5 +1,6 @@
 import '../record/record.css';
 import { useEffect, useState } from 'preact/hooks';
+import { compareBirthDates } from '#client/clinical';
 import { Button, Literal, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
@@ -127,10 +128,12 @@ const teamsWithUnnamed = (rows: readonly ListedPatient[]): string[] => [
 
 /** The other patients, beginning with those who share the most words of a patient's name, or her date of birth. */
 function otherRecords(patient: string, rows: ListedPatient[], all: ListedPatient[]): ListedPatient[] {
-  const detailsOf = ({ person: { name, born } }: ListedPatient): string[] =>
-    [...name.toLowerCase().split(/[\s,]+/), born].filter(Boolean);
-  const own = new Set(all.filter(({ id }) => id === patient).flatMap(detailsOf));
-  const shared = (row: ListedPatient): number => detailsOf(row).filter((one) => own.has(one)).length;
+  const wordsOf = (name = ''): string[] => name.toLowerCase().match(/[^\s,]+/g) ?? [];
+  const own = all.find(({ id }) => id === patient)?.person;
+  const ownWords = new Set(wordsOf(own?.name));
+  const shared = ({ person: { name, born } }: ListedPatient): number =>
+    wordsOf(name).filter((word) => ownWords.has(word)).length +
+    { same: 1, compatible: 0.5, different: 0, unknown: 0 }[compareBirthDates(born, own?.born)];
   return rows.filter(({ id }) => id !== patient).toSorted((a, b) => shared(b) - shared(a));
 }
 

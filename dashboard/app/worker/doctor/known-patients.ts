@@ -1,4 +1,5 @@
 import { toHex } from '#crypto';
+import { compareBirthDates } from '#client/clinical';
 import {
   ClientError,
   findErasedPatients,
@@ -148,7 +149,10 @@ async function findInRosters(
   return rosters
     .flatMap((roster) => roster?.entries ?? [])
     .filter(
-      (entry) => entry.birthDate === birthDate && isSame(entry.family, family) && isSame(entry.given, given),
+      (entry) =>
+        ['same', 'compatible'].includes(compareBirthDates(entry.birthDate, birthDate)) &&
+        isSame(entry.family, family) &&
+        isSame(entry.given, given),
     )
     .map(({ patient }) => patient);
 }

@@ -122,3 +122,11 @@ it("the list is filtered to a ward by default only when all of the user's patien
     startOf(),
   ]).toEqual(['ward', undefined, undefined, undefined]);
 });
+
+it('finds a patient with only a year of birth by a full date beside her name', () => {
+  const amina = { name: 'WARSAME, Amina', born: '1950' };
+  const counts = ['Warsame 01.01.1950', '1950', '01.01.1950', 'Warsame 01.01.1951'].map(
+    (query) => findPatients([amina], query, (one) => one).found.length,
+  );
+  expect(counts).toEqual([1, 1, 0, 0]);
+});
