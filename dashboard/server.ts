@@ -14,6 +14,7 @@ import {
   type NodeServices,
   type Logger,
 } from '#node/services';
+import { GuestCredentials } from './accounts/guest-credentials.ts';
 import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';
 import { WrapStore } from './accounts/wrap-store.ts';
@@ -160,6 +161,7 @@ class RequestRouter {
   readonly #views: EncryptedViewCache;
   readonly #budget: PassphraseBudget;
   readonly #legacyWraps: LegacyWrapMigration;
+  readonly #guests: GuestCredentials;
   readonly #provider: OpenIdProvider | undefined;
   /** Undefined when the app was not built. */
   readonly #assets: Assets | undefined;
@@ -205,6 +207,7 @@ class RequestRouter {
     );
     this.#budget = new PassphraseBudget(options.trustedNetworks ?? [], clock);
     this.#legacyWraps = new LegacyWrapMigration({ ...options, wraps: this.#wraps, budget: this.#budget });
+    this.#guests = new GuestCredentials({ ...options, wraps: this.#wraps, sessions: this.#sessions });
     this.#views = new EncryptedViewCache(options.accountsFile);
     this.#provider = options.openid && new OpenIdProvider(options.openid, options, this.#sessions);
     this.#accounts = new RateLimiter(limits.accountRate, clock);
@@ -217,6 +220,7 @@ class RequestRouter {
     this.#hosts = new AllowedHosts({ name, host, port, publicOrigin });
     this.#hub.start();
     this.#legacyWraps.start();
+    this.#guests.start();
     this.#provider?.monitor.start();
     const url = publicOrigin ?? `http://${name}.localhost:${port}`;
     const onAddressChange = (person: Uint8Array): void => this.#wraps.pages.addressChanged(person);
@@ -246,6 +250,7 @@ class RequestRouter {
     this.#failing.stop();
     this.#sessions.endAll();
     this.#legacyWraps.stop();
+    this.#guests.stop();
     this.#kept?.end();
     this.#wraps.close();
     this.#views.close();
@@ -330,6 +335,7 @@ class RequestRouter {
       sessions: this.#sessions,
       wraps: this.#wraps,
       legacyWraps: this.#legacyWraps,
+      guests: this.#guests,
       budget: this.#budget,
       browsers,
       views: this.#views,

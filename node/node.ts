@@ -33,6 +33,7 @@ import { detectDataLoss } from './startup/data-loss-check.ts';
 import { openComponents, type NodeComponents } from './startup/components.ts';
 import { ClientCensus } from './network/client-census.ts';
 import type { RosterPeer } from './network/roster.ts';
+import { CredentialChanges } from './network/credential-changes.ts';
 import { StaffPolicies } from './network/staff-policies.ts';
 import { VERSION_EXCHANGE_LIMITS, VERSION_EXCHANGE_PROTOCOL } from './network/version-exchange.ts';
 import { networkKeyStatus } from './monitoring/network-key-status.ts';
@@ -177,6 +178,7 @@ class RunningNode implements PhrNode {
     this.services = createNodeServices({
       ...parts,
       staffPolicies: this.#staffPolicies,
+      credentialChanges: new CredentialChanges(parts.network),
       consults: this.#consults,
       clients: new ClientCensus({
         programs: new OlderPrograms(context.config.dataDir, context.clock),

@@ -17,6 +17,7 @@ import type { PassphraseBudget } from '../security/passphrase-budget.ts';
 import type { SecurityEvent } from '../security/security-log.ts';
 import { SIGN_OUT_HEADERS } from '../security/sessions.ts';
 import { requireCredentialProof, type CredentialProofDeps } from './credential-proof.ts';
+import type { GuestCredentials } from './guest-credentials.ts';
 import type { LegacyWrapMigration } from './legacy-wrap-migration.ts';
 import { canGainHardeners, mayLackHardener } from './pilot-passphrases.ts';
 import { requireSecondFactor, type SecondFactorDeps } from './second-factor.ts';
@@ -40,6 +41,7 @@ export interface AccountHandlerDeps extends CredentialProofDeps, AdmissionDeps, 
   >;
   wraps: WrapStore;
   legacyWraps: LegacyWrapMigration;
+  guests: GuestCredentials;
   budget: PassphraseBudget;
   browsers: KnownBrowsers;
   views: EncryptedViewCache;
@@ -58,7 +60,7 @@ export const accountHandlers = (deps: AccountHandlerDeps) => ({
 });
 
 function wrapHandlers(deps: AccountHandlerDeps) {
-  const { wraps, clock } = deps;
+  const { wraps, guests, clock } = deps;
   return {
     'GET /wraps': ({ actor }) =>
       replyJson({
@@ -84,15 +86,20 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       }));
       const kept = wraps.put(accountOf(actor).id, wrap, clock.now(), hardened);
       if (kept !== 'kept') throw new HttpError('wrap-refused', { why: kept });
+      guests.added(accountOf(actor), wrap.lookup, wrap.kind);
       return replyEmpty('way-in-added', { facts: { kind: body.kind } });
     },
     'POST /wraps/removal': (call) => {
       requireCredentialProof(deps, call);
-      const isRemoved = wraps.remove(accountOf(call.actor).id, fromHex(call.body.lookup));
+      const lookup = fromHex(call.body.lookup);
+      const kind = wraps.describe(lookup)?.kind;
+      const isRemoved = wraps.remove(accountOf(call.actor).id, lookup);
+      if (isRemoved) guests.removed(accountOf(call.actor), kind);
       return isRemoved ? replyEmpty('way-in-removed') : { kind: 'none' };
     },
     'POST /unlock': async (call) => {
       const lookup = fromHex(call.body.lookup);
+      await guests.review(lookup);
       // Read before the decision, which may wait for the provider, so that it covers the box that is sent.
       const { box, isKnown } = wraps.find(lookup);
       if (!isKnown && mayLackCredentials(deps.services)) throw catchingUp();

@@ -1,5 +1,5 @@
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite';
-import { DOMAIN, encode, kdf, utf8 } from '#crypto';
+import { DOMAIN, encode, kdf, uint64, utf8 } from '#crypto';
 import type { WrapKind } from '#node/api';
 import { StorageError, type DamageListener } from '#node/services';
 import { DashboardError } from '../options.ts';
@@ -224,6 +224,29 @@ export class WrapStore {
       .prepare(sql)
       .all(after, limit)
       .map((row) => blob(row['person']));
+  }
+
+  /** Up to `limit` people who have a passphrase or a passkey, in the order of their ids, beginning after this one. */
+  listOwners(after: Uint8Array, limit: number): Uint8Array[] {
+    const sql = `SELECT DISTINCT person FROM wraps WHERE person > ? AND kind != 'recovery-code' ORDER BY person LIMIT ?`;
+    return this.#database
+      .prepare(sql)
+      .all(after, limit)
+      .map((row) => blob(row['person']));
+  }
+
+  /** Stores a time under a name, or deletes it. The other members do not back it up. */
+  noteTime(name: string, timeMs: number | undefined): void {
+    if (timeMs === undefined) this.#database.prepare('DELETE FROM meta WHERE name = ?').run(name);
+    else
+      this.#database
+        .prepare('INSERT OR REPLACE INTO meta VALUES (?, ?)')
+        .run(name, uint64(Math.floor(timeMs)));
+  }
+
+  notedTime(name: string): number | undefined {
+    const row = this.#database.prepare('SELECT value FROM meta WHERE name = ?').get(name);
+    return row && Number(Buffer.from(blob(row['value'])).readBigUInt64BE());
   }
 
   /** Whether this id belongs to a hardened copy of a wrap that was made with a passphrase alone. */

@@ -326,6 +326,11 @@ export class FakeServices implements NodeServices {
   };
 
   /** No other member has stated a policy. */
+  credentialChanges: NodeServices['credentialChanges'] = {
+    serve: () => undefined,
+    ask: () => Promise.resolve([]),
+    announce: () => undefined,
+  };
   staffPolicies: NodeServices['staffPolicies'] = { of: () => undefined, exchange: () => Promise.resolve([]) };
 
   readonly reportDamage = (): void => undefined;

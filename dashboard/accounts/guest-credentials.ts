@@ -1,0 +1,174 @@
+/**
+ * Ends the passphrases and passkeys that people of other institutions have left at this node, which their own node
+ * cannot list. They are deleted when their owner removes or changes one at home. A passphrase that a professional
+ * sets while her node is away is deleted as soon as that node is back.
+ *
+ * Wraps of the kind `recovery-code` stay: they hold former keys, and only the root opens them.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { HOUR_MS, MINUTE_MS } from '#base';
+import { equalBytes, fromHex, toHex } from '#crypto';
+import type { WrapKind } from '#node/api';
+import {
+  monotonicTime,
+  PEOPLE_ASKED_MAX,
+  throttle,
+  type Clock,
+  type LedgerAccount,
+  type Logger,
+  type NodeServices,
+} from '#node/services';
+import { describeFailure } from '../api/errors.ts';
+import { isStaff } from '../security/authorize.ts';
+import type { Sessions } from '../security/sessions.ts';
+import type { WrapStore } from './wrap-store.ts';
+
+/** The sweep after an announcement comes at once. This one makes up for an announcement that was missed. */
+const SWEEP_MS = MINUTE_MS;
+const SWEEP_PAUSE_MS = 1_000;
+/** A patient who moves becomes a guest without any request to this node, so all owners are looked up this often. */
+const CENSUS_MS = HOUR_MS;
+const OWNERS_AT_ONCE = 200;
+
+interface GuestCredentialsInit {
+  readonly services: Pick<NodeServices, 'account' | 'credentialChanges' | 'lag' | 'nodeId' | 'status'>;
+  readonly wraps: WrapStore;
+  readonly sessions: Pick<Sessions, 'endOthers'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export class GuestCredentials {
+  readonly #init: GuestCredentialsInit;
+  /** The hex ids of the guests who may have a credential here. */
+  readonly #guests = new Set<string>();
+  #countedAtMs = -Infinity;
+  #sweeping = Promise.resolve();
+  #isSweepQueued = false;
+  #cancel: (() => void) | undefined;
+  #isStopped = false;
+
+  constructor(init: GuestCredentialsInit) {
+    this.#init = init;
+  }
+
+  start(): void {
+    const { services, wraps, clock } = this.#init;
+    const sweepSoon = throttle(clock, SWEEP_PAUSE_MS, () => this.#queueSweep());
+    services.credentialChanges.serve({
+      changedAtMs: (person) => wraps.notedTime(changeOf(person)) ?? 0,
+      onChange: () => sweepSoon(),
+    });
+    this.#queueSweep();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel?.();
+    this.#init.services.credentialChanges.serve(undefined);
+  }
+
+  added(owner: LedgerAccount, lookup: Uint8Array, kind: WrapKind): void {
+    if (!this.#isGuest(owner) || kind === 'recovery-code') return;
+    this.#guests.add(toHex(owner.id));
+    // A patient's keys are replaced when she uses her code, so this may be the only passphrase that she has.
+    if (kind === 'passphrase' && isStaff(owner) && this.#stateOf(owner.home) === 'away')
+      this.#init.wraps.noteTime(temporaryOf(lookup), this.#init.clock.now());
+  }
+
+  removed(owner: LedgerAccount, kind: WrapKind | undefined): void {
+    const { services, wraps, clock } = this.#init;
+    if (this.#isGuest(owner) || kind === 'recovery-code') return;
+    wraps.noteTime(changeOf(owner.id), clock.now());
+    services.credentialChanges.announce();
+  }
+
+  /** Deletes the credential with this id if it has ended. Call it before the credential is used. */
+  async review(lookup: Uint8Array): Promise<void> {
+    const wrap = this.#init.wraps.describe(lookup);
+    const owner = wrap && wrap.kind !== 'recovery-code' && this.#init.services.account(wrap.person);
+    if (owner && this.#isGuest(owner)) await this.#reviewGuestsOf(owner.home, [owner.id]);
+  }
+
+  #queueSweep(): void {
+    if (this.#isStopped) return;
+    const { clock, logger } = this.#init;
+    this.#cancel?.();
+    this.#cancel = clock.setTimeout(() => this.#queueSweep(), SWEEP_MS);
+    if (this.#isSweepQueued) return;
+    this.#isSweepQueued = true;
+    this.#sweeping = this.#sweeping
+      .then(() => this.#sweep())
+      .catch((error: unknown) => logger.error(describeFailure(error), 'guest-credentials-failed'));
+  }
+
+  async #sweep(): Promise<void> {
+    const { services, clock } = this.#init;
+    this.#isSweepQueued = false;
+    const { ledger, isFetchingAccounts } = services.lag();
+    if (ledger !== 'none' || isFetchingAccounts) return;
+    if (monotonicTime(clock) - this.#countedAtMs >= CENSUS_MS) await this.#findGuests();
+    if (this.#isStopped) return;
+    const guests = [...this.#guests].flatMap((id) => services.account(fromHex(id)) ?? []);
+    for (const [home, own] of Map.groupBy(guests, (guest) => toHex(guest.home))) {
+      for (let first = 0; first < own.length; first += PEOPLE_ASKED_MAX) {
+        const people = own.slice(first, first + PEOPLE_ASKED_MAX).map(({ id }) => id);
+        await this.#reviewGuestsOf(fromHex(home), people);
+      }
+    }
+  }
+
+  async #findGuests(): Promise<void> {
+    const { services, wraps, clock } = this.#init;
+    let after: Uint8Array | undefined = new Uint8Array(0);
+    while (after !== undefined && !this.#isStopped) {
+      const owners: Uint8Array[] = wraps.listOwners(after, OWNERS_AT_ONCE);
+      for (const id of owners) {
+        const owner = services.account(id);
+        if (owner && this.#isGuest(owner)) this.#guests.add(toHex(id));
+        else this.#guests.delete(toHex(id));
+      }
+      after = owners[OWNERS_AT_ONCE - 1];
+      if (after !== undefined) await setImmediate();
+    }
+    this.#countedAtMs = monotonicTime(clock);
+  }
+
+  async #reviewGuestsOf(home: Uint8Array, people: readonly Uint8Array[]): Promise<void> {
+    const { services, wraps, sessions, logger } = this.#init;
+    if (this.#isStopped || this.#stateOf(home) === undefined) return;
+    const changes = await services.credentialChanges.ask(home, people);
+    if (this.#isStopped) return;
+    const isBack = this.#stateOf(home) === 'present';
+    for (const [index, person] of people.entries()) {
+      const held = wraps.list(person).filter(({ kind }) => kind !== 'recovery-code');
+      if (held.length === 0) this.#guests.delete(toHex(person));
+      for (const { lookup, kind, createdAtMs } of held) {
+        const isChanged = createdAtMs < (changes[index] ?? 0);
+        if (!isChanged && !(isBack && wraps.notedTime(temporaryOf(lookup)) !== undefined)) continue;
+        wraps.remove(person, lookup);
+        wraps.noteTime(temporaryOf(lookup), undefined);
+        // She may have made the change because somebody else knew the credential.
+        if (isChanged) sessions.endOthers(toHex(person), '');
+        logger.info(
+          { kind, reason: isChanged ? 'changed-at-home' : 'home-is-back' },
+          'guest-credential-deleted',
+        );
+      }
+    }
+  }
+
+  #isGuest({ home }: LedgerAccount): boolean {
+    return !equalBytes(home, this.#init.services.nodeId);
+  }
+
+  /** Undefined unless it is another member. The people of one that has left keep what they have here. */
+  #stateOf(institution: Uint8Array): 'present' | 'away' | undefined {
+    const member = this.#init.services.status().validators.find(({ id }) => id === toHex(institution));
+    if (member === undefined || member.self) return undefined;
+    return member.connected && member.silence === undefined ? 'present' : 'away';
+  }
+}
+
+const changeOf = (person: Uint8Array): string => `credential-changed/${toHex(person)}`;
+const temporaryOf = (lookup: Uint8Array): string => `until-home-is-back/${toHex(lookup)}`;

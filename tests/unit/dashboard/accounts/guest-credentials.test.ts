@@ -1,0 +1,126 @@
+import { setImmediate } from 'node:timers/promises';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { HOUR_MS, MINUTE_MS } from '#base';
+import { utf8 } from '#crypto';
+import { GuestCredentials } from '../../../../dashboard/accounts/guest-credentials.ts';
+import { WrapStore } from '../../../../dashboard/accounts/wrap-store.ts';
+import { CredentialChanges } from '../../../../node/network/credential-changes.ts';
+import { backend, hexOf, idOf } from '../fake-services.ts';
+import { ManualClock, recordingLogger } from '../harness.ts';
+
+const NAMES = ['north', 'east'];
+let clock: ManualClock;
+let ada;
+let link: 'up' | 'down' | 'old release';
+let nodes;
+
+function startNode(name: string) {
+  const other = NAMES.find((one) => one !== name)!;
+  const node = { wraps: new WrapStore(':memory:', backend.random(32)), sessions: { endOthers: vi.fn() } };
+  const credentialChanges = new CredentialChanges({
+    handle: (_, answer) => Object.assign(node, { answer }),
+    connected: () => (link === 'down' ? [] : [idOf(other)]),
+    request: (_to, _protocol, bytes) =>
+      link === 'up' ? nodes[other].answer(idOf(name), bytes) : Promise.reject(new Error(link)),
+  });
+  const services = {
+    nodeId: idOf(name),
+    credentialChanges,
+    account: () => ada,
+    lag: () => ({ ledger: 'none', isFetchingAccounts: false }),
+    status: () => ({ validators: [{ id: hexOf(other), connected: link !== 'down' }] }),
+  };
+  const guests = new GuestCredentials({ ...node, services, clock, logger: recordingLogger() });
+  guests.start();
+  return Object.assign(node, { guests });
+}
+
+function add(at: string, ...kinds): void {
+  for (const kind of kinds) {
+    nodes[at].wraps.put(ada.id, { lookup: idOf(kind), kind, box: utf8('box'), label: utf8('') }, clock.now());
+    nodes[at].guests.added(ada, idOf(kind), kind);
+  }
+}
+
+async function keptAfter(ms: number, at = 'east'): Promise<string[]> {
+  await setImmediate();
+  clock.advance(ms);
+  await setImmediate();
+  return nodes[at].wraps
+    .list(ada.id)
+    .map(({ kind }) => kind)
+    .toSorted();
+}
+
+const ALL = ['passkey', 'passphrase', 'recovery-code'];
+
+beforeEach(async () => {
+  clock = new ManualClock();
+  ada = { id: idOf('ada'), role: 'doctor', home: idOf('north') };
+  link = 'up';
+  nodes = Object.fromEntries(NAMES.map((name) => [name, startNode(name)]));
+  await setImmediate();
+});
+afterEach(() => {
+  for (const { guests, wraps } of Object.values(nodes)) {
+    guests.stop();
+    wraps.close();
+  }
+});
+
+it.each([
+  ['doctor', 'passphrase'],
+  ['administrator', 'passkey'],
+  ['patient', 'passphrase'],
+])('a %s who removes a %s at home loses what she left at another member', async (role, kind) => {
+  ada.role = role;
+  add('east', ...ALL);
+  nodes.north.guests.removed(ada, 'recovery-code');
+  expect(await keptAfter(HOUR_MS)).toEqual(ALL);
+  nodes.north.guests.removed(ada, kind);
+  expect(await keptAfter(1_000)).toEqual(['recovery-code']);
+  expect(nodes.east.sessions.endOthers).toHaveBeenCalledWith(hexOf('ada'), '');
+  add('east', 'passphrase');
+  expect(await keptAfter(HOUR_MS)).toContain('passphrase');
+});
+
+it('a member that missed the change learns of it before the credential is used', async () => {
+  add('east', 'passphrase');
+  link = 'down';
+  await keptAfter(1);
+  nodes.north.guests.removed(ada, 'passphrase');
+  expect(await keptAfter(HOUR_MS)).toEqual(['passphrase']);
+  link = 'up';
+  await nodes.east.guests.review(idOf('passphrase'));
+  expect(nodes.east.wraps.find(idOf('passphrase')).isKnown).toBe(false);
+});
+
+it.each([
+  ['doctor', 'up', ['passkey', 'recovery-code']],
+  ['doctor', 'old release', ['passkey', 'recovery-code']],
+  ['patient', 'up', ALL],
+])('what a %s sets during an outage, once her node is back (%s)', async (role, back, kept) => {
+  ada.role = role;
+  link = 'down';
+  add('east', ...ALL);
+  expect(await keptAfter(HOUR_MS)).toEqual(ALL);
+  link = back;
+  expect(await keptAfter(MINUTE_MS)).toEqual(kept);
+  expect(nodes.east.sessions.endOthers).not.toHaveBeenCalled();
+});
+
+it('a patient who has moved keeps her former passphrase until she changes the new one', async () => {
+  ada.role = 'patient';
+  add('north', 'passphrase');
+  ada.home = idOf('east');
+  expect(await keptAfter(HOUR_MS, 'north')).toEqual(['passphrase']);
+  nodes.east.guests.removed(ada, 'passphrase');
+  expect(await keptAfter(1_000, 'north')).toEqual([]);
+});
+
+it('a change at another member deletes nothing at home', async () => {
+  add('north', 'passphrase');
+  await keptAfter(1);
+  nodes.east.guests.removed(ada, 'passphrase');
+  expect(await keptAfter(HOUR_MS, 'north')).toEqual(['passphrase']);
+});
