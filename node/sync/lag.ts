@@ -1,4 +1,4 @@
-import { faultBound } from '#consensus';
+import { faultBound, quorum } from '#consensus';
 import type { Lag } from '../services/service-types.ts';
 
 /** A node of a busy network often trails by a few blocks, which is no reason to doubt its answers. */
@@ -22,7 +22,9 @@ interface LagFacts {
 /** What a node may lack. One that is cut off is never `rebuilding`, so that it serves what it has. */
 export function lagOf(facts: LagFacts): Lag {
   const { height, otherHeights, memberCount, isSyncing, mayBeBehind, isDiskIncomplete } = facts;
-  const isFetchingAccounts = isDiskIncomplete && !facts.hasAskedForAccounts;
+  // Clients also look for wraps that need not exist, so a restored node must not wait for members that are away.
+  const canWait = height === 0 || otherHeights.length + 1 >= quorum(memberCount);
+  const isFetchingAccounts = isDiskIncomplete && !facts.hasAskedForAccounts && canWait;
   if (mayBeBehind && isDiskIncomplete)
     return { ledger: isSyncing ? 'rebuilding' : 'behind', isFetchingAccounts };
   const farAhead = otherHeights.filter((other) => other > height + BLOCKS_BEHIND_MAX);

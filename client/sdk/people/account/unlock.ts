@@ -21,7 +21,6 @@ import {
 } from '#crypto';
 import { secretsOfHardening, type Hardening } from '#crypto/hardening';
 import { ClientError, errorFor, genesisSchema, hasReason, recoveredSchema, unlockedSchema } from '#node/api';
-import { CATCHING_UP } from '#node/api/error-texts.ts';
 import { Connection, type ConnectionInit } from '../../network/connection.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import { NodeHttpClient } from '../../network/transport/http-client.ts';
@@ -123,12 +122,7 @@ export async function unlockThrough(
     }
     return keys;
   } catch (error) {
-    // A recovery code needs no wrap, so it need not wait until the node has fetched its accounts.
-    const isAbsent =
-      (error instanceof CryptoError && error.code === 'open-failed') ||
-      (unlock.kind === 'recovery-code' &&
-        error instanceof ClientError &&
-        error.api?.facts?.['what'] === CATCHING_UP);
+    const isAbsent = error instanceof CryptoError && error.code === 'open-failed';
     if (!isAbsent || error instanceof UncheckedPassphraseError) throw error;
     if (unlock.kind !== 'recovery-code')
       throw new CryptoError(

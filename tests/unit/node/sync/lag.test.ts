@@ -29,3 +29,12 @@ it.each([
 ])('the lag of a node that %s', (_, facts, ledger) => {
   expect(lagOf({ ...LEVEL, ...facts }).ledger).toBe(ledger);
 });
+
+it.each([
+  ['has an empty disk', { height: 0, otherHeights: [] }, true],
+  ['is restored and reaches a quorum', { otherHeights: [100, 100] }, true],
+  ['is restored and reaches no quorum', { otherHeights: [100] }, false],
+])('whether a node that %s waits for its accounts', (_, facts, isFetchingAccounts) => {
+  const incomplete = { ...LEVEL, isDiskIncomplete: true, hasAskedForAccounts: false };
+  expect(lagOf({ ...incomplete, ...facts })).toMatchObject({ isFetchingAccounts });
+});
