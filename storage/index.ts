@@ -10,13 +10,7 @@ export {
   UNVERIFIED_ADDRESS,
   verifyAccountsFile,
 } from './accounts-database.ts';
-export {
-  checkDatabaseIntegrity,
-  copyDatabase,
-  copyLedger,
-  hashFile,
-  readLedgerHead,
-} from './ledger/backup.ts';
+export { checkDatabaseIntegrity, copyDatabase, copyLedger, readLedgerHead } from './ledger/backup.ts';
 export {
   copyBlocks,
   countBlocks,
@@ -47,6 +41,7 @@ export { findLastBlock, salvageLedger, salvageRows } from './ledger/ledger-salva
 export { createRowVerifier, maintainChecksums, RowDamage } from './sqlite/table-checksums.ts';
 export { compactDatabase } from './ledger/compaction.ts';
 export { replaceFile, syncDirectoryNow } from './files/durable-file.ts';
+export { copyFileDurably, hashFile } from './files/copy-file.ts';
 export { LOCK_FILE, lockDirectory, lockHolderPid } from './files/directory-lock.ts';
 export { DISK_RESERVE_BYTES, DiskSpace } from './files/disk-space.ts';
 export {

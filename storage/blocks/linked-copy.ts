@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { link, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { copyFileDurably } from '../files/copy-file.ts';
 import { syncDirectory } from '../files/durable-file.ts';
-import { hashFile } from '../ledger/backup.ts';
 import { PACK_INDEX_FILE } from './pack-index.ts';
 import { PACKS_DIRECTORY } from './pack.ts';
 
@@ -33,10 +33,10 @@ export async function* linkBlockstore(from: string, to: string, earlier?: string
         () => false,
       ));
     if (!(await tryLink(from)) && !(await tryLink(earlier)))
-      await hashFile(join(from, path), { to: join(to, path) });
+      await copyFileDurably(join(from, path), join(to, path));
     yield path;
   }
-  await hashFile(join(from, PACK_INDEX_FILE), { to: join(to, PACK_INDEX_FILE) });
+  await copyFileDurably(join(from, PACK_INDEX_FILE), join(to, PACK_INDEX_FILE));
   await syncDirectory(join(to, PACKS_DIRECTORY));
   await syncDirectory(to);
 }

@@ -1,11 +1,9 @@
-import { createHash } from 'node:crypto';
-import { chmod, mkdir, open, type FileHandle } from 'node:fs/promises';
+import { chmod, mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import { importChainFile } from './chain.ts';
 import { asDatabaseDamage } from '../damage.ts';
-import { isUnreadable } from '../files/file-errors.ts';
 import type { StoredBlock } from './ledger-store.ts';
 import { openReadOnly } from '../sqlite/read-only-database.ts';
 import { copyRows, isCopyComplete, type CopyStep } from './row-copy.ts';
@@ -13,7 +11,6 @@ import { StorageError } from '../storage-error.ts';
 
 /** Number of ledger blocks to copy before yielding to the event loop, so that Ctrl-C is handled. */
 const BLOCKS_AT_ONCE = 16;
-const [CHUNK_BYTES, SECTOR_BYTES] = [1024 * 1024, 4096];
 
 /**
  * Copies a consistent snapshot of a small database that another process may be writing, without its log.
@@ -99,53 +96,6 @@ export function checkDatabaseIntegrity(file: string): string | undefined {
     }
   } catch (error) {
     return error instanceof Error ? error.message : 'not readable';
-  }
-}
-
-/**
- * Returns a file's size and SHA-256 (hex). With `to`, it also durably copies exactly the hashed bytes there.
- */
-export async function hashFile(
-  path: string,
-  {
-    signal,
-    onBytes,
-    to,
-  }: { signal?: AbortSignal | undefined; onBytes?: (bytes: number) => void; to?: string | undefined } = {},
-): Promise<{ bytes: number; sha256: string }> {
-  const hash = createHash('sha256');
-  let bytes = 0;
-  await using handle = await open(path, 'r');
-  await using copy = to === undefined ? undefined : await open(to, 'w', 0o600);
-  for await (const chunk of readChunks(handle)) {
-    signal?.throwIfAborted();
-    hash.update(chunk);
-    await copy?.writeFile(chunk);
-    bytes += chunk.length;
-    onBytes?.(bytes);
-  }
-  await copy?.sync();
-  return { bytes, sha256: hash.digest('hex') };
-}
-
-/** Bad sectors read as zeros, so that only their own contents are lost. */
-async function* readChunks(handle: FileHandle): AsyncGenerator<Uint8Array> {
-  for (let [at, slowUntil] = [0, 0]; ;) {
-    const chunk = new Uint8Array(at < slowUntil ? SECTOR_BYTES : CHUNK_BYTES);
-    let length: number;
-    try {
-      length = (await handle.read(chunk, 0, chunk.length, at)).bytesRead;
-    } catch (error) {
-      if (!isUnreadable(error)) throw error;
-      if (at >= slowUntil) {
-        slowUntil = at + CHUNK_BYTES;
-        continue;
-      }
-      length = Math.min(SECTOR_BYTES, (await handle.stat()).size - at);
-    }
-    if (length <= 0) return;
-    at += length;
-    yield chunk.subarray(0, length);
   }
 }
 

@@ -15,6 +15,7 @@ import { DamageError } from '../damage.ts';
 import { isUnreadable } from '../files/file-errors.ts';
 import { InlineSyncBudget, withPreallocation } from '../files/inline-sync.ts';
 import { GroupSync } from '../files/group-sync.ts';
+import { ReadAhead } from '../files/read-ahead.ts';
 
 /** A stored block. `changes` holds rows encoded by `encodeRows`. */
 export interface ChainEntry {
@@ -28,6 +29,8 @@ const HEADER_BYTES = 32;
 const SUM_AT = 16;
 /** How far from the end of a file `findLast` looks. */
 const TAIL_BYTES_MAX = 16 * 1024 * 1024;
+/** How much of the file `verifier` reads at once. */
+const WINDOW_BYTES = 1024 * 1024;
 
 /**
  * Finds a ledger's chain file without using its database. A crash may have left empty chain files beside it.
@@ -71,6 +74,7 @@ export class ChainFile {
    * `#end`.
    */
   #size: number | undefined;
+  #ahead: ReadAhead | undefined;
 
   /** @param flags as for `open`: `wx+` creates the file, and `r+` and `r` open it */
   constructor(file: string, flags: 'wx+' | 'r+' | 'r') {
@@ -120,17 +124,28 @@ export class ChainFile {
     const end = changesAt + header.readUInt32BE(12);
     if (at + end > fstatSync(this.#fd).size) return undefined;
     const bytes = new Uint8Array(end);
-    if (
-      !this.#fill(bytes, at) ||
-      this.#sumOf(bytes) !== Buffer.from(bytes.buffer, SUM_AT, HEADER_BYTES - SUM_AT).toString('latin1')
-    )
-      return undefined;
+    if (!this.#fill(bytes, at) || !this.#matchesSum(Buffer.from(bytes.buffer))) return undefined;
     return {
       height,
       block: bytes.subarray(HEADER_BYTES, certificateAt),
       certificate: bytes.subarray(certificateAt, changesAt),
       changes: bytes.subarray(changesAt),
     };
+  }
+
+  /**
+   * Whether `read` finds the entry. Entries that are tested in the order of the file cost one pass over it.
+   * @throws DamageError for a bad sector
+   */
+  has(at: number, height: number): boolean {
+    const ahead = (this.#ahead ??= new ReadAhead(this.#fd));
+    const header = ahead.read(at, HEADER_BYTES);
+    if (header?.readUInt32BE(0) === height) {
+      const length = header.readUInt32BE(4) + header.readUInt32BE(8) + header.readUInt32BE(12);
+      const bytes = ahead.read(at, HEADER_BYTES + length);
+      if (bytes !== undefined && this.#matchesSum(bytes)) return true;
+    }
+    return this.read(at, height) !== undefined;
   }
 
   /**
@@ -201,6 +216,10 @@ export class ChainFile {
       if (!isUnreadable(error)) throw error;
       throw new DamageError({ part: 'chain', file: this.path, place: `unreadable after byte ${at}` }, error);
     }
+  }
+
+  #matchesSum(entry: Buffer): boolean {
+    return this.#sumOf(entry) === entry.toString('latin1', SUM_AT, HEADER_BYTES);
   }
 
   /**

@@ -79,6 +79,19 @@ export class Chain {
     };
   }
 
+  /**
+   * Whether `at` finds the block, for a pass over all heights in order. A block in the file is verified. One in the
+   * tables is only looked up, so the caller must verify their rows.
+   * @throws DamageError
+   */
+  has(height: number): boolean {
+    const position = this.#newest.get(height) ?? this.#positionOf(height);
+    if (position === undefined)
+      return this.#prepare('SELECT 1 FROM blocks WHERE height = ?').get(height) !== undefined;
+    if (this.#file?.has(position, height) !== true) throw this.#damaged(height, position);
+    return true;
+  }
+
   /** The blocks in the file above a height and above any installed snapshot, oldest first. */
   *inFile(after = 0): Generator<ChainEntry> {
     const { last } = this.#prepare('SELECT coalesce(max(height), 0) AS last FROM blocks').get() ?? {};

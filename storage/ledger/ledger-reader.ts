@@ -93,7 +93,7 @@ export function* verifyLedgerFiles(directory: string, options?: ReadOptions): Ge
     const { baseHeight } = new StateRows(database, chain);
     database.exec('COMMIT');
     for (let height = 1; height <= chain.height; height += 1) {
-      if (chain.at(height) === undefined && height > baseHeight)
+      if (!chain.has(height) && height > baseHeight)
         throw new DamageError({ part: 'indexes', file, place: `position of block ${height}` });
       yield `block ${height} of ${chain.height}`;
     }

@@ -8,6 +8,7 @@ import { toHex } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
 import { dataLayout } from '#node/config';
 import {
+  copyFileDurably,
   describeDamage,
   hashFile,
   openLedgerReader,
@@ -189,7 +190,7 @@ export async function copyFolder(
   for (const name of existsSync(from) ? readdirSync(from) : []) {
     if (name === omitted || /-shm$|\.part/.test(name)) continue;
     const onBytes = (bytes: number): void => show?.(() => formatProgressLine(bytes, undefined, name));
-    await hashFile(join(from, name), { signal, onBytes, to: join(to, name) });
+    await copyFileDurably(join(from, name), join(to, name), { signal, onBytes });
   }
   syncDirectoryNow(to);
 }

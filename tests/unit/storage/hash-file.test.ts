@@ -2,7 +2,7 @@ import { readFileSync, readSync, writeFileSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { hashFile } from '#storage';
+import { copyFileDurably, hashFile } from '#storage';
 import { scratchDirectory } from './scratch-directory.ts';
 
 type Read = (
@@ -26,4 +26,6 @@ it('copies a file with a bad sector, and loses only that sector', async () => {
   });
   expect(await hashFile(from, { to })).toMatchObject({ bytes: bytes.length });
   expect(readFileSync(to).equals(bytes.fill(0, bad, bad + 4096))).toBe(true);
+  await copyFileDurably(from, `${to}-2`);
+  expect(readFileSync(`${to}-2`).equals(bytes)).toBe(true);
 });
