@@ -235,7 +235,8 @@ export async function openHl7Listener(
   };
   const feed = new Hl7Feed(init);
   const [arrivals, alarm] = [new ArrivalLists(feed, init), new UrgentAlarm({ inbox, onEvent, webhook })];
-  const monitor = new Hl7Monitor({ feed, inbox, arrivals, alarm, certificate: address.tls?.certificate });
+  const certificate = address.tls?.certificate;
+  const monitor = new Hl7Monitor({ feed, inbox, arrivals, alarm, certificate });
   const server = new MllpServer({
     ...address,
     receive: (message) => feed.intake.receive(message),
