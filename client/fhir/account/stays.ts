@@ -90,3 +90,35 @@ export async function reviewStays(
   }
   return { running: stays.filter((stay) => !over.has(stay)), cutShort };
 }
+
+/** The changes in a period that the caller cannot read. */
+export interface MissedChanges {
+  /** The number of patients who left care with such changes. */
+  readonly departed: number;
+  /** If false, the ledger cannot list the period's changes, so more patients may have left. */
+  readonly isListed: boolean;
+  /** Whether a patient in care is not served yet, as before her keys arrive. */
+  readonly hasUnserved: boolean;
+}
+
+/** @param team limits the question to the patients of one team */
+export async function findMissedChanges(
+  records: RecordSet,
+  sinceMs: number,
+  team?: string,
+): Promise<MissedChanges> {
+  const { caller, isInstitution, repository } = records;
+  // A patient's own server, and one that only enrols patients, have no stays.
+  if (!isInstitution && (await repository.account.holder(caller))?.resourceType !== 'Practitioner')
+    return { departed: 0, isListed: true, hasUnserved: false };
+  const { carers, stays, isListed } = await findChangedStays(records, sinceMs - 1);
+  const asked = stays.filter(({ carer }) => (team ?? carer) === carer);
+  const { running, cutShort } = await reviewStays(records, asked, carers, team === undefined);
+  const served = new Set(await records.patients());
+  return {
+    departed: new Set(cutShort.map(({ patient }) => patient)).size,
+    // A token for one patient owes nobody else's changes.
+    isListed: isListed || served.has(caller.access.patient ?? ''),
+    hasUnserved: running.some(({ patient }) => !served.has(patient)),
+  };
+}

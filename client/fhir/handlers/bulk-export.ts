@@ -5,7 +5,7 @@ import { isShared, type Resource } from '#client/clinical';
 import type { AccessScopes, Principal } from '../auth/access.ts';
 import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import type { ResourceView } from '../account/resource-view.ts';
-import { findChangedStays, reviewStays } from '../account/stays.ts';
+import { findMissedChanges } from '../account/stays.ts';
 import { parseSince, parseTypes } from '../search/query-parser.ts';
 import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import {
@@ -342,12 +342,6 @@ async function selectPatients(
   );
   const isAboutAll = sinceMs > 0 && named.size === 0;
   const team = level === 'Group' ? id : undefined;
-  return { patients, admitted, departed: isAboutAll ? await countDeparted(records, sinceMs, team) : 0 };
-}
-
-async function countDeparted(records: RecordSet, sinceMs: number, team: string | undefined): Promise<number> {
-  const { carers, stays } = await findChangedStays(records, sinceMs - 1);
-  const asked = stays.filter(({ carer }) => (team ?? carer) === carer);
-  const { cutShort } = await reviewStays(records, asked, carers, team === undefined);
-  return new Set(cutShort.map(({ patient }) => patient)).size;
+  const departed = isAboutAll ? (await findMissedChanges(records, sinceMs, team)).departed : 0;
+  return { patients, admitted, departed };
 }

@@ -9,6 +9,7 @@ import {
 import { disclose, discloseAmong } from '../account/disclosure.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
 import { NO_PATIENT, versionViews, withoutCopies, type ResourceView } from '../account/resource-view.ts';
+import { findMissedChanges } from '../account/stays.ts';
 import { practitionerOf } from '../auth/access.ts';
 import { fhirError, notFound } from '../fhir-error.ts';
 import {
@@ -28,7 +29,7 @@ import {
 } from '../search/query-parser.ts';
 import { coversIncludes, pageOf, searchCharts } from '../search/search.ts';
 import { rawBinaryResponse, wantsRawBinary } from './binary.ts';
-import { historyBundle, proofTagOf, searchBundle } from './response-bundles.ts';
+import { historyBundle, historyTagOf, searchBundle } from './response-bundles.ts';
 import { readUploadedFile } from './uploaded-files.ts';
 
 /** @throws FhirError 404, 410 */
@@ -103,6 +104,8 @@ export async function history(
   const query = parsePagingQuery(request.query, type === undefined ? ['_since', '_type'] : ['_since']);
   const sinceMs = parseSince(request.query);
   const searchable = await records.searchable([...(await records.withHistory(types, sinceMs)), NO_PATIENT]);
+  // Ask after the records were read, so that a discharge in between is not missed.
+  const missed = await findMissedChanges(records, sinceMs);
   const { resource } = await discloseAmong(records, searchable, (charts) => {
     const untilMs = query.untilMs ?? latestUpdateMs(charts);
     const views = [...charts.values()]
@@ -110,7 +113,7 @@ export async function history(
       .filter((view) => types?.includes(view.resource.resourceType) ?? true);
     const all = versionsBetween(withoutCopies(views), sinceMs, untilMs);
     const matches = pageOf(all, query);
-    const meta = proofTagOf([...charts.values()]);
+    const meta = historyTagOf([...charts.values()], missed);
     const bundle = { ...historyBundle(request, query, { all, matches, untilMs }), ...(meta.tag && { meta }) };
     return { sent: matches, counted: all, resource: bundle };
   });

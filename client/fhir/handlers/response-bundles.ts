@@ -1,4 +1,5 @@
-import { isWhole, type ChartView } from '../account/chart-cache.ts';
+import { EMPTY_CHART, isWhole, type ChartView } from '../account/chart-cache.ts';
+import type { MissedChanges } from '../account/stays.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
 import { parseExactJson } from '../format/exact-json.ts';
@@ -110,7 +111,7 @@ export function searchset(
 export function proofTagOf(
   charts: readonly ChartView[],
   hasUnknownPatient = false,
-): { tag?: readonly object[] } {
+): { tag?: readonly { system: string; code: string; display: string }[] } {
   const height = charts.reduce((lowest, chart) => Math.min(lowest, chart.height), Number.POSITIVE_INFINITY);
   // No record was searched, except possibly the shared store, which has no proof.
   if (!Number.isFinite(height)) return {};
@@ -118,6 +119,22 @@ export function proofTagOf(
     ? { code: 'complete', display: `Every record up to block ${height} was searched, and this is proven` }
     : { code: 'incomplete', display: 'There may be more results' };
   return hasUnknownPatient && proof.code === 'complete' ? {} : { tag: [{ system: PROOF_SYSTEM, ...proof }] };
+}
+
+/** Like `proofTagOf`, for a history, which also owes the changes of patients who are not among `charts`. */
+export function historyTagOf(
+  charts: readonly ChartView[],
+  { departed, isListed, hasUnserved }: MissedChanges,
+): { tag?: readonly object[] } {
+  const proof = proofTagOf(hasUnserved ? [...charts, EMPTY_CHART] : charts);
+  if (departed === 0 && isListed) return proof;
+  // This is not `incomplete`, because asking again cannot help.
+  const display =
+    departed > 0
+      ? `Changes may be missing, because access to a patient has ended (patients: ${departed})`
+      : 'Changes may be missing, because the ledger cannot tell whether access to a patient has ended in this period';
+  const doubts = proof.tag?.filter(({ code }) => code !== 'complete') ?? [];
+  return { tag: [...doubts, { system: PROOF_SYSTEM, code: 'suppressed', display }] };
 }
 
 function linksOf(

@@ -80,6 +80,22 @@ it('reports no gap for a discharge after everything was delivered, or for later 
   expect(heard).not.toContain('at the practice');
 });
 
+it('does not call a history complete that lacks the entries of a discharged patient', async () => {
+  const now = async () => new Date((await hospital.gp.head()).time + 1).toISOString();
+  const tagsOf = async (path: string) => (await server.get(path)).body.meta?.tag?.map(({ code }) => code);
+  const since = await now();
+  const dana = await admitted('Dana');
+  expect(await tagsOf(`_history?_since=${since}`)).toEqual(['complete']);
+  await discharge(dana);
+  for (const path of [`_history?_since=${since}`, `Condition/_history?_since=${since}`, '_history'])
+    expect(await tagsOf(path), path).toEqual(['suppressed']);
+  expect(await tagsOf(`_history?_since=${await now()}`)).toEqual(['complete']);
+
+  const { changes } = server.client;
+  vi.spyOn(changes, 'patients').mockResolvedValue({ patients: undefined, cursor: { term: 0, nextMs: {} } });
+  expect(await tagsOf(`_history?_since=${since}`)).toEqual(['suppressed']);
+});
+
 it("reports what a discharge cut off during the receiver's outage, until that is acknowledged", async () => {
   const bea = await admitted('Bea');
   isAway = true;
