@@ -1,4 +1,3 @@
-import { sha256, toHex, utf8 } from '#crypto';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import {
   createRecordContext,
@@ -20,7 +19,8 @@ import { effectiveOf } from '../measurement/interpret.ts';
 import { objectsOf, type Resource } from '../resource.ts';
 import { escapeMarkup } from '../escape-markup.ts';
 import type { Authored } from '../fhir/encode-resource.ts';
-import { DATA_ABSENT_UNKNOWN, selfContained } from './ips-entries.ts';
+import { DATA_ABSENT_UNKNOWN, derivedUrl, selfContained } from './ips-entries.ts';
+import { sectionText, uncodedLines, type SectionText } from './ips-section-text.ts';
 import { LIST_CATEGORIES } from '../filing.ts';
 
 /** A resource with the full URL under which others refer to it. */
@@ -126,17 +126,20 @@ function withWarningAsOmission(section: SummarySection): SummarySection {
     ...section,
     lines: section.lines.flatMap((one) => (one === line ? rest || [] : one)),
     omitted: [...section.omitted, warning],
+    isDoubtful: true,
   };
 }
 
 const UNREADABLE_NOTICE = 'an entry of the record cannot be read, so this list may be incomplete';
 
 const withUnreadableNotice = (section: SummarySection): SummarySection =>
-  REQUIRED.has(section.code) ? { ...section, omitted: [...section.omitted, UNREADABLE_NOTICE] } : section;
+  REQUIRED.has(section.code)
+    ? { ...section, omitted: [...section.omitted, UNREADABLE_NOTICE], isDoubtful: true }
+    : section;
 
-function sectionOf(section: SummarySection, all: readonly SummaryEntry[]) {
-  const { title, code, lines, empty } = section;
-  const entries = all.filter((entry) => fits(code, entry));
+function sectionOf(section: SummarySection, entries: readonly SummaryEntry[]) {
+  const { title, code, lines } = section;
+  const empty = entries.length > 0 ? null : section.empty;
   const excess = lines.length - LINES_MAX;
   const shown =
     excess > 0
@@ -168,15 +171,12 @@ function surroundingsOf(result: Resource, context: RecordContext): Resource[] {
   return around.filter((one) => !context.isSuperseded(one)) as Resource[];
 }
 
-/** The key results inside a report, each under a version 8 UUID (RFC 9562) that derives from the report's URL. */
+/** The key results inside a report, each under a URL that derives from the report's. */
 const containedEntries = ({ fullUrl, resource }: SummaryEntry): SummaryEntry[] =>
-  containedKeyResults(resource).map((result, i) => {
-    const hex = toHex(sha256(utf8(`${fullUrl}#${i}`)));
-    return {
-      fullUrl: hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, 'urn:uuid:$1-$2-8$3-8$4-$5'),
-      resource: result,
-    };
-  });
+  containedKeyResults(resource).map((result, i) => ({
+    fullUrl: derivedUrl(`${fullUrl}#${i}`),
+    resource: result,
+  }));
 
 /** Replaces a report by its key results. Its other results do not belong in an emergency summary. */
 export function withoutReportAround(entry: SummaryEntry): SummaryEntry[] {
@@ -205,6 +205,30 @@ export interface SummaryInit extends Pick<RecordContext, 'share'> {
   readonly history?: readonly HistoryCount[] | undefined;
   /** Whether the record has an entry that cannot be read. The summary then says so, and never says "none". */
   readonly hasUnreadable?: boolean | undefined;
+  /** Whether the summary is for other software, and so repeats its uncoded lines as entries. A stored one does not. @internal */
+  readonly isExported?: boolean;
+  /** The author in place of `author`, if somebody other than the patient exports the summary. @internal */
+  readonly exporter?: Resource | undefined;
+}
+
+/** The exporter's entry, and a reference that still names him once an import has skipped that entry. */
+function authorOf({ exporter, compositionId, patient }: SummaryInit) {
+  if (exporter === undefined) return undefined;
+  const fullUrl = derivedUrl(`${compositionId}#author`);
+  const { id: _, ...members } = exporter;
+  const isRelative = exporter.resourceType === 'RelatedPerson';
+  const isNameless = exporter.resourceType !== 'Device' && exporter['name'] === undefined;
+  const resource = {
+    ...members,
+    ...(isNameless && { name: [{ _text: DATA_ABSENT_UNKNOWN }] }),
+    ...(isRelative && { patient: { reference: patient.fullUrl } }),
+  };
+  const [name = {}] = objectsOf(exporter['name']);
+  const display = [name['text'], name['given'], name['family']].flat().filter(Boolean).join(' ');
+  return {
+    entry: { fullUrl, resource },
+    reference: { reference: fullUrl, ...(display !== '' && { display }) },
+  };
 }
 
 /**
@@ -215,6 +239,9 @@ export interface SummaryInit extends Pick<RecordContext, 'share'> {
 export function composeSummary(init: SummaryInit): {
   composition: Authored<'Composition'>;
   entries: SummaryEntry[];
+  /** Further entries, which are no records: the exporter, and the sections' texts. */
+  author?: SummaryEntry | undefined;
+  texts: SectionText[];
 } {
   const all = [init.patient, ...init.entries].map((entry) => ({ ...entry, resource: toR4(entry.resource) }));
   const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
@@ -242,6 +269,16 @@ export function composeSummary(init: SummaryInit): {
     .flatMap((resource) => entryOf.get(resource) ?? [])
     .filter((entry) => !named.has(entry));
   const date = new Date(init.timeMs).toISOString();
+  const summary = { url: init.compositionId, patient: init.patient.fullUrl, date };
+  const parts = sections.map(({ section: shown, entries }) => {
+    const section = withWarningAsOmission(shown);
+    const listed = entries.filter((entry) => fits(section.code, entry));
+    const elsewhere = entries.filter((entry) => !fits(section.code, entry));
+    const uncoded = init.isExported ? uncodedLines(section, listed, elsewhere) : [];
+    const texts = uncoded.length > 0 ? [sectionText(section, uncoded, summary)] : [];
+    return { section, listed: [...listed, ...texts.map(({ document }) => document)], elsewhere, texts };
+  });
+  const author = authorOf(init);
   const composition: Authored<'Composition'> = {
     resourceType: 'Composition',
     meta: { profile: ['http://hl7.org/fhir/uv/ips/StructureDefinition/Composition-uv-ips'] },
@@ -251,17 +288,19 @@ export function composeSummary(init: SummaryInit): {
     },
     subject: { reference: init.patient.fullUrl },
     date,
-    author: [{ reference: init.author }],
+    author: [author?.reference ?? { reference: init.author }],
     title: 'Patient summary',
     confidentiality: 'N',
     section: [
-      ...sections.map(({ section, entries }) => sectionOf(withWarningAsOmission(section), entries)),
-      ...othersOf([
-        ...sections.flatMap(({ section, entries }) => entries.filter((entry) => !fits(section.code, entry))),
-        ...surroundings,
-      ]),
+      ...parts.map(({ section, listed }) => sectionOf(section, listed)),
+      ...othersOf([...parts.flatMap(({ elsewhere }) => elsewhere), ...surroundings]),
     ],
   };
   const patient = { ...init.patient, resource: summaryPatient(init.patient.resource) };
-  return { composition, entries: selfContained(patient, [...named, ...surroundings], { context, entryOf }) };
+  return {
+    composition,
+    entries: selfContained(patient, [...named, ...surroundings], { context, entryOf }),
+    author: author?.entry,
+    texts: parts.flatMap(({ texts }) => texts),
+  };
 }

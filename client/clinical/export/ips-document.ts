@@ -1,13 +1,13 @@
 import { utf8 } from '#crypto';
 import { authorshipExtension } from '../identity/authorship.ts';
 import { restricts, type EntryDescription } from '../identity/entry-description.ts';
-import { exportDigestOf } from '../identity/entry-origin.ts';
+import { exportDigestOf, type ExportNote } from '../identity/entry-origin.ts';
 import { originOf } from '../identity/origin.ts';
 import { RecordsError } from '../records-error.ts';
 import type { JsonObject, Resource } from '../resource.ts';
 import { encodeResource } from '../fhir/encode-resource.ts';
 import { entryExtension } from './describe-entry.ts';
-import { composeSummary, type SummaryInit } from './ips-composition.ts';
+import { composeSummary, type SummaryEntry, type SummaryInit } from './ips-composition.ts';
 import { bundleSchema } from '../fhir/schemas/documents.ts';
 
 /**
@@ -21,7 +21,7 @@ export function encodeSummary(
   describe?: (resource: Resource) => EntryDescription,
   written: (resource: object) => unknown = (resource) => resource,
 ): Uint8Array {
-  const { composition, entries } = composeSummary(init);
+  const { composition, entries, author, texts } = composeSummary(init);
   // Validate the Composition before wrapping it.
   encodeResource(composition);
   const document = {
@@ -44,8 +44,9 @@ export function encodeSummary(
   const hasWithheld = init.entries.some(({ resource }) => restricts(describe?.(resource).restriction));
   // `R` would make an import withhold every entry, so the document states no level.
   if (hasWithheld) delete composition.confidentiality;
+  const ofNarrative: EntryDescription = hasWithheld ? { restriction: 'other' } : {};
   const descriptions: EntryDescription[] = [
-    hasWithheld ? { restriction: 'other' } : {},
+    ofNarrative,
     ...entries.map(({ resource }) => (describe ?? describeByOrigin)(resource)),
   ];
   const entry = document.entry.map((one, i) => {
@@ -53,8 +54,28 @@ export function encodeSummary(
     const envelope = envelopeOf(one.resource, JSON.stringify(resource), anyRecord, descriptions[i] ?? {});
     return { ...envelope, ...one, resource };
   });
-  return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
+  const added = [
+    ...(author ? [asPlaceholder(author)] : []),
+    ...texts.flatMap(({ document: text, standIn }) => {
+      const { fullUrl, resource } = standIn;
+      const note = { ...originOf(resource), ...copyNote(anyRecord, JSON.stringify(resource)) };
+      return [
+        asPlaceholder(text, ofNarrative),
+        { extension: entryExtension(note, ofNarrative), fullUrl, resource },
+      ];
+    }),
+  ];
+  return new TextEncoder().encode(JSON.stringify({ ...document, entry: [...entry, ...added] }));
 }
+
+/** An entry that an import skips. */
+const asPlaceholder = (entry: SummaryEntry, description?: EntryDescription): JsonObject => ({
+  extension: entryExtension({ role: 'placeholder' }, description),
+  ...entry,
+});
+
+const copyNote = (record: string | undefined, json: string): ExportNote =>
+  record ? { record, digest: exportDigestOf(utf8(json)) } : {};
 
 const describeByOrigin = (resource: Resource): EntryDescription =>
   originOf(resource).restricted ? { restriction: 'other' } : {};
@@ -70,8 +91,7 @@ function envelopeOf(
   description: EntryDescription,
 ): JsonObject {
   const { fullUrl: _, record = anyRecord, ...origin } = originOf(resource);
-  const copy = record && { record, digest: exportDigestOf(utf8(json)) };
-  const values = { ...origin, ...copy };
+  const values = { ...origin, ...copyNote(record, json) };
   const extension = [
     ...(Object.keys({ ...values, ...description }).length === 0 ? [] : entryExtension(values, description)),
     ...authorshipExtension(resource),

@@ -1,3 +1,4 @@
+import { sha256, toHex, utf8 } from '#crypto';
 import { createRecordContext, resourceSubject, type RecordContext } from '../meaning/record-context.ts';
 import { NOT_IN_SUMMARY } from '../datatypes/placeholder.ts';
 import { referenceText, resourceName } from '../meaning/element.ts';
@@ -16,6 +17,10 @@ import { isStated } from '../identity/stated-details.ts';
 export const DATA_ABSENT_UNKNOWN = {
   extension: [{ url: 'http://hl7.org/fhir/StructureDefinition/data-absent-reason', valueCode: 'unknown' }],
 };
+
+/** A version 8 UUID (RFC 9562) for an entry that has no URL of its own. */
+export const derivedUrl = (name: string): string =>
+  toHex(sha256(utf8(name))).replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, 'urn:uuid:$1-$2-8$3-8$4-$5');
 
 /** The time element that the IPS profiles require for each type, in any of its forms. */
 const TIMES: Readonly<Record<string, string>> = {

@@ -8,13 +8,14 @@ import { isListEntry } from '../filing.ts';
 import { PERSON_SYSTEM } from '../fhir/consent.ts';
 import { extractSectionOf } from '../fhir/extract.ts';
 import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
-import { exportOf, folderOf, isNamedAfter, type Origin } from '../identity/origin.ts';
+import { exportOf, folderOf, isNamedAfter, withOrigin, type Origin } from '../identity/origin.ts';
 import {
   EXPORT_HOST,
   isGloballyUnique,
   mayCollide,
   parseReference,
   referencesIn,
+  resourceSubject,
 } from '../identity/reference.ts';
 import { partReferencesOf } from '../parts.ts';
 import { digest64, digestHex } from '../identity/digest-set.ts';
@@ -23,6 +24,7 @@ import { parseResource } from '../parse-bundle.ts';
 import { textOf, type Resource } from '../resource.ts';
 import { EXPORT_BASE, FHIR_ID, type ExportEntry } from './bundle.ts';
 import { entryExtension, withDescription, withMetaOf } from './describe-entry.ts';
+import { PatientLinks, type PersonInit } from './patient-links.ts';
 
 /** The form in which our own resources refer to a person or a device of the network. */
 const ACCOUNT = /^(Patient|Practitioner|Organization|Device)\/([0-9a-f]{64})$/;
@@ -43,6 +45,15 @@ function keyOf({ resourceType, id }: Resource): string | undefined {
   return FHIR_ID.test(textOf(id) ?? '') ? `${resourceType}/${String(id)}` : undefined;
 }
 
+function inOwnBundle({ bytes, fullUrl, extension }: ExportEntry): ExportEntry {
+  const head = JSON.stringify({
+    resourceType: 'Bundle',
+    type: 'collection',
+    entry: [{ extension, fullUrl }],
+  });
+  return { bytes: concatBytes(utf8(`${head.slice(0, -3)},"resource":`), bytes, utf8('}]}')) };
+}
+
 export class EntryLinker {
   /** For each `Type/id` that is not globally unique, the source of each entry that has it. */
   readonly #sources = new Map<string, string[]>();
@@ -57,11 +68,14 @@ export class EntryLinker {
   readonly #people = new Map<string, boolean>();
   /** For each list entry's `Type/id`, whether the export has two versions of it, as after a source undid an edit. */
   readonly #isDisputed = new Map<string, boolean>();
+  readonly #patients = new PatientLinks();
   #clashingSources: ReadonlySet<string> | undefined;
+  #namesPatient = false;
 
   note({ bytes, origin = {} }: ExportEntry): void {
     const resource = parseResource(bytes);
     const key = keyOf(resource);
+    this.#namesPatient ||= resource.resourceType === 'Patient' || resourceSubject(resource) !== undefined;
     if (key !== undefined && !isGloballyUnique(key)) {
       const sources = this.#sources.get(key) ?? [];
       sources.push(sourceOf(origin));
@@ -69,6 +83,11 @@ export class EntryLinker {
     }
     if (key !== undefined && isListEntry(resource)) this.#isDisputed.set(key, this.#isDisputed.has(key));
     for (const reference of referencesIn(resource)) this.#referenced.add(parseReference(reference).key);
+  }
+
+  /** Whether any noted entry says whom it is about. @internal */
+  get namesPatient(): boolean {
+    return this.#namesPatient;
   }
 
   /** The entry for a Bundle. */
@@ -85,6 +104,7 @@ export class EntryLinker {
     for (const url of references.filter(isPerson).map((one) => `${base}/${one}`))
       this.#people.set(url, this.#people.get(url) ?? false);
     if (fullUrl !== undefined && isPerson(key ?? '')) this.#people.set(fullUrl, true);
+    this.#patients.add(withOrigin(resource, origin), fullUrl, base);
     const note = { ...(record && { record, digest: exportDigestOf(bytes) }), ...(role && { role }) };
     return {
       bytes,
@@ -108,6 +128,27 @@ export class EntryLinker {
     });
   }
 
+  /** Whether the entries name several Patients, so that `person` may have something to link. @internal */
+  get hasSeveralPatients(): boolean {
+    return this.#patients.hasSeveral;
+  }
+
+  /**
+   * The Person that links the patient's Patients, if she has several. An import skips it, for which NDJSON needs a
+   * Bundle around it. Call this after the last `link` or `line`.
+   * @internal
+   */
+  person(init: PersonInit): ExportEntry[] {
+    const person = this.#patients.person(init);
+    if (person === undefined) return [];
+    const entry = {
+      bytes: utf8(JSON.stringify(person)),
+      fullUrl: `${EXPORT_BASE}/Person/${init.patient}`,
+      extension: originExtension({ role: 'placeholder' }),
+    };
+    return [init.isStandalone ? inOwnBundle(entry) : entry];
+  }
+
   /**
    * The number of referenced resources that are missing from the record. Valid after the last `link` or
    * `line`.
@@ -123,7 +164,8 @@ export class EntryLinker {
    * extracts and alert limits, which are no ordinary entries.
    */
   line(entry: ExportEntry): ExportEntry {
-    const { bytes, fullUrl, extension } = this.link(entry);
+    const linked = this.link(entry);
+    const { bytes } = linked;
     const resource = parseResource(bytes);
     const targets = referencesIn(resource).map((reference) => parseReference(reference).key);
     const names = [keyOf(resource) ?? '', ...targets.filter((key) => !key.startsWith('Patient/'))];
@@ -141,12 +183,7 @@ export class EntryLinker {
       const described = withDescription(resource, description);
       return { bytes: described === resource ? bytes : withMetaOf(bytes, described) };
     }
-    const head = JSON.stringify({
-      resourceType: 'Bundle',
-      type: 'collection',
-      entry: [{ extension, fullUrl }],
-    });
-    return { bytes: concatBytes(utf8(`${head.slice(0, -3)},"resource":`), bytes, utf8('}]}')) };
+    return inOwnBundle(linked);
   }
 
   /** Whether a reference would find another source's resource of the same id, if both were lines of one file. */

@@ -16,6 +16,7 @@ import {
 } from '../search/query-parser.ts';
 import { disclose, discloseAmong } from '../account/disclosure.ts';
 import { restrictedUnless } from '../account/chart-cache.ts';
+import { practitionerOf } from '../auth/access.ts';
 import { RecordSet } from '../account/record-set.ts';
 import { isRecordOwner, withoutCopies, type ResourceView } from '../account/resource-view.ts';
 
@@ -103,6 +104,9 @@ export async function everythingOperation(
   return { status: 200, resource };
 }
 
+/** The author of a summary if no person runs the server. */
+const SERVER = { resourceType: 'Device', deviceName: [{ name: 'PHR Mesh', type: 'user-friendly-name' }] };
+
 export async function summaryOperation(
   { repository, caller }: RecordSet,
   { access, publicBase }: FhirRequest,
@@ -114,7 +118,10 @@ export async function summaryOperation(
   const patient = await records.requirePatient(id);
   const chart = await records.chart(patient);
   if (chart === undefined) throw notFound(`Patient/${id}`);
-  const resource = patientSummaryBundle(publicBase, patient, chart, Date.now());
+  const { user } = access.principal;
+  const holder = user ? practitionerOf(user) : ((await repository.account.holder(caller)) ?? SERVER);
+  const exporter = holder.resourceType === 'Patient' ? undefined : holder;
+  const resource = patientSummaryBundle(publicBase, patient, chart, Date.now(), exporter);
   const sent = objectsOf(resource['entry']).flatMap(
     ({ fullUrl }) => chart.byKey.get(records.relative(textOf(fullUrl) ?? '')) ?? [],
   );

@@ -193,6 +193,7 @@ export function patientSummaryBundle(
   patient: string,
   chart: ChartView,
   nowMs: number,
+  exporter?: Resource,
 ): Resource {
   // Reject an incomplete chart instead of tagging the summary: readers assume that a summary covers the whole
   // record, and few of them check tags.
@@ -220,6 +221,8 @@ export function patientSummaryBundle(
     compositionId: `urn:uuid:${crypto.randomUUID()}`,
     patient: person,
     author: fullUrl,
+    exporter,
+    isExported: true,
     timeMs: nowMs,
     hasUnreadable: chart.unreadable?.some(({ compartment }) =>
       KEY_INFORMATION_CATEGORIES.includes(compartment.category),

@@ -375,7 +375,8 @@ it('keeps "may be incomplete" in an account that imports a share’s summary', a
   const { shared } = await scene.share('allergy', 'medication', 'condition');
   const importedBy = async (name: string): Promise<Chart> => {
     const chart = (await world.as(name)).chart();
-    await chart.import(parse((await (await shared.export()).summary()).bytes));
+    const summary = parse((await (await shared.export()).summary()).bytes);
+    await chart.import(summary, { people: (await chart.previewImport(summary)).people.map(({ id }) => id) });
     return chart;
   };
   expect(JSON.stringify((await (await importedBy('dad')).keyInformation()).sections)).not.toContain(

@@ -6,6 +6,7 @@ import type { Entry } from './entry.ts';
 import {
   attributedLinePhrase,
   buildKeyInformation,
+  isUnread,
   sectionLines,
   type KeyInformationGroup,
   type KeyInformationLine,
@@ -33,6 +34,8 @@ export interface SummarySection {
   readonly notes?: readonly string[];
   /** Counts of what the section leaves out. */
   readonly omitted: readonly string[];
+  /** Whether what it leaves out may belong on the list, as an unread or unshared document may. @internal */
+  readonly isDoubtful?: boolean;
   readonly resources: readonly Resource[];
   /** Why the section has no resources: an absence was stated, or the record has no information. */
   readonly empty: 'nilknown' | 'unavailable' | null;
@@ -173,6 +176,11 @@ function keySection(
       quotes: textsOf('quote'),
       notes: all.filter(({ isNote }) => isNote).map(({ text }) => text),
       omitted: textsOf('omitted'),
+      isDoubtful: groups.some(
+        ({ omitted, quotes }) =>
+          omitted.some((one) => isUnread(one) || one.reason === 'not-shared') ||
+          quotes.some(({ kind }) => kind === 'count'),
+      ),
       resources: [...resources, ...groups.flatMap(({ confirmation }) => confirmation?.resource ?? [])],
       empty: resources.length > 0 ? null : isNoneKnown ? 'nilknown' : 'unavailable',
     },

@@ -3,6 +3,7 @@ import { toHex } from '#crypto';
 import {
   authorshipOf,
   bundleOf,
+  completeExtract,
   describeEntry,
   encodeSummary,
   EntryLinker,
@@ -42,10 +43,16 @@ import { completenessOf, type ChartGap, type Completeness } from '../../reading/
 import { openChartFile } from '../../reading/entries/open-file.ts';
 import { findCurrentExtracts, readExtracts } from '../../reading/extracts/read-extracts.ts';
 import { oldestFirst, recordAuthorship, type RecordContent } from '../../records/store/versions.ts';
-import { gapNotices } from './gap-notices.ts';
-import { readAuthorNames, readRestrictions } from './ledger-facts.ts';
+import { gapNotices, type ExportedLists } from './gap-notices.ts';
+import { readAuthorNames, readExporter, readRestrictions } from './ledger-facts.ts';
 import { allowAbort, type ExportScope, type Selection } from './select.ts';
-import { isNarrowed, narrowedLists, quotesIn } from './summary-sources.ts';
+import {
+  isNarrowed,
+  narrowedLists,
+  quotesIn,
+  sectionsBeyond,
+  withPatientDetails,
+} from './summary-sources.ts';
 
 const RECORDS_BETWEEN_ABORT_CHECKS = 512;
 
@@ -111,7 +118,7 @@ export class ChartExport implements Completeness {
     return JSON.parse(text) as ExportedBundle;
   }
 
-  /** Yields the Bundle's JSON in pieces, with each resource exactly as it is stored. A patient's correction gets its own id and a tag. */
+  /** Yields the Bundle's JSON in pieces, with each resource exactly as it is stored. A patient's correction gets its own id and a tag, and an extract the members that FHIR requires. */
   stream(additions: BundleAdditions = {}): AsyncGenerator<Uint8Array> {
     return bundleOf(this.#bundleEntries(additions), { timeMs: this.#timeMs });
   }
@@ -121,6 +128,7 @@ export class ChartExport implements Completeness {
     for await (const entry of this.#describedEntries()) yield linker.link(entry);
     for await (const entry of entries ?? []) yield linker.link(entry);
     yield* linker.placeholders();
+    yield* await this.#person(linker, false);
     this.#unresolved = linker.unresolved;
     for (const { url, stored } of files)
       yield { fullUrl: url, contentType: stored.mediaType, pieces: () => stored.pieces() };
@@ -133,7 +141,22 @@ export class ChartExport implements Completeness {
   async *standaloneEntries(): AsyncGenerator<ExportEntry> {
     const { linker } = await this.#survey();
     for await (const entry of this.#describedEntries()) yield linker.line(entry);
+    yield* await this.#person(linker, true);
     this.#unresolved = linker.unresolved;
+  }
+
+  async #person(linker: EntryLinker, isStandalone: boolean): Promise<ExportEntry[]> {
+    if (!linker.hasSeveralPatients) return [];
+    const patient = await this.#context.records.source.patient(this.#options);
+    return linker.person({ ...(await this.#identity(patient)), patient: toHex(patient), isStandalone });
+  }
+
+  /** The patient as her account or the share's covering letter names her. */
+  async #identity(patient: Uint8Array): Promise<Record<'known' | 'sharedAs', Resource | undefined>> {
+    const { client, records } = this.#context;
+    return records.share
+      ? { known: undefined, sharedAs: await records.share.sharedAs(this.#options) }
+      : { known: await accountPatient(client, patient, this.#options), sharedAs: undefined };
   }
 
   /**
@@ -173,12 +196,11 @@ export class ChartExport implements Completeness {
     for (const quote of reading && !isNarrow ? quotesIn(reading) : [])
       collector.add(quote, resourcesOf(quote));
     const patient = await records.source.patient(options);
-    const known = records.share ? undefined : await accountPatient(client, patient, options);
+    const { known, sharedAs } = await this.#identity(patient);
     const unknown = {
       resourceType: 'Patient',
       identifier: [{ system: PERSON_SYSTEM, value: toHex(patient) }],
     };
-    const sharedAs = await records.share?.sharedAs(options);
     const content = await collector.record({ known, sharedAs, unknown, freshUrl }, async (done, total) => {
       options.onProgress?.({ what: 'read', done, total });
       await allowAbort(options);
@@ -193,12 +215,11 @@ export class ChartExport implements Completeness {
         reason === 'unreadable' &&
         hits.some(({ compartment }) => KEY_INFORMATION_CATEGORIES.includes(compartment.category)),
     );
+    const named = sharedAs && !(await this.#isStudy()) ? withPatientDetails(content, sharedAs) : content;
+    const exporter = await readExporter(client, patient, options);
+    const init = { ...ids, ...named, timeMs, share, hasUnreadable, exporter, isExported: true };
     return {
-      bytes: encodeSummary(
-        { ...ids, timeMs, share, hasUnreadable, ...content },
-        await this.#describe(),
-        withExactDecimals,
-      ),
+      bytes: encodeSummary(init, await this.#describe(), withExactDecimals),
       ...completenessOf(gaps, unshared ?? [], isNarrow ? [{ reason: 'partial', records: [] }] : []),
     };
   }
@@ -257,18 +278,24 @@ export class ChartExport implements Completeness {
   /** The oldest comes first, so that an import keeps the order of entries with the same date. */
   async *#describedEntries(): AsyncGenerator<ExportEntry> {
     const describe = await this.#describe();
+    const { linker } = await this.#survey();
+    const patient = await this.#context.records.source.patient(this.#options);
+    const subject = linker.namesPatient ? toHex(patient) : undefined;
+    const entriesOf = (record: RecordContent, category?: string): ExportEntry[] =>
+      exportEntriesOf(record).map((entry) => {
+        const resource = resourceOf(entry, record);
+        const bytes = completeExtract(resource, subject, record.hit.timeMs) ?? entry.bytes;
+        return { ...entry, bytes, description: describe(resource, category) };
+      });
     for await (const record of this.#load(this.#selection.hits.toSorted(oldestFirst)))
-      for (const entry of exportEntriesOf(record))
-        yield { ...entry, description: describe(resourceOf(entry, record), record.hit.compartment.category) };
+      yield* entriesOf(record, record.hit.compartment.category);
     const extracts = await this.#readExtracts();
-    for (const extract of extracts)
-      for (const entry of exportEntriesOf(extract))
-        yield { ...entry, description: describe(resourceOf(entry, extract)) };
-    yield* await this.#gapNotices(extracts);
+    for (const extract of extracts) yield* entriesOf(extract);
+    yield* await this.#gapNotices(extracts, subject);
   }
 
   /** Each notice names an exported record as its source, so that an import into the same account skips it. */
-  async #gapNotices(extracts: readonly RecordContent[]): Promise<ExportEntry[]> {
+  async #gapNotices(extracts: readonly RecordContent[], subject: string | undefined): Promise<ExportEntry[]> {
     const { hits } = this.#selection;
     const isInScope = (name: string): boolean => this.#scope.categories?.some((one) => one === name) ?? true;
     if (hits[0] === undefined || ![...LIST_CATEGORIES, 'document'].some(isInScope)) return [];
@@ -282,11 +309,12 @@ export class ChartExport implements Completeness {
       resources.push(...resourcesOf(record).filter(mayHaveSections));
     const incomplete = lists.incomplete.filter(isInScope);
     const record = toHex(hits[0].recordId);
-    return gapNotices(resources, { ...lists, incomplete }, this.#timeMs).map((bytes) => ({ bytes, record }));
+    const notices = gapNotices(resources, { ...lists, incomplete }, subject, this.#timeMs);
+    return notices.map((bytes) => ({ bytes, record }));
   }
 
   /** The lists that a Bundle or NDJSON can vouch for, or undefined if it leaves nothing out. */
-  async #exportedLists(extracts: readonly RecordContent[]): Promise<RecordContext['share']> {
+  async #exportedLists(extracts: readonly RecordContent[]): Promise<ExportedLists | undefined> {
     const scope = this.#scope;
     const { share } = this.#context.records;
     // Only the allergies justify opening records outside the scope. Without that comparison, no "none" is certain.
@@ -303,7 +331,14 @@ export class ChartExport implements Completeness {
     if (reading === undefined) return { shared: LIST_CATEGORIES, incomplete: [], ...lists, hasGaps: true };
     const exported = new Set(extracts.map((extract) => recordAuthorship(extract)?.record));
     for await (const record of this.records()) exported.add(recordAuthorship(record)?.record);
-    return narrowedLists(scope, lists, reading, exported, this.#timeMs);
+    const narrowed = narrowedLists(scope, lists, reading, exported, this.#timeMs);
+    // Directives and alerts are filed with the conditions, but have no section unless they have content.
+    const lacking = narrowed.shared.includes('condition')
+      ? sectionsBeyond(reading, exported, this.#timeMs).filter(
+          (one) => one === 'directives' || one === 'alerts',
+        )
+      : [];
+    return { ...narrowed, lacking };
   }
 
   /**
@@ -333,12 +368,7 @@ export class ChartExport implements Completeness {
       // A delegate cannot open a guardian's profile, although the viewer of a preview may.
       if (author && !(share && author.kind === 'guardian')) authors.set(author.writer, author);
     }
-    const isStudy =
-      share !== undefined &&
-      ((await share.shares(options)).some(
-        ({ terms }) => purposeOf(terms?.purpose ?? '')?.code === 'HRESCH',
-      ) ||
-        (await client.people.find(client.keys.id, options))?.role === 'researcher');
+    const isStudy = await this.#isStudy();
     const [restrictions, names] = await Promise.all([
       // A share has no withheld entry, and does not tell that one used to be.
       share ? new Map<string, never>() : readRestrictions(client, await source.patient(options), options),
@@ -355,6 +385,16 @@ export class ChartExport implements Completeness {
         { ...place, category: share ? undefined : category },
       );
     });
+  }
+
+  async #isStudy(): Promise<boolean> {
+    const { client, records } = this.#context;
+    if (records.share === undefined) return false;
+    const shares = await records.share.shares(this.#options);
+    return (
+      shares.some(({ terms }) => purposeOf(terms?.purpose ?? '')?.code === 'HRESCH') ||
+      (await client.people.find(client.keys.id, this.#options))?.role === 'researcher'
+    );
   }
 
   /** Collects the records' references, which must be known before the first record is written. */

@@ -2,9 +2,9 @@
  * The notices with which a Bundle or NDJSON says that a list may have more than its exporter can read. They have the form
  * of an extract's notice, so an account that imports the file does not say "none known".
  */
-import { utf8 } from '#crypto';
 import {
   buildKeyInformation,
+  completeExtract,
   createRecordContext,
   EXTRACT_CATEGORIES,
   extractResource,
@@ -13,12 +13,10 @@ import {
   type Resource,
 } from '#client/clinical';
 
-const LIST_NAMES: Readonly<Record<Extract['section'], string>> = {
-  directives: 'directives',
-  allergies: 'allergies',
-  alerts: 'alerts',
-  conditions: 'conditions',
-  drugs: 'medicines',
+/** The lists that an export can vouch for. */
+export type ExportedLists = NonNullable<RecordContext['share']> & {
+  /** The sections that are known to lack something. The export may have nothing else for them. */
+  readonly lacking?: readonly string[];
 };
 
 /**
@@ -27,20 +25,24 @@ const LIST_NAMES: Readonly<Record<Extract['section'], string>> = {
  */
 export function gapNotices(
   resources: readonly Resource[],
-  lists: NonNullable<RecordContext['share']>,
+  lists: ExportedLists,
+  patient: string | undefined,
   nowMs: number,
 ): Uint8Array[] {
   const groupsWith = (share: RecordContext['share']) =>
     buildKeyInformation(createRecordContext(resources, { nowMs, calendar: 'everywhere', share }));
   const shown = groupsWith(lists);
-  return groupsWith(undefined).flatMap(({ section, absence }) => {
-    if (!isListSection(section)) return [];
-    const isDoubted = absence?.kind !== shown.find((one) => one.section === section)?.absence?.kind;
-    if (!isDoubted && !lists.incomplete.includes(EXTRACT_CATEGORIES[section])) return [];
-    const date = new Date(nowMs).toISOString().slice(0, 10);
-    const { relatesTo: _, ...notice } = extractResource({ section, sources: [], parts: [], date }, []);
-    return utf8(JSON.stringify({ ...notice, title: `The shared ${LIST_NAMES[section]} may be incomplete` }));
-  });
+  const whole = groupsWith(undefined);
+  const isLacking = (section: Extract['section']): boolean => {
+    const group = whole.find((one) => one.section === section);
+    if (group === undefined) return false;
+    const isDoubted = group.absence?.kind !== shown.find((one) => one.section === section)?.absence?.kind;
+    return isDoubted || lists.incomplete.includes(EXTRACT_CATEGORIES[section]);
+  };
+  return (Object.keys(EXTRACT_CATEGORIES) as Extract['section'][])
+    .filter((section) => isLacking(section) || lists.lacking?.includes(section))
+    .flatMap((section) => {
+      const { relatesTo: _, ...notice } = extractResource({ section, sources: [], parts: [] }, []);
+      return completeExtract(notice, patient, nowMs) ?? [];
+    });
 }
-
-const isListSection = (section: string): section is Extract['section'] => section in LIST_NAMES;

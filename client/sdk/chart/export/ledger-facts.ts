@@ -1,7 +1,7 @@
 /** Reads the restrictions and names with which an export or the FHIR server describes entries. */
-import { fromHex, toHex } from '#crypto';
+import { equalBytes, fromHex, toHex } from '#crypto';
 import { readPerson, STATE, stateKeys } from '#consensus/ledger';
-import type { Authorship, Restriction } from '#client/clinical';
+import { PERSON_SYSTEM, type Authorship, type Resource, type Restriction } from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import { readableProfile } from '../../people/registration/readable-profile.ts';
@@ -27,6 +27,23 @@ export async function readRestrictions(
   for (const id of chosen)
     if (STATE.mark.read(get, patient, patient, id)?.isByPatient) restrictions.set(toHex(id), 'patient');
   return restrictions;
+}
+
+/** The author of a patient summary. Undefined if that is the patient. */
+export async function readExporter(
+  client: RecordsClient,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<Resource | undefined> {
+  const { id } = client.keys;
+  if (equalBytes(id, patient)) return undefined;
+  const person = await client.people.find(id, options);
+  const profile = person && (await readableProfile(client, person, options));
+  return {
+    resourceType: person?.role === 'patient' ? 'RelatedPerson' : 'Practitioner',
+    identifier: [{ system: PERSON_SYSTEM, value: toHex(id) }],
+    ...(profile && { name: [{ text: `${profile.given} ${profile.family}`.trim() }] }),
+  };
 }
 
 /** The names of the clinicians and guardians whose profiles the reader may open, by hex account id. */

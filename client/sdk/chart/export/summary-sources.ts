@@ -7,6 +7,7 @@ import {
   type KeyInformationGroup,
   type RecordContext,
   type Resource,
+  type SummaryInit,
 } from '#client/clinical';
 import type { KeyRecords } from '../../reading/checkpoint/key-records.ts';
 import {
@@ -29,6 +30,20 @@ const SECTIONS_OF_LIST: Readonly<Record<string, string>> = {
 export const isNarrowed = ({ months, categories }: ExportScope): boolean =>
   months !== undefined ||
   KEY_INFORMATION_CATEGORIES.some((name) => categories?.some((one) => one === name) === false);
+
+/** Completes a summary's Patient from a share's covering letter, since the share may not include her details. */
+export function withPatientDetails<T extends Pick<SummaryInit, 'patient' | 'entries'>>(
+  content: T,
+  details: Resource,
+): T {
+  const { fullUrl, resource } = content.patient;
+  const patient = { fullUrl, resource: { ...details, ...resource } };
+  return {
+    ...content,
+    patient,
+    entries: content.entries.map((one) => (one.fullUrl === fullUrl ? patient : one)),
+  };
+}
 
 /** The extracts and the entries of the emergency summary, through which a reader sees what he cannot open. */
 export function quotesIn({ records, urls }: KeyRecords): RecordContent[] {
@@ -53,15 +68,8 @@ export function narrowedLists(
   reading: KeyRecords | undefined,
   exported: ReadonlySet<string | undefined>,
   nowMs: number,
-): Lists {
-  const context =
-    reading &&
-    buildDisplayContext(reading.records, undefined, {
-      nowMs,
-      calendar: 'everywhere',
-      history: reading.history,
-    });
-  const groups = context && buildKeyInformation(context);
+): NonNullable<Lists> {
+  const groups = reading && groupsOf(reading, nowMs);
   const isWhole = (list: string): boolean =>
     share?.incomplete.includes(list) !== true &&
     groups
@@ -74,6 +82,19 @@ export function narrowedLists(
   const incomplete = shared.filter((list) => !isWhole(list));
   return { ...share, shared, incomplete, hasGaps: months !== undefined || share?.hasGaps === true };
 }
+
+/** The sections for which the key information shows something that an export lacks, such as a letter's directive. */
+export const sectionsBeyond = (
+  reading: KeyRecords,
+  exported: ReadonlySet<string | undefined>,
+  nowMs: number,
+): string[] =>
+  groupsOf(reading, nowMs)
+    .filter((group) => sourcesOf(group).some((source) => !exported.has(authorshipOf(source)?.record)))
+    .map(({ section }) => section);
+
+const groupsOf = ({ records, history }: KeyRecords, nowMs: number): KeyInformationGroup[] =>
+  buildKeyInformation(buildDisplayContext(records, undefined, { nowMs, calendar: 'everywhere', history }));
 
 const sourcesOf = ({ items, quotes, omitted }: KeyInformationGroup): Resource[] => [
   ...[...items.flatMap(({ entries }) => entries), ...quotes].map(({ resource }) => resource),
