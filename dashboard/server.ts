@@ -16,6 +16,7 @@ import {
 } from '#node/services';
 import { GuestCredentials } from './accounts/guest-credentials.ts';
 import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
+import { countPendingPassphrases } from './accounts/pilot-passphrases.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';
 import { WrapStore } from './accounts/wrap-store.ts';
 import { BodyReader } from './api/body-reader.ts';
@@ -259,7 +260,8 @@ class RequestRouter {
 
   status(): NodeStatus {
     const certificate = this.certificate();
-    const own = this.#options.services.status();
+    const { services, staff } = this.#options;
+    const own = services.status();
     const status = {
       // The certificate that the node has seen at its public address takes precedence.
       ...(certificate && {
@@ -268,7 +270,9 @@ class RequestRouter {
       }),
       ...own,
       ...this.settings.status,
-      ...(own.pilot && { pilot: { ...own.pilot, passphrases: this.#wraps.countHardenedByAtMost(1) } }),
+      ...(own.pilot && {
+        pilot: { ...own.pilot, passphrases: countPendingPassphrases({ services, staff }, this.#wraps) },
+      }),
       ...(this.notifier && { urgentMail: this.notifier.urgentMail, mailServer: this.notifier.mailServer }),
       ...(this.#provider && { staffSignIn: this.#provider.monitor.status }),
     };

@@ -25,6 +25,7 @@ const UNLOCKING_OPTIONS = ['passphrase-file', 'registrar-passphrase-file', 'reco
 const SETTINGS_FILE_OPTIONS = [
   'genesis',
   'keystore',
+  'registrar-keystore',
   'vault',
   'token-file',
   'clients',

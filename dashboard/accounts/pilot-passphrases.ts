@@ -3,8 +3,33 @@
  * the secret to add more, so that waits for the owner's next sign-in.
  */
 import type { NodeStatus } from '#node/api';
-import { HARDENERS_ASKED } from '#node/services';
+import { HARDENERS_ASKED, type NodeServices } from '#node/services';
+import { isStaff } from '../security/authorize.ts';
+import { configuredStage, type SecondFactorDeps } from './second-factor.ts';
 import type { WrapStore } from './wrap-store.ts';
+
+/** The staff among a list of owners. Roles never change, and the status asks every second. */
+const staffAmong = new WeakMap<readonly Uint8Array[], Uint8Array[]>();
+
+/**
+ * The number of passphrases that still depend on one member. Where a second factor is required, unlinked staff never
+ * sign in with theirs, so those would be counted for good.
+ */
+export function countPendingPassphrases(
+  { services, staff }: Pick<SecondFactorDeps, 'staff'> & { services: Pick<NodeServices, 'account'> },
+  wraps: WrapStore,
+): number {
+  if (configuredStage({ staff }) !== 'required') return wraps.countHardenedByAtMost(1);
+  const owners = wraps.listOwnersHardenedOnce();
+  const ofStaff =
+    staffAmong.get(owners) ??
+    owners.filter((id) => {
+      const account = services.account(id);
+      return account !== undefined && isStaff(account);
+    });
+  staffAmong.set(owners, ofStaff);
+  return owners.length - ofStaff.filter((id) => typeof services.account(id)?.login !== 'string').length;
+}
 
 /** Whether some passphrase at this node may open with none of the answers, if only this many members give one. */
 export function mayLackHardener(

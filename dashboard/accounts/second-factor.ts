@@ -6,7 +6,8 @@
  */
 import { fromHex } from '#crypto';
 import type { StaffReport, WrapKind } from '#node/api';
-import { ServiceError, type LedgerAccount, type NodeServices } from '#node/services';
+import type { LedgerAccount, NodeServices } from '#node/services';
+import { catchingUp } from '../api/catching-up.ts';
 import { HttpError } from '../api/errors.ts';
 import type { StaffOptions } from '../options.ts';
 import { isStaff } from '../security/authorize.ts';
@@ -57,7 +58,7 @@ export function requireSecondFactor(
   // A kind that a later release stored has no row, and is withheld too.
   if (Object.hasOwn(IS_SINGLE_FACTOR, kind) && !IS_SINGLE_FACTOR[kind]) return;
   if (owner === undefined) {
-    if (isRequiredAnywhere(deps)) throw new ServiceError('unavailable', { reason: 'blocks-not-here-yet' });
+    if (isRequiredAnywhere(deps)) throw catchingUp();
     return;
   }
   if (stageFor(deps, owner) !== 'required' || (login !== undefined && login === owner.login)) return;

@@ -60,6 +60,7 @@ export class WrapStore {
   #legacy: { readonly changes: number; readonly exists: boolean } | undefined;
   /** Caches the number of passphrases by their number of hardened wraps, until the database changes. */
   #census: { readonly changes: number; readonly rows: Record<string, SQLOutputValue>[] } | undefined;
+  #hardenedOnce: { readonly changes: number; readonly owners: readonly Uint8Array[] } | undefined;
 
   /**
    * @param file path of the database, or `:memory:`
@@ -271,6 +272,23 @@ export class WrapStore {
     return this.#census.rows
       .filter((row) => Number(row['size']) <= institutions)
       .reduce((sum, row) => sum + Number(row['n']), 0);
+  }
+
+  /** The owner of each passphrase that only one institution hardened. It is the same array until the database changes. */
+  listOwnersHardenedOnce(): readonly Uint8Array[] {
+    const changes = this.#changes();
+    if (this.#hardenedOnce?.changes !== changes) {
+      const sql =
+        'SELECT person FROM wraps WHERE lookup IN (SELECT wrap FROM doors GROUP BY wrap HAVING COUNT(*) = 1)';
+      this.#hardenedOnce = {
+        changes,
+        owners: this.#database
+          .prepare(sql)
+          .all()
+          .map((row) => blob(row['person'])),
+      };
+    }
+    return this.#hardenedOnce.owners;
   }
 
   /** The key that signs the cookies of known browsers; the same after every restart. */

@@ -93,7 +93,7 @@ export function readFhirOptions(args: CommandArgs) {
       '--number-system takes one URI, such as urn:oid:1.2.3; repeat the option for several',
     );
   const index = options.path('index');
-  for (const other of ['data', 'registrar'])
+  for (const other of ['data', 'registrar', 'registrar-keystore'])
     if (index !== undefined && options.text(other) !== undefined)
       throw new UsageError(`--index serves care teams, so it cannot be used with --${other}`);
   const hl7Options = readHl7Options(args);

@@ -15,6 +15,7 @@ import { writeNewPrivateFile } from '../../files/small-file.ts';
 export const REGISTRAR_OPTIONS = {
   '--registrar <account>':
     "an administrator's account, with which programs can register patients for the doctor; prefer --index and enrolment at a desk",
+  '--registrar-keystore <file>': "the administrator's keystore, in place of --registrar",
   '--registrar-passphrase-file <file>':
     "file whose first line is the registrar's passphrase; without it, a terminal prompts for it",
   '--codes <directory>': "where to write the new patients' recovery codes",
@@ -29,11 +30,18 @@ export async function openRegistrar(
   stores: OfflineStores,
 ): Promise<PatientRegistration | undefined> {
   const account = options.text('registrar');
-  if (account === undefined) return undefined;
+  const keystore = options.path('registrar-keystore');
+  if (account === undefined && keystore === undefined) return undefined;
+  if (account !== undefined && keystore !== undefined)
+    throw new UsageError('--registrar cannot be used with --registrar-keystore');
   const codes = options.requiredPath('codes');
   const option = 'registrar-passphrase-file';
   const passphrase = io.askSecret ? options.text(option) : options.requiredText(option);
-  const administrator = await connectAs({ options, io }, { account, 'passphrase-file': passphrase }, stores);
+  const administrator = await connectAs(
+    { options, io },
+    { account, keystore, 'passphrase-file': passphrase },
+    stores,
+  );
   const people = [administrator, doctor].map((one) => one.people.myself({ signal: io.signal }));
   const [registrarPerson, ownPerson] = await Promise.all(people);
   const isFit =

@@ -94,7 +94,10 @@ function requireIsolation(server: Server, user: string): void {
   if (['root', 'phr', nodeUser].includes(user))
     throw new UsageError(`the server needs a user of its own, such as phr-${server.kind}`);
   const directory = dirname(server.options.requiredPath('options'));
-  const secrets = [...unlockingFiles(server), ...pathsOf(server, ['keystore', 'vault', 'token-file'])];
+  const secrets = [
+    ...unlockingFiles(server),
+    ...pathsOf(server, ['keystore', 'registrar-keystore', 'vault', 'token-file']),
+  ];
   for (const path of [directory, ...secrets.filter((one) => !isWithin(directory, one))]) {
     if (isInNodeFolder(path))
       throw new UsageError(
@@ -114,7 +117,7 @@ function requireUnattendedStart(server: Server, io: CommandContext['io']): void 
   const { kind, options } = server;
   const hasAccount = ['account', 'keystore', 'vault'].some((name) => name in options.values);
   if (!('recovery-code-file' in options.values) && !(hasAccount && 'passphrase-file' in options.values))
-    throw new UsageError('a service cannot ask for a passphrase: give it "account" and "passphrase-file"');
+    throw new UsageError('a service cannot ask for a passphrase: give it "keystore" and "passphrase-file"');
   const directory = dirname(options.requiredPath('options'));
   const outside = [...writtenDirectories(server), ...settingsFiles(server)].filter(
     (one) => !isWithin(directory, one),

@@ -31,9 +31,9 @@ describe('the operator’s manual', () => {
             written.add(name);
       }
     }
-    const [, union = ''] =
-      /SecurityEventName =([\s\S]*?);/.exec(read('dashboard/security/security-log.ts')) ?? [];
-    for (const [, name = ''] of union.matchAll(/'([a-z-]+)'/g)) written.add(name);
+    const [, events = ''] =
+      /const EVENTS =([\s\S]*?);/.exec(read('dashboard/security/security-log.ts')) ?? [];
+    for (const [, name = ''] of events.matchAll(/([a-z-]+)'?:/g)) written.add(name);
     const section = text.slice(text.indexOf('## Log'));
     const named = section
       .split('\n')

@@ -15,7 +15,7 @@ import { useOnLock } from '../../state/use-on-lock.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { newAccountProblems, PassphraseFields, type NewAccountValues } from '../public/passphrase-fields.tsx';
-import { useCredentials } from './use-credentials.ts';
+import { credentialsChanged, useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { CallResult } from '../common/call-result.tsx';
 
@@ -64,6 +64,7 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
     if (found.length > 0 || (await change.run({ name, passphrase })) !== true) return;
     setValues({ name, passphrase: '', again: '' });
     setChanged(true);
+    credentialsChanged();
   };
   if (isChanged) {
     return (

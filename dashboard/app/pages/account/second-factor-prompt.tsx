@@ -14,29 +14,32 @@ const PASSKEYS_PATH = '/account/passkeys';
 export function SecondFactorPrompt({ stage }: { stage: 'announced' | 'required' }) {
   const { wraps } = useCredentials();
   const { provider, isLinked, isLinkable } = openIdStatus.value;
-  if (wraps.kind !== 'ready' || wraps.value.some(({ kind, isStale }) => kind === 'passkey' && !isStale))
-    return null;
-  // An applicant must save her recovery code first.
-  if (currentPath.value.startsWith('/register')) return null;
+  // Those pages have a step that comes first: saving the recovery code, or choosing a passphrase.
+  if (wraps.kind !== 'ready' || /^\/(?:register|recover)\//.test(currentPath.value)) return null;
+  const kinds = new Set(wraps.value.flatMap(({ kind, isStale }) => (isStale ? [] : [kind])));
+  if (kinds.has('passkey')) return null;
   const isOnPasskeys = currentPath.value === PASSKEYS_PATH;
   if (provider !== null && isLinked === true)
     return isOnPasskeys ? (
       <Notice tone="wait" text={t('account.second-factor.outage', { name: provider.name })} />
     ) : null;
   return (
-    <div class="no-print">
-      <Notice tone="wait" title={t('account.second-factor.title')} text={t(`account.second-factor.${stage}`)}>
-        {!supportsPasskeys() ? (
-          <p>{t('account.second-factor.unsupported')}</p>
-        ) : isOnPasskeys ? null : (
-          <p>
-            <Link to={PASSKEYS_PATH}>{t('account.second-factor.action')}</Link>
-          </p>
-        )}
-        {provider !== null && isLinkable === true ? (
-          <p>{t(`account.second-factor.link.${stage}`, { name: provider.name })}</p>
-        ) : null}
-      </Notice>
-    </div>
+    <Notice tone="wait" title={t('account.second-factor.title')} text={t(`account.second-factor.${stage}`)}>
+      {!supportsPasskeys() ? (
+        <p>{t('account.second-factor.unsupported')}</p>
+      ) : !kinds.has('passphrase') ? (
+        // Adding a passkey is confirmed with a passphrase.
+        <p>
+          <Link to="/recover/code">{t('account.second-factor.passphrase-first')}</Link>
+        </p>
+      ) : isOnPasskeys ? null : (
+        <p>
+          <Link to={PASSKEYS_PATH}>{t('account.second-factor.action')}</Link>
+        </p>
+      )}
+      {provider !== null && isLinkable === true ? (
+        <p>{t(`account.second-factor.link.${stage}`, { name: provider.name })}</p>
+      ) : null}
+    </Notice>
   );
 }

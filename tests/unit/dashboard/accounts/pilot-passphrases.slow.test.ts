@@ -4,10 +4,12 @@ import { connect, createClient, unlockAccount } from '#client/sdk';
 import { pilotWarning } from '#node/monitoring/pilot.ts';
 import { collectHardenings } from '#node/services/passphrase-hardening.ts';
 import { linkFormerKeys } from '../../../../client/sdk/lifecycle/key-rotation/former-roots.ts';
+import { countPendingPassphrases } from '../../../../dashboard/accounts/pilot-passphrases.ts';
+import { WrapStore } from '../../../../dashboard/accounts/wrap-store.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { admitNextNode } from '../../sdk/support/membership-changes.ts';
 import { memoryReportStore } from '../../sdk/support/memory-report-store.ts';
-import { backend } from '../fake-services.ts';
+import { backend, idOf, personOf } from '../fake-services.ts';
 import { HardeningServices } from '../hardening-services.ts';
 import { startTestDashboard, type TestDashboard } from '../harness.ts';
 
@@ -109,3 +111,21 @@ it.each([
     expect(await answers).toHaveLength(count);
   },
 );
+
+it('does not wait for the passphrases of staff who can no longer sign in with them', () => {
+  const wraps = new WrapStore(':memory:', backend.random(32));
+  const accounts = {
+    patient: {},
+    unlinked: { role: 'doctor', login: null },
+    linked: { role: 'doctor', login: 'hers' },
+  };
+  for (const [name, account] of Object.entries(accounts)) {
+    const wrap = { lookup: idOf(name), box: new Uint8Array(1), label: new Uint8Array(1) };
+    services.addAccount(personOf(name), 'active', account);
+    wraps.put(idOf(name), { ...wrap, kind: 'passphrase' }, 0, [wrap]);
+  }
+  const count = (secondFactor: boolean) =>
+    countPendingPassphrases({ services, staff: { secondFactor, logSignIns: false } }, wraps);
+  expect([count(false), count(true)]).toEqual([3, 2]);
+  wraps.close();
+});

@@ -11,6 +11,7 @@ import {
   type Progress,
 } from '#client/sdk';
 import { PatientRegistration } from '#client/fhir';
+import { createAccount } from '#node/client';
 import { RecoveredAccounts } from '../../../../node/indexes/recovered-accounts.ts';
 import { countReadable, FakeAccountNode, passkey, recoveryCodeUnlock } from '../support/account-node.ts';
 import {
@@ -146,6 +147,26 @@ describe('taking over an account that a registrar made', () => {
     await client.rotation.resume();
     expect(network.height).toBe(height);
   });
+});
+
+it('createAccount can be repeated for a doctor who needs a second factor, but not with another’s credential', async () => {
+  const { network, node, recoveryCode } = await open(RULES_KNOWN, { staff: { secondFactor: true } });
+  const place = {
+    node: node.served.origin,
+    genesis: network.genesisBytes,
+    fetch: node.fetch,
+    members: 'trust-node',
+  };
+  const init = {
+    ...place,
+    backend: network.backend,
+    role: 'doctor',
+    profile: PROFILE,
+    credential: NEW,
+  } as const;
+  await createAccount({ ...init, recoveryCode });
+  expect(await createAccount({ ...init, recoveryCode })).toMatchObject({ recoveryCode });
+  await expect(createAccount(init)).rejects.toThrow('already opens an account');
 });
 
 describe('replacing keys', () => {
