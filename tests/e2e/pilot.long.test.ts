@@ -80,7 +80,7 @@ function commandAt(name: string, line: string): string {
   const values: Record<string, string> = { ...words, NAME: name, ADDRESS: '127.0.0.1' };
   return line
     .replaceAll(/\b[A-Z]+\b/g, (word) => values[word] ?? word)
-    .replace('http://127.0.0.1:7401', urlOf(name))
+    .replace('http://localhost:7401', urlOf(name))
     .replace(/^phr setup/, `$& --port ${portOf(name)} --api-port ${portOf(name) + 1}`)
     .replace(/^phr .*\.keystore.*/, '$& --passphrase-file passphrase');
 }
@@ -231,7 +231,7 @@ it('the status warns until everything from the pilot is renewed', STEP, async ()
   await expect.poll(pilotAt('north'), WAIT).toEqual({ pending: ['names'], passphrases: 1 });
   expect(await printedStatus('north')).toMatch(/cannot spare a member yet.*network key 2/);
   await signIn('maria', 'north');
-  await signIn('bob', 'east');
+  await expect(signIn('bob', 'east')).rejects.toMatchObject({ reason: 'second-factor-required' });
   const office = benchWorkerContext((await administratorsOf('north'))[0]!, 'administrator');
   for (const row of (await listUntagged(office)).rows) await finishCheck(office, row);
   for (const name of CLINICS) await expect.poll(pilotAt(name), WAIT).toEqual({ pending: [], passphrases: 0 });

@@ -216,8 +216,8 @@ it.each(SERVERS)('the %s server is added as a service', STEP, async (kind) => {
   const section = sectionOf('INSTALL.md', 'Add the FHIR server or the gateway');
   const options = blocksOf(section, 'json')
     .map((text) => JSON.parse(text))
-    .find(({ account }) => account === `north-${kind}`);
-  const { keys } = await register(options.account, 'staff', north);
+    .find(({ keystore }) => keystore === `${kind}.keystore`);
+  const { keys, account } = await register(`north-${kind}`, 'staff', north);
   for (const administrator of await administratorsAt(north)) await administrator.people.approve(keys.id);
   if (kind === 'gateway') {
     configure(north, { gatewayAccount: toHex(keys.id) });
@@ -227,6 +227,8 @@ it.each(SERVERS)('the %s server is added as a service', STEP, async (kind) => {
   // This gateway is on the node's machine, which is the default.
   await north.asOperator(`sudo -u phr-${kind} sh -ec 'cd; echo ${PASSPHRASE} > passphrase; cat > options.json' \
     <<< '${JSON.stringify({ ...options, node: undefined })}'`);
+  await north.asOperator(`sudo -u phr-${kind} sh -ec 'cd; cat > code; phr keys --recovery-code-file code \
+    --passphrase-file passphrase --out ${options.keystore} --public public.json; rm code' <<< '${account.recoveryCode()}'`);
   await follow(north, section.replaceAll('fhir', kind), 'service');
   await eventually(`ls /mnt/phr/backup/${kind} | grep .`);
   await follow(north, section.replaceAll('fhir', kind), 'settings');
@@ -317,9 +319,11 @@ it('her doctor answers a request for access, until the patient has erased her ac
   await maria.care.acceptAssignment(bob.keys.id);
   const patient = toHex(maria.keys.id);
   const [commands] = blocksOf(sectionOf('DATA-PROTECTION.md', 'Answer a request for access'), 'sh access');
+  await east.asOperator(`echo '${bob.account.recoveryCode()}' > code
+    phr keys --recovery-code-file code --passphrase-file passphrase --out bob.keystore --public bob.json`);
   const answer = (): Promise<string> =>
     east.asOperator(`rm -f ${patient}.*
-      export PHR_NODE_URL=http://127.0.0.1:7401 PHR_GENESIS=genesis.cbor PHR_ACCOUNT=bob PHR_PASSPHRASE_FILE=passphrase
+      export PHR_NODE_URL=http://127.0.0.1:7401 PHR_GENESIS=genesis.cbor PHR_KEYSTORE=bob.keystore PHR_PASSPHRASE_FILE=passphrase
       ${commands!.replaceAll('PATIENT', patient).replace(/^phr export.*/m, '$& 2> refusal || true')}`);
   await answer();
   expect(String(east.read(`${OPERATOR_HOME}/${patient}.tar`))).toContain('Penicillin');

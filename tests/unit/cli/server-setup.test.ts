@@ -22,10 +22,11 @@ it.each([
   async (kind, command, port) => {
     const manual = readFileSync(new URL('../../../docs/INSTALL.md', import.meta.url), 'utf8');
     const options = Array.from(manual.matchAll(/```json\n([^`]*)```/g), ([, text]) => JSON.parse(text!)).find(
-      ({ account }) => account === `north-${kind}`,
+      ({ keystore }) => keystore === `${kind}.keystore`,
     );
     const file = write({ ...options, 'recovery-code-file': undefined });
     writeFileSync(join(folder, 'passphrase'), 'seven quiet lanterns above');
+    writeFileSync(join(folder, options.keystore), '', { mode: 0o600 });
     const words = ['setup', `--${kind}`, file, '--backup', '/mnt/phr/backup'];
     expect(await phr(words)).toMatchObject({ code: 0, err: '' });
     expect(JSON.parse(read('options.json'))).toMatchObject({ ...options, backup: `/mnt/phr/backup/${kind}` });
