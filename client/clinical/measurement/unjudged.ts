@@ -8,9 +8,10 @@ import { parentsOf } from '../meaning/result-parents.ts';
 import { hasSensorCode } from '../meaning/test-identity.ts';
 import { objectsOf, type JsonObject } from '../resource.ts';
 import { oxygenTherapyIn } from '../vitals/bedside-findings.ts';
+import { interpretationFindings } from './flags.ts';
 import type { Measurement } from './interpret.ts';
 import type { PatientDemographics } from './reference-range.ts';
-import { isShownNormal, isUrgent, standsOut, type ScreenedMeasurement } from './screen.ts';
+import { isShownNormal, isUrgent, standsOut, uncheckedReason, type ScreenedMeasurement } from './screen.ts';
 
 /** Whether an Observation comes from a laboratory, by its category, its specimen or its report. */
 export const isFromLaboratory = (observation: JsonObject, context: RecordContext): boolean =>
@@ -47,5 +48,8 @@ export function unjudgedReason(
 ): UnjudgedReason | undefined {
   if (one.reported === undefined || isUrgent(one) || !isLabValue(one, observation, context)) return undefined;
   if (standsOut(one) || isShownNormal(one, patient)) return undefined;
+  // A finding such as "resistant" is the source's own verdict, and an unchecked value is reviewed anyway.
+  if (uncheckedReason(one) !== undefined && interpretationFindings(one.part, 'en').length > 0)
+    return undefined;
   return objectsOf(one.part['referenceRange']).length === 0 ? 'no-range' : 'unusable-range';
 }

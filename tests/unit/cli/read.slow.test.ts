@@ -126,7 +126,9 @@ describe('phr read', () => {
       }),
     );
     const file = saved('inr.json', inr.replace('"value":2', '"value":2.0'));
-    expect((await phr(['read', '--as', 'list', file])).out).toBe('INR: 2.0, 10-Dec-2026 23:30 -05:00\n');
+    expect((await phr(['read', '--as', 'list', file])).out).toBe(
+      'INR: 2.0 (no range or flag), 10-Dec-2026 23:30 -05:00\n',
+    );
   });
 
   it.each([

@@ -186,7 +186,11 @@ describe('an observation value', () => {
     expect([chart.alerts, chart.problems, chart.timeline]).toEqual([
       0,
       [],
-      [expect.stringMatching(/: 60; 120 .*Potassium \(01-Feb-2026 00:00 UTC\): 4.1 mmol\/L$/)],
+      [
+        expect.stringMatching(
+          /: 60; 120 .*Potassium \(01-Feb-2026 00:00 UTC\): 4.1 mmol\/L \(no range or flag\)$/,
+        ),
+      ],
     ]);
   });
 

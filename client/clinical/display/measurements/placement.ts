@@ -18,7 +18,7 @@ import { unknownFocus } from '../other-subject.ts';
  * - `apart`: a row of its own, which replaces no other value.
  * - `entry`: only with its entry, as a score or a cuff size is.
  */
-export type Placement = 'strip' | 'both' | 'results' | 'apart' | 'entry';
+type Placement = 'strip' | 'both' | 'results' | 'apart' | 'entry';
 
 /** @param timeMs the Observation's time, if it has one */
 export function placementOf(

@@ -1,5 +1,4 @@
 /** Whatever its category, focus and reader, a test's newest value is shown, with the same marks in every view. */
-import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
@@ -7,6 +6,7 @@ import { toHex } from '#crypto';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext as pageOf } from '../../../bench/dashboard/worker-context.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
+import { fc } from '../../../seeded.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { IS_LONG } from '../../../tier.ts';
 import { coded, range, result, VITAL } from '../../clinical/results.ts';
