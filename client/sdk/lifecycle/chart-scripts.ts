@@ -15,10 +15,3 @@ export const loadChartScripts = (): Promise<unknown> =>
     import('../chart/left-out.ts'),
     import('../chart/late-entries.ts'),
   ]);
-
-/**
- * Fetches the scripts with which the outbox judges a queued entry. It needs them just when the node cannot serve them.
- * @internal
- */
-export const loadOutboxScripts = (): Promise<unknown> =>
-  Promise.allSettled([import('../writing/alerts/early-warning.ts'), import('../writing/treating/upload.ts')]);
