@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { sha256, utf8 } from '#crypto';
 import { connect, isTransientError, type Unlock } from '#client/sdk';
+import { openLedgerReader } from '#storage';
 import { seededPersonKeys } from '../../scripts/devnet/seeded-keys.ts';
 import { WAIT_MS } from '../tier.ts';
 import { FourNodes, LONG_RETRY, type NodeName } from './support/four-nodes.ts';
@@ -15,6 +16,11 @@ const PASSPHRASE = { kind: 'passphrase', name: 'ada', passphrase: 'nine lanterns
 let nodes: FourNodes;
 const ada = (at: NodeName) => nodes.client(nodes.person('ada'), at);
 const northSeenFromEast = () => nodes.status('east')!.validators.find(({ name }) => name === 'north')!;
+
+function pagesBackedUpAt(name: NodeName): number {
+  using ledger = openLedgerReader(join(nodes.directoryOf(name), 'data', 'ledger'));
+  return ledger.range('kept-for', new Uint8Array(0), 9).length;
+}
 
 async function outcomeOf(at: NodeName, unlock: Unlock): Promise<string> {
   const node = nodes.plan.nodes.find(({ name }) => name === at)!.apiUrl;
@@ -43,8 +49,7 @@ afterAll(() => nodes?.close(false));
 it(
   'a passphrase that she sets at another member opens while her node is away',
   async () => {
-    // The members back up a changed account after a second.
-    await new Promise((resolve) => setTimeout(resolve, 5_000));
+    await expect.poll(() => pagesBackedUpAt('east'), WAIT).toBe(2);
     await nodes.stop('north');
     await expect.poll(() => northSeenFromEast().connected, WAIT).toBe(false);
     await ada('east').account.addPassphrase(PASSPHRASE, LONG_RETRY);
