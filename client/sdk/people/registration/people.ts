@@ -248,13 +248,14 @@ export class People {
     details: ProfileInit,
     options: CallOptions & { readonly identifiers?: readonly Uint8Array[] } = {},
   ): Promise<Submitted> {
-    const { keys, blocks, submission } = this.#connection;
+    const { keys, blocks, state, submission } = this.#connection;
     const profile = completeProfile(details);
-    const [person, move] = await Promise.all([this.find(id, options), this.moveOf(id, options)]);
+    const { get } = await state.read([stateKeys.person(id), STATE.move.key(id)], options);
+    const person = readPerson(get, id);
     const isOwn = equalBytes(id, keys.id);
     if (person?.role !== (isOwn ? 'administrator' : 'patient'))
       throw new ClientError('not-found', { what: 'patient' });
-    if (move?.profile) {
+    if (readMove(get, id)?.profile) {
       const { requireSameDetails } = await import('./moves.ts').catch(throwUnreachable);
       await requireSameDetails(this.#client(), person, profile, options);
     }

@@ -47,7 +47,9 @@ export function compare(
   const shown = reading.shown.filter(isVouched);
   const mentioned = entries.filter(({ kind }) => mentions.includes(kind));
   const needsGap = listed.some(isHidden) || mentioned.some((one) => !isHidden(one) && isVouched(one.word));
-  const mayHaveGap = needsGap || mentioned.length > 0 || hidden.some(({ kind }) => searches.includes(kind));
+  const isExcused = behind.length > 0 && reading.isBehindByGap === true;
+  const mayHaveGap =
+    needsGap || isExcused || mentioned.length > 0 || hidden.some(({ kind }) => searches.includes(kind));
   return [
     ...without(expected, shown).map((label) => `lacks the ${kindOf(label)} ${label}`),
     ...without(shown, expected).map(

@@ -14,6 +14,8 @@ export interface Reading {
   readonly gaps: readonly unknown[];
   /** The kinds for which it says that its copy is behind, while it vouches for the others. */
   readonly behind?: readonly Kind[];
+  /** Set if one of its gaps is how it says so. */
+  readonly isBehindByGap?: boolean;
 }
 
 export interface Reader {
@@ -70,6 +72,16 @@ const overview: View = {
     const view = await tab.call('record.getKeyInformation');
     const { shown, gaps } = listsOf(view);
     return { shown, gaps: [...gaps, view.proof ? view.proof.gap : 'unread'] };
+  },
+};
+
+/** A treating colleague's letter has a notice in place of its extracts, until a key holder catches up. */
+const sharedOverview: View = {
+  ...overview,
+  async read(tab) {
+    const reading = await overview.read(tab);
+    const hasNotice = reading.gaps.includes('allergies in a document');
+    return hasNotice ? { ...reading, behind: QUOTED, isBehindByGap: true } : reading;
   },
 };
 
@@ -195,7 +207,7 @@ const shared = (view: View): Reader => ({
 });
 
 export const READERS: Readonly<Record<string, Reader>> = {
-  "colleague's overview": { who: 'bob', ...overview },
+  "colleague's overview": { who: 'bob', ...sharedOverview },
   "colleague's latest results": shared(latestResults),
   "colleague's worklist": shared(worklist),
   "colleague's news": shared(news),
