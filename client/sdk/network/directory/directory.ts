@@ -107,9 +107,9 @@ export class Directory {
     const { patient, ...everybody } = range;
     const limit = patient === undefined ? DIRECTORY_LINES_MAX : 1;
     const busy = await this.#newest([directoryListKeys.blocks], decodeNonEmptyBlock, { ...options, limit });
-    const { PAGE_BLOCKS, readEventPage } = await import('./event-pages.ts').catch(throwUnreachable);
+    const { fitsOnePage, readEventPage } = await import('./event-pages.ts').catch(throwUnreachable);
     // Some events leave no audit line, so no block is skipped while one page holds them all.
-    if (patient !== undefined && busy.older < PAGE_BLOCKS) return await this.eventsIn(everybody, options);
+    if (patient !== undefined && fitsOnePage(busy)) return await this.eventsIn(everybody, options);
     return await readEventPage(this.#connection, busy, range, options);
   }
 

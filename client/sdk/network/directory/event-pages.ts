@@ -12,7 +12,7 @@ import { chunks } from '../collections.ts';
  * Page size limits. A page always ends at a block boundary, once it has reached this many events or blocks.
  */
 const PAGE_EVENTS = 1_000;
-export const PAGE_BLOCKS = 256;
+const PAGE_BLOCKS = 256;
 const BLOCKS_AT_ONCE = 32;
 
 export interface EventRange {
@@ -76,6 +76,10 @@ export async function readEventPage(
   }
   return { entries: await summarizeEvents(connection, blocks, events, options), next, total };
 }
+
+/** Whether one page holds all events of the ledger. */
+export const fitsOnePage = ({ entries, older }: NewestItems<NonEmptyBlock>): boolean =>
+  entries.length + older <= PAGE_BLOCKS && (entries[0]?.through ?? 0) <= PAGE_EVENTS;
 
 function planScan({ entries, older }: NewestItems<{ readonly height: number }>, top: number): ScanPlan {
   const heights = [...new Set(entries.map(({ height }) => height))].filter((height) => height <= top);
