@@ -99,7 +99,7 @@ export function separateWishes(reworded: Resource, hers: Resource, isWithheld: b
   };
 }
 
-function disclaimed({ performer: _, ...consent }: Resource): Resource {
+function disclaimed({ performer: _performer, ...consent }: Resource): Resource {
   const others = objectsOf(consent['category']).filter((one) => !isOwnCategory(one));
   const hasOwnRule = objectsOf(consent['policyRule']).some(isOwnCategory);
   return {
