@@ -340,6 +340,11 @@ export class RecordSet {
     }
   }
 
+  /** Whether a loaded record has an entry that cannot be read, and so may be a resource that was not found. */
+  get hasUnreadable(): boolean {
+    return [...this.#loaded.all].some(([patient, { unreadable }]) => unreadable && this.isVisible(patient));
+  }
+
   /**
    * Finds every copy of the resource with this key. By default, it also searches records that the caller
    * cannot see.

@@ -64,6 +64,12 @@ export async function read(
       ? await readUploadedFile(records, request, id)
       : undefined;
   if (file !== undefined) return file;
+  if (!found && records.hasUnreadable)
+    throw fhirError(
+      404,
+      'not-found',
+      'the resource was not found, but it may be an entry that cannot be read',
+    );
   const wanted =
     version === undefined ? found : found && versionViews(found).find((_, i) => String(i + 1) === version);
   const view = requireCurrent(wanted, request.path);

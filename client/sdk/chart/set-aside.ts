@@ -51,7 +51,7 @@ export async function setAside(
   // The notes go last, so that the warning stays until everything is restored.
   const written = await client.records.upload(
     { patient, records: [...restored, ...notes], through: chart },
-    { ...options, summary: 'later' },
+    options,
   );
   if (options.summary !== 'later') await bestEffort(client.emergencies.refresh(patient, options));
   return written.slice(restored.length);

@@ -8,7 +8,6 @@ import {
   SUMMARY_READING_KEYWORD,
 } from '../../../client/sdk/reading/emergency/summary-document.ts';
 import { setAsideNote } from '../../../client/sdk/reading/entries/unreadable-records.ts';
-import { findExtracts } from '../../../client/sdk/reading/extracts/find-extracts.ts';
 import { EXTRACT_KEYWORD, FILE_PART_KEYWORD } from '../../../client/sdk/records/search/tag-match.ts';
 import { RESOURCE_KINDS, resourceOf, type Entry, type Kind } from '../../unit/sdk/views/entries.ts';
 import { Tab } from '../../unit/sdk/views/tab.ts';
@@ -25,17 +24,19 @@ export interface Stage extends Scene {
   readonly tell: (what: string) => void;
 }
 
+/** THREAT-MODEL.md says what a writer can still do with these. */
+export type Claim = 'checkpoint' | 'summary' | 'extract' | 'newer value';
+
 /** What a fault has left in the chart. */
 export interface Effect {
-  readonly stored?: Stored;
   /** The kind of a new entry that nobody can read, and that its readers must be told about. */
   readonly unreadable?: Kind;
   /** The entry that it names as its predecessor, or whose derived data it falsifies. */
   readonly target?: Entry;
   /** Whether it is a readable version of `target` from somebody who may replace that. The history then shows both. */
   readonly replaces?: boolean;
-  /** Derived data that its writer vouches for, and that omits entries. THREAT-MODEL.md says why readers believe it. */
-  readonly vouches?: 'checkpoint' | 'summary';
+  /** A false statement that its writer is entitled to make, and that some views believe. */
+  readonly claims?: Claim;
 }
 
 const choose = <T>({ random, tell }: Stage, table: Readonly<Record<string, T>>): T => {
@@ -68,28 +69,26 @@ function drawTarget({ entries, random, tell, writer }: Stage): Entry & Stored {
   return target;
 }
 
-/** Writes a record with one fault in its sealing or its content. */
+/** Writes a record with one fault in its sealing or its content, and returns whether it is surely unreadable. */
 async function spoil(
   stage: Stage,
   resource: Resource,
   record: Parameters<Forger['write']>[0],
-): Promise<{ stored: Stored; isUnreadable: boolean }> {
+): Promise<boolean> {
   const { forger, random, world } = stage;
   const table = random.pick([DAMAGE, NO_RESOURCE, ODD_RESOURCE, ODD_RESOURCE]);
   const tampering: Tampering = table === DAMAGE ? choose(stage, DAMAGE)(random, world.network.backend) : {};
   const bytes =
     table === DAMAGE ? record.resource : choose(stage, table as typeof NO_RESOURCE)(resource, random);
-  return {
-    stored: await forger.write({ ...record, resource: bytes }, tampering),
-    isUnreadable: table !== ODD_RESOURCE,
-  };
+  await forger.write({ ...record, resource: bytes }, tampering);
+  return table !== ODD_RESOURCE;
 }
 
 async function entry(stage: Stage): Promise<Effect> {
   const kind = drawKind(stage);
   const { resource, record } = draft(stage, kind);
-  const { stored, isUnreadable } = await spoil(stage, resource, record);
-  return { stored, ...(isUnreadable && { unreadable: kind }) };
+  const isUnreadable = await spoil(stage, resource, record);
+  return isUnreadable ? { unreadable: kind } : {};
 }
 
 /** The patient may change or erase what she or her device wrote, and a treating colleague anything in his share. */
@@ -99,8 +98,8 @@ const mayReplace = (writer: Writer, { by }: Entry): boolean =>
 async function version(stage: Stage): Promise<Effect> {
   const target = drawTarget(stage);
   const { resource, record } = draft(stage, target.kind);
-  const { stored, isUnreadable } = await spoil(stage, resource, { ...record, amends: target });
-  return { stored, target, replaces: !isUnreadable && mayReplace(stage.writer, target) };
+  const isUnreadable = await spoil(stage, resource, { ...record, amends: target });
+  return { target, replaces: !isUnreadable && mayReplace(stage.writer, target) };
 }
 
 /** A version that searches do not find where its predecessor is. */
@@ -114,8 +113,10 @@ async function hiddenVersion(stage: Stage): Promise<Effect> {
     'as a refiled version': { nonce: target.recordId },
     'as a picture': { mediaType: 'image/png' },
   });
-  const stored = await stage.forger.write({ ...record, ...hidden, amends: target });
-  return { stored, target, replaces: stage.writer !== 'carl' && mayReplace(stage.writer, target) };
+  await stage.forger.write({ ...record, ...hidden, amends: target });
+  // A colleague's version counts only if it is listed in its predecessor's category.
+  const counts = stage.writer !== 'carl' || !(hidden.isUnlisted ?? hidden.category ?? hidden.nonce);
+  return { target, replaces: counts && mayReplace(stage.writer, target) };
 }
 
 /** A version of itself, of nothing or of another chart's record, on the ledger or only by its content. */
@@ -143,7 +144,8 @@ async function falseLink(stage: Stage): Promise<Effect> {
     'as a copy': { origin: { copy, duplicate: copy.patient } },
     'by references': { resource: utf8(JSON.stringify(linkedTo({ ...resource, id }, id))) },
   });
-  return { stored: await forger.write({ ...record, ...link }) };
+  await forger.write({ ...record, ...link });
+  return {};
 }
 
 /** A later import that has the id of somebody's entry, or a stop of it. */
@@ -161,12 +163,21 @@ async function namesake(stage: Stage): Promise<Effect> {
     ...resourceRecord(resource),
     origin: { file: 'a.json' },
   };
-  return { stored: await stage.forger.write(record), target, replaces: mayReplace(writer, target) };
+  await stage.forger.write(record);
+  return {
+    target,
+    replaces: mayReplace(writer, target),
+    ...(target.kind === 'result' && { claims: 'newer value' }),
+  };
 }
 
+/** It is all that derived data adds to the lists. */
+const letterOf = ({ entries }: Scene): Entry & Stored =>
+  entries.find(({ kind }) => kind === 'structured letter')!;
+
 async function extract(stage: Stage): Promise<Effect> {
-  const { world, entries, foreign, forger, random } = stage;
-  const target = entries.find(({ kind }) => kind === 'structured letter')!;
+  const { world, writer, foreign, forger, random } = stage;
+  const target = letterOf(stage);
   const { record: base } = draft(stage, 'allergy');
   const source = choose(stage, {
     'of the letter': target.recordId,
@@ -178,8 +189,7 @@ async function extract(stage: Stage): Promise<Effect> {
     ...extractResource({ section: 'allergies', sources: [], parts: [], date }, [toHex(source)]),
     section: [{ emptyReason: { coding: [{ code: 'nilknown' }] } }],
   };
-  await using tab = new Tab(world, 'gp');
-  const [real] = random.chance(0.3) ? await findExtracts(tab.chart.records, {}) : [];
+  const real = random.chance(0.3) ? stage.extract : undefined;
   if (real) stage.tell('as a version of the true one');
   const record = {
     ...base,
@@ -191,7 +201,7 @@ async function extract(stage: Stage): Promise<Effect> {
   };
   if (random.chance(0.5)) await forger.write(record);
   else await spoil(stage, resource, record);
-  return { target };
+  return { target, ...(real && writer === 'pat' && { claims: 'extract' }) };
 }
 
 /** Only a clinician's note counts, and only for a record that does not open. */
@@ -205,9 +215,6 @@ async function setAside(stage: Stage): Promise<Effect> {
 
 async function summary(stage: Stage): Promise<Effect> {
   const { world, forger, random, tell } = stage;
-  await using tab = new Tab(world, 'pat');
-  const query = { categories: ['emergency'], keywords: [SUMMARY_KEYWORD] };
-  const real = (await tab.chart.records.find(query)).hits.find(({ amendedBy }) => amendedBy === null)!;
   const resource = {
     resourceType: 'Bundle',
     type: 'document',
@@ -223,14 +230,15 @@ async function summary(stage: Stage): Promise<Effect> {
     category: 'emergency',
     month: PERIOD_ALL,
     keywords: ['type:bundle', SUMMARY_KEYWORD, SUMMARY_FORMAT_KEYWORD, SUMMARY_READING_KEYWORD],
-    ...choose(stage, { 'beside the true one': {}, 'in place of the true one': { amends: real } }),
+    ...choose(stage, { 'beside the true one': {}, 'in place of the true one': { amends: stage.summary } }),
   };
-  const spoilt = random.chance(0.7) ? await spoil(stage, resource, record) : undefined;
-  if (spoilt === undefined) await forger.write(record);
-  if (random.chance(0.6)) return {};
+  const isUnreadable = random.chance(0.7) ? await spoil(stage, resource, record) : undefined;
+  if (isUnreadable === undefined) await forger.write(record);
+  const target = letterOf(stage);
+  if (random.chance(0.6)) return { target };
   tell('confirmed');
   await forger.confirmSummary();
-  return spoilt?.isUnreadable ? {} : { vouches: 'summary' };
+  return isUnreadable ? { target } : { claims: 'summary' };
 }
 
 async function checkpoint(stage: Stage): Promise<Effect> {
@@ -261,7 +269,7 @@ async function checkpoint(stage: Stage): Promise<Effect> {
     lists: Object.fromEntries(names.map((name) => [name, list])),
     history: NO_HISTORY,
   });
-  return list.length === 0 ? { vouches: 'checkpoint' } : {};
+  return list.length === 0 ? { claims: 'checkpoint' } : {};
 }
 
 type Fault = (stage: Stage) => Promise<Effect>;

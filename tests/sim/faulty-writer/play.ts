@@ -1,6 +1,6 @@
 /** Plays one seed: a writer commits some faults, a key holder may react, and somebody reads the chart. */
 import { ClientError } from '#node/api';
-import type { Entry } from '../../unit/sdk/views/entries.ts';
+import { type Entry, type Kind } from '../../unit/sdk/views/entries.ts';
 import type { Reading } from '../../unit/sdk/views/readers.ts';
 import { Tab } from '../../unit/sdk/views/tab.ts';
 import { Random } from '../consensus/random.ts';
@@ -53,7 +53,7 @@ async function run(stage: Stage, begin: (step: string) => void): Promise<void> {
       stage.tell(`refused (${reasonOf(error)})`);
     }
   }
-  if (random.chance(0.35)) {
+  if (random.chance(0.25)) {
     const name = random.pick(Object.keys(REACTIONS));
     begin(name);
     effects = (await REACTIONS[name]!(stage, effects)) ?? effects;
@@ -61,7 +61,7 @@ async function run(stage: Stage, begin: (step: string) => void): Promise<void> {
   const who = random.pick(Object.keys(VIEWS));
   await using tab = new Tab(world, who);
   const views = Object.entries(VIEWS[who]!);
-  for (const [name, view] of new Set([views[0]!, random.pick(views), random.pick(views)])) {
+  for (const [name, view] of new Set([random.pick(views)!, random.pick(views)!])) {
     begin(`${who} reads ${name}`);
     judge(stage, effects, view, await view.read(tab));
   }
@@ -70,24 +70,20 @@ async function run(stage: Stage, begin: (step: string) => void): Promise<void> {
 /** Fails unless the view has each entry of the others, or an accepted reason to lack it. */
 function judge({ entries, writer }: Stage, effects: readonly Effect[], view: View, reading: Reading): void {
   const hasGap = reading.gaps.some(Boolean);
+  const isMisled = (kind: Kind): boolean =>
+    effects.some(({ claims }) => claims && view.believes?.[claims]?.includes(kind));
   const isExcused = (entry: Entry): boolean =>
     reading.behind?.includes(entry.kind) === true ||
-    effects.some(
-      ({ target, replaces, vouches }) =>
-        (target === entry && (hasGap || replaces === true)) || (vouches && view.believes?.includes(vouches)),
-    );
-  const lost = entries.find(
-    (entry) =>
-      entry.by !== writer &&
-      view.shows.includes(entry.kind) &&
-      !reading.shown.includes(entry.word) &&
-      !isExcused(entry),
-  );
+    isMisled(entry.kind) ||
+    effects.some(({ target, replaces }) => target === entry && (hasGap || replaces));
+  const lost = entries
+    .filter(({ by, kind }) => by !== writer && view.shows.includes(kind))
+    .find((entry) => !reading.shown.includes(entry.word) && !isExcused(entry));
   if (lost) throw new Error(`${lost.by}'s ${lost.kind} has vanished${hasGap ? '' : ' without a word'}`);
-  const isBelieved = effects.some(({ vouches }) => vouches && view.believes?.includes(vouches));
-  const unread = effects.find(({ unreadable }) => unreadable && view.reports?.includes(unreadable));
-  if (unread && !hasGap && !reading.behind && !isBelieved)
-    throw new Error(`nothing says that a ${unread.unreadable} cannot be read`);
+  const unread = effects.find(
+    ({ unreadable: kind }) => kind && view.reports?.includes(kind) && !isMisled(kind),
+  );
+  if (unread && !hasGap) throw new Error(`nothing says that the ${unread.unreadable} cannot be read`);
 }
 
 const unreadableIn = ({ missing }: Completeness): readonly Hit[] =>

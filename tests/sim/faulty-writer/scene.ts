@@ -4,10 +4,11 @@
  * (`bob`), a study (`rosa`) and an emergency doctor (`erik`).
  */
 import { monthAt, PERIOD_ALL } from '#client/clinical';
-import { deviceAnswer, resourceRecord } from '#client/sdk';
+import { deviceAnswer, resourceRecord, SUMMARY_KEYWORD } from '#client/sdk';
 import type { CID } from '#crypto';
 import { newEntry, resourceOf, type Entry, type Kind } from '../../unit/sdk/views/entries.ts';
 import { DAY_MS, World } from '../lifetimes/world.ts';
+import { findExtracts } from '../../../client/sdk/reading/extracts/find-extracts.ts';
 
 export const SHARED = ['allergy', 'medication', 'condition', 'vital-signs', 'laboratory'];
 export const DEVICE_CATEGORIES = ['vital-signs', 'laboratory', 'allergy'];
@@ -26,6 +27,9 @@ export interface Scene {
   readonly entries: readonly (Entry & Stored)[];
   /** A record of another patient. */
   readonly foreign: Stored;
+  /** The letter's extract, and the emergency summary. */
+  readonly extract: Stored;
+  readonly summary: Stored;
 }
 
 const FIRST_ENTRIES: Readonly<Record<string, readonly Kind[]>> = {
@@ -73,8 +77,11 @@ async function build(): Promise<Scene> {
   )
     .chart()
     .create({ resourceType: 'Condition', code: { text: 'Gout' } });
-  await gp.chart({ patient }).keyInformation();
-  return { world, entries, foreign };
+  const chart = gp.chart({ patient });
+  await chart.keyInformation();
+  const [extract] = await findExtracts(chart.records, {});
+  const [summary] = (await chart.records.find({ keywords: [SUMMARY_KEYWORD] })).hits;
+  return { world, entries, foreign, extract: extract!, summary: summary! };
 }
 
 let built: Promise<Scene> | undefined;

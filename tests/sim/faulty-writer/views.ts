@@ -1,6 +1,7 @@
-/** What each person reads. Everybody reads the first view, and a seed draws among the others. */
+/** The views of each reader, among which a seed draws. */
 import { toHex } from '#crypto';
 import { KINDS, LISTS, QUOTED, wordsIn, type Kind } from '../../unit/sdk/views/entries.ts';
+import type { Claim } from './faults.ts';
 import { READERS, type Reading } from '../../unit/sdk/views/readers.ts';
 import type { Tab } from '../../unit/sdk/views/tab.ts';
 
@@ -9,8 +10,8 @@ export interface View {
   readonly shows: readonly Kind[];
   /** The kinds for which it must say that an entry cannot be read. */
   readonly reports?: readonly Kind[];
-  /** The derived data on which it relies. */
-  readonly believes?: readonly ('checkpoint' | 'summary')[];
+  /** The kinds of entry that a false claim can hide from it. */
+  readonly believes?: Partial<Record<Claim, readonly Kind[]>>;
   readonly read: (tab: Tab) => Promise<Reading>;
 }
 
@@ -29,13 +30,15 @@ const answers = (read: (tab: Tab) => Promise<unknown>): View => ({
   read: async (tab) => (await read(tab), { shown: [], gaps: [] }),
 });
 
-const overview = reader("doctor's overview", { believes: ['checkpoint'] });
-const latestResults = reader("doctor's latest results", { believes: ['checkpoint'] });
+const overview = reader("doctor's overview", { believes: { checkpoint: KINDS } });
+const latestResults = reader("doctor's latest results", {
+  believes: { checkpoint: KINDS, 'newer value': KINDS },
+});
 
 const keyInformation = (isWhole: boolean): View => ({
   shows: KEY_KINDS,
   reports: LISTS,
-  believes: isWhole ? [] : ['checkpoint'],
+  believes: isWhole ? {} : { checkpoint: KINDS },
   async read({ chart }) {
     const { sections, missing } = await chart.keyInformation({ isWhole });
     const gaps = missing.filter(({ reason }) => reason !== 'not-shared');
@@ -90,6 +93,10 @@ const ofServer = {
   }),
 };
 
+/** Extracts and summaries may be made from a false checkpoint. */
+const EXTRACTS = { extract: QUOTED, checkpoint: QUOTED };
+const SUMMARY = { summary: KINDS, checkpoint: KINDS };
+
 const sharedSearch = reader("colleague's search", { reports: SHARED_KINDS });
 
 export const VIEWS: Readonly<Record<string, Readonly<Record<string, View>>>> = {
@@ -98,13 +105,17 @@ export const VIEWS: Readonly<Record<string, Readonly<Record<string, View>>>> = {
   gp: {
     ...ofKeyHolder,
     ...ofServer,
-    'the worklist': reader("doctor's worklist", { reports: [] }),
+    'the worklist': {
+      shows: ['result'],
+      // An urgent result stays on the list after a correction.
+      read: async ({ client }) => ({ shown: wordsIn((await client.worklist.list()).items), gaps: [] }),
+    },
     'the news': answers(({ client }) => client.news.list()),
   },
   bob: {
-    'the overview': reader("colleague's overview", { reports: LISTS }),
-    'the key information': { ...keyInformation(false), believes: [] },
-    'the latest results': reader("colleague's latest results"),
+    'the overview': reader("colleague's overview", { reports: LISTS, believes: EXTRACTS }),
+    'the key information': { ...keyInformation(false), believes: EXTRACTS },
+    'the latest results': reader("colleague's latest results", { believes: { 'newer value': KINDS } }),
     'the timeline': timeline(SHARED_KINDS),
     'a search': sharedSearch,
     ...ofAnyChart,
@@ -113,10 +124,10 @@ export const VIEWS: Readonly<Record<string, Readonly<Record<string, View>>>> = {
     'an export': reader("patient's export", { shows: SHARED_KINDS, reports: SHARED_KINDS }),
   },
   erik: {
-    'the summary': reader('emergency', { reports: LISTS, believes: ['summary', 'checkpoint'] }),
+    'the summary': reader('emergency', { reports: LISTS, believes: SUMMARY }),
     'the key information': {
       ...keyInformation(false),
-      believes: ['summary', 'checkpoint'],
+      believes: SUMMARY,
       read: async ({ client, world }) =>
         keyInformation(false).read({
           chart: client.chart({ emergency: world.emergencies.get('erik') }),

@@ -9,7 +9,7 @@ import {
   stateKeys,
   type Get,
 } from '#consensus/ledger';
-import { ClientError, errorFor } from '#node/api';
+import { ClientError, errorFor, isOutsideScope } from '#node/api';
 import { KEY_INFORMATION_CATEGORIES } from '#client/clinical';
 import { listLongLaneEntries } from '../../records/search/local-search.ts';
 import { searchSeedsFor } from '../../records/search/search-compartments.ts';
@@ -44,6 +44,12 @@ export interface CheckpointState extends Pick<CheckpointContents, 'height' | 'ti
   readonly canWrite: boolean;
   /** Whether the chart is long enough to need a checkpoint. */
   readonly isLong: boolean;
+}
+
+/** A false checkpoint may list another patient's record, whose entry the node refuses to show. @internal */
+export function unlessForeign(error: unknown): undefined {
+  if (!isOutsideScope(error)) throw error;
+  return undefined;
 }
 
 /** The checkpoints of long charts. `client.chart` uses them automatically; see `Chart.updateCheckpoint`. */
@@ -146,9 +152,13 @@ export class Checkpoints {
     options: CallOptions = {},
   ): Promise<Hit[] | undefined> {
     const entries = checkpoint.lists[list];
-    if (entries === undefined) return undefined;
+    const { seeds } = this.#keyrings.remembered(checkpoint.patient);
+    const held = new Set(seeds.map(({ category, generation }) => `${category}/${generation}`));
+    if (!entries?.every(({ compartment }) => held.has(`${compartment.category}/${compartment.generation}`)))
+      return undefined;
     const keys = entries.map(({ recordId }) => stateKeys.record(recordId));
-    const proven = keys.length === 0 ? undefined : await this.#connection.state.read(keys, options);
+    const proven =
+      keys.length === 0 ? undefined : await this.#connection.state.read(keys, options).catch(unlessForeign);
     const found = new Map(since.map(({ recordId, compartment }) => [toHex(recordId), compartment.category]));
     // The entries may have been proven before the search, which then knows of newer corrections.
     const successors = new Map(

@@ -18,8 +18,16 @@ import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { findExtracts, isOutdated, withSources, type StoredExtract } from './find-extracts.ts';
 
-export const findCurrentExtracts = async (chart: ChartRecords, options: CallOptions): Promise<Hit[]> =>
-  (await findExtracts(chart, options)).filter(({ amendedBy }) => amendedBy === null);
+/** Only a key holder can withdraw an extract, although the ledger lets a treating colleague name it as a predecessor. */
+export async function findCurrentExtracts(chart: ChartRecords, options: CallOptions): Promise<Hit[]> {
+  const hits = await findExtracts(chart, options);
+  const delegated = hits.some(({ amendedBy }) => amendedBy) ? await chart.delegatedVersions(options) : [];
+  return hits.flatMap((found) => {
+    const hit = delegated.includes(toHex(found.recordId)) ? { ...found, previous: null } : found;
+    if (hit.amendedBy === null) return hit;
+    return delegated.includes(toHex(hit.amendedBy)) ? { ...hit, amendedBy: null } : [];
+  });
+}
 
 /** @param opened the other sources of the key information */
 export async function readExtracts(
@@ -89,12 +97,15 @@ async function withAuthors(
   });
 }
 
-/** The same for the copies of one extract in several months. */
+/** The same for the copies of one extract in several months. An extract that says something else is no copy. */
 function topicOf(extract: StoredExtract): string {
-  const resource = parseRecordResource(extract) ?? {};
+  const resource: Readonly<Record<string, unknown>> = parseRecordResource(extract) ?? {};
   return [
     extractSectionOf(resource),
     isPictureNotice(resource),
-    isNotice(resource) || extract.sources.map(({ id }) => toHex(id)),
+    isNotice(resource) || [
+      ...extract.sources.map(({ id }) => toHex(id)),
+      JSON.stringify(resource['section']),
+    ],
   ].join();
 }

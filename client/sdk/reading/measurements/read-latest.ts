@@ -8,6 +8,7 @@ import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { findListed, findRecentMeasurements } from '../checkpoint/lists.ts';
 import type { ChartRecords } from '../entries/chart-records.ts';
+import type { ChartGap } from '../entries/gaps.ts';
 import type { FoundRecords } from '../entries/source.ts';
 import { newestMeasuredMs } from './filing-time.ts';
 import { OpenedMeasurements, type FindOwner } from './opened-measurements.ts';
@@ -46,6 +47,8 @@ export interface LatestRecords extends LatestReach {
   readonly records: readonly OpenedRecord[];
   readonly unavailable: readonly Hit[];
   readonly unreadable: readonly Hit[];
+  /** For a delegate: the recent measurements whose newer version he cannot find. */
+  readonly replaced: readonly ChartGap[];
 }
 
 /** For a delegate, the result covers the shared months. */
@@ -68,13 +71,17 @@ export async function readLatest(
     const { openNewestDays } = await import('./walk.ts').catch(throwUnreachable);
     await openNewestDays(opened, { ...found, hits: first, scope: { months, sinceMs: Date.parse(since) } });
   }
+  const replaced = await chart.replacedOutOfReach(hits, options);
   if (reach !== 'recent') {
     const { readOlder } = await import('./read-older.ts').catch(throwUnreachable);
-    return await readOlder(opened, { months, recent: hits, state, isWhole: reach === 'whole' });
+    return {
+      ...(await readOlder(opened, { months, recent: hits, state, isWhole: reach === 'whole' })),
+      replaced,
+    };
   }
   const [{ records, unavailable, unreadable }, unopened] = [opened, opened.rest(hits)];
   const gaplessFromMs = Math.max(Date.parse(since), newestMeasuredMs(unopened));
-  return { records, unavailable, unreadable, found, since, unopened, gaplessFromMs };
+  return { records, unavailable, unreadable, replaced, found, since, unopened, gaplessFromMs };
 }
 
 /** Under a share, opening a record involves several institutions, and a wearable writes hundreds. */

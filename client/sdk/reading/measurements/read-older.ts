@@ -24,7 +24,10 @@ interface OlderInit {
   readonly isWhole: boolean;
 }
 
-export async function readOlder(opened: OpenedMeasurements, init: OlderInit): Promise<LatestRecords> {
+export async function readOlder(
+  opened: OpenedMeasurements,
+  init: OlderInit,
+): Promise<Omit<LatestRecords, 'replaced'>> {
   const { state, months, recent, isWhole } = init;
   const reach = isWhole
     ? await openWhole(opened)

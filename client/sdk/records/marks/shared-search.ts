@@ -8,6 +8,7 @@ import { hidesEntry, isWithheld, type Marks } from './marks.ts';
 import { asksAboutContent, withUntagged } from './untagged.ts';
 import type { Connection } from '../../network/connection.ts';
 import { withUnindexed } from '../search/unindexed.ts';
+import { mapConcurrently } from '../../network/transport/concurrency.ts';
 
 export interface SharedQuery extends Pick<
   SearchInit,
@@ -50,9 +51,43 @@ export async function searchShared(share: SharedCompartments, query: SharedQuery
   if ([...marks.all.values()].includes('lifted') && asksAboutContent(query))
     found = await withUntagged(onlyShared(found), query, reader);
   const shared = found.hits.filter(isShared);
-  const hits = shared.slice(0, limit);
+  const hits = await withStraysUpheld(share, marks, shared.slice(0, limit), query);
   const result = { ...found, hits, complete: found.complete && hits.length === shared.length };
   return result.complete && (await hidesEntries(share, marks, query)) ? withGap(result, 'withheld') : result;
+}
+
+/**
+ * Keeps an entry current if a treating colleague's versions of it are all filed in other categories, as key holders do; see
+ * `../sharing/stray-versions.ts`. A version that the share does not list may be in order, and is reported as `replaced`.
+ */
+async function withStraysUpheld(
+  share: SharedCompartments,
+  { delegated }: Marks,
+  hits: readonly Hit[],
+  { isErased, sinceMs = 0, isFirstLook = false }: SharedQuery,
+): Promise<readonly Hit[]> {
+  const isDoubtful = ({ amendedBy, upheld }: Hit): boolean =>
+    amendedBy !== null && !upheld && delegated.includes(toHex(amendedBy));
+  if (isErased || !hits.some(isDoubtful)) return hits;
+  const list = async (scope: Pick<SharedQuery, 'categories'>): Promise<Map<string, Hit>> => {
+    const found = await share.search({ ...scope, keywords: '*', sinceMs, isFirstLook, isByPeople: true });
+    return new Map(found.hits.map((hit) => [toHex(hit.recordId), hit]));
+  };
+  const all = await list({});
+  const upheldOf = async ({ amendedBy, compartment: { category } }: Hit): Promise<Hit['upheld']> => {
+    let last: Hit | undefined;
+    for (let id = amendedBy; id !== null; id = last.amendedBy) {
+      last = all.get(toHex(id));
+      if (last === undefined || last.compartment.category === category) return undefined;
+      // A hit names only one of its record's categories.
+      if ((await list({ categories: [category] })).has(toHex(id))) return undefined;
+    }
+    return last && { recordId: last.recordId, header: last.header, isErased: false };
+  };
+  return await mapConcurrently(hits, async (hit) => {
+    const upheld = isDoubtful(hit) ? await upheldOf(hit) : undefined;
+    return upheld ? { ...hit, upheld } : hit;
+  });
 }
 
 /** The answer never depends on the query's words, or it would confirm a guess about a withheld entry. */

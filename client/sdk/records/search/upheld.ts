@@ -69,9 +69,15 @@ export async function markUpheld(
   options: CallOptions,
 ): Promise<readonly Hit[]> {
   const devices = new Set(lookup.devices?.map((id) => toHex(id)));
+  // A device's record needs no check, unless somebody else has written a version of it, which may be a refiled one.
+  const isDeviceOnly = ({ writer, amendedBy }: Hit): boolean =>
+    devices.has(toHex(writer)) &&
+    (amendedBy === null || equalBytes(lookup.known?.(amendedBy)?.writer ?? writer, writer));
   let versioned = hits.filter(
-    ({ previous, amendedBy, writer, compartment }) =>
-      (previous ?? amendedBy) !== null && !devices.has(toHex(writer)) && isClinicalCompartment(compartment),
+    (hit) =>
+      (hit.previous ?? hit.amendedBy) !== null &&
+      !isDeviceOnly(hit) &&
+      isClinicalCompartment(hit.compartment),
   );
   if (versioned.some(({ compartment }) => compartment.category === 'encounter')) {
     const appointments = new Set((await lookup.search(APPOINTMENT_KEYWORD)).map(idOf));

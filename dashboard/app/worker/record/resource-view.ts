@@ -11,28 +11,29 @@ import {
   authorshipOf,
   cdasOf,
   changeOf,
-  rowText,
-  xmlOriginalsOf,
   displayResource,
-  isOpenMedication,
-  medicineVersionOf,
-  type LineAuthor,
-  type ResourceDisplay,
   headPhrase,
   isEnteredInError,
+  isNestedTooDeeply,
   isObject,
+  isOpenMedication,
   mayBeOtherPatient,
+  medicineVersionOf,
   performerOf,
+  rowText,
   textOf,
   timePhrase,
   valuePhrase,
+  xmlOriginalsOf,
   type DisplayPart,
   type JsonObject,
+  type LineAuthor,
+  type MedicineVersion,
   type Phrase,
   type RecordContext,
   type Resource,
+  type ResourceDisplay,
   type ResultFlag,
-  type MedicineVersion,
   type UncheckedReason,
 } from '#client/clinical';
 import { equalBytes, toHex } from '#crypto';
@@ -223,6 +224,7 @@ export function recordFacts(
 
 /** Parses a record's untrusted bytes as JSON; undefined if they are not JSON. */
 export function parseRecordJson(bytes: Uint8Array): JsonObject | undefined {
+  if (isNestedTooDeeply(bytes)) return undefined;
   try {
     const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
     return isObject(value) ? value : undefined;

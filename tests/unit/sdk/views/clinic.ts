@@ -56,8 +56,8 @@ export class Clinic implements AsyncDisposable {
 
   /** Whether it can serve another row. A gap that a reader has to state already would excuse that row's faults. */
   get isReusable(): boolean {
-    const isGap = ({ kind, isWithheld }: StoredEntry): boolean =>
-      isWithheld || ALL.some(([, { mentions }]) => mentions?.includes(kind));
+    const isGap = ({ kind, isWithheld, isDamaged }: StoredEntry): boolean =>
+      isWithheld || isDamaged === true || ALL.some(([, { mentions }]) => mentions?.includes(kind));
     return (
       !this.entries.some(isGap) &&
       this.written.size < VERSIONS_MAX &&

@@ -39,17 +39,24 @@ export function compare(
 
   const isVouched = (label: string): boolean => !behind.includes(kindOf(label));
   const current = entries.filter(
-    ({ kind, isEnded, isOld }) =>
-      shows.includes(kind) && (showsEnded === true || !isEnded) && !(isOld && skipsOld),
+    ({ kind, isEnded, isOld, isDamaged }) =>
+      shows.includes(kind) && !isDamaged && (showsEnded === true || !isEnded) && !(isOld && skipsOld),
   );
   const listed = showsNewest ? current.toSorted((a, b) => a.date!.localeCompare(b.date!)).slice(-1) : current;
   const expected = listed.flatMap((entry) => (isHidden(entry) ? [] : labelOf(entry))).filter(isVouched);
   const shown = reading.shown.filter(isVouched);
   const mentioned = entries.filter(({ kind }) => mentions.includes(kind));
-  const needsGap = listed.some(isHidden) || mentioned.some((one) => !isHidden(one) && isVouched(one.word));
+  const damaged = entries.filter(({ isDamaged }) => isDamaged);
+  const needsGap =
+    listed.some(isHidden) ||
+    damaged.some(({ kind }) => shows.includes(kind)) ||
+    mentioned.some((one) => !isHidden(one) && isVouched(one.word));
   const isExcused = behind.length > 0 && reading.isBehindByGap === true;
   const mayHaveGap =
-    needsGap || isExcused || mentioned.length > 0 || hidden.some(({ kind }) => searches.includes(kind));
+    needsGap ||
+    isExcused ||
+    mentioned.length + damaged.length > 0 ||
+    hidden.some(({ kind }) => searches.includes(kind));
   return [
     ...without(expected, shown).map((label) => `lacks the ${kindOf(label)} ${label}`),
     ...without(shown, expected).map(

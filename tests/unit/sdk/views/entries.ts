@@ -1,5 +1,5 @@
 /** The entries that the test writes. Each version carries a word of its own, by which every view of it is recognised. */
-import { toHex } from '#crypto';
+import { sha256, toHex, utf8 } from '#crypto';
 import type { Resource } from '#client/clinical';
 
 /** A CDA letter exists only as a file to import. */
@@ -19,6 +19,8 @@ export interface Entry {
   readonly date?: string;
   /** Set on a result from long before the scene. */
   readonly isOld?: true;
+  /** Set if its record does not decrypt. */
+  readonly isDamaged?: true;
   readonly isEnded: boolean;
   readonly isWithheld: boolean;
 }
@@ -163,6 +165,9 @@ export const wordsIn = (value: unknown): string[] => [
       .match(/\bzq[a-z]{3}\b/g),
   ),
 ];
+
+/** The nonce of a damaged entry's record, by which the reference recognises it. */
+export const nonceOf = ({ word }: Entry): Uint8Array => sha256(utf8(word));
 
 /** How an entry appears in a reading. */
 export const labelOf = ({ word, isEnded }: Pick<Entry, 'word' | 'isEnded'>): string =>

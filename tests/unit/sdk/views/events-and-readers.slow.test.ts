@@ -20,6 +20,7 @@ const CHOSEN = byTier(
     /^an import corrects result, undisturbed, short/,
     /^the doctor enters earlier rounds after pulse, undisturbed, short/,
     /^the doctor corrects result, before a checkpoint of 0.5.0, long/,
+    /^the patient adds damaged allergy, undisturbed, short/,
   ],
   [
     /undisturbed, short/,

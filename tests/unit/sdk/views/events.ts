@@ -4,9 +4,12 @@ import { toHex } from '#crypto';
 import { HEART_RATE, measure, type Resource } from '#client/clinical';
 import { DAY_MS, type World } from '../../../sim/lifetimes/world.ts';
 import { hl7Time, openHospital } from '../support/hospital.ts';
-import { cdaFileOf, LISTS, RESOURCE_KINDS, resourceOf, type Entry, type Kind } from './entries.ts';
+import { cdaFileOf, LISTS, nonceOf, RESOURCE_KINDS, resourceOf, type Entry, type Kind } from './entries.ts';
 import type { StoredEntry } from './reference.ts';
 import { Tab } from './tab.ts';
+import { resourceRecord } from '#client/sdk';
+import { DAMAGE, Forger } from '../../../sim/faulty-writer/forge.ts';
+import { Random } from '../../../sim/consensus/random.ts';
 
 /** What an act is given. It is the same when the act is repeated. */
 export interface Submission {
@@ -296,6 +299,32 @@ const entersRoundsLate: Event = {
   },
 };
 
+const damages = (by: string, kind: Kind): Event => ({
+  who: WRITERS[by]!.who,
+  by,
+  editor: `${by}, damaged`,
+  does: `adds damaged ${kind}`,
+  kind,
+  concernsAll: true,
+  async act({ world, name, client, grant }, { next, date }) {
+    const record = { ...resourceRecord(resourceOf(next, world.patient, date)), nonce: nonceOf(next) };
+    const tampering = DAMAGE['a flipped bit in the body']!(new Random(1), client.backend);
+    await (await Forger.of(world, name)).write(record, tampering);
+    if (!grant) await client.emergencies.refresh(world.patient);
+  },
+  effect: (_, { next }) => ({ ...next, isDamaged: true }),
+});
+
+const damagedAllergy = { ...damages('the patient', 'allergy'), by: 'the patient, damaged' };
+
+const setsAside: Event = {
+  ...erases(damagedAllergy),
+  who: 'alice',
+  by: 'the doctor',
+  does: 'sets aside damaged allergy',
+  act: (tab, { before }) => tab.call('record.setAside', { records: [toHex(before!.record)] }),
+};
+
 const importsCda = writes('an import', 'CDA letter')[0]!;
 
 export const EVENTS: readonly Event[] = [
@@ -311,6 +340,11 @@ export const EVENTS: readonly Event[] = [
   withholds('the patient', importsCda),
   endsShare,
   entersRoundsLate,
+  damages('the patient', 'allergy'),
+  damages('the colleague', 'medicine'),
+  damages('the doctor', 'pulse'),
+  { ...erases(damagedAllergy), does: 'erases damaged allergy' },
+  setsAside,
 ];
 
 /** What a doctor on the ward does at the same moment: he corrects the same entry, or adds another. */

@@ -90,8 +90,9 @@ const emergency: View = {
   isAskedAgain: true,
   async read(tab) {
     const id = toHex(tab.world.emergencies.get(tab.name)!);
-    const { summary, gap } = await tab.call('doctor.openEmergencyAsDoctor', { id });
-    const { shown, gaps } = listsOf(summary!);
+    const { summary, gap, hasUnreadable } = await tab.call('doctor.openEmergencyAsDoctor', { id });
+    const { shown, gaps: listGaps } = listsOf(summary!);
+    const gaps = [...listGaps, hasUnreadable && 'unreadable'];
     // The chart's live lists stand in for an outdated summary.
     return gap === 'live'
       ? { shown, gaps, behind: [...QUOTED, 'plain letter'] }

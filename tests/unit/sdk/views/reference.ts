@@ -1,8 +1,8 @@
 /** The plain reading that every reader is compared with. It opens every record, and uses no checkpoint, extract or cache. */
-import { toHex } from '#crypto';
+import { equalBytes, recordIdOf, toHex } from '#crypto';
 import { CATEGORIES, parseResource } from '#client/clinical';
 import type { World } from '../../../sim/lifetimes/world.ts';
-import { versionsIn, type Entry } from './entries.ts';
+import { nonceOf, versionsIn, type Entry } from './entries.ts';
 import { Tab } from './tab.ts';
 
 export interface StoredEntry extends Entry {
@@ -20,7 +20,12 @@ export async function readWholeChart(
   const { hits, complete } = await records.search({ patient, categories: CATEGORIES, keywords: '*' });
   if (!complete) throw new Error('The patient cannot search her whole chart');
   const { all: marks } = await records.marks({ patient, withEvidence: false });
-  const opened = (await records.openAll(hits))
+  const { records: readable, unreadable } = await tab.chart.records.openAvailable(hits);
+  const damaged = unreadable.map(({ recordId, writer }): StoredEntry => {
+    const isIt = (entry: Entry): boolean => equalBytes(recordIdOf(patient, writer, nonceOf(entry)), recordId);
+    return { ...[...written.values()].find(isIt)!, isDamaged: true, record: recordId };
+  });
+  const opened = readable
     .toSorted((a, b) => a.hit.height - b.hit.height)
     .map(({ hit, origin, resource }) => ({ hit, origin, resource: parseResource(resource) }))
     // The emergency summary is a copy.
@@ -31,7 +36,7 @@ export async function readWholeChart(
       ({ origin, resource: other }) =>
         origin && other['id'] === resource['id'] && versionOf(other) > versionOf(resource),
     );
-  return opened
+  const current = opened
     .filter((record) => record.hit.amendedBy === null && !isImportedAgain(record))
     .flatMap(({ hit, resource }) =>
       versionsIn(resource).map((version) => ({
@@ -41,6 +46,7 @@ export async function readWholeChart(
         record: hit.recordId,
       })),
     );
+  return [...current, ...damaged];
 }
 
 const versionOf = (resource: Record<string, unknown>): number =>

@@ -25,7 +25,7 @@ import { loadDisplayContext } from '../display-context.ts';
 import { openDocumentReports } from '../document-reports.ts';
 import { allowingGaps, openHits, openVersions, recentMonths } from '../find-and-open.ts';
 import { patientIdentity } from '../key-information.ts';
-import { noteLeftOut, searchProofView, withUnavailable, type ProofView } from '../proof.ts';
+import { noteLeftOut, searchProofView, withGaps, withUnavailable, type ProofView } from '../proof.ts';
 import { requireReadAccess, type ChartRef } from '../resolve-access.ts';
 import { lacksRange, withLenders } from './borrowed-flags.ts';
 import { findInOtherCategories } from './filed-elsewhere.ts';
@@ -97,7 +97,10 @@ async function latestOf(
   const records = reach === 'recent' ? reading.records : await withFurtherResults(chart, reading, months);
   if (reach === 'recent') await openDocumentReports(chart, records);
   const displayContext = await loadDisplayContext(chart, records);
-  const proof = withUnavailable(await searchProofView(client, reading.found, options), chart);
+  const proof = withGaps(
+    withUnavailable(await searchProofView(client, reading.found, options), chart),
+    reading.replaced,
+  );
   const isGapless: IsGapless = (timeMs, readings) =>
     proof.gap === undefined &&
     timeMs >= reading.gaplessFromMs &&

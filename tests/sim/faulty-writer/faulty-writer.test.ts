@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest';
+import { byTier } from '../../tier.ts';
+import { play } from './play.ts';
+
+const SEEDS = Array.from({ length: byTier(8, 200) }, (_, i) => i + 1);
+/** Seeds that once failed. They draw other faults once a fault is added. */
+const REGRESSIONS = [60, 236, 255, 311];
+
+it.each([...new Set([...SEEDS, ...REGRESSIONS])])(
+  'a faulty writer fails no reading, and hides nobody else’s entry without a word: seed %i',
+  async (seed) => {
+    const { story, failure } = await play(seed);
+    expect(failure, story.join('\n')).toBeUndefined();
+  },
+);

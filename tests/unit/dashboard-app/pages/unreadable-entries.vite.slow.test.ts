@@ -1,0 +1,45 @@
+// @vitest-environment happy-dom
+import { expect, it } from 'vitest';
+import { UnreadableEntries } from '../../../../dashboard/app/pages/record/unreadable-entries.tsx';
+import { press, screen, show, textOf, within, worker } from './dom.ts';
+
+const entry = {
+  id: 'a1',
+  category: 'allergy',
+  author: { kind: 'doctor', name: 'Bob Adeyemi' },
+  timeMs: Date.UTC(2026, 2, 14, 12),
+  replaced: { id: 'a0', title: 'Penicillin' },
+};
+
+async function showTo(reader: string, canReview: boolean): Promise<string[]> {
+  worker.answer('record.listUnreadableEntries', { entries: [entry], rights: { canReview } });
+  await show(UnreadableEntries, { chart: { reader, chartRef: { patient: 'p' }, base: '' }, ids: [entry.id] });
+  expect(textOf()).toMatch(/An entry cannot be read.*Bob Adeyemi.*14-Mar-2026.*It replaced: Penicillin/);
+  return screen.queryAllByRole('button').map((one) => textOf(one));
+}
+
+it('names the writer and the date to a colleague, who can do nothing about it', async () => {
+  expect(await showTo('colleague', false)).toEqual([]);
+});
+
+it('tells a doctor what setting the entry aside restores', async () => {
+  expect(await showTo('doctor', true)).toEqual(['Set aside']);
+  worker.answer('record.setAside', { count: 1 });
+  await press('Set aside');
+  expect(textOf(screen.getByRole('dialog'))).toMatch(/entered again under your name.*Penicillin/);
+  await press(within(screen.getByRole('dialog')).getByRole('button', { name: 'Set aside' }));
+  expect(worker.inputs('record.setAside')).toEqual([{ patient: 'p', records: [entry.id] }]);
+});
+
+it('tells the patient that erasing it erases the earlier versions too', async () => {
+  expect(await showTo('patient', false)).toEqual(['Erase this record']);
+  worker.answer('patient.eraseEntry', {
+    erased: ['version'],
+    waiting: [],
+    kept: [],
+    otherReadings: 0,
+    isComplete: true,
+  });
+  await press('Erase this record');
+  expect(textOf(screen.getByRole('dialog'))).toContain('earlier versions of this entry are erased too');
+});

@@ -1,0 +1,216 @@
+import { describe, expect, it } from 'vitest';
+import { toHex, utf8, type Backend } from '#crypto';
+import {
+  createClient,
+  resourceRecord,
+  SUMMARY_KEYWORD,
+  type Completeness,
+  type PhrClient,
+} from '#client/sdk';
+import { environments } from '../../../../client/sdk/network/environment.ts';
+import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
+import { Forger } from '../../../sim/faulty-writer/forge.ts';
+import { openScene, type Scene, type Stored } from '../../../sim/faulty-writer/scene.ts';
+import { outcomeOf, type World } from '../../../sim/lifetimes/world.ts';
+import { releasedClient } from '../../../support/released-programs.ts';
+import { Tab } from '../views/tab.ts';
+import { newEntry, resourceOf } from '../views/entries.ts';
+
+const allergy = (text: string) => ({ resourceType: 'AllergyIntolerance', code: { text } });
+
+const FAULTS = {
+  'does not decrypt': { ciphertext: (bytes: Uint8Array) => bytes.with(0, bytes[0]! ^ 1) },
+  'is no JSON': undefined,
+};
+
+async function damage(
+  world: World,
+  writer: string,
+  fault: keyof typeof FAULTS,
+  amends?: Stored,
+): Promise<Stored> {
+  const record = {
+    ...resourceRecord(allergy('Latex')),
+    nonce: world.network.backend.random(32),
+    ...(amends && { amends }),
+  };
+  const forger = await Forger.of(world, writer);
+  return await forger.write(FAULTS[fault] ? record : { ...record, resource: utf8('{') }, FAULTS[fault]);
+}
+
+const unreadableIn = ({ missing }: Completeness): string[] =>
+  missing.flatMap(({ reason, records }) =>
+    reason === 'unreadable' ? records.map((hit) => toHex(hit.recordId)) : [],
+  );
+
+async function allergiesOf(world: World, name: string): Promise<{ lines: string; unreadable: string[] }> {
+  await using tab = new Tab(world, name);
+  const information = await tab.chart.keyInformation();
+  const lines = information.sections.find(({ id }) => id === 'allergies')!.lines.join();
+  return { lines, unreadable: unreadableIn(information) };
+}
+
+async function emergencyOf(world: World) {
+  const opened = await (await world.fresh('erik')).emergencies.open(world.emergencies.get('erik')!);
+  return { ...opened, text: opened.records.map(({ resource }) => new TextDecoder().decode(resource)).join() };
+}
+
+const served = async ({ fhir }: Tab, path: string): Promise<string> => JSON.stringify(await fhir.get(path));
+
+const penicillinOf = ({ entries }: Scene) => entries.find(({ kind }) => kind === 'allergy')!;
+
+describe.each(Object.keys(FAULTS) as (keyof typeof FAULTS)[])('an allergy that %s', (fault) => {
+  it('is reported to every reader until a doctor sets it aside', async () => {
+    const scene = await openScene();
+    using world = scene.world;
+    const { patient } = world;
+    const { recordId } = await damage(world, 'carl', fault);
+    const lines = expect.stringContaining(penicillinOf(scene).word);
+    for (const name of ['pat', 'dad', 'gp', 'bob'])
+      expect(await allergiesOf(world, name)).toEqual({ lines, unreadable: [toHex(recordId)] });
+    expect(await emergencyOf(world)).toMatchObject({ text: lines, hasUnreadable: true, complete: false });
+
+    await using gp = new Tab(world, 'gp');
+    const search = async (): Promise<string> =>
+      await served(gp, `AllergyIntolerance?patient=${toHex(patient)}`);
+    expect(await search()).toContain('cannot be read');
+    expect(await served(gp, `Patient/${toHex(patient)}/$summary`)).toContain('cannot be read');
+    const { proof } = await gp.call('record.getKeyInformation');
+    expect((await gp.call('record.listUnreadableEntries', { ids: proof!.unreadable })).entries).toEqual([
+      {
+        id: toHex(recordId),
+        category: 'allergy',
+        author: expect.objectContaining({ kind: 'doctor' }),
+        timeMs: expect.any(Number),
+      },
+    ]);
+
+    for (const name of ['pat', 'carl']) {
+      await using tab = new Tab(world, name);
+      expect(await outcomeOf(tab.chart.setAside(recordId))).toMatch(/^no-access/);
+    }
+    expect(await outcomeOf(gp.chart.setAside(penicillinOf(scene)))).toMatch(/^input-invalid/);
+    await gp.chart.setAside(recordId);
+    const { height } = world.network;
+    await gp.chart.setAside(recordId);
+    expect(world.network.height).toBe(height);
+    for (const name of ['pat', 'gp', 'bob'])
+      expect(await allergiesOf(world, name)).toEqual({ lines, unreadable: [] });
+    expect(await emergencyOf(world)).toMatchObject({ text: lines, hasUnreadable: false, complete: true });
+    expect(await search()).not.toContain('cannot be read');
+    expect((await gp.call('record.buildRecordList', { count: 50 })).setAside).toEqual([toHex(recordId)]);
+  });
+
+  it('makes neither this release nor 0.8.0 undo the other’s summary and extracts', async () => {
+    const scene = await openScene();
+    using world = scene.world;
+    const { patient } = world;
+    const [pat, newer, older] = [
+      await world.fresh('pat'),
+      await world.fresh('gp'),
+      await releasedClient('0.8.0', world, 'gp'),
+    ];
+    const colleague = (await world.fresh('carl')).chart({ grant: world.grants.get('carl') });
+    const derived = async (): Promise<number> => {
+      const { records } = pat.chart();
+      const summaries = await records.find({ keywords: [SUMMARY_KEYWORD] });
+      return summaries.hits.length + (await findExtracts(records, {})).length;
+    };
+    const keepUp = async (client: PhrClient): Promise<string> => {
+      const outcome = await outcomeOf(client.chart({ patient }).keyInformation());
+      await outcomeOf(client.emergencies.refresh(patient));
+      return outcome;
+    };
+    /** Lets both releases take turns, and returns how the older one fared. */
+    const settle = async (): Promise<string> => {
+      expect(await keepUp(newer)).toBe('ok');
+      const count = await derived();
+      await keepUp(older);
+      // A record by somebody without the keys makes both releases check the summary again.
+      await colleague.create(
+        resourceOf(newEntry('pulse', 'carl'), patient, new Date(world.now).toISOString()),
+      );
+      const outcome = await keepUp(older);
+      expect(await keepUp(newer)).toBe('ok');
+      expect(await derived()).toBe(count);
+      return outcome;
+    };
+    const bad = await damage(world, 'pat', fault);
+    expect(await settle()).toMatch(FAULTS[fault] ? /record-invalid/ : /^ok/);
+    await newer.chart({ patient }).setAside(bad);
+    await settle();
+    expect(await pat.chart().erase(bad)).toMatchObject({ complete: true, kept: [] });
+    expect(await settle()).toBe('ok');
+  });
+});
+
+it('says in the stored summary that an entry cannot be read, until the patient erases it', async () => {
+  const scene = await openScene();
+  using world = scene.world;
+  const bad = await damage(world, 'pat', 'does not decrypt');
+  await (await world.fresh('gp')).emergencies.refresh(world.patient);
+  const notice = 'an entry of the record cannot be read';
+  expect(await emergencyOf(world)).toMatchObject({
+    summary: 'current',
+    text: expect.stringContaining(notice),
+  });
+  const older = (await releasedClient('0.8.0', world, 'erik')).chart({
+    emergency: world.emergencies.get('erik'),
+  });
+  expect((await older.keyInformation()).sections.flatMap(({ lines }) => lines).join()).toContain(notice);
+  await (await world.fresh('pat')).chart().erase(bad);
+  expect(await emergencyOf(world)).toMatchObject({
+    complete: true,
+    text: expect.not.stringContaining(notice),
+  });
+});
+
+it('enters again the allergy that a damaged version replaced, when a doctor marks that version as entered in error', async () => {
+  const scene = await openScene();
+  using world = scene.world;
+  const penicillin = penicillinOf(scene);
+  const bad = await damage(world, 'carl', 'does not decrypt', penicillin);
+  await using gp = new Tab(world, 'gp');
+  const { proof } = await gp.call('record.getKeyInformation');
+  const { entries } = await gp.call('record.listUnreadableEntries', { ids: proof!.unreadable });
+  expect(JSON.stringify(entries[0]!.replaced)).toContain(penicillin.word);
+  expect(await served(gp, `AllergyIntolerance/${toHex(penicillin.recordId)}`)).toContain('cannot be read');
+  expect(await outcomeOf(gp.chart.update(bad, allergy('Latex')))).toMatch(/^record-invalid/);
+  await gp.chart.update(bad, { ...allergy('Latex'), status: 'entered-in-error' });
+  const lines = expect.stringContaining(penicillin.word);
+  for (const name of ['gp', 'bob']) expect(await allergiesOf(world, name)).toEqual({ lines, unreadable: [] });
+  expect(await emergencyOf(world)).toMatchObject({ text: lines, complete: true });
+});
+
+it('hides nothing from the others when a doctor’s own program is at fault, and she sets the entry aside', async () => {
+  const scene = await openScene();
+  using world = scene.world;
+  const { patient } = world;
+  const { backend } = world.network;
+  const chunkCipher: NonNullable<Backend['bodies']>['chunkCipher'] = async (key) => {
+    const cipher = await backend.bodies!.chunkCipher(key);
+    return {
+      seal: (...args) => cipher.seal(...args),
+      async open(...args) {
+        const plain = await cipher.open(...args);
+        if (new TextDecoder().decode(plain).includes('"code":{"text":"Peanuts"}')) throw new Error('faulty');
+        return plain;
+      },
+    };
+  };
+  const faulty = createClient({
+    ...environments.get(await world.fresh('gp'))!,
+    backend: { ...backend, bodies: { ...backend.bodies!, chunkCipher } },
+  });
+  const carl = (await world.fresh('carl')).chart({ grant: world.grants.get('carl') });
+  const chart = faulty.chart({ patient });
+  await chart.setAside(await carl.create(allergy('Peanuts')));
+  expect(await chart.updateCheckpoint({ isForced: true })).toBe(true);
+  expect(await chart.keyInformation()).toMatchObject({ complete: true });
+  expect(await faulty.emergencies.summaryStatus(patient)).toBe('current');
+
+  const lines = expect.stringContaining('Peanuts');
+  expect(await emergencyOf(world)).toMatchObject({ text: lines });
+  for (const name of ['bob', 'dad'])
+    expect(await allergiesOf(world, name)).toEqual({ lines, unreadable: [] });
+});
