@@ -23,13 +23,12 @@ services:
       - '127.0.0.1:7401:7401'
     volumes:
       - data:/data
-    init: true
     stop_grace_period: 1m
 
   backup:
     <<: *phr
     pull_policy: never
-    command: [backup, run, --backup, /backup]
+    command: [backup, run, --backup, /mnt/phr/backup]
     environment:
       PHR_CONFIG: /data/node/config.json
     # The backup asks the node on loopback for the records that only other members hold, and checks that its process runs.
@@ -40,10 +39,11 @@ services:
     healthcheck: { disable: true }
     volumes:
       - data:/data
+      # The folder around the mount point, so that the container sees a disk that is mounted later.
       - type: bind
-        source: ${PHR_BACKUP_DIRECTORY:-/backup}
-        target: /backup
-        bind: { create_host_path: false }
+        source: ${PHR_BACKUP_DIRECTORY:-/mnt/phr}
+        target: /mnt/phr${PHR_BACKUP_DIRECTORY:+/backup}
+        bind: { create_host_path: false, propagation: rslave }
 
   prometheus:
     image: docker.io/prom/prometheus:v3.5.0

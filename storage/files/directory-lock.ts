@@ -1,5 +1,5 @@
 import { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { StorageError } from '../storage-error.ts';
 
@@ -9,10 +9,10 @@ export const LOCK_FILE = 'lock.sqlite';
 const HOLDER_FILE = 'lock.holder';
 const HOLDER_TEXT_MAX = 16;
 /**
- * Keeps this process's locks referenced. The garbage collector would otherwise close a database and release
- * its lock.
+ * This process's locks, with their directories. The garbage collector would otherwise close a database and
+ * release its lock.
  */
-const HELD = new Set<DatabaseSync>();
+const HELD = new Map<DatabaseSync, string>();
 
 /**
  * Locks the data directory for this process, so that two processes never sign from one journal.
@@ -41,7 +41,7 @@ export function lockDirectory(directory: string): () => void {
     if (!hasCode(error, SQLITE_BUSY)) throw new StorageError('write-failed', { cause: error });
     throw new StorageError('directory-locked', { cause: error, facts: { pid: readPid(holder) } });
   }
-  HELD.add(database);
+  HELD.set(database, resolve(directory));
   try {
     writeFileSync(holder, `${process.pid}\n`, { mode: 0o600 });
   } catch {
@@ -60,6 +60,8 @@ export function lockDirectory(directory: string): () => void {
  */
 export function lockHolderPid(directory: string): number | undefined {
   const pid = readPid(join(directory, HOLDER_FILE));
+  // In a new container, this process gets the id of the one that crashed in the last.
+  if (pid === process.pid && !HELD.values().some((held) => held === resolve(directory))) return undefined;
   try {
     return pid > 0 && process.kill(pid, 0) ? pid : undefined;
   } catch (error) {

@@ -2,51 +2,27 @@
  * A Debian machine with a real systemd, in a container. Its only network is a cable to another such machine, and
  * it has the umask 027 of a hardened server. The container needs root.
  */
-import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request, type IncomingMessage } from 'node:http';
 import { basename, dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { promisify } from 'node:util';
 import { vi } from 'vitest';
 import { WAIT_MS } from '../../tier.ts';
-import { ROOT } from './installed-package.ts';
+import { DEBIAN, host, prepareDebian } from './debian-root.ts';
 import { RELAY } from './network-namespaces.ts';
 
-/** The system that every machine copies. It is kept, because it takes minutes to install. */
-const DEBIAN = process.env['PHR_DEBIAN_ROOT'] ?? join(ROOT, 'node_modules/.cache/debian-bookworm');
-const PACKAGES = 'systemd,systemd-sysv,dbus,procps,curl,fuse3,libatomic1,sudo,acl,iproute2,openssl';
-const PROGRAMS = ['debootstrap', 'systemd-nspawn', 'nsenter', 'ip'];
 const CONTROL_GROUPS = ['', 'systemd', 'unified'].map((tree) => join('/sys/fs/cgroup', tree));
 const PATH = 'PATH=/usr/local/bin:/usr/sbin:/usr/bin';
 const OPERATOR = 'operator1';
 /** The folder in which the operator works. Other users cannot enter it. */
 export const OPERATOR_HOME = `/srv/${OPERATOR}`;
 
-const host = async (program: string, ...words: string[]): Promise<string> =>
-  (await promisify(execFile)(program, words, { maxBuffer: 16 * 1024 * 1024 })).stdout;
-
-/** Installs Debian if necessary, and tries a container. @returns why no machine can run here, if so */
+/** @returns why no machine can run here, if so */
 export async function prepareMachines(): Promise<string | undefined> {
-  if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs root on Linux';
-  const missing = PROGRAMS.filter((program) => spawnSync(program, ['--version']).error !== undefined);
-  if (missing.length > 0) return `needs ${missing.join(', ')}`;
   if (!existsSync('/dev/fuse')) return 'needs /dev/fuse, for the backup disk';
-  try {
-    await host('unshare', '--mount', '--pid', '--net', '--fork', 'true');
-    if (existsSync(DEBIAN)) return undefined;
-    const part = `${DEBIAN}.part`;
-    rmSync(part, { recursive: true, force: true });
-    mkdirSync(dirname(part), { recursive: true });
-    await host('debootstrap', '--variant=minbase', `--include=${PACKAGES}`, 'bookworm', part);
-    // debootstrap does not know that fuse3 provides fuse, and would install both for bindfs, which fails.
-    await host('chroot', part, 'apt-get', 'install', '--yes', '--no-install-recommends', 'bindfs');
-    renameSync(part, DEBIAN);
-    return undefined;
-  } catch (error) {
-    return `cannot make a container: ${(error as Error).message}`;
-  }
+  return await prepareDebian(['systemd-nspawn']);
 }
 
 /** The files and folders that a machine shares with the host, each as `host path:machine path`. */

@@ -1,7 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { lockDirectory, StorageError } from '#storage';
+import { lockDirectory, lockHolderPid, StorageError } from '#storage';
 import { scratchDirectory } from './scratch-directory.ts';
 
 function failureOf(action: () => unknown): StorageError | undefined {
@@ -22,6 +24,15 @@ describe('directory lock', () => {
       code: 'directory-locked',
       facts: { pid: process.pid },
     });
+    release();
+  });
+
+  it('does not take this process for a crashed holder that had its id', () => {
+    const directory = scratchDirectory();
+    writeFileSync(join(directory, 'lock.holder'), `${process.pid}\n`);
+    expect(lockHolderPid(directory)).toBeUndefined();
+    const release = lockDirectory(directory);
+    expect(lockHolderPid(directory)).toBe(process.pid);
     release();
   });
 
