@@ -1,12 +1,15 @@
+import type { SignedVote } from '#consensus/pbft';
 import type { Trace } from './trace.ts';
 
-/** The blocks that any node has committed. */
+/** The blocks that any node has committed, and the votes that any has sent. */
 export class Chain {
   /** The height of the newest block. */
   height = 0;
   /** Called with the id of a member that has signed two conflicting votes. */
   equivocated: (id: string) => void = () => undefined;
   readonly #hashes = new Map<number, string>();
+  /** What each validator has voted for, by its number, the kind of vote, the height and the round. */
+  readonly #votes = new Map<string, Set<string>>();
   readonly #trace: Trace;
 
   constructor(trace: Trace) {
@@ -22,6 +25,20 @@ export class Chain {
     if (this.#hashes.get(height) !== hash)
       this.#trace.fail('agreement', `${node} has another block ${height}`);
     this.height = Math.max(this.height, height);
+  }
+
+  /** @returns whether the vote is new, in which case its sender has signed it */
+  voted(sender: string, { validator, kind, height, round, hash, preparedRound }: SignedVote): boolean {
+    const slot = `${validator} ${kind} ${height}/${round}`;
+    const cast = this.#votes.get(slot) ?? new Set();
+    const value = `${hash} ${preparedRound}`;
+    if (cast.has(value)) return false;
+    this.#votes.set(slot, cast.add(value));
+    if (cast.size > 1) {
+      this.#trace.note('VOTE', `a second one by validator ${slot}`);
+      this.equivocated(sender);
+    }
+    return true;
   }
 
   /** Gives up the blocks after a restart point. */

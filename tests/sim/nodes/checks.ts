@@ -79,7 +79,7 @@ function isExpected(cluster: Cluster, member: Member, { part, state, text }: Pro
   if (part === 'copies') return mayLackRecords;
   if (state === 'failed') return false;
   // Warnings that outlast their cause, or that describe a pilot or the simulated machine.
-  if (part === 'damage') return member.isDamaged;
+  if (part === 'damage') return member.wasDamaged;
   // `checkSetAside` looks at the folders themselves.
   if (part === 'erasure') return true;
   if (part === 'network') return cluster.spare === 0;
@@ -239,7 +239,7 @@ const checkDisks: Check = async ({ cluster: { members, history, trace } }) => {
       if (state !== 'erased') continue;
       for (const { member, has } of stores.filter((one) => one.has(header!) || one.has(body!))) {
         // "A record's body stays if its header cannot be found anywhere", as after damage.
-        if (!has(header!) && (member.isDamaged || member.hadLossyRestore))
+        if (!has(header!) && (member.wasDamaged || member.hadLossyRestore))
           excused.add(`${member.name} ${name}`);
         else return failure('erased-stays-gone', `${member.name} stores a part of ${name}`);
       }
@@ -309,7 +309,7 @@ function reasonToKeep({ hadDisaster, restarts }: Cluster, member: Member, path: 
   if (!fs.statSync(path).isDirectory() || [blocks, join(path, 'accounts')].some(fs.existsSync))
     return undefined;
   const head = findLastBlock(fs.existsSync(ledger) ? ledger : path);
-  if (head === 'unknown') return member.isDamaged ? 'set-aside ledger too damaged to tell' : undefined;
+  if (head === 'unknown') return member.wasDamaged ? 'set-aside ledger too damaged to tell' : undefined;
   return head !== 'none' && restarts > 0 ? 'set-aside ledger from before a restart' : undefined;
 }
 

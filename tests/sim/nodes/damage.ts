@@ -1,4 +1,5 @@
 /** Damages and destroys a member's files, and tells the models what the manual then allows to be lost. */
+import { hash } from 'node:crypto';
 import fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { decode, decodeRecordHeader, isLink, toHex, type CID } from '#crypto';
@@ -69,11 +70,33 @@ export function damageFile(member: Member, fault: Fault<FileFault>): string | un
       }
       case 'lost-file':
         // A node that has no journal knows that it may have forgotten votes.
-        if (part === 'journal') member.isDamaged = true;
+        if (part === 'journal') member.noteDamage();
         else allowLoss(member, file, 0, bytes.length);
         fs.rmSync(file);
     }
     return `${relative(dataDir, file)} at byte ${at} of ${bytes.length}`;
+  });
+}
+
+/** Flips a bit in the body of each of the newest saved records that a member holds, and returns those bodies. */
+export function damageRecords({ history }: Cluster, member: Member, count: number): CID[] {
+  const { dataDir, disk } = member.machine;
+  disk.writeBack();
+  return bypassingDisks(() => {
+    const blocks = storedBlocks(dataLayout(dataDir).blocks);
+    const find = (cid: CID) => blocks.get(toHex(cid.multihash.digest));
+    const held = history.records.flatMap(({ state, header }) => {
+      const stored = state === 'saved' ? find(header!) : undefined;
+      const body = stored && decodeRecordHeader(new Uint8Array(stored.bytes)).bodyCid;
+      return body && find(body) ? [body] : [];
+    });
+    const damaged = held.slice(-count);
+    for (const body of damaged) {
+      const { file, offset, length, bytes } = find(body)!;
+      member.noteDamage();
+      overwrite(file, offset + length - 1, Buffer.of(bytes.at(-1)! ^ 1));
+    }
+    return damaged;
   });
 }
 
@@ -92,7 +115,7 @@ export function allowLoss(member: Member, file: string, from: number, to: number
     member.isBackupDamaged = true;
     return localData.loseBackup();
   }
-  member.isDamaged = true;
+  member.noteDamage();
   // "A journal that has lost its end, or whose last entry is damaged", looks like one after a power cut.
   if (name.startsWith('journal/'))
     member.mayForgetVotes ||= to > fs.readFileSync(file).lastIndexOf(JOURNAL_MAGIC);
@@ -117,7 +140,11 @@ export function readStore(folder: string): {
   hasRecord: (header: CID) => boolean;
 } {
   const blocks = bypassingDisks(() => storedBlocks(dataLayout(folder).blocks));
-  const find = (cid: CID) => blocks.get(toHex(cid.multihash.digest));
+  // The hash is checked again, so that a fault in the product's own check cannot hide damage here too.
+  const find = (cid: CID) => {
+    const block = blocks.get(toHex(cid.multihash.digest));
+    return block && hash('sha256', block.bytes) === block.key ? block : undefined;
+  };
   const isWhole = (body: CID): boolean => {
     const root = find(body);
     if (root === undefined) return false;

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { DAY_MS } from '#base';
 import { findProblems } from '#node/monitoring/problems.ts';
 import type { Cluster } from './cluster.ts';
-import { damageFile, destroy, excuseLostRecords } from './damage.ts';
+import { damageFile, damageRecords, destroy, excuseLostRecords } from './damage.ts';
 import { admitMember, adoptRules, removeMember } from './governance.ts';
 import type { Member } from './member.ts';
 import type { Operators } from './operator.ts';
@@ -68,6 +68,30 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
     await wait();
     for (const target of targets) target.cutAtStart = fault.atStart;
     await oneByOne(restores);
+  },
+  /** The power fails everywhere just as a proposal leaves a node, and takes every write that is not synced. */
+  async 'power-at-proposal'({ targets, target, workload, wait }) {
+    const { promise: cut, resolve } = Promise.withResolvers<(() => void)[]>();
+    const cancels: (() => void)[] = [];
+    const strike = (): void => {
+      timeout.run = undefined;
+      for (const cancel of cancels) cancel();
+      resolve(targets.map(({ machine }) => machine.cutPower('none')));
+    };
+    const timeout = after(TRIGGER_WAIT_MS, strike);
+    const stopListening = (): void => listeners.forEach(([set, listener]) => set.delete(listener));
+    const listeners = targets.map(({ machine, proposalListeners }) => {
+      const listener = (): void => {
+        stopListening();
+        cancels.push(machine.disk.arm('operation', 1, strike));
+      };
+      return [proposalListeners.add(listener), listener] as const;
+    });
+    cancels.push(stopListening);
+    workload.interject(target);
+    const restores = await cut;
+    await wait();
+    for (const restore of restores) restore();
   },
   async kill(injection) {
     const { fault, targets, wait } = injection;
@@ -159,7 +183,14 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
   'short-writes': failCalls,
   'failed-write': failCalls,
   'failed-sync': failCalls,
-  'failed-read': failCalls,
+  async 'failed-read'(injection) {
+    for (const target of injection.targets) target.readFaults += 1;
+    await failCalls(injection);
+    for (const target of injection.targets) {
+      target.noteDamage();
+      target.readFaults -= 1;
+    }
+  },
   /** The loss shows only at the next power cut. */
   async 'lossy-sync'(injection) {
     await failCalls(injection);
@@ -168,6 +199,13 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
   'flipped-bit': damageInPlace,
   'bad-sector': damageInPlace,
   'zeroed-sector': damageInPlace,
+  /** A reader asks for every second one at once. The node must find the others by itself. */
+  'rotten-records'({ cluster, fault, target }) {
+    const bodies = damageRecords(cluster, target, fault.count);
+    if (bodies.length === 0) return false;
+    for (const [i, body] of bodies.entries()) if (i % 2 === 0) target.checkServedBlock(body);
+    return cluster.trace.note(target.name, `DAMAGE to ${bodies.length} records`);
+  },
   /** A repair of the file system cuts or drops a file while the machine is down. */
   'cut-file': damageWhileDown,
   'lost-file': damageWhileDown,
@@ -300,8 +338,6 @@ async function failCalls({ fault, targets, wait }: Injection<CallFault>): Promis
   const { kind, count } = fault;
   for (const target of targets) {
     target.hasFailingDisk ||= kind !== 'short-writes';
-    // A node cannot tell one failed read from a bad sector.
-    target.isDamaged ||= kind === 'failed-read';
     target.machine.disk.countDown(kind, count, 'files' in fault ? fault.files : 'all');
   }
   await wait();

@@ -1,7 +1,7 @@
 /** An institution's node and backup service on their machine, with the checks that watch them as they run. */
 import { pathToFileURL } from 'node:url';
 import type { NodeStartInputs, RunningNode } from '#cli';
-import { deriveNodeKeys } from '#crypto';
+import { deriveNodeKeys, equalBytes, sha256, toHex, type CID } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { createDashboard } from '#dashboard';
 import type { NodeStatus } from '#node/api';
@@ -18,6 +18,7 @@ import type { Machine } from './machine.ts';
 import { bypassingDisks } from './platform/disk.ts';
 import { currentProcess, loop, type Process } from './platform/event-loop.ts';
 import type { StartCut } from './schedule.ts';
+import { onVoteSent } from './sent-votes.ts';
 import { Service } from './service.ts';
 import { describeError, type Trace } from './trace.ts';
 
@@ -54,6 +55,7 @@ const ROUTINE_EVENTS = new Set([
 interface Serving {
   readonly process: Process;
   readonly status: () => NodeStatus;
+  readonly block: (cid: CID) => Promise<Uint8Array | undefined>;
   last?: { readonly status: NodeStatus; readonly atMs: number };
 }
 
@@ -71,8 +73,8 @@ export class Member {
   backupHeight: number | undefined;
   /** Whether a call to its disk was made to fail, so that the node may exit. */
   hasFailingDisk = false;
-  /** Whether its files were damaged, so that it may report damage. */
-  isDamaged = false;
+  /** The number of faults that are making its reads fail. A node cannot tell one failed read from a bad sector. */
+  readFaults = 0;
   isBackupDamaged = false;
   /** Whether it was restored from a damaged backup. */
   hadLossyRestore = false;
@@ -88,6 +90,10 @@ export class Member {
   cutAtStart: StartCut | undefined;
   /** Called after each block that the node commits. */
   readonly blockListeners = new Set<() => void>();
+  /** Called when the node hands a new proposal of its own to the network. */
+  readonly proposalListeners = new Set<() => void>();
+  /** How often its files were damaged, how much of that a repair has seen, and from how much the node has recovered. */
+  readonly #damage = { done: 0, repaired: 0, over: 0 };
   readonly #trace: Trace;
   readonly #chain: Chain;
   #serving: Serving | undefined;
@@ -111,6 +117,39 @@ export class Member {
       this.node.start();
       this.backup.start();
     };
+    onVoteSent(machine, (vote) => {
+      if (chain.voted(toHex(this.id), vote) && vote.kind === 'pre-prepare')
+        for (const listener of this.proposalListeners) listener();
+    });
+  }
+
+  /** Whether it has damage from which it has not recovered, so that it may report damage, exit or lose blocks. */
+  get isDamaged(): boolean {
+    return this.#damage.done > this.#damage.over || this.readFaults > 0;
+  }
+
+  /** Whether it ever had damage, some traces of which outlast the repair. */
+  get wasDamaged(): boolean {
+    return this.#damage.done > 0 || this.readFaults > 0;
+  }
+
+  noteDamage(): void {
+    this.#damage.done += 1;
+  }
+
+  /** Call this before `phr check --repair`, which reads every file, and the result once that has succeeded. */
+  beginRepair(): () => void {
+    const { done } = this.#damage;
+    return () => void (this.#damage.repaired = done);
+  }
+
+  /** A repair leaves some work to the node's next start, so the damage is over only once the node works again. */
+  noteRecovery({ condition, disk, height, isFetchingAccounts }: NodeStatus): void {
+    const damage = this.#damage;
+    if (damage.over === damage.repaired || condition !== 'working' || height < this.height) return;
+    if (disk?.unrepaired !== 0 || isFetchingAccounts) return;
+    damage.over = damage.repaired;
+    this.#trace.count('recoveries', 'damage no longer excused');
   }
 
   /** Undefined unless the node is serving. A status is costly, so those who poll accept one of up to `ageMs`. */
@@ -120,6 +159,17 @@ export class Member {
     if (serving.last === undefined || serving.last.atMs + ageMs <= loop.nowMs)
       serving.last = { status: serving.process.run(serving.status), atMs: loop.nowMs };
     return serving.last.status;
+  }
+
+  /** A node may lack a block or fail to read it, but must never serve other bytes. Clients would hide that by retrying. */
+  checkServedBlock(cid: CID): void {
+    const serving = this.#serving;
+    void serving?.process.perform(async () => {
+      const bytes = await serving.block(cid).catch(() => undefined);
+      this.#trace.count('work', 'checked: reads of damaged blocks');
+      if (bytes && !equalBytes(sha256(bytes), cid.multihash.digest))
+        this.#trace.fail('readable', `${this.name} serves a damaged block`);
+    });
   }
 
   describe(): string {
@@ -180,7 +230,11 @@ export class Member {
         this.#watch(async () => {
           await node.start();
           await dashboard.start();
-          this.#serving = { process, status: () => dashboard.status() };
+          this.#serving = {
+            process,
+            status: () => dashboard.status(),
+            block: (cid) => node.services.getLocalBlock(cid),
+          };
         }),
       stop: async () => {
         this.#serving = undefined;
@@ -258,7 +312,7 @@ export class Member {
   #readBackupOutput(text: string): void {
     if (text.includes('repairing the backup')) {
       this.#trace.count('recoveries', 'backup repairs itself');
-      if (!this.isBackupDamaged && !this.isDamaged && !this.hasFailingDisk)
+      if (!this.isBackupDamaged && !this.wasDamaged && !this.hasFailingDisk)
         this.#trace.fail('no-false-damage', `${this.name}: ${text}`);
     }
     const [, height, coverage] = /backup at height (\d+), (\w+)/.exec(text) ?? [];

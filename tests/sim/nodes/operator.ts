@@ -77,7 +77,9 @@ export class Operators {
     let due: { task: Task | undefined; sinceMs: number } = { task: undefined, sinceMs: 0 };
     let knownDamage = 0;
     for (; ; await sleep(LOOK_MS)) {
-      const damage = member.status(LOOK_MS)?.disk?.damaged ?? knownDamage;
+      const status = member.status(LOOK_MS);
+      if (status) member.noteRecovery(status);
+      const damage = status?.disk?.damaged ?? knownDamage;
       const task = this.#diagnose(member, damage > knownDamage);
       if (task !== due.task) due = { task, sinceMs: loop.nowMs };
       const isRequested = this.#restores.has(member) || this.#repairs.has(member);
@@ -107,8 +109,11 @@ export class Operators {
   async #repair(member: Member): Promise<void> {
     this.#repairs.delete(member);
     await this.#offline(member, await member.stop(), 'phr check --repair', async () => {
+      const noteRepair = member.beginRepair();
       const result = await this.run(member, ['check', '--repair'], 'a repair');
-      if (result.code === EXIT.ok) member.failures = [];
+      if (result.code !== EXIT.ok) return result;
+      member.failures = [];
+      noteRepair();
       return result;
     });
     // "If the ledger's database is lost, only a backup brings back consultation notes."

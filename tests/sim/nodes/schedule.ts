@@ -57,6 +57,7 @@ interface Damage {
 /** The settings of each kind of fault or event. faults.ts says what they do. */
 export interface FaultSettings {
   power: PowerCut & { readonly atStart?: StartCut };
+  'power-at-proposal': object;
   kill: { readonly count: number };
   /** With `afterBlocks`, the node is stopped in the middle of saves and erasures. */
   stop: { readonly afterBlocks?: number };
@@ -79,6 +80,7 @@ export interface FaultSettings {
   'flipped-bit': Damage;
   'bad-sector': Damage;
   'zeroed-sector': Damage;
+  'rotten-records': { readonly count: number };
   'cut-file': Damage;
   'lost-file': Damage;
   'lost-disk': {
@@ -236,6 +238,18 @@ class Drawing {
     );
   }
 
+  /**
+   * Two faults that chance seldom aims well enough. The cut comes before the others, and the damage after them, so
+   * that no repair or restore hides it.
+   */
+  aimedFaults(others: readonly Fault[]): Fault[] {
+    const endMs = Math.max(...others.map(({ atMs, forMs }) => atMs + (forMs ?? 0)));
+    return [
+      { ...this.fault('power-at-proposal', this.random.between(500, 2_000)), forMs: 500 },
+      this.fault('rotten-records', endMs + 5_000),
+    ].filter(() => this.random.chance(0.7));
+  }
+
   lastingFault(atMs: number): Fault {
     return { ...this.fault(this.random.pick(LASTING), atMs), forMs: null, nodes: [this.victim] };
   }
@@ -266,6 +280,7 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
     ...d.cut(['operation', 'operation', 'vote', 'vote', 'rename', 'append', 'tombstone'], 60),
     ...d.cutAtStart(0.3, 150),
   }),
+  'power-at-proposal': (d) => ({ nodes: d.nodes(d.founders) }),
   kill: (d) => ({ nodes: d.someNodes(), count: d.random.logUniform(1, 60) }),
   stop: (d) => ({
     nodes: d.someNodes(),
@@ -304,6 +319,7 @@ const DRAWS: { [Kind in FaultKind]: (drawing: Drawing) => FaultSettings[Kind] & 
   'flipped-bit': (d) => d.damage(),
   'bad-sector': (d) => d.damage(),
   'zeroed-sector': (d) => d.damage(),
+  'rotten-records': (d) => ({ nodes: [d.victim], count: d.random.between(2, 6) }),
   'cut-file': (d) => d.damage(),
   'lost-file': (d) => d.damage(),
   'lost-disk': (d) => ({
@@ -331,7 +347,7 @@ const PROFILES = {
     const faults = d.faults([...OUTAGES, ...LOSSES], random.between(5, 11));
     if (random.chance(0.7))
       faults.push(d.lastingFault(random.pick(faults).atMs + random.logUniform(1, 20_000)));
-    return { founders: 4, commandCuts: d.commandCuts(), faults };
+    return { founders: 4, commandCuts: d.commandCuts(), faults: [...faults, ...d.aimedFaults(faults)] };
   },
   /** One node keeps losing data, and its operator repairs and restores it. */
   operator: (random) => {
@@ -347,7 +363,14 @@ const PROFILES = {
     const cut = { ...d.fault('power', random.between(5_000, 40_000)), ...d.cut(['backup'], 80) };
     if (random.chance(0.5)) faults.push({ ...cut, nodes: [d.victim] } as Fault);
     const pauseMs = random.pick([5_000, 8_000, 12_000]);
-    return { founders: 4, pauseMs, backups: [d.victim], commandCuts: d.commandCuts(), faults };
+    const commandCuts = d.commandCuts();
+    return {
+      founders: 4,
+      pauseMs,
+      backups: [d.victim],
+      commandCuts,
+      faults: [...faults, ...d.aimedFaults(faults)],
+    };
   },
   /** The files that hold a node's own data are damaged one after another, and the power fails during the repairs. */
   repairs: (random) => {

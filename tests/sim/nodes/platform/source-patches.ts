@@ -46,6 +46,8 @@ export function installSourcePatches(): void {
 function patchesOf(url: string): [RegExp, string][] {
   if (url.endsWith(LOCKS_MODULE)) return [[/(const mutexes = )new Map\(\)/, 'globalThis.simulatedLocks']];
   if (url.endsWith(DECODER_MODULE)) return [[/(while \()true/, 'this.buffer.byteLength > 0']];
+  if (url.endsWith('/node/startup/components.ts'))
+    return [[/(transport: )network\.direct/, 'globalThis.observedTransport(network.direct)']];
   const limits = Object.entries(LIMITS).find(([file]) => url.endsWith(`/${file}`))?.[1] ?? {};
   return Object.entries(limits).map(([name, value]) => [
     new RegExp(`(const ${name} = |^  ${name}: )[^;,]+`, 'm'),
