@@ -73,6 +73,7 @@ function judge({ entries, writer }: Stage, effects: readonly Effect[], view: Vie
   const isMisled = (kind: Kind): boolean =>
     effects.some(({ claims }) => claims && view.believes?.[claims]?.includes(kind));
   const isExcused = (entry: Entry): boolean =>
+    reading.disputed?.includes(entry.word) === true ||
     reading.behind?.includes(entry.kind) === true ||
     isMisled(entry.kind) ||
     effects.some(({ target, replaces }) => target === entry && (hasGap || replaces));

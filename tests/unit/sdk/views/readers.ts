@@ -10,6 +10,8 @@ import type { Tab } from './tab.ts';
 export interface Reading {
   /** One label for each line or resource that is presented as current. */
   readonly shown: readonly string[];
+  /** The doses that a medicine's line names, if it warns of anything, such as that they differ. */
+  readonly disputed?: readonly string[];
   /** The view's reasons why it may be incomplete. Falsy values are ignored. */
   readonly gaps: readonly unknown[];
   /** The kinds for which it says that its copy is behind, while it vouches for the others. */
@@ -56,6 +58,9 @@ function listsOf({ sections }: Pick<KeyInformationView, 'sections'>): Reading {
     shown: lists.flatMap(({ lines }) =>
       lines.flatMap(({ isItem, medicine, text }) => (isItem ? wordsIn(medicine?.dose ?? text) : [])),
     ),
+    disputed: lists.flatMap(({ lines }) =>
+      lines.flatMap(({ medicine, text }) => (medicine?.warning ? wordsIn(text) : [])),
+    ),
     gaps: lists.flatMap(({ section, lines, gap, isPartial }) => [
       (gap ?? isPartial) && `${section} ${gap ?? 'partial'}`,
       lines.some(({ kind, text }) => kind === 'omitted' && namesDocuments(text)) &&
@@ -70,8 +75,8 @@ const overview: View = {
   mentions: ['plain letter'],
   async read(tab) {
     const view = await tab.call('record.getKeyInformation');
-    const { shown, gaps } = listsOf(view);
-    return { shown, gaps: [...gaps, view.proof ? view.proof.gap : 'unread'] };
+    const { gaps, ...words } = listsOf(view);
+    return { ...words, gaps: [...gaps, view.proof ? view.proof.gap : 'unread'] };
   },
 };
 
@@ -91,12 +96,12 @@ const emergency: View = {
   async read(tab) {
     const id = toHex(tab.world.emergencies.get(tab.name)!);
     const { summary, gap, hasUnreadable } = await tab.call('doctor.openEmergencyAsDoctor', { id });
-    const { shown, gaps: listGaps } = listsOf(summary!);
+    const { gaps: listGaps, ...words } = listsOf(summary!);
     const gaps = [...listGaps, hasUnreadable && 'unreadable'];
     // The chart's live lists stand in for an outdated summary.
     return gap === 'live'
-      ? { shown, gaps, behind: [...QUOTED, 'plain letter'] }
-      : { shown, gaps: [...gaps, gap] };
+      ? { ...words, gaps, behind: [...QUOTED, 'plain letter'] }
+      : { ...words, gaps: [...gaps, gap] };
   },
 };
 
