@@ -4,7 +4,13 @@ import { toHex, utf8 } from '#crypto';
 import { monthAt, objectsOf, PERIOD_ALL, textOf, upcomingAppointments, type Phrase } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { findListed, mayBeUpcoming } from '../../reading/checkpoint/lists.ts';
-import { buildDisplayContext, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
+import { openingGaps } from '../../reading/entries/gaps.ts';
+import {
+  buildDisplayContext,
+  isMalformed,
+  isReplaced,
+  parseRecordResource,
+} from '../../records/store/versions.ts';
 import { skippingUnreadable, type OpenedRecord } from '../../records/store/open-record.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -148,27 +154,31 @@ async function openAppointments(
 
 type Booked = ListedAppointment & Pick<OpenedRecord, 'merges'>;
 
-/** Uses the device's cache, unless a record is unavailable or a merge was undone since. */
+/** Uses the device's cache, unless a record is unavailable or unreadable, or a merge was undone since. */
 async function readBooked(
-  { client: { records }, patient, options }: ChartAccess,
+  { client, patient, options }: ChartAccess,
   hits: readonly Hit[],
   nowMs: number,
 ): Promise<{ booked: Booked[]; isWhole: boolean }> {
-  const read = (opened: readonly OpenedRecord[]): Promise<Uint8Array> =>
-    Promise.resolve(utf8(JSON.stringify(bookedIn(opened, nowMs))));
+  const { records } = client;
+  const damaged: Hit[] = [];
+  const read = (opened: readonly OpenedRecord[]): Promise<Uint8Array> => {
+    const isRead = damaged.length === 0 && !opened.some(isMalformed);
+    return Promise.resolve(utf8(JSON.stringify(isRead ? bookedIn(opened, nowMs) : null)));
+  };
   try {
     const digest = await records.digest(hits, read, {
-      ...skippingUnreadable(options),
+      ...skippingUnreadable(options, damaged),
       slot: `appointments 2/${toHex(patient)}`,
     });
-    const booked = JSON.parse(new TextDecoder().decode(digest)) as Booked[];
-    const merges = new Set(booked.flatMap((one) => one.merges ?? []));
-    if (!(await records.hasMergeChanged(merges, options))) return { booked, isWhole: true };
+    const booked = JSON.parse(new TextDecoder().decode(digest)) as Booked[] | null;
+    const merges = new Set(booked?.flatMap((one) => one.merges ?? []));
+    if (booked && !(await records.hasMergeChanged(merges, options))) return { booked, isWhole: true };
   } catch (error) {
     if (!(error instanceof ClientError) || error.api?.code !== 'block-unavailable') throw error;
   }
   // An audit line makes an incomplete scan due again, so this reading writes at most one an hour.
-  const { records: opened, unavailable } = await records.openAvailable(hits, {
+  const { records: opened, ...lacking } = await client.chart({ patient }).records.openAvailable(hits, {
     ...options,
     reports: 'on-disclosure',
   });
@@ -176,7 +186,7 @@ async function readBooked(
     opened.map(({ hit }) => hit),
     options,
   );
-  return { booked: bookedIn(opened, nowMs), isWhole: unavailable.length === 0 };
+  return { booked: bookedIn(opened, nowMs), isWhole: openingGaps(lacking).length === 0 };
 }
 
 function bookedIn(records: readonly OpenedRecord[], nowMs: number): Booked[] {

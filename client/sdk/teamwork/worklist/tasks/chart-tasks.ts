@@ -144,7 +144,7 @@ async function check(run: WorkRun, entry: CarePatient, sinceMs: number): Promise
   const options = { ...run.options, known: index.known };
   const found = await findTasks({ index, entry, chart, sinceMs, options }).catch(tolerateFailure(options));
   if (chart.opened.size > 0) openCharts(client).set(entry.id, chart);
-  const gaps = found?.flatMap((part) => part.gaps).filter(({ reason }) => reason !== 'unreadable');
+  const gaps = found?.flatMap((part) => part.gaps);
   const isFailed = gaps?.some(({ reason }) => reason === 'unavailable') ?? true;
   const isIncomplete = gaps?.length !== 0;
   const openMs = found?.flatMap((part) => part.openMs) ?? [];
