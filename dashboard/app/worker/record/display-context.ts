@@ -51,9 +51,13 @@ export async function loadOwnLimits(chart: ChartAccess): Promise<PatientLimits |
   const id = readLimits(get, patient)?.record ?? null;
   if (id === null) return {};
   try {
-    if (share === undefined) return (await client.alerts.writerLimits(patient, options)).limits;
+    if (share === undefined) {
+      const { limits, isUnreadable } = await client.alerts.writerLimits(patient, options);
+      return isUnreadable ? undefined : limits;
+    }
     const record = openedRecordCache(chart).get(toHex(id)) ?? (await openSharedLimits(chart, id));
-    return record && patientLimitsIn([parseRecordResource(record)]);
+    const resource = record && parseRecordResource(record);
+    return resource && patientLimitsIn([resource]);
   } catch (error) {
     if (
       error instanceof ClientError &&
