@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, LevelTag, Link, List, ListRow, Literal, Tag } from '../../design/index.ts';
+import { Button, LevelTag, Link, List, ListRow, Literal, Notice, Tag } from '../../design/index.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
@@ -82,7 +82,7 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
   useReportedView({ patient, ...(grants[0] !== undefined && { grant: grants[0] }) }, state);
   return (
     <CallResult state={state}>
-      {({ results, settled, left }) => (
+      {({ results, settled, unreadable = [], left }) => (
         <>
           <List>
             {[...Map.groupBy(results, ({ id, report }) => report?.id ?? id)].map(([id, same]) => (
@@ -99,16 +99,23 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
               </ListRow>
             ))}
           </List>
+          {unreadable.length === 0 ? null : (
+            <Notice tone="wait" text={t('design.gap.unreadable', { count: unreadable.length })} />
+          )}
           {left === 0 ? null : <p class="soft">{t('urgent.review.left', { left })}</p>}
-          {results.length + settled.length + left === 0 ? (
+          {results.length + settled.length + unreadable.length + left === 0 ? (
             <p class="soft">{t('urgent.review.gone')}</p>
           ) : null}
-          {results.length + settled.length === 0 ? null : (
+          {results.length + settled.length + unreadable.length === 0 ? null : (
             <div class="actions">
               <AcknowledgeButton
                 kind="primary"
                 chart={chart}
-                records={[...results.map(({ id }) => id), ...settled.flatMap((alert) => alert.records)]}
+                records={[
+                  ...results.map(({ id }) => id),
+                  ...settled.flatMap((alert) => alert.records),
+                  ...unreadable,
+                ]}
                 text={t('urgent.review.done')}
                 about={name}
                 subject={{ kind: 'results', timeMs: review.newestMs }}

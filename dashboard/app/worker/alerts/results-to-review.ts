@@ -5,7 +5,7 @@ import { allowingGaps, findHits, openHits, openVersions } from '../record/find-a
 import { withBorrowedFlags } from '../record/measurements/borrowed-flags.ts';
 import { requireReadAccess } from '../record/resolve-access.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
+import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { parentsOf } from '#client/clinical';
 import { alertView, type AlertView } from './alert-view.ts';
@@ -27,7 +27,9 @@ export interface ResultsToReview {
   }[];
   /** The brief episodes that have ended, by measure and side. */
   settled: (AlertView & { grant: string | null })[];
-  /** The number of further results, including any that could not be opened. */
+  /** The hex ids of the results that cannot be read. */
+  unreadable?: string[];
+  /** The number of further results, including any that could not be fetched. */
   left: number;
 }
 
@@ -47,6 +49,7 @@ export async function openResultsToReview(
   const wanted = new Set(records);
   const results: ResultsToReview['results'] = [];
   const settled: ResultsToReview['settled'] = [];
+  const unreadable: string[] = [];
   let isComplete = true;
   for (const grant of grants.length === 0 ? [null] : grants) {
     const chart = await requireReadAccess(context, { patient, ...(grant !== null && { grant }) });
@@ -67,6 +70,8 @@ export async function openResultsToReview(
     const lastMs = hits.slice(0, Math.max(0, RESULTS_SHOWN_MAX - results.length)).at(-1)?.timeMs ?? Infinity;
     const together = hits.filter(({ timeMs }) => timeMs >= lastMs).slice(0, RESULTS_OPENED_MAX);
     const opened = await openHits(allowingGaps(chart), together);
+    const failed = together.filter((hit) => chartOf(chart).records.unreadable.has(hit));
+    unreadable.push(...failed.map(({ recordId }) => toHex(recordId)));
     const successors = await openVersions(chart, opened);
     const around = await openReports(
       chart,
@@ -105,8 +110,13 @@ export async function openResultsToReview(
   // A record that an incomplete search did not find may still be waiting.
   const inEpisodes = new Set(settled.flatMap((alert) => alert.records));
   const accountedFor = [...wanted].filter((id) => isComplete || inEpisodes.has(id));
-  const left = new Set(records).size - accountedFor.length - results.length;
-  return { results: results.toSorted(newestFirst), settled, left };
+  const left = new Set(records).size - accountedFor.length - results.length - unreadable.length;
+  return {
+    results: results.toSorted(newestFirst),
+    settled,
+    ...(unreadable.length > 0 && { unreadable }),
+    left,
+  };
 }
 
 type Result = ResultsToReview['results'][number];
