@@ -137,8 +137,9 @@ export class CopyFinder {
     return near.filter((one) => keys.has(isolateOf(one) ?? ''));
   }
 
-  async extracts(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {
-    const ids = new Set(versions.map(({ hit }) => toHex(hit.recordId)));
+  async extracts(versions: readonly OpenedRecord[], damaged: readonly Hit[] = []): Promise<FoundCopy[]> {
+    const hits = [...versions.map(({ hit }) => hit), ...damaged];
+    const ids = new Set(hits.map(({ recordId }) => toHex(recordId)));
     // An unavailable extract must not hold up the erasure of other kinds of entry.
     const hasDocument = versions.flatMap((record) => parseRecordResource(record) ?? []).some(isDocument);
     return await findExtractCopies(

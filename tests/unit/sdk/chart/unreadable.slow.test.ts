@@ -11,7 +11,7 @@ import { environments } from '../../../../client/sdk/network/environment.ts';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { Forger } from '../../../sim/faulty-writer/forge.ts';
 import { openScene, type Scene, type Stored } from '../../../sim/faulty-writer/scene.ts';
-import { outcomeOf, type World } from '../../../sim/lifetimes/world.ts';
+import { outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { Tab } from '../views/tab.ts';
 import { newEntry, resourceOf } from '../views/entries.ts';
@@ -213,4 +213,89 @@ it('hides nothing from the others when a doctor’s own program is at fault, and
   expect(await emergencyOf(world)).toMatchObject({ text: lines });
   for (const name of ['bob', 'dad'])
     expect(await allergiesOf(world, name)).toEqual({ lines, unreadable: [] });
+});
+
+/** A person's program that flips a bit of each record that contains `text`. */
+async function damaging(world: World, name: string, text: string): Promise<PhrClient> {
+  const { backend } = world.network;
+  const chunkCipher: NonNullable<Backend['bodies']>['chunkCipher'] = async (key) => {
+    const cipher = await backend.bodies!.chunkCipher(key);
+    return {
+      open: (...args) => cipher.open(...args),
+      async seal(...args) {
+        const isHit = args.some((one) => one instanceof Uint8Array && Buffer.from(one).includes(text));
+        const sealed = await cipher.seal(...args);
+        if (isHit) sealed[0]! ^= 1;
+        return sealed;
+      },
+    };
+  };
+  return createClient({
+    ...environments.get(await world.fresh(name))!,
+    backend: { ...backend, bodies: { ...backend.bodies!, chunkCipher } },
+  });
+}
+
+it.each<[string, (world: World) => Promise<Stored>]>([
+  [
+    'message',
+    async (world) =>
+      await (await damaging(world, 'pat', 'chest pain')).messages.send({}, { text: 'chest pain' }),
+  ],
+  [
+    'appointment',
+    async (world) =>
+      await (await damaging(world, 'gp', 'Appointment')).chart({ patient: world.patient }).create({
+        resourceType: 'Appointment',
+        status: 'booked',
+        start: new Date(world.now + 3_600_000).toISOString(),
+      }),
+  ],
+])('does not call the worklist complete until a damaged %s is set aside', async (_, write) => {
+  using world = await World.open();
+  await world.assign('gp');
+  const bad = await write(world);
+  await using gp = new Tab(world, 'gp');
+  expect(await gp.client.worklist.list()).toMatchObject({
+    complete: false,
+    unchecked: [{ reason: 'failed' }],
+  });
+  await gp.chart.setAside(bad);
+  expect(await gp.client.worklist.list()).toMatchObject({ complete: true, unchecked: [] });
+});
+
+it('names a damaged result among those to review, so that a doctor can take it off her list', async () => {
+  using world = await World.open();
+  await world.assign('gp');
+  const result = resourceOf(newEntry('result', 'pat'), world.patient, new Date(world.now).toISOString());
+  const id = toHex((await (await damaging(world, 'pat', 'Observation')).chart().create(result)).recordId);
+  await using gp = new Tab(world, 'gp');
+  expect(await gp.call('doctor.openResultsToReview', { records: [id] })).toMatchObject({
+    unreadable: [id],
+    left: 0,
+  });
+});
+
+it('takes damaged limits neither for the defaults, nor away from the devices that have them', async () => {
+  using world = await World.open();
+  await world.assign('gp');
+  const { patient } = world;
+  const watch = await world.device();
+  const limits = { '8867-4': { low: 55, high: 90 } };
+  await (await damaging(world, 'gp', 'resourceType')).alerts.setLimits(patient, { limits });
+  await using gp = new Tab(world, 'gp');
+  expect(await gp.call('alerts.areLimitsMissing')).toBe(true);
+  const second = await world.id(await world.device());
+  expect(await (await world.fresh(watch)).alerts.writerLimits(patient)).toMatchObject({ limits });
+  expect(await gp.client.alerts.limits(patient)).toMatchObject({ isUnreadable: true, unreached: [second] });
+});
+
+it('erases the extract of a damaged letter with it', async () => {
+  const scene = await openScene();
+  using world = scene.world;
+  const { patient } = world;
+  const letter = resourceOf(newEntry('structured letter', 'gp'), patient, new Date(world.now).toISOString());
+  const bad = await (await damaging(world, 'gp', 'type:composition')).chart({ patient }).create(letter);
+  const { erased } = await (await world.fresh('pat')).chart().erase(bad, { dryRun: true });
+  expect(erased.map(({ kind }) => kind)).toContain('extract');
 });
