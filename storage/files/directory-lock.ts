@@ -61,7 +61,7 @@ export function lockDirectory(directory: string): () => void {
 export function lockHolderPid(directory: string): number | undefined {
   const pid = readPid(join(directory, HOLDER_FILE));
   // In a new container, this process gets the id of the one that crashed in the last.
-  if (pid === process.pid && !HELD.values().some((held) => held === resolve(directory))) return undefined;
+  if (pid === process.pid && ![...HELD.values()].includes(resolve(directory))) return undefined;
   try {
     return pid > 0 && process.kill(pid, 0) ? pid : undefined;
   } catch (error) {

@@ -29,8 +29,6 @@ const HEADER_BYTES = 32;
 const SUM_AT = 16;
 /** How far from the end of a file `findLast` looks. */
 const TAIL_BYTES_MAX = 16 * 1024 * 1024;
-/** How much of the file `verifier` reads at once. */
-const WINDOW_BYTES = 1024 * 1024;
 
 /**
  * Finds a ledger's chain file without using its database. A crash may have left empty chain files beside it.
