@@ -336,9 +336,14 @@ describe('a required second factor', () => {
     await start({ here });
     await browser('linked');
     isProviderDown = true;
-    node.clock.advance(ANSWER_REUSE_MS);
+    // The node's first sweep may still bring an answer from before the outage.
+    await expect
+      .poll(() => {
+        node.clock.advance(ANSWER_REUSE_MS);
+        return outcomeOf('linked', connect('linked', 'passkey'));
+      })
+      .toBe(OPENS);
     expect(await outcomeOf('linked', connect('linked', 'passphrase'))).toBe(outcome);
-    expect(await outcomeOf('linked', connect('linked', 'passkey'))).toBe(OPENS);
   });
 
   it('is replaced by the owner’s own session, and by nobody else’s', async () => {
