@@ -150,10 +150,7 @@ export class GuestCredentials {
         wraps.noteTime(temporaryOf(lookup), undefined);
         // She may have made the change because somebody else knew the credential.
         if (isChanged) sessions.endOthers(toHex(person), '');
-        logger.info(
-          { kind, reason: isChanged ? 'changed-at-home' : 'home-is-back' },
-          'guest-credential-deleted',
-        );
+        logger.info({ kind, isChangedAtHome: isChanged }, 'guest-credential-deleted');
       }
     }
   }
