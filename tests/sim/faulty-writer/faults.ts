@@ -30,7 +30,7 @@ export type Claim = 'checkpoint' | 'summary' | 'extract' | 'newer value';
 /** What a fault has left in the chart. */
 export interface Effect {
   /** The kind of a new entry that nobody can read, and that its readers must be told about. */
-  readonly unreadable?: Kind;
+  readonly unreadable?: Kind | undefined;
   /** The entry that it names as its predecessor, or whose derived data it falsifies. */
   readonly target?: Entry;
   /** Whether it is a readable version of `target` from somebody who may replace that. The history then shows both. */

@@ -119,7 +119,7 @@ const REACTIONS: Readonly<
     await using tab = new Tab(world, 'gp');
     await tab.chart.setAside(unreadableIn(await tab.chart.search()));
     if (unreadableIn(await tab.chart.search()).length > 0) throw new Error('the warning stays');
-    return effects.map(({ unreadable: _, ...effect }) => effect);
+    return effects.map((effect) => ({ ...effect, unreadable: undefined }));
   },
 
   async 'pat erases the new entries that she cannot read'({ world }, effects) {
