@@ -37,7 +37,12 @@ export function idKeywordOf(resource: Resource | undefined): string | undefined 
     warningListOf(resource) !== undefined ||
     isListEntry(resource) ||
     isFollowedImport(resource);
-  const id = isFollowed ? versionKeyOf(resource) : undefined;
+  return isFollowed ? importedIdKeywordOf(resource) : undefined;
+}
+
+/** The id keyword that an imported version of this entry has, even if the entry was written by hand. */
+export function importedIdKeywordOf(resource: Resource): string | undefined {
+  const id = versionKeyOf(resource);
   return id === undefined ? undefined : digestKeyword('id', id);
 }
 

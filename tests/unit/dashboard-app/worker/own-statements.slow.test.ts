@@ -175,6 +175,64 @@ it('tells her of a struck will and of changed results, which no longer count as 
   expect(await linesOf(doctors, 'blood-group')).toEqual([expect.stringContaining('changed by a doctor')]);
 });
 
+it('tells her of a retraction that has only an id, and of an import that supersedes her entry', async () => {
+  using scene = await openScene();
+  const { world, pat, entry, will, build, chartOf } = scene;
+  const doctors = await chartOf('alice');
+  const group = build({ kind: 'blood-group', group: 'A-' });
+  const result = build({
+    kind: 'result',
+    test: 'Potassium',
+    value: 4.1,
+    unit: 'mmol/L',
+    flag: '',
+    effective: '2024-01-01',
+  });
+  const problem = { resourceType: 'Condition', id: crypto.randomUUID(), code: { text: 'Asthma' } };
+  const implant = { resourceType: 'Device', id: crypto.randomUUID(), type: { text: 'Pacemaker' } };
+  const his = { ...group, id: crypto.randomUUID() };
+  for (const resource of [group, result, problem, implant]) await pat.chart().create(resource);
+  for (const resource of [
+    his,
+    { ...his, valueCodeableConcept: { text: 'B positive' } },
+    { ...group, valueCodeableConcept: { text: 'B positive' } },
+    { ...result, valueQuantity: { value: 4.9, unit: 'mmol/L' } },
+    { ...problem, code: { text: 'COPD' } },
+    { ...implant, status: 'inactive' },
+  ])
+    await doctors.import(new File([JSON.stringify(bundle(resource))], 'clinic.json'));
+  await doctors.update(entry, { resourceType: 'Consent', id: will.id, status: 'entered-in-error' });
+  const { charts } = await (await world.fresh('pat')).news.list();
+  expect(
+    charts[0]?.items
+      .map(({ action, resource }) => `${action} ${resource.resourceType} ${resource.id}`)
+      .toSorted(),
+  ).toEqual(
+    [group, result, problem, implant, will]
+      .map(({ id, resourceType }) => `changed ${resourceType} ${id}`)
+      .toSorted(),
+  );
+});
+
+it('reports a change to an entry of hers that a merge has copied', async () => {
+  using scene = await openScene();
+  const { world, pat, patient, build, chartOf } = scene;
+  const [hers, his] = [1, 2].map(() => build({ kind: 'blood-group', group: 'A-' }));
+  await pat.chart().create(hers);
+  await (await chartOf('alice')).create(his);
+  await pat.carePeriods.setHomeTeam({ patient, team: await world.team('practice') });
+  const survivor = { patient: (await world.enrol('twin', { by: 'gp' })).patient };
+  await world.close('gp', { reason: 'duplicate', survivor: survivor.patient });
+  const gp = await world.as('gp');
+  await gp.cards.merge(patient);
+  for (const copy of (await gp.chart(survivor).search({ type: 'Observation' })).entries)
+    await gp.chart(survivor).update(copy, { ...copy.resource, valueCodeableConcept: { text: 'B positive' } });
+  const { charts } = await (await world.as('partner')).news.list(survivor);
+  expect(charts[0].items.filter(({ kind }) => kind === 'entry').map(({ resource }) => resource.id)).toEqual([
+    hers.id,
+  ]);
+});
+
 it('keeps her words hers through a merge and her own import, and says when only a file vouches', async () => {
   using scene = await openScene();
   const { world, pat, patient, will, chartOf } = scene;
