@@ -132,12 +132,14 @@ async function admitOwner(
   const { person, kind = 'passphrase' } = deps.wraps.describe(lookup) ?? {};
   const owner = person && deps.services.account(person);
   const { actor } = call;
-  if (owner !== undefined) {
-    if (actor.kind === 'account' && equalBytes(actor.account.id, owner.id)) return undefined;
-    call.onProven(owner.id);
-    await admit(deps, owner, call);
+  const isOwnSession = owner && actor.kind === 'account' && equalBytes(actor.account.id, owner.id);
+  if (!isOwnSession) {
+    if (owner !== undefined) {
+      call.onProven(owner.id);
+      await admit(deps, owner, call);
+    }
+    requireSecondFactor(deps, { kind, owner, login: deps.provider?.userOf(call.openIdCookie())?.login });
   }
-  requireSecondFactor(deps, { kind, owner, login: deps.provider?.userOf(call.openIdCookie())?.login });
   // Clients that already hold the root ask for wraps of that kind too, so a line would wrongly say that the code was used.
   return owner && kind !== 'recovery-code'
     ? { name: 'unlocked', account: owner.id, facts: { kind } }

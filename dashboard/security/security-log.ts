@@ -106,7 +106,10 @@ export class SecurityLog {
     this.#writePseudonymous({ name, facts: refusal }, from);
   }
 
-  /** A named line has no limit, or a flood of other sign-ins could hide it. */
+  /**
+   * A named line has no limit, or a flood of other sign-ins could hide it. It omits the address's pseudonym, which
+   * would reveal the address in the lines of a patient who shares it.
+   */
   #writeNamed(event: SecurityEvent, from: LogSubject, account: Uint8Array): void {
     const actor = from.proven ?? from.account ?? account;
     this.#write(event, from, {
@@ -123,13 +126,14 @@ export class SecurityLog {
     if (leftOut === undefined) return;
     const account = event.account ?? from.account;
     this.#write(event, from, {
+      from: this.#pseudonym('address', Buffer.from(from.address)),
       ...(account === undefined ? {} : { account: this.#pseudonym('account', account) }),
       ...(leftOut === 0 ? {} : { leftOut }),
     });
   }
 
-  #write({ name, facts }: SecurityEvent, { request, address }: LogSubject, more: object): void {
-    const line = { request, from: this.#pseudonym('address', Buffer.from(address)), ...more, ...facts };
+  #write({ name, facts }: SecurityEvent, { request }: LogSubject, more: object): void {
+    const line = { request, ...more, ...facts };
     if (name.endsWith('-refused')) this.#logger.warn(line, name);
     else this.#logger.info(line, name);
   }
