@@ -4,6 +4,7 @@ import { MINUTE_MS } from '#base';
 import { CryptoError, toHex, utf8 } from '#crypto';
 import { STAFF_REPORT_ACCOUNTS_MAX, STAFF_REPORT_CONTEXT, type StaffReport } from '#node/api';
 import { ServiceError, type Clock, type LedgerAccount, type NodeServices } from '#node/services';
+import { catchingUp, mayLackCredentials } from '../api/catching-up.ts';
 import { decodeBase64Field, replyJson, type RouteHandlers } from '../api/handler-types.ts';
 import type { StaffOptions } from '../options.ts';
 import { isStaff, mayHoldSession } from '../security/authorize.ts';
@@ -14,7 +15,7 @@ const REQUEST_AGE_MS_MAX = MINUTE_MS;
 const ACCOUNTS_AT_ONCE = 1_000;
 
 interface StaffReportDeps {
-  services: Pick<NodeServices, 'account' | 'selfSealer' | 'staffPolicies'>;
+  services: Pick<NodeServices, 'account' | 'lag' | 'selfSealer' | 'staffPolicies'>;
   staff: StaffOptions | undefined;
   wraps: WrapStore;
   clock: Pick<Clock, 'now'>;
@@ -25,6 +26,7 @@ export const staffReportHandlers = (deps: StaffReportDeps) =>
     'POST /staff/report': async ({ body, signal }) => {
       if (!isFromOperator(deps, decodeBase64Field(body.request, 'request')))
         throw new ServiceError('forbidden');
+      if (mayLackCredentials(deps.services)) throw catchingUp();
       const [staff, members] = await Promise.all([
         staffWithoutPasskey(deps, signal),
         deps.services.staffPolicies.exchange(),
@@ -45,8 +47,8 @@ export const staffReportHandlers = (deps: StaffReportDeps) =>
 /** Whether the holder of the node's key has just made this request. */
 function isFromOperator({ services, clock }: StaffReportDeps, request: Uint8Array): boolean {
   try {
-    const time = new TextDecoder().decode(services.selfSealer.open(utf8(STAFF_REPORT_CONTEXT), request));
-    return Math.abs(clock.now() - Number(time)) <= REQUEST_AGE_MS_MAX;
+    const time = services.selfSealer.open(utf8(STAFF_REPORT_CONTEXT), request, 'current');
+    return Math.abs(clock.now() - Number(new TextDecoder().decode(time))) <= REQUEST_AGE_MS_MAX;
   } catch (error) {
     if (error instanceof CryptoError) return false;
     throw error;

@@ -4,8 +4,11 @@ import { CryptoError, openBox, sealBox, type Backend, type NodeKeys } from '#cry
 export interface SelfSealer {
   /** @param context binds the box to its location, so that it cannot be swapped with another */
   seal(context: Uint8Array, plaintext: Uint8Array): Uint8Array;
-  /** @throws CryptoError `open-failed`, including for a box that somebody else sealed */
-  open(context: Uint8Array, box: Uint8Array): Uint8Array;
+  /**
+   * @param keys `current` if the box is to prove who sent it, because a replaced key may have been stolen
+   * @throws CryptoError `open-failed`, including for a box that somebody else sealed
+   */
+  open(context: Uint8Array, box: Uint8Array, keys?: 'any' | 'current'): Uint8Array;
 }
 
 export const createSelfSealer = ({
@@ -24,10 +27,10 @@ export const createSelfSealer = ({
       context,
       plaintext,
     }),
-  open: (context, box) => {
+  open: (context, box, accepted = 'any') => {
     const openWith = ({ id, validator, seal }: NodeKeys): Uint8Array =>
       openBox(backend, { senderPublicKey: validator.publicKey, senderId: id, recipient: seal, context, box });
-    for (const former of formerKeys) {
+    for (const former of accepted === 'any' ? formerKeys : []) {
       try {
         return openWith(former);
       } catch (error) {

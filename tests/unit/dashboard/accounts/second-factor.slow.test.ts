@@ -266,7 +266,11 @@ beforeAll(async () => {
   vi.stubGlobal('fetch', wire);
   network.commit([]);
   Object.assign(services, {
-    selfSealer: createSelfSealer({ backend, keys: deriveNodeKeys(backend, fakeNodeRoot(0)) }),
+    selfSealer: createSelfSealer({
+      backend,
+      keys: deriveNodeKeys(backend, fakeNodeRoot(0)),
+      formerKeys: [deriveNodeKeys(backend, fakeNodeRoot(2))],
+    }),
   });
   services.current = { ...services.current, node: toHex(services.nodeId) };
   writeFileSync(join(folder, 'genesis'), network.genesisBytes);
@@ -448,6 +452,22 @@ describe('staff.logSignIns', () => {
     });
   });
 
+  it('records a root that is released in a session that was left open', async () => {
+    await start({ here: true, logSignIns: true });
+    const ask = await browser();
+    await (await connect('doctor', 'keystore', { fetch: ask })).signIn();
+    await connect('doctor', 'passphrase', { fetch: ask });
+    expect(namedLines()).toEqual(['doctor signed-in 127.0.0.1', 'doctor unlocked 127.0.0.1']);
+  });
+
+  it('does not give away the address of a patient who shares it with a professional', async () => {
+    await start({ logSignIns: true });
+    for (const name of ['patient', 'doctor'] as const) await node.signIn(personOf(name));
+    const [patient, doctor] = node.logger.lines.filter(({ event }) => event === 'signed-in');
+    expect(Object.values(doctor!.facts)).toContain('127.0.0.1');
+    expect(Object.values(doctor!.facts)).not.toContain(patient!.facts['from']);
+  });
+
   it('names nobody while it is off', async () => {
     await start({ here: true });
     await signInEverybody();
@@ -517,5 +537,18 @@ describe('phr doctor', () => {
     await start({ here: true });
     expect((await findings(staff))[0]).toMatch(/^ok/);
     expect(await findings(staff, 1)).toEqual([expect.stringMatching(/^skipped/)]);
+  });
+
+  it('gets no report with a node key that has been replaced', async () => {
+    await start({ here: true });
+    const staff = { secondFactor: true, logSignIns: true };
+    expect(await findings(staff, 2)).toEqual([expect.stringMatching(/^skipped/)]);
+  });
+
+  it('counts nothing while the node is still fetching its accounts', async () => {
+    await start({ here: true });
+    vi.spyOn(services, 'lag').mockReturnValue({ ledger: 'none', isFetchingAccounts: true });
+    const staff = { secondFactor: true, logSignIns: true };
+    expect(await findings(staff)).toEqual([expect.stringMatching(/^skipped/)]);
   });
 });
