@@ -106,7 +106,10 @@ export class ComposeHost {
     if (program === 'sudo')
       return await this.spawn(rest.map((word) => word.replace(/^\//, `${this.folder}/`))).ended;
     const [, verb, ...words] = rest;
-    if (verb === 'up') return void (await this.up('node', 'backup'));
+    if (verb === 'up') {
+      await this.up('node', 'backup');
+      return undefined;
+    }
     if (verb !== 'run' && verb !== 'exec') throw new Error(`cannot imitate "${line}"`);
     const at = words.findIndex((word) => word in this.#services);
     const { entrypoint, volume } = parseArgs({ args: words.slice(0, at), options: RUN_OPTIONS }).values;

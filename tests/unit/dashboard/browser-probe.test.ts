@@ -45,8 +45,8 @@ async function visitThrough({ edit, dropsSetCookie, refusesPost }: Proxy) {
   return visitPages({ origin, node: served.services.status().node, signal: new AbortController().signal });
 }
 
-const forwarding = (value: (claimed: unknown) => string | undefined): Proxy => ({
-  edit: (received) => ({ 'x-forwarded-for': value(received['x-forwarded-for']) }),
+const forwarding = (value: (claimed: string) => string | undefined): Proxy => ({
+  edit: (received) => ({ 'x-forwarded-for': value(String(received['x-forwarded-for'])) }),
 });
 const NOT_WRITTEN = { warning: 'address-not-written' };
 
@@ -70,7 +70,7 @@ it.each<[string, Proxy, { fault?: string; warning?: string }]>([
   ['removes Set-Cookie', { dropsSetCookie: true }, { fault: 'cookies-dropped' }],
   ['refuses POST', { refusesPost: true }, { fault: 'post-refused' }],
   ['removes X-Forwarded-For', forwarding(() => undefined), NOT_WRITTEN],
-  ['passes on what the visitor claims', forwarding((claimed) => claimed as string), NOT_WRITTEN],
+  ['passes on what the visitor claims', forwarding((claimed) => claimed), NOT_WRITTEN],
   ['puts the address first', forwarding((claimed) => `${VISITOR}, ${claimed}`), NOT_WRITTEN],
   ['writes no address', forwarding(() => 'unknown'), NOT_WRITTEN],
 ])('judges a proxy that %s', async (_, proxy, finding) => {
