@@ -44,13 +44,24 @@ export function referenceRanges(
     .flatMap((range): ReferenceRange[] => {
       if (range['low'] === undefined && range['high'] === undefined)
         return rangesInText(textOf(range['text']) ?? '', part);
-      const [low, high] = [range['low'], range['high']].map((side) =>
-        inValueUnit(decimalOf(at(side, 'value')), unitOf(side), part),
-      );
-      return [[low, high]];
+      return [[boundOf(range['low'], part), boundOf(range['high'], part)]];
     })
     .filter(([low, high]) => low !== undefined || high !== undefined);
 }
+
+const boundOf = (side: unknown, part: JsonObject): number | undefined =>
+  inValueUnit(decimalOf(at(side, 'value')), unitOf(side), part);
+
+/** Whether a range that applies has a bound that cannot be read, which `referenceRanges` leaves open. */
+export const hasUnreadBound = (part: JsonObject, patient: PatientDemographics): boolean =>
+  objectsOf(part['referenceRange'])
+    .filter((range) => typeOf(range) !== '' && appliesToPatient(range, patient))
+    .flatMap(({ low, high }) => [low, high])
+    .some((side) => (at(side, 'value') ?? '') !== '' && boundOf(side, part) === undefined);
+
+/** Whether a value has a range for only some patients, such as infants or women. */
+export const hasConditionalRange = (part: JsonObject): boolean =>
+  objectsOf(part['referenceRange']).some((range) => 'age' in range || 'appliesTo' in range);
 
 /**
  * Converts a range's bound to the unit of the value. A bound without a unit is assumed to be in that unit.

@@ -25,6 +25,7 @@ const contextOf = (...resources) => createRecordContext(resources, { nowMs: Date
 const linesOf = (view, ...resources) => view(contextOf(...resources), ENGLISH_DISPLAY_MESSAGES).join('\n');
 const VIEWS = [resourceListLines, latestValueLines, trendLines, patientSummaryLines];
 const potassium = (value, ...more) => result('2823-3', [value, 'mmol/L'], ...more);
+const between = (low, high, more?) => ({ low: { value: low }, high: { value: high }, ...more });
 const UNKNOWN_FOCUS = { focus: [{ reference: 'urn:uuid:1' }] };
 
 it.each([
@@ -40,6 +41,13 @@ it.each([
   ['an INR among the vital signs', true, result('6301-6', [4.9, '{INR}'], VITAL)],
   ['a device’s high INR among the vital signs', true, result('6301-6', [4.9, '{INR}'], SENSED, range('2-3'))],
   ['a range that cannot be read', true, potassium(5.9, range('see report'))],
+  ['a range of which half cannot be read', true, potassium(5.9, { referenceRange: [between(3.5, 'n/a')] })],
+  [
+    'a range of which half is in a foreign unit',
+    true,
+    potassium(5.9, { referenceRange: [{ low: { value: 3.5 }, high: { value: 5.1, unit: 'mval' } }] }),
+  ],
+  ['a range with one open side', false, potassium(4.2, { referenceRange: [between(undefined, 5.1)] })],
   ['a flag that only says "up"', true, potassium(5.9, flag('U'))],
   ['an urgent value with an unknown focus', true, potassium(7, UNKNOWN_FOCUS)],
   ['a value within its range', false, potassium(4.2, range('3.5-5.1'))],
@@ -51,6 +59,20 @@ it.each([
   ['a relative’s result', false, potassium(5.9, { focus: [{ reference: 'RelatedPerson/1' }] })],
 ])('%s needs a review: %s', (_, needsReview, resource) => {
   expect(screenRecord(resource, contextOf(resource))).toMatchObject({ findings: [], needsReview });
+});
+
+const INFANT = between(95, 135, { age: { high: { value: 1, unit: 'a' } } });
+const ADULT = between(120, 150, { age: { low: { value: 18, unit: 'a' } } });
+
+it.each([
+  [101, [INFANT], true],
+  [101, [INFANT, ADULT], true],
+  [140, [INFANT, ADULT], false],
+])('an adult’s haemoglobin of %d with ranges by age needs her age', (value, referenceRange, needsReview) => {
+  const resource = result('718-7', [value, 'g/L'], { referenceRange });
+  const context = contextOf(resource);
+  expect(screenRecord(resource, context).dependsOnAge).toBe(true);
+  expect(screenRecord(resource, { ...context, birthDate: '1961-04-12' })).toMatchObject({ needsReview });
 });
 
 it.each(VIEWS)('%o says that a result has no range, and borrows one only to warn', (view) => {
