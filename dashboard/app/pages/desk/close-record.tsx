@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { compareBirthDates } from '#client/clinical';
 import {
   Button,
   CheckboxesField,
@@ -147,7 +148,9 @@ function Compared({ patient, survivor, ...action }: ComparisonProps & { patient:
 
 function Comparison({ pair, ...action }: ComparisonProps & { pair: OutputOf<'desk.compareRecords'> }) {
   const { duplicate, survivor } = pair;
-  const isAlike = duplicate.name === survivor.name && duplicate.born === survivor.born;
+  const isBornAlike =
+    duplicate.born === survivor.born || compareBirthDates(duplicate.born, survivor.born) === 'compatible';
+  const isAlike = duplicate.name === survivor.name && isBornAlike;
   const rows = (['duplicate', 'survivor'] as const).map((side) => {
     const { id, name, born } = pair[side];
     return {
