@@ -113,7 +113,7 @@ function Parties({ row }: { row: Row }) {
 function aboutRows({ about }: Row): SummaryRow[] {
   if (about === null) return [];
   const bornMs = Date.parse(about.born);
-  const born = Number.isNaN(bornMs) ? [] : [dateText(bornMs, 'UTC')];
+  const born = Number.isNaN(bornMs) ? [] : [about.born.includes('-') ? dateText(bornMs, 'UTC') : about.born];
   return [
     {
       label: t('administrator.emergency.about'),
