@@ -300,9 +300,14 @@ export class FilePeople {
 
   /** The people with stated details, if one of them is a stranger. Otherwise there is nobody to choose. */
   #withStrangers(known: readonly JsonObject[]): FilePerson[] {
+    const byBirth = Map.groupBy(this.#stated.values(), ({ details }) => details.born);
     const people = [...this.#stated].map(([id, { details, records }]): FilePerson => {
       const { name = id, born } = details;
-      const person = { id, ...(name !== born && { name }), ...(born && { born }), records };
+      // Releases up to 0.8.0 know the person of a JSON file only by the date.
+      const alias = born !== undefined &&
+        born !== id &&
+        byBirth.get(born)?.length === 1 && { otherIds: [born] };
+      const person = { id, ...alias, ...(name !== born && { name }), ...(born && { born }), records };
       const match = compareStated(details, known);
       if (match === 'same' || match === 'unknown')
         return { ...person, ...(match === 'same' && { isOther: false }), isTaken: true };

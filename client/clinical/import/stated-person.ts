@@ -1,6 +1,6 @@
 /**
  * The person whom a table or a device's export names. A name may be a nickname, such as "Papa" or "Default User". It is
- * therefore compared only if it has columns of its own for its parts, or if no more than the year of birth agrees.
+ * therefore compared only if it has columns of its own for its parts, or if the date may be no more than a year.
  */
 import { compareBirthDates } from '../identity/birth-date.ts';
 import { fileDetailsAgree } from '../identity/details.ts';
@@ -79,7 +79,14 @@ export function compareStated(
   const found = new Set(
     known.flatMap(({ birthDate }) => dates.map((one) => compareBirthDates(one, birthDate))),
   );
-  if (found.has('same')) return 'same';
+  const isOthers = (text: string): boolean =>
+    known.length > 0 && known.every((one) => lacksNameOf(text, one));
+  if (found.has('same')) {
+    // Many registers give 1 January to everybody whose day of birth is unknown. One word may be a nickname.
+    const isStandIn = dates.some((one) => one.endsWith('-01-01'));
+    const isNamed = isSpelledName(spelledName) && spelledName.includes(' ');
+    return isStandIn && isNamed && isOthers(spelledName) ? 'unsure' : 'same';
+  }
   if (found.has('compatible')) {
     const named = known.filter((one) => one['name'] !== undefined);
     if (!isSpelledName(spelledName) || named.length === 0) return 'unknown';
@@ -87,7 +94,5 @@ export function compareStated(
     return named.some((one) => fileDetailsAgree(stated, one)) ? 'same' : 'unsure';
   }
   if (found.has('different')) return 'different';
-  return isFullName && known.length > 0 && known.every((one) => lacksNameOf(name, one))
-    ? 'unsure'
-    : 'unknown';
+  return isFullName && isOthers(name) ? 'unsure' : 'unknown';
 }

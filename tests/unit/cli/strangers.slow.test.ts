@@ -154,6 +154,26 @@ it.each([
   expect(people.some(({ isTaken }) => !isTaken)).toBe(isAsked);
 });
 
+it('does not let 1 January, which may stand for a year, vouch for another full name', async () => {
+  const chart = (await newPatient('1961-01-01')).chart();
+  const peopleIn = async (person) =>
+    (await chart.previewImport(FILES.csv({ ...person, birthDate: '1961-01-01' }), UTC)).people;
+  expect(await peopleIn(STRANGER)).toMatchObject([{ isUnsure: true, isTaken: false }]);
+  expect((await peopleIn(HER)).every(({ isTaken }) => isTaken)).toBe(true);
+});
+
+it('chooses the person of a JSON file by name or by date of birth, unless two share the date', async () => {
+  const chart = (await newPatient()).chart();
+  const { birthDate: dob } = STRANGER;
+  const json = (pulse: number) =>
+    file('a.json', JSON.stringify({ name: 'Bob', dob, all: [{ date: DAY, pulse }] }));
+  const twins = file('a.csv', `Name,DOB,Date,Pulse\nBob,${dob},${DAY},70\nTom,${dob},${DAY},71`);
+  const stored = async (input: File, chosen: string) =>
+    (await chart.import(input, { ...UTC, people: [chosen] })).stored;
+  expect([await stored(json(60), dob), await stored(json(61), 'Bob')]).toEqual([1, 1]);
+  expect([await stored(twins, dob), await stored(twins, 'Bob')]).toEqual([0, 1]);
+});
+
 const reader = (await newPatient()).chart();
 
 const { birthDate: HIS_BIRTH } = STRANGER;
@@ -161,6 +181,11 @@ it.each([
   [{ personalInfo: { dateOfBirth: HIS_BIRTH } }, true],
   [{ export: { account: { dob: HIS_BIRTH } } }, true],
   [{ ownerBirthDate: HIS_BIRTH }, true],
+  [{ profile: { dob: { year: 1950, month: 3, day: 2 } } }, true],
+  [{ profile: { dob: { year: 1961, month: 4, day: 12 } } }, false],
+  [{ birthDate: { value: HIS_BIRTH } }, true],
+  [{ profile: { dob: '1961', name: { first: 'Bob', last: 'Stone' } } }, true],
+  [{ profile: { dob: '1961', name: { first: 'Maria', last: 'Rossi' } } }, false],
   [{ users: [{ birthday: HIS_BIRTH }] }, true],
   [{ dob: '0000-00-00', profile: { dob: HIS_BIRTH } }, true],
   [{ personalInfo: { firstName: 'Bob', lastName: 'Stone' } }, true],

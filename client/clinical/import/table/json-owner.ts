@@ -32,15 +32,18 @@ export function ownerIn(holder: JsonObject, outer: StatedPerson | undefined): St
   const birth =
     births.find((one) => one.parents.every(isOwners) && isBirthLabel(one.key)) ??
     births.find((one) => !RELATIVE.test(pathOf(one)));
+  const around = birth?.parents.filter((key) => !isBirthLabel(key));
   const isBesideBirth = ({ parents }: Member): boolean =>
-    birth?.parents.every((key, i) => key === parents[i]) === true &&
-    parents.slice(birth.parents.length).every((key) => NAME.test(key));
+    around?.every((key, i) => key === parents[i]) === true &&
+    parents.slice(around.length).every((key) => NAME.test(key));
   const names = [
     ...members.filter(isBesideBirth),
     ...members.filter((one) => one.parents.every(isPersonal) && !RELATIVE.test(pathOf(one))),
   ].filter(({ text }) => isSpelledName(text));
+  // `name.first` is a first name.
   const [given, family, whole] = [GIVEN_NAME, FAMILY_NAME, NAME].map(
-    (pattern) => names.find(({ key }) => pattern.test(key))?.text,
+    (pattern) =>
+      names.find(({ key, parents }) => pattern.test(key) || pattern.test(`${key} ${parents.at(-1)}`))?.text,
   );
   const isFullName = given !== undefined && family !== undefined;
   const name = isFullName ? `${given} ${family}` : (whole ?? given ?? family);
@@ -59,14 +62,11 @@ const isOwners = (key: string): boolean => saysNothing(key) || parseHeading(key)
 const isPersonal = (key: string): boolean => isOwners(key) || PERSON.test(key);
 const pathOf = ({ parents, key }: Member): string => [...parents, key].join(' ');
 
-/** The label may be the end of a key or span two, as in `ownerDob` and `birth.date`. */
-function isBirth(member: Member): boolean {
-  const words = pathOf(member).split(' ');
-  return (
-    [1, 2, 3].some((count) => isBirthLabel(words.slice(-count).join(' '))) &&
-    birthDatesOf(member.text).length > 0
-  );
-}
+/** The label may be the end of a key, span two, or be the parent's, as in `ownerDob`, `birth.date` and `dob.year`. */
+const isBirth = (member: Member): boolean =>
+  [pathOf(member), member.parents.join(' ')].some((path) =>
+    [1, 2, 3].some((count) => isBirthLabel(path.split(' ').slice(-count).join(' '))),
+  ) && birthDatesOf(member.text).length > 0;
 
 function* membersOf(holder: JsonObject, parents: readonly string[]): Generator<Member> {
   for (const [name, member] of Object.entries(holder)) {
