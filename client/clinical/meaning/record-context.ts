@@ -1,5 +1,5 @@
 import type { Clock } from '../datatypes/clock.ts';
-import type { ResultFlag } from '../measurement/flags.ts';
+import type { ResultFlag } from '../codes/result-flag.ts';
 import type { Phrase } from '../wording/phrase.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { authorshipOf } from '../identity/authorship.ts';

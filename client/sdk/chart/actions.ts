@@ -37,8 +37,8 @@ import type { CallOptions } from '../network/transport/call-options.ts';
 import { isQuoted } from '../reading/entries/emergency-reading.ts';
 import {
   noteNewVersion,
-  patientToChange,
   patientToTreat,
+  requireClinician,
   type ChartContext,
 } from '../reading/entries/context.ts';
 import { readHistory } from '../reading/entries/history.ts';
@@ -288,18 +288,6 @@ async function write(
     return written;
   };
   return await writeOnce(context, act, store, options);
-}
-
-/**
- * Requires a doctor or nurse, and returns the patient. Unlike a program or a guardian, clinicians may
- * acknowledge alerts.
- */
-export async function requireClinician(context: ChartContext, options: CallOptions): Promise<Uint8Array> {
-  const patient = await patientToChange(context, options);
-  const { acts } = await context.client.care.standing(patient, options);
-  if (!acts.has('acknowledge') || !acts.has('read'))
-    throw errorFor('not-permitted', { what: 'only a doctor or nurse of this patient can do this' });
-  return patient;
 }
 
 /** See `Chart.acceptCorrection`. */

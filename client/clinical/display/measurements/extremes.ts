@@ -1,5 +1,5 @@
 /** The range and the worst flag of many readings. Both can be applied again to their own results. */
-import type { ResultFlag } from '../../measurement/flags.ts';
+import type { ResultFlag } from '../../codes/result-flag.ts';
 
 export interface Extreme {
   readonly value: number;

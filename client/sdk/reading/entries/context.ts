@@ -121,3 +121,15 @@ export async function patientToChange({ records }: ChartContext, options: CallOp
   if (records.share) throw errorFor('read-only');
   return await records.source.patient(options);
 }
+
+/**
+ * Requires a doctor or nurse, and returns the patient. Unlike a program or a guardian, clinicians may
+ * acknowledge alerts.
+ */
+export async function requireClinician(context: ChartContext, options: CallOptions): Promise<Uint8Array> {
+  const patient = await patientToChange(context, options);
+  const { acts } = await context.client.care.standing(patient, options);
+  if (!acts.has('acknowledge') || !acts.has('read'))
+    throw errorFor('not-permitted', { what: 'only a doctor or nurse of this patient can do this' });
+  return patient;
+}
