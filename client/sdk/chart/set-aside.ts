@@ -1,6 +1,6 @@
 /** Sets unreadable entries aside; see `../reading/entries/unreadable-records.ts`. Loaded on demand. */
 import { toHex, utf8 } from '#crypto';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import { chunks } from '../network/collections.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
 import { bestEffort } from '../reading/emergency/summary-updater.ts';
@@ -37,8 +37,13 @@ export async function setAside(
   if (open.length === 0) return [];
 
   const marks = await client.records.marks({ patient, withEvidence: true }, options);
+  const displaced = [...(await findDisplaced(chart, all, open, options)).values()];
+  // The unreadable version may have stopped the medicine.
+  const hasMedicine = displaced.some(({ hit }) => hit.compartment.category === 'medication');
+  if (hasMedicine && (await client.people.find(client.keys.id, options))?.role !== 'doctor')
+    throw errorFor('not-permitted', { what: 'only a doctor can enter a medicine again' });
   const restored: UploadRecord[] = [];
-  for (const earlier of (await findDisplaced(chart, all, open, options)).values())
+  for (const earlier of displaced)
     restored.push({
       ...copyOf(earlier, client.keys.id),
       ...(isWithheld(marks, earlier.hit.recordId) && { mark: 'restricted' }),

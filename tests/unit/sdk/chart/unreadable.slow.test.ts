@@ -299,3 +299,18 @@ it('erases the extract of a damaged letter with it', async () => {
   const { erased } = await (await world.fresh('pat')).chart().erase(bad, { dryRun: true });
   expect(erased.map(({ kind }) => kind)).toContain('extract');
 });
+
+it('lets no nurse bring back a medicine whose stop was damaged', async () => {
+  using world = await World.open();
+  const { patient } = await world.enrol();
+  await world.refer('gp', 'ward');
+  const chart = (await damaging(world, 'gp', 'stopped')).chart({ patient });
+  const medicine = resourceOf(newEntry('medicine', 'gp'), patient, new Date(world.now).toISOString());
+  const bad = await chart.update(await chart.create(medicine), { ...medicine, status: 'stopped' });
+  const setAside = async (name: string): Promise<string> =>
+    await outcomeOf((await world.fresh(name)).chart({ patient }).setAside(bad));
+  expect([await setAside('nurse'), await setAside('gp')]).toEqual([
+    expect.stringMatching(/^no-access/),
+    'ok',
+  ]);
+});
