@@ -8,7 +8,7 @@ import { entryCalls } from './entry/calls.ts';
 import { liveCalls } from './live.ts';
 import { newsCalls } from './news.ts';
 import { patientCalls } from './patient/calls.ts';
-import { phoneCalls } from './phones.ts';
+import { phoneCalls } from './phone-calls.ts';
 import { recordCalls } from './record/calls.ts';
 import type { staffCalls } from './staff-calls.ts';
 

@@ -3,7 +3,7 @@ import { equalBytes } from '#crypto';
 import { peopleWith, readPerson, type Person } from '#consensus/ledger';
 import { ClientError, followState, mapConcurrently } from '#client/sdk';
 import { describeProfessional, ownPerson, parseHexId, type Professional } from './directory.ts';
-import { callerOf, transaction, type WorkerContext } from './rpc/context.ts';
+import { callerOf, type WorkerContext } from './rpc/context.ts';
 import { PAGE_ENTRIES } from './people/lists.ts';
 import { fetchedScript } from './rpc/lazy-call.ts';
 
@@ -15,7 +15,10 @@ export interface PhoneRow extends Professional {
 }
 
 /** The patient's own doctors and their cover, other than the caller. */
-async function listDoctorPhones(context: WorkerContext, input: { patient: string }): Promise<PhoneRow[]> {
+export async function listDoctorPhones(
+  context: WorkerContext,
+  input: { patient: string },
+): Promise<PhoneRow[]> {
   const { client, options } = callerOf(context);
   const patient = parseHexId(input.patient);
   const people = await followState(
@@ -31,7 +34,7 @@ async function listDoctorPhones(context: WorkerContext, input: { patient: string
 }
 
 /** The administrators who can approve this doctor's emergency access and have published a number. */
-async function listApproverPhones(context: WorkerContext): Promise<PhoneRow[]> {
+export async function listApproverPhones(context: WorkerContext): Promise<PhoneRow[]> {
   const { client, options } = callerOf(context);
   const [{ home }, { peopleAt }] = await Promise.all([ownPerson(client, options), personRows()]);
   const { people } = await peopleAt(client, [home], ['administrator'], { ...options, limit: PAGE_ENTRIES });
@@ -56,16 +59,7 @@ function ignoreMissingBlock(error: unknown): undefined {
   throw error;
 }
 
-async function getOwnPhone(context: WorkerContext): Promise<string> {
+export async function getOwnPhone(context: WorkerContext): Promise<string> {
   const { client, options } = callerOf(context);
   return (await client.emergencies.phone(client.keys.id, options).catch(ignoreMissingBlock)) ?? '';
 }
-
-export const phoneCalls = {
-  'phone.getOwnPhone': getOwnPhone,
-  'phone.set': transaction(({ client, options }, { phone }: { phone: string }) =>
-    client.emergencies.setPhone(phone, options),
-  ),
-  'phone.listDoctorPhones': listDoctorPhones,
-  'phone.listApproverPhones': listApproverPhones,
-};

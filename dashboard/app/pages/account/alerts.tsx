@@ -4,7 +4,7 @@ import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
-import type { Decision } from '../../worker/account/alert-calls.ts';
+import type { Decision } from '../../worker/account/decisions.ts';
 import type { Alert } from '../../worker/account/alerts.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';

@@ -1,6 +1,6 @@
 import { Button, Literal, SummaryList } from '../../design/index.ts';
 import type { ConfirmationState } from '../../state/use-confirmation.ts';
-import type { Decision } from '../../worker/account/alert-calls.ts';
+import type { Decision } from '../../worker/account/decisions.ts';
 import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from './confirm-dialog.tsx';
 import { ErasureGuard } from './erasure-guard.tsx';

@@ -1,32 +1,17 @@
-import { toHex } from '#crypto';
-import type { LostRecord, UndoneChange } from '#client/sdk';
-import { lookUpPeople } from '../directory.ts';
-import { listChartAccess } from '../record/chart-access.ts';
-import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
+
+const describeReport = lazyCall(
+  () => import('./restart-report.ts'),
+  (module) => module.describeReport,
+);
 
 /** Changes that a restart of the network has undone for the signed-in person. */
 export const restartCalls = {
   'restart.getReport': async (context: WorkerContext, { all }: { all: boolean }) => {
     const { client, options } = callerOf(context);
     const report = await client.restarts.check({ ...options, all });
-    if (report === undefined) return null;
-    const { lostRecords, repeated, toRedo } = report;
-    const nameOf = await namesIn(context, [...lostRecords, ...repeated, ...toRedo]);
-    const changeRow = ({ kind, savedAtMs, patient, person }: UndoneChange) => ({
-      kind,
-      savedAtMs,
-      names: [patient, person].flatMap(nameOf),
-    });
-    return {
-      ...report,
-      lostRecords: lostRecords.map(({ patient, ...record }) => ({
-        ...record,
-        names: nameOf(patient),
-      })),
-      repeated: repeated.map(changeRow),
-      toRedo: toRedo.map(changeRow),
-    };
+    return report === undefined ? null : await describeReport(context, report);
   },
   'restart.dismiss': async (context: WorkerContext, input: { term: number }) => {
     const { client, options } = callerOf(context);
@@ -34,26 +19,3 @@ export const restartCalls = {
     return true;
   },
 };
-
-/**
- * Looks up the names of everybody except the user. Falls back to the start of the account number if the user
- * may not see a name.
- */
-async function namesIn(
-  context: WorkerContext,
-  items: readonly (LostRecord | UndoneChange)[],
-): Promise<(id: Uint8Array | undefined) => string[]> {
-  const { client, options } = callerOf(context);
-  const all = items.flatMap((item) => [item.patient, 'person' in item ? item.person : undefined]);
-  const ids = new Set(all.flatMap((id) => (id ? toHex(id) : [])));
-  ids.delete(toHex(client.keys.id));
-  const directory = await lookUpPeople(client, [...ids], options);
-  const names = new Map<string, string>();
-  for (const id of ids) {
-    const person = directory(id);
-    const isInChart = person.name === '' && person.role === 'patient';
-    const { name } = isInChart ? await tryLoadPatientIdentity(listChartAccess(context, id)) : person;
-    names.set(id, name === '' ? id.slice(0, 8) : name);
-  }
-  return (id) => [id && names.get(toHex(id))].filter((name) => name !== undefined);
-}

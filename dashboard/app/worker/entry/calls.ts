@@ -1,12 +1,10 @@
 import { loadOutboxScripts } from '#client/sdk';
 import {
   addChartEntry,
-  getReadingCopies,
   hasEntries,
   isSummaryOutdated,
   keepCopy,
   listAllergens,
-  markEnteredInError,
   readEntry,
   saveEntry,
 } from './entries.ts';
@@ -14,6 +12,7 @@ import { lazyCall } from '../rpc/lazy-call.ts';
 
 const actions = () => import('./clinical-actions.ts');
 const appointment = () => import('./edit-appointment.ts');
+const inError = () => import('./entered-in-error.ts');
 const history = () => import('./history.ts');
 
 /** Calls for key information and appointments that are entered by hand, by any role that may write. */
@@ -31,8 +30,8 @@ export const entryCalls = {
   'entry.saveHistoryEntry': lazyCall(history, (module) => module.saveHistoryEntry),
   'entry.getSmoking': lazyCall(history, (module) => module.getSmoking),
   'entry.listAllergens': listAllergens,
-  'entry.markEnteredInError': markEnteredInError,
-  'entry.getReadingCopies': getReadingCopies,
+  'entry.markEnteredInError': lazyCall(inError, (module) => module.markEnteredInError),
+  'entry.getReadingCopies': lazyCall(inError, (module) => module.getReadingCopies),
   'entry.correctReading': lazyCall(
     () => import('./correct-reading.ts'),
     (module) => module.correctReading,

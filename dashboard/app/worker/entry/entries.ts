@@ -15,7 +15,6 @@ import {
   isPictureNotice,
   chartEntryResource,
   encodeResource,
-  enteredInErrorCopy,
   keyInformationResource,
   mayBeWithheld,
   parseResource,
@@ -29,7 +28,6 @@ import {
   type Phrase,
   type Resource,
 } from '#client/clinical';
-import { parseHexId } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, patientReference, type ChartAccess } from '../record/chart-access.ts';
 import {
@@ -192,33 +190,6 @@ export async function saveEntry(context: WorkerContext, input: SaveEntryInput): 
   // `encodeResource` validates the resource against the schema of its type.
   const bytes = encodeResource(keyInformationResource(input.entry, by) as unknown as Authored<'Condition'>);
   return await saveOrQueue(chart, input, { resources: [parseResource(bytes)] });
-}
-
-/** Marks a record as entered in error. It stays readable, but no longer counts. */
-export async function markEnteredInError(
-  context: WorkerContext,
-  input: RecordLocator & FormInput,
-): Promise<WriteResult> {
-  const chart = await requireFormAccess(context, input);
-  const before = await recordById(chart, input.record);
-  const stored = openedResource(before);
-  const lastUpdated = new Date().toISOString();
-  // FHIR gives a contact no status, only this flag.
-  const struck =
-    stored.resourceType === 'RelatedPerson'
-      ? { ...stored, active: false }
-      : enteredInErrorCopy(stored, { resourceType: stored.resourceType, meta: { lastUpdated } });
-  return replaceRecord(chart, before, struck, { key: input.submission, input: 'entered-in-error' });
-}
-
-/** Says which copies of a device's readings `markEnteredInError` would mark too. */
-export async function getReadingCopies(context: WorkerContext, input: RecordLocator & FormInput) {
-  const chart = await requireFormAccess(context, input);
-  const { entries, otherReadings, complete } = await chartOf(chart).readingCopies(
-    parseHexId(input.record),
-    chart.options,
-  );
-  return { copies: entries.length, otherReadings, isComplete: complete };
 }
 
 /** Keeps the copy of an undone merge as the patient's own. Any new version by a doctor does that. */

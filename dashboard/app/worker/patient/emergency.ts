@@ -1,11 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
 import { isReplaced, SUMMARY_KEYWORD, writeOwnerOnce } from '#client/sdk';
 import { verdictOf, type EmergencyVerdict } from '#consensus/ledger';
-import { lazyCall } from '../rpc/lazy-call.ts';
+import { fetchedScript, lazyCall } from '../rpc/lazy-call.ts';
 import { currentInstitutions } from '../institutions.ts';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
-import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
+import type { SummaryView } from '../record/patient-summary.ts';
 import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -49,10 +49,11 @@ export async function getEmergencySummary(
     months: ['all'],
     keywords: [SUMMARY_KEYWORD],
   });
-  const records = await openHits(
-    chart,
-    hits.filter((hit) => !isReplaced(hit)),
-  );
+  const current = hits.filter((hit) => !isReplaced(hit));
+  const [records, { patientSummaryView }] = await Promise.all([
+    openHits(chart, current),
+    fetchedScript(import('../record/patient-summary.ts')),
+  ]);
   // Two people may each have created a summary independently.
   const views = records.flatMap((record) => patientSummaryView(record) ?? []);
   return views.toSorted((a, b) => (b.asOfMs ?? 0) - (a.asOfMs ?? 0))[0] ?? null;

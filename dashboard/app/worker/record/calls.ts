@@ -2,14 +2,11 @@ import { countPendingAuditEntries, reportPrinted } from './audit-reports.ts';
 import { listAuthorNames, listRemovedEntries } from './authorship.ts';
 import { outboxCalls } from './outbox.ts';
 import { allowingGaps } from './find-and-open.ts';
-import { getKeyHelpers } from './key-helpers.ts';
 import { getKeyInformation } from './read-handlers.ts';
 import { getLatestMeasurements } from './measurements/latest.ts';
 import type { RecordListInput } from './record-list.ts';
 import { assessObservations } from './measurements/add-observations.ts';
-import { loadSeriesPlots } from './measurements/series.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
-import { getTrend } from './measurements/lab-results.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
@@ -19,6 +16,14 @@ const buildRecordList = lazyCall(lists, (module) => module.buildRecordList);
 const getResultTable = lazyCall(
   () => import('./measurements/result-table.ts'),
   (module) => module.getResultTable,
+);
+const loadSeriesPlots = lazyCall(
+  () => import('./measurements/series.ts'),
+  (module) => module.loadSeriesPlots,
+);
+const getTrend = lazyCall(
+  () => import('./measurements/trend.ts'),
+  (module) => module.getTrend,
 );
 const unreadable = () => import('./unreadable-entries.ts');
 const views = () => import('./record-view.ts');
@@ -35,7 +40,10 @@ function reading<Input, Output>(read: (chart: ChartAccess, input: Input) => Prom
  */
 export const recordCalls = {
   'record.getKeyInformation': getKeyInformation,
-  'record.getKeyHelpers': getKeyHelpers,
+  'record.getKeyHelpers': lazyCall(
+    () => import('./key-helpers.ts'),
+    (module) => module.getKeyHelpers,
+  ),
   'record.getLatestMeasurements': getLatestMeasurements,
   'record.assessObservations': assessObservations,
   'record.buildRecordList': async (context: WorkerContext, input: ChartRef & RecordListInput) =>

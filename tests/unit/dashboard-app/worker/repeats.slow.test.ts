@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { changeEntry } from '../../../../dashboard/app/worker/entry/clinical-actions.ts';
-import { markEnteredInError } from '../../../../dashboard/app/worker/entry/entries.ts';
+import { markEnteredInError } from '../../../../dashboard/app/worker/entry/entered-in-error.ts';
 import { sendChatMessage } from '../../../../dashboard/app/worker/messaging/conversation.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';

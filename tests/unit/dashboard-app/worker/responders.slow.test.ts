@@ -6,7 +6,7 @@ import { resourceRecord } from '#client/sdk';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
-import { phoneCalls } from '../../../../dashboard/app/worker/phones.ts';
+import { phoneCalls } from '../../../../dashboard/app/worker/phone-calls.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { failureCode, openClinic } from '../../sdk/support/clinic.ts';
 import { fakeWorkerContext } from './helpers.ts';

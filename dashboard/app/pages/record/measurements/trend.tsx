@@ -2,7 +2,7 @@ import { Link, Literal, Panel, Table } from '../../../design/index.ts';
 import { useCall } from '../../../state/use-call.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
-import type { TrendView } from '../../../worker/record/measurements/lab-results.ts';
+import type { TrendView } from '../../../worker/record/measurements/trend.ts';
 import { CallResult } from '../../common/call-result.tsx';
 import { LabValue } from './lab-results.tsx';
 import { MeasurementPlots } from './measurement-plots.tsx';

@@ -12,6 +12,7 @@ import {
 } from '#client/clinical';
 import { loadKeyInformation, type BannerView } from '../key-information.ts';
 import type { ProofView } from '../proof.ts';
+import { withSummaries } from './plot-summaries.ts';
 import { loadVitalSeries, vitalRank } from './vitals.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
@@ -68,10 +69,9 @@ export async function loadSeriesPlots(
   const last = new Date(chart.share?.newestMs ?? Date.now());
   const toMs = Math.min(Date.now(), Date.UTC(last.getUTCFullYear(), last.getUTCMonth() + 1) - 1);
   const span = days > 0 ? { fromMs: toMs - days * DAY_MS, toMs } : { toMs };
-  const [{ banner }, { series, proof, isComplete }, { withSummaries }] = await Promise.all([
+  const [{ banner }, { series, proof, isComplete }] = await Promise.all([
     loadKeyInformation(chart),
     loadVitalSeries(chart, span),
-    import('./plot-summaries.ts'),
   ]);
   const wanted = PRESSURES.includes(code) ? PRESSURE : code;
   const found = measurementPlots(series, span).filter((plot) => wanted === 'all' || plot.code === wanted);
