@@ -11,7 +11,7 @@ export interface AppointmentView extends Omit<UpcomingAppointment, 'resource'> {
   id: string;
 }
 
-/** An appointment of the coming months that the node cannot fetch now. */
+/** An appointment of the coming months that the node cannot fetch now, or that cannot be read. */
 export interface UnavailableAppointment {
   id: string;
   isUnavailable: true;
@@ -25,7 +25,10 @@ export async function listUpcomingAppointments(
   const chart = await requireWriteAccess(readingContext(context), input.patient);
   const found = await findListed(chartOf(chart).records, 'appointments', chart.options);
   const hits = found.hits.filter((hit) => mayBeUpcoming(hit, Date.now()));
-  const { records, unavailable } = await chartOf(chart).records.openAvailable(hits, chart.options);
+  const { records, unavailable, unreadable } = await chartOf(chart).records.openAvailable(
+    hits,
+    chart.options,
+  );
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
   const listed = upcomingAppointments(await loadDisplayContext(chart, records)).flatMap(
     ({ resource, ...rest }) => {
@@ -35,6 +38,9 @@ export async function listUpcomingAppointments(
   );
   return [
     ...listed,
-    ...unavailable.map(({ recordId }) => ({ id: toHex(recordId), isUnavailable: true as const })),
+    ...[...unavailable, ...unreadable].map(({ recordId }) => ({
+      id: toHex(recordId),
+      isUnavailable: true as const,
+    })),
   ];
 }

@@ -314,3 +314,15 @@ it('lets no nurse bring back a medicine whose stop was damaged', async () => {
     'ok',
   ]);
 });
+
+it('does not say that no appointment is planned while one cannot be read', async () => {
+  using world = await World.open();
+  await world.assign('gp');
+  const start = new Date(world.now + 3_600_000).toISOString();
+  const writer = (await damaging(world, 'gp', 'Appointment')).chart({ patient: world.patient });
+  const { recordId } = await writer.create({ resourceType: 'Appointment', status: 'booked', start });
+  await using gp = new Tab(world, 'gp');
+  expect(await gp.call('contact.listUpcomingAppointments')).toEqual([
+    { id: toHex(recordId), isUnavailable: true },
+  ]);
+});
