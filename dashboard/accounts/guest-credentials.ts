@@ -1,7 +1,7 @@
 /**
  * Ends the passphrases and passkeys that people of other institutions have left at this node, which their own node
  * cannot list. They are deleted when their owner removes or changes one at home. A passphrase that a professional
- * sets while her node is away is deleted as soon as that node is back.
+ * sets while her node is away is deleted as soon as that node is back, unless she already had a lasting one here.
  *
  * Wraps of the kind `recovery-code` stay: they hold former keys, and only the root opens them.
  */
@@ -21,7 +21,7 @@ import {
 import { describeFailure } from '../api/errors.ts';
 import { isStaff } from '../security/authorize.ts';
 import type { Sessions } from '../security/sessions.ts';
-import type { WrapStore } from './wrap-store.ts';
+import type { StoredWrap, WrapStore } from './wrap-store.ts';
 
 /** The sweep after an announcement comes at once. This one makes up for an announcement that was missed. */
 const SWEEP_MS = MINUTE_MS;
@@ -68,16 +68,35 @@ export class GuestCredentials {
     this.#init.services.credentialChanges.serve(undefined);
   }
 
-  added(owner: LedgerAccount, lookup: Uint8Array, kind: WrapKind): void {
-    if (!this.#isGuest(owner) || kind === 'recovery-code') return;
-    this.#guests.add(toHex(owner.id));
-    // A patient's keys are replaced when she uses her code, so this may be the only passphrase that she has.
-    if (kind === 'passphrase' && isStaff(owner) && this.#stateOf(owner.home) === 'away')
-      this.#init.wraps.noteTime(temporaryOf(lookup), this.#init.clock.now());
+  /** Empty unless she is a guest. */
+  passphrasesOf(owner: LedgerAccount): StoredWrap[] {
+    const held = this.#isGuest(owner) ? this.#init.wraps.list(owner.id) : [];
+    return held.filter(({ kind }) => kind === 'passphrase');
   }
 
-  removed(owner: LedgerAccount, kind: WrapKind | undefined): void {
+  /** @param earlier what `passphrasesOf` returned before this credential was stored */
+  added(owner: LedgerAccount, lookup: Uint8Array, kind: WrapKind, earlier: readonly StoredWrap[]): void {
+    if (!this.#isGuest(owner) || kind === 'recovery-code') return;
+    this.#guests.add(toHex(owner.id));
+    if (kind !== 'passphrase') return;
+    const { wraps, clock } = this.#init;
+    // A patient's keys are replaced when she uses her code, so this may be the only passphrase that she has.
+    const isTemporary =
+      earlier.length > 0
+        ? earlier.every((wrap) => this.#isTemporary(wrap.lookup))
+        : isStaff(owner) && this.#stateOf(owner.home) === 'away';
+    // A sign-in may harden a passphrase again, which stores it anew but must not make it younger than a change at home.
+    const others = this.passphrasesOf(owner).filter((wrap) => !equalBytes(wrap.lookup, lookup));
+    const renewed = earlier.find((wrap) => !others.some((other) => equalBytes(other.lookup, wrap.lookup)));
+    const firstSetAtMs = renewed && this.#setAtMs(renewed);
+    if (renewed !== undefined) this.#deleteNotes(renewed.lookup);
+    wraps.noteTime(firstSetOf(lookup), firstSetAtMs);
+    wraps.noteTime(temporaryOf(lookup), isTemporary ? clock.now() : undefined);
+  }
+
+  removed(owner: LedgerAccount, lookup: Uint8Array, kind: WrapKind | undefined): void {
     const { services, wraps, clock } = this.#init;
+    this.#deleteNotes(lookup);
     if (this.#isGuest(owner) || kind === 'recovery-code') return;
     wraps.noteTime(changeOf(owner.id), clock.now());
     services.credentialChanges.announce();
@@ -143,16 +162,29 @@ export class GuestCredentials {
     for (const [index, person] of people.entries()) {
       const held = wraps.list(person).filter(({ kind }) => kind !== 'recovery-code');
       if (held.length === 0) this.#guests.delete(toHex(person));
-      for (const { lookup, kind, createdAtMs } of held) {
-        const isChanged = createdAtMs < (changes[index] ?? 0);
-        if (!isChanged && !(isBack && wraps.notedTime(temporaryOf(lookup)) !== undefined)) continue;
+      for (const wrap of held) {
+        const { lookup, kind } = wrap;
+        const isChanged = this.#setAtMs(wrap) < (changes[index] ?? 0);
+        if (!isChanged && !(isBack && this.#isTemporary(lookup))) continue;
         wraps.remove(person, lookup);
-        wraps.noteTime(temporaryOf(lookup), undefined);
+        this.#deleteNotes(lookup);
         // She may have made the change because somebody else knew the credential.
         if (isChanged) sessions.endOthers(toHex(person), '');
         logger.info({ kind, isChangedAtHome: isChanged }, 'guest-credential-deleted');
       }
     }
+  }
+
+  #setAtMs({ lookup, createdAtMs }: StoredWrap): number {
+    return this.#init.wraps.notedTime(firstSetOf(lookup)) ?? createdAtMs;
+  }
+
+  #isTemporary(lookup: Uint8Array): boolean {
+    return this.#init.wraps.notedTime(temporaryOf(lookup)) !== undefined;
+  }
+
+  #deleteNotes(lookup: Uint8Array): void {
+    for (const name of [firstSetOf(lookup), temporaryOf(lookup)]) this.#init.wraps.noteTime(name, undefined);
   }
 
   #isGuest({ home }: LedgerAccount): boolean {
@@ -168,4 +200,5 @@ export class GuestCredentials {
 }
 
 const changeOf = (person: Uint8Array): string => `credential-changed/${toHex(person)}`;
+const firstSetOf = (lookup: Uint8Array): string => `first-set/${toHex(lookup)}`;
 const temporaryOf = (lookup: Uint8Array): string => `until-home-is-back/${toHex(lookup)}`;

@@ -84,9 +84,10 @@ function wrapHandlers(deps: AccountHandlerDeps) {
         lookup: fromHex(lookup),
         box: decodeBase64Field(box, 'box'),
       }));
+      const earlier = guests.passphrasesOf(accountOf(actor));
       const kept = wraps.put(accountOf(actor).id, wrap, clock.now(), hardened);
       if (kept !== 'kept') throw new HttpError('wrap-refused', { why: kept });
-      guests.added(accountOf(actor), wrap.lookup, wrap.kind);
+      guests.added(accountOf(actor), wrap.lookup, wrap.kind, earlier);
       return replyEmpty('way-in-added', { facts: { kind: body.kind } });
     },
     'POST /wraps/removal': (call) => {
@@ -94,7 +95,7 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       const lookup = fromHex(call.body.lookup);
       const kind = wraps.describe(lookup)?.kind;
       const isRemoved = wraps.remove(accountOf(call.actor).id, lookup);
-      if (isRemoved) guests.removed(accountOf(call.actor), kind);
+      if (isRemoved) guests.removed(accountOf(call.actor), lookup, kind);
       return isRemoved ? replyEmpty('way-in-removed') : { kind: 'none' };
     },
     'POST /unlock': async (call) => {

@@ -35,12 +35,19 @@ function startNode(name: string) {
   return Object.assign(node, { guests });
 }
 
-function add(at: string, ...kinds): void {
-  for (const kind of kinds) {
-    nodes[at].wraps.put(ada.id, { lookup: idOf(kind), kind, box: utf8('box'), label: utf8('') }, clock.now());
-    nodes[at].guests.added(ada, idOf(kind), kind);
-  }
+function store(at: string, kind, lookup: Uint8Array): void {
+  const { wraps, guests } = nodes[at];
+  const [earlier, box] = [guests.passphrasesOf(ada), utf8('box')];
+  const hardened = kind === 'passphrase' ? [{ lookup: idOf('hardened'), box }] : [];
+  wraps.put(ada.id, { lookup, kind, box, label: utf8('') }, clock.now(), hardened);
+  guests.added(ada, lookup, kind, earlier);
 }
+
+function add(at: string, ...kinds): void {
+  for (const kind of kinds) store(at, kind, idOf(kind));
+}
+
+const removed = (at: string, kind) => nodes[at].guests.removed(ada, idOf(kind), kind);
 
 async function keptAfter(ms: number, at = 'east'): Promise<string[]> {
   await setImmediate();
@@ -75,9 +82,9 @@ it.each([
 ])('a %s who removes a %s at home loses what she left at another member', async (role, kind) => {
   ada.role = role;
   add('east', ...ALL);
-  nodes.north.guests.removed(ada, 'recovery-code');
+  removed('north', 'recovery-code');
   expect(await keptAfter(HOUR_MS)).toEqual(ALL);
-  nodes.north.guests.removed(ada, kind);
+  removed('north', kind);
   expect(await keptAfter(1_000)).toEqual(['recovery-code']);
   expect(nodes.east.sessions.endOthers).toHaveBeenCalledWith(hexOf('ada'), '');
   add('east', 'passphrase');
@@ -88,7 +95,7 @@ it('a member that missed the change learns of it before the credential is used',
   add('east', 'passphrase');
   link = 'down';
   await keptAfter(1);
-  nodes.north.guests.removed(ada, 'passphrase');
+  removed('north', 'passphrase');
   expect(await keptAfter(HOUR_MS)).toEqual(['passphrase']);
   link = 'up';
   await nodes.east.guests.review(idOf('passphrase'));
@@ -109,18 +116,47 @@ it.each([
   expect(nodes.east.sessions.endOthers).not.toHaveBeenCalled();
 });
 
+it.each([
+  { was: 'lasting', id: 'passphrase', kept: ['passphrase'] },
+  { was: 'lasting', id: 'another', kept: ['passphrase'] },
+  { was: 'temporary', id: 'another', kept: [] },
+  { was: 'changed at home', id: 'passphrase', kept: [] },
+  { was: 'changed at home', id: 'another', kept: [] },
+])('a passphrase that is hardened again during an outage stays $was (id: $id)', async ({ was, id, kept }) => {
+  if (was === 'temporary') link = 'down';
+  add('east', 'passphrase');
+  link = 'down';
+  await keptAfter(1);
+  if (was === 'changed at home') removed('north', 'passphrase');
+  await keptAfter(1);
+  store('east', 'passphrase', idOf(id));
+  expect(await keptAfter(HOUR_MS)).toEqual(['passphrase']);
+  link = 'up';
+  expect(await keptAfter(MINUTE_MS)).toEqual(kept);
+});
+
+it('a passphrase that was temporary once lasts if she removes it and later sets it again', async () => {
+  link = 'down';
+  add('east', 'passphrase');
+  nodes.east.wraps.remove(ada.id, idOf('passphrase'));
+  removed('east', 'passphrase');
+  link = 'up';
+  add('east', 'passphrase');
+  expect(await keptAfter(HOUR_MS)).toEqual(['passphrase']);
+});
+
 it('a patient who has moved keeps her former passphrase until she changes the new one', async () => {
   ada.role = 'patient';
   add('north', 'passphrase');
   ada.home = idOf('east');
   expect(await keptAfter(HOUR_MS, 'north')).toEqual(['passphrase']);
-  nodes.east.guests.removed(ada, 'passphrase');
+  removed('east', 'passphrase');
   expect(await keptAfter(1_000, 'north')).toEqual([]);
 });
 
 it('a change at another member deletes nothing at home', async () => {
   add('north', 'passphrase');
   await keptAfter(1);
-  nodes.east.guests.removed(ada, 'passphrase');
+  removed('east', 'passphrase');
   expect(await keptAfter(HOUR_MS, 'north')).toEqual(['passphrase']);
 });
