@@ -27,6 +27,17 @@ export default {
   ignoreDependencies: Object.keys(manifest.overrides).filter((name) => name in manifest.devDependencies),
   treatConfigHintsAsErrors: true,
   ignore: ['tests/gates/planted/**'],
-  ignoreBinaries: ['cc', 'weed', 'etcd', 'ipfs', 'mkfifo', 'openssl', 'phr', 'promtool', 'unshare'],
+  ignoreBinaries: [
+    'cc',
+    'weed',
+    'etcd',
+    'ipfs',
+    'mkfifo',
+    'nsenter',
+    'openssl',
+    'phr',
+    'promtool',
+    'unshare',
+  ],
   ignoreExportsUsedInFile: true,
 } satisfies KnipConfig;

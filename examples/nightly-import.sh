@@ -3,7 +3,7 @@
 # the patient's account number. The options must sign in as a doctor in charge of these patients.
 #
 # In cron: 15 2 * * * nightly-import.sh /var/spool/phr --node https://phr.hospital.example --genesis genesis.cbor \
-#                     --account dr-keller --passphrase-file passphrase
+#                     --keystore dr-keller.keystore --passphrase-file passphrase
 #
 # Existing records are not stored twice and interrupted imports resume, so the files can stay where they are.
 folder=$1

@@ -218,7 +218,7 @@ describe.each(Object.entries(READERS))('the exports of %s', (_, [name, target]) 
   });
 
   it('have the key information or a warning under one person in a copy of the records', async () => {
-    const [{ ips: _ips, $summary, ...copies }, shown] = [await files(), await keyInformation()];
+    const [{ ips: _ips, $summary: _summary, ...copies }, shown] = [await files(), await keyInformation()];
     for (const [format, resources] of Object.entries(copies)) {
       const found = textAbout(resources, account);
       const notices = entriesIn(resources)

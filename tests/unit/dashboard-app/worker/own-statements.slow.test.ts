@@ -205,11 +205,11 @@ it('tells her of a retraction that has only an id, and of an import that superse
   const { charts } = await (await world.fresh('pat')).news.list();
   expect(
     charts[0]?.items
-      .map(({ action, resource }) => `${action} ${resource.resourceType} ${resource.id}`)
+      .map(({ action, resource }) => `${action} ${resource.resourceType} ${String(resource.id)}`)
       .toSorted(),
   ).toEqual(
     [group, result, problem, implant, will]
-      .map(({ id, resourceType }) => `changed ${resourceType} ${id}`)
+      .map(({ id, resourceType }) => `changed ${resourceType} ${String(id)}`)
       .toSorted(),
   );
 });

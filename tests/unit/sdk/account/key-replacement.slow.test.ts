@@ -180,7 +180,9 @@ describe('replacing keys', () => {
     node.intercept = (path) => {
       if (path === '/transactions') throw new Error('cut');
     };
-    await expect(rotation.replaceKeys({ recoveryCode, credential: NEW })).rejects.toThrow();
+    await expect(rotation.replaceKeys({ recoveryCode, credential: NEW })).rejects.toMatchObject({
+      code: 'unreachable',
+    });
     node.intercept = () => undefined;
     await rotation.replaceKeys({ recoveryCode, credential: NEW });
     expect(await node.opens(recoveryCodeUnlock(recoveryCode))).toBe(true);
