@@ -26,10 +26,11 @@ export interface SectionText {
  * @param elsewhere its other resources, whose types the IPS does not allow in it
  */
 export function uncodedLines(
-  { code, lines, quotes, notes = [], omitted, isDoubtful }: SummarySection,
+  section: SummarySection,
   listed: readonly SummaryEntry[],
   elsewhere: readonly SummaryEntry[],
 ): string[] {
+  const { code, lines, quotes, notes = [], omitted, isDoubtful } = section;
   // The List with which a clinician confirms the medication names no further medicine.
   const hasOthers = elsewhere.some(({ resource }) => resource.resourceType !== 'List');
   const hasQuote = quotes.some((quote) => !notes.includes(quote));

@@ -72,9 +72,9 @@ export const skippingUnreadable = (options: CallOptions, unreadable: Hit[] = [])
 });
 
 /** Leaves out a record that does not open, if the caller allows that. @throws `error` otherwise */
-export function skipUnreadable(hit: Hit, error: ClientError, { onUnreadable }: OpenOptions): undefined {
-  if (onUnreadable === undefined) throw error;
-  onUnreadable(hit);
+export function skipUnreadable(hit: Hit, error: ClientError, options: OpenOptions): undefined {
+  if (options.onUnreadable === undefined) throw error;
+  options.onUnreadable(hit);
   return undefined;
 }
 
