@@ -65,10 +65,15 @@ export async function findChangesToOwnEntries(
       return records;
     },
   };
-  const fresh = (await lookup.find({ sinceMs })).filter(({ writer }) => !equalBytes(writer, patient));
-  const { versions = [], added = [] } = Object.groupBy(fresh, ({ previous }) =>
-    previous ? 'versions' : 'added',
+  const byOthers = (hits: readonly Hit[]): Hit[] => hits.filter(({ writer }) => !equalBytes(writer, patient));
+  // Each keyword costs a hash for every record, so the types are tried only where somebody has changed an entry.
+  const fresh = byOthers((await chart.find({ isByPeople: true, sinceMs }, options)).hits);
+  const { changed = [], added = [] } = Object.groupBy(fresh, ({ previous }) =>
+    previous ? 'changed' : 'added',
   );
+  const categories = distinct(changed.map(({ compartment }) => compartment.category));
+  const typed = changed.length > 0 ? await lookup.find({ categories, sinceMs }) : [];
+  const versions = byOthers(typed).filter(({ previous }) => previous);
   const hits = [
     ...(versions.length > 0 ? await findCorrections(lookup, versions, options) : []),
     ...(added.length > 0 ? await findSupersedingImports(lookup, added) : []),
