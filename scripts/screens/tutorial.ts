@@ -62,7 +62,7 @@ async function share(alice: Page, { capture }: TutorialDriver): Promise<void> {
   const colleague = await alice.locator('option', { hasText: /Whitfield/i }).getAttribute('value');
   await alice.getByLabel('Share with', { exact: true }).selectOption(colleague);
   await alice.getByRole('radio', { name: 'Read and treat' }).check();
-  await select(alice, 'Choose record types and dates');
+  await select(alice, 'Choose entry types and dates');
   for (const name of [/^Imaging/, /^Documents/]) await alice.getByRole('checkbox', { name }).uncheck();
   await alice.getByText(/^Checking which key information/).waitFor({ state: 'hidden' });
   await capture(alice, 'share');
@@ -98,7 +98,7 @@ async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promis
   await select(bob, 'Search');
   await bob.getByLabel('Search this record').fill('metoprolol');
   await bob.keyboard.press('Enter');
-  await bob.getByRole('heading', { name: '1 record with “metoprolol”' }).waitFor();
+  await bob.getByRole('heading', { name: '1 entry with “metoprolol”' }).waitFor();
   await capture(bob, 'find');
   await bob
     .getByRole('tabpanel')

@@ -69,7 +69,7 @@ async function switchUser(person) {
 async function search(words) {
   await browser.type(field('record.search.words'), words);
   await press('record.search.action');
-  await see('1 record with');
+  await see('1 entry with');
 }
 
 async function shareWith(doctor) {

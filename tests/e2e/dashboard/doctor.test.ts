@@ -158,7 +158,7 @@ describe('a doctor in charge', () => {
     await banner.getByText('KELLER, Maria').waitFor();
     await page.getByLabel(uiText('record.search.words')).fill('potassium');
     await page.getByRole('button', { name: uiText('doctor.patient.search'), exact: true }).click();
-    await page.getByRole('heading', { name: '1 record with “potassium”' }).waitFor();
+    await page.getByRole('heading', { name: '1 entry with “potassium”' }).waitFor();
     expect(await page.locator('#panel-timeline .proof-line').textContent()).toMatch(
       /block \d+ proves it, signed by [34] of 4/,
     );
@@ -172,7 +172,7 @@ describe('a doctor in charge', () => {
     await page.getByRole('heading', { name: '1 partial match for “K+ level”' }).waitFor();
     await page.getByText(`${uiText('record.search.unmatched')} level`).waitFor();
     await ask('8310-5=37.94..37.98');
-    await page.getByRole('heading', { name: '1 record with “8310-5=37.94..37.98”' }).waitFor();
+    await page.getByRole('heading', { name: '1 entry with “8310-5=37.94..37.98”' }).waitFor();
     expect(await page.locator('main').innerText()).toContain('37.96');
     await ask('8310-5=38..37');
     await page.getByText(uiText('error.input-invalid.range-reversed.message')).waitFor();
@@ -308,7 +308,7 @@ describe('a doctor in charge', () => {
     await bob.getByText('Please watch the potassium.').waitFor();
     // A single click has opened the shared record.
     await bob.getByRole('tabpanel').getByText('6.1 mmol/L').waitFor();
-    await bob.getByText('1 record opened').waitFor();
+    await bob.getByText('1 entry opened').waitFor();
     expect(await axeViolations(bob)).toEqual([]);
     await bob.getByRole('tab', { name: uiText('doctor.granted.reply') }).click();
     await typeInto(bob.getByLabel(uiText('contact.advice.text', ALICE)), 'Stop the spironolactone.');

@@ -159,7 +159,7 @@ describe('adding records', () => {
       .locator('#import')
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
     // The preview comes first, and stores nothing.
-    await page.getByText(`We found ${CSV_ROWS} records in this file. Nothing has been saved yet.`).waitFor();
+    await page.getByText(`We found ${CSV_ROWS} entries in this file. Nothing has been saved yet.`).waitFor();
     // Delay the second anchor, so that the pause happens mid-import however fast the import is.
     const paused = Promise.withResolvers<void>();
     await page.context().route('**/receipts', async (route) => {

@@ -29,10 +29,10 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await pressKeyOn(doctor.locator('main a[href$="?tab=timeline"]'));
     await type(uiText('record.search.words'), 'hypertension');
     await enter();
-    await doctor.getByRole('heading', { name: /records? with “hypertension”/ }).waitFor();
+    await doctor.getByRole('heading', { name: /entr(y|ies) with “hypertension”/ }).waitFor();
     await typeInto(doctor.getByLabel(uiText('record.search.words')), 'warfarin');
     await enter();
-    await doctor.getByRole('heading', { name: '0 records with “warfarin”' }).waitFor();
+    await doctor.getByRole('heading', { name: '0 entries with “warfarin”' }).waitFor();
   });
 
   it('supports signing in with the recovery code with the keyboard alone', async () => {

@@ -47,7 +47,7 @@ it('searches the rest of the text on request, and returns to the results without
     .waitFor();
   await page.getByLabel(uiText('record.search.words')).fill('stroke');
   await page.keyboard.press('Enter');
-  await page.getByText(/The text of \d+ records hasn’t been searched/).waitFor();
+  await page.getByText(/The text of \d+ entries hasn’t been searched/).waitFor();
   await page.getByText('A stroke is unlikely.').waitFor();
   await page.getByRole('link', { name: 'Old notes' }).waitFor();
   expect(await axeViolations(page)).toEqual([]);
@@ -65,7 +65,7 @@ it('searches the rest of the text on request, and returns to the results without
     await hit.click();
     await page.getByRole('heading', { level: 1, name: 'MRI brain' }).waitFor();
     await goBack();
-    await page.getByRole('heading', { name: '3 records with “stroke”' }).waitFor();
+    await page.getByRole('heading', { name: '3 entries with “stroke”' }).waitFor();
     await expect.poll(() => hit.evaluate((link) => link === document.activeElement)).toBe(true);
   }
   const kept = await page.evaluate(() =>

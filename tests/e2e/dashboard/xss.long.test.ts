@@ -144,7 +144,7 @@ describe('an XSS payload', () => {
     await bob.page.getByRole('tab', { name: uiText('record.timeline') }).click();
     await bob.page.getByRole('region', { name: uiText('record.list.list') }).waitFor();
     await bob.page.locator('main .loading').first().waitFor({ state: 'detached' });
-    await bob.page.getByText(/^\d+ records? opened$/).waitFor();
+    await bob.page.getByText(/^\d+ entr(y|ies) opened$/).waitFor();
     expect(await bob.faults()).toEqual([]);
     await bob.page.context().close();
   });

@@ -139,7 +139,7 @@ describe.each(PATIENTS.slice(0, byTier(1, Infinity)))('a patient with $has', ({ 
     await his.getByRole('tab', { name: uiText('record.timeline') }).click();
     await his.getByLabel(uiText('record.search.words')).fill('metoprolol');
     await his.keyboard.press('Enter');
-    await his.getByRole('heading', { name: /1 record with/ }).waitFor();
+    await his.getByRole('heading', { name: /1 entry with/ }).waitFor();
     await his
       .getByRole('tabpanel')
       .getByRole('link', { name: /Metoprolol/ })

@@ -351,7 +351,7 @@ it('shows a culture and a corrected report as one entry each, with access to the
     await page.getByRole('tab', { name: 'Timeline' }).click();
     // The full feed fills the timeline's first page with today's results.
     await page.locator('#panel-timeline .proof-line').waitFor();
-    const earlier = page.getByRole('button', { name: 'Show earlier records' });
+    const earlier = page.getByRole('button', { name: 'Show earlier entries' });
     await expect
       .poll(async () => {
         if (await earlier.isVisible()) await earlier.click();

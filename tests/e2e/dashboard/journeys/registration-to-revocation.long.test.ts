@@ -102,7 +102,7 @@ describe('from registration to revocation', () => {
     await activate(of(alice).getByRole('link', { name: uiText('record.search.action'), exact: true }));
     await typeInto(of(alice).getByLabel(uiText('record.search.words')), 'blood press');
     await press(of(alice), 'Search');
-    await of(alice).getByRole('heading', { name: '1 record with a word like “blood press”' }).waitFor();
+    await of(alice).getByRole('heading', { name: '1 entry with a word like “blood press”' }).waitFor();
     expect(await of(alice).locator('#panel-timeline .proof-line').textContent()).toMatch(
       /block \d+ proves it, signed by [34] of 4/,
     );
@@ -144,7 +144,7 @@ describe('from registration to revocation', () => {
     const reading = of(bob);
     await navigateAndWait(reading, '/doctor/requests');
     await activate(reading.getByRole('link', { name: uiText('doctor.requests.open') }));
-    await reading.getByText('1 record opened').waitFor();
+    await reading.getByText('1 entry opened').waitFor();
     await reading
       .getByText(/148.*96/)
       .first()

@@ -106,7 +106,7 @@ it('does not call a partly abandoned record unlocked', async () => {
   await press(t('sealed.partial.action'));
   await confirmStartingAnew();
   expect(textOf()).toContain(t('sealed.partial.done'));
-  expect(t('sealed.partial.done')).toContain('newer records stay locked');
+  expect(t('sealed.partial.done')).toContain('newer entries stay locked');
 });
 
 it.each([

@@ -32,7 +32,7 @@ it('tells a doctor what setting the entry aside restores', async () => {
 });
 
 it('tells the patient that erasing it erases the earlier versions too', async () => {
-  expect(await showTo('patient', false)).toEqual(['Erase this record']);
+  expect(await showTo('patient', false)).toEqual(['Erase this entry']);
   worker.answer('patient.eraseEntry', {
     erased: ['version'],
     waiting: [],
@@ -40,6 +40,6 @@ it('tells the patient that erasing it erases the earlier versions too', async ()
     otherReadings: 0,
     isComplete: true,
   });
-  await press('Erase this record');
+  await press('Erase this entry');
   expect(textOf(screen.getByRole('dialog'))).toContain('earlier versions of this entry are erased too');
 });
