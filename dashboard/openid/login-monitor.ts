@@ -24,6 +24,8 @@ const DORMANT_RECHECK_MS = 6 * HOUR_MS;
  * The login is checked at every sweep, and if it is accepted again, so are its browsers.
  */
 const DOUBT_MS = HOUR_MS;
+/** Two users who were both accepted this recently have failed together, which one expired token does not explain. */
+const TOGETHER_MS = 3 * RECHECK_MS;
 const CHECKS_CONCURRENT_MAX = 8;
 /**
  * The time budget for idle logins in each sweep, so that thousands of them cannot delay the checks of open
@@ -92,15 +94,11 @@ export class LoginMonitor {
   }
 
   get status(): NonNullable<NodeStatus['staffSignIn']> {
-    const { health, sessions, clock } = this.#init;
+    const { health, sessions } = this.#init;
     const open = [...sessions.logins()].flatMap((id) => this.#logins.get(id) ?? []);
     const fault =
       health.fault ?? (open.every(({ failure }) => failure) ? open[0]?.failure?.reason : undefined);
-    const late = open.filter(
-      ({ confirmedAtMs, signedInAtMs }) =>
-        (confirmedAtMs === undefined ? clock.now() - signedInAtMs : monotonicTime(clock) - confirmedAtMs) >
-        UNCHECKED_MS,
-    );
+    const late = open.filter((login) => this.#unconfirmedMs(login) > UNCHECKED_MS);
     const unsuspended = this.#unsuspended;
     return {
       ...(fault !== undefined && { fault }),
@@ -203,11 +201,24 @@ export class LoginMonitor {
       .filter(([other, each]) => other !== id && (!isRefused(each) || this.#isInDoubt(each)))
       .toSorted(([, a], [, b]) => confirmedAtMs(b) - confirmedAtMs(a) || b.signedInAtMs - a.signedInAtMs)
       .slice(0, COLLEAGUES_MAX)
-      .filter(([other, each]) => this.#sessionOf(other, each).refreshToken !== undefined)
-      .map(([other, each]) => this.#ask.bind(this, other, each));
-    const failure = await corroborate(refusal, () => this.#ask(id, login), colleagues);
-    if (failure === EVERYBODY_REFUSED) health.refused(failure);
+      .filter(([other, each]) => this.#sessionOf(other, each).refreshToken !== undefined);
+    const rechecks = colleagues.map(([other, each]) => this.#ask.bind(this, other, each));
+    const failure = await corroborate(refusal, () => this.#ask(id, login), rechecks);
+    if (failure !== EVERYBODY_REFUSED) return failure;
+    // An outage admits her, and a single colleague's token may simply have expired.
+    if (colleagues.length === 1 && !colleagues.some(([, only]) => this.#wasJustAccepted(only)))
+      return refusal;
+    health.refused(failure);
     return failure;
+  }
+
+  #wasJustAccepted(login: Login): boolean {
+    return !isRefused(login) && this.#unconfirmedMs(login) <= TOGETHER_MS;
+  }
+
+  #unconfirmedMs({ confirmedAtMs, signedInAtMs }: Login): number {
+    const { clock } = this.#init;
+    return confirmedAtMs === undefined ? clock.now() - signedInAtMs : monotonicTime(clock) - confirmedAtMs;
   }
 
   #lockOut(id: string, login: Login, { reason }: OpenIdError): void {

@@ -102,6 +102,16 @@ describe('a refusal', () => {
     expect(await sweep(nobody)).toEqual({ refused: [] });
   });
 
+  it('of a disabled user counts although her only colleague’s token has expired', async () => {
+    const expired = await staff(2);
+    await expired.sweep(refuses((id) => id === 1));
+    expect(await expired.sweep(everybody)).toEqual({ refused: ['0', '1'] });
+    const idle = await staff(2, 1);
+    expect(await idle.sweep(everybody, 5 * RECHECK_MS)).toEqual({ refused: ['0'] });
+    const twoIdle = await staff(3, 1);
+    expect(await twoIdle.sweep(everybody, 5 * RECHECK_MS)).toEqual(OUTAGE);
+  });
+
   it.each([1, 2, 12])('of %i users counts while one other is accepted', async (count) => {
     const { open, sweep } = await staff(count + 1);
     await sweep(refuses((id) => id < count));
