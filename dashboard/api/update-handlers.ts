@@ -24,7 +24,7 @@ export function updateHandlers({ services, clock }: UpdateHandlerDeps) {
   const openToken = (token: string): Uint8Array | undefined => {
     const box = decodeBase64Field(token, 'token');
     try {
-      return services.selfSealer.open(CONTEXT, box);
+      return services.selfSealer.open(CONTEXT, box, 'current');
     } catch (error) {
       if (error instanceof CryptoError) return undefined;
       throw error;

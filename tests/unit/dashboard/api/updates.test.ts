@@ -6,13 +6,18 @@ import { backend, FakeServices, personOf } from '../fake-services.ts';
 import { startTestDashboard, type TestDashboard } from '../harness.ts';
 
 const nurse = personOf('nurse');
-const services = Object.assign(new FakeServices(), {
-  selfSealer: createSelfSealer({ backend, keys: deriveNodeKeys(backend, sha256(utf8('node'))) }),
-});
+const keysOf = (name: string) => deriveNodeKeys(backend, sha256(utf8(name)));
+const services = new FakeServices();
+const useKeys = (name: string, ...former: string[]) =>
+  Object.assign(
+    services.selfSealer,
+    createSelfSealer({ backend, keys: keysOf(name), formerKeys: former.map(keysOf) }),
+  );
 let served: TestDashboard;
 let token: string;
 
 beforeEach(async () => {
+  useKeys('node');
   services.addAccount(nurse, 'active', { role: 'staff' });
   served = await startTestDashboard({ services });
   const session = await served.signIn(nurse);
@@ -34,6 +39,7 @@ it.each<[string, () => void]>([
   ['a day', () => served.clock.advance(UPDATES_TOKEN_LIFETIME_MS)],
   ['a suspension', () => services.addAccount(nurse, 'suspended')],
   ['a change of keys', () => services.addAccount(nurse, 'active', { signPublicKey: new Uint8Array(32) })],
+  ['a change of the node’s key', () => useKeys('next', 'node')],
   ['being cut short', () => (token = token.slice(0, 40))],
 ])('the token stops working after %s', async (_, change) => {
   change();
