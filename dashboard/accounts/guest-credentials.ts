@@ -1,7 +1,7 @@
 /**
  * Ends the passphrases and passkeys that people of other institutions have left at this node, which their own node
  * cannot list. They are deleted when their owner removes or changes one at home. A passphrase that a professional
- * sets while her node is away is deleted as soon as that node is back, unless she already had a lasting one here.
+ * sets while her node is away is deleted as soon as that node can sign her in, unless she already had a lasting one here.
  *
  * Wraps of the kind `recovery-code` stay: they hold former keys, and only the root opens them.
  */
@@ -53,10 +53,16 @@ export class GuestCredentials {
   }
 
   start(): void {
-    const { services, wraps, clock } = this.#init;
+    const { services, clock } = this.#init;
     const sweepSoon = throttle(clock, SWEEP_PAUSE_MS, () => this.#queueSweep());
     services.credentialChanges.serve({
-      changedAtMs: (person) => wraps.notedTime(changeOf(person)) ?? 0,
+      answer: (people) => ({
+        isReady: this.#isCaughtUp(),
+        ages: people.map((person) => ({
+          passphrase: this.#ageOf(changeOf('passphrase', person)),
+          passkey: this.#ageOf(changeOf('passkey', person)),
+        })),
+      }),
       onChange: () => sweepSoon(),
     });
     this.#queueSweep();
@@ -75,7 +81,12 @@ export class GuestCredentials {
   }
 
   /** @param earlier what `passphrasesOf` returned before this credential was stored */
-  added(owner: LedgerAccount, lookup: Uint8Array, kind: WrapKind, earlier: readonly StoredWrap[]): void {
+  async added(
+    owner: LedgerAccount,
+    lookup: Uint8Array,
+    kind: WrapKind,
+    earlier: readonly StoredWrap[],
+  ): Promise<void> {
     if (!this.#isGuest(owner) || kind === 'recovery-code') return;
     this.#guests.add(toHex(owner.id));
     if (kind !== 'passphrase') return;
@@ -83,8 +94,8 @@ export class GuestCredentials {
     // A patient's keys are replaced when she uses her code, so this may be the only passphrase that she has.
     const isTemporary =
       earlier.length > 0
-        ? earlier.every((wrap) => this.#isTemporary(wrap.lookup))
-        : isStaff(owner) && this.#stateOf(owner.home) === 'away';
+        ? earlier.every((wrap) => this.isTemporary(wrap.lookup))
+        : isStaff(owner) && (await this.#isHomeAway(owner));
     // A sign-in may harden a passphrase again, which stores it anew but must not make it younger than a change at home.
     const others = this.passphrasesOf(owner).filter((wrap) => !equalBytes(wrap.lookup, lookup));
     const renewed = earlier.find((wrap) => !others.some((other) => equalBytes(other.lookup, wrap.lookup)));
@@ -94,12 +105,24 @@ export class GuestCredentials {
     wraps.noteTime(temporaryOf(lookup), isTemporary ? clock.now() : undefined);
   }
 
+  /** @param kind undefined if the removal is no change, as when a sign-in has stored the same passphrase anew */
   removed(owner: LedgerAccount, lookup: Uint8Array, kind: WrapKind | undefined): void {
     const { services, wraps, clock } = this.#init;
     this.#deleteNotes(lookup);
-    if (this.#isGuest(owner) || kind === 'recovery-code') return;
-    wraps.noteTime(changeOf(owner.id), clock.now());
+    if (this.#isGuest(owner) || kind === undefined || kind === 'recovery-code') return;
+    // A patient who has moved here may still have her only passphrase at her former institution.
+    const endsPassphrases =
+      kind === 'passphrase' ||
+      isStaff(owner) ||
+      wraps.list(owner.id).some((wrap) => wrap.kind === 'passphrase');
+    if (endsPassphrases) wraps.noteTime(changeOf('passphrase', owner.id), clock.now());
+    wraps.noteTime(changeOf('passkey', owner.id), clock.now());
     services.credentialChanges.announce();
+  }
+
+  /** Whether this passphrase is deleted when its owner's node is back. */
+  isTemporary(lookup: Uint8Array): boolean {
+    return this.#init.wraps.notedTime(temporaryOf(lookup)) !== undefined;
   }
 
   /** Deletes the credential with this id if it has ended. Call it before the credential is used. */
@@ -124,8 +147,7 @@ export class GuestCredentials {
   async #sweep(): Promise<void> {
     const { services, clock } = this.#init;
     this.#isSweepQueued = false;
-    const { ledger, isFetchingAccounts } = services.lag();
-    if (ledger !== 'none' || isFetchingAccounts) return;
+    if (!this.#isCaughtUp()) return;
     if (monotonicTime(clock) - this.#countedAtMs >= CENSUS_MS) await this.#findGuests();
     if (this.#isStopped) return;
     const guests = [...this.#guests].flatMap((id) => services.account(fromHex(id)) ?? []);
@@ -154,18 +176,20 @@ export class GuestCredentials {
   }
 
   async #reviewGuestsOf(home: Uint8Array, people: readonly Uint8Array[]): Promise<void> {
-    const { services, wraps, sessions, logger } = this.#init;
+    const { services, wraps, sessions, clock, logger } = this.#init;
     if (this.#isStopped || this.#stateOf(home) === undefined) return;
-    const changes = await services.credentialChanges.ask(home, people);
+    const askedAtMs = clock.now();
+    const answer = await services.credentialChanges.ask(home, people);
     if (this.#isStopped) return;
-    const isBack = this.#stateOf(home) === 'present';
+    const isBack = this.#stateOf(home) === 'present' && answer?.isReady === true;
     for (const [index, person] of people.entries()) {
       const held = wraps.list(person).filter(({ kind }) => kind !== 'recovery-code');
       if (held.length === 0) this.#guests.delete(toHex(person));
       for (const wrap of held) {
         const { lookup, kind } = wrap;
-        const isChanged = this.#setAtMs(wrap) < (changes[index] ?? 0);
-        if (!isChanged && !(isBack && this.#isTemporary(lookup))) continue;
+        const ageMs = answer?.ages[index]?.[kind === 'passkey' ? kind : 'passphrase'] ?? Infinity;
+        const isChanged = this.#setAtMs(wrap) < askedAtMs - ageMs;
+        if (!isChanged && !(isBack && this.isTemporary(lookup))) continue;
         wraps.remove(person, lookup);
         this.#deleteNotes(lookup);
         // She may have made the change because somebody else knew the credential.
@@ -179,8 +203,25 @@ export class GuestCredentials {
     return this.#init.wraps.notedTime(firstSetOf(lookup)) ?? createdAtMs;
   }
 
-  #isTemporary(lookup: Uint8Array): boolean {
-    return this.#init.wraps.notedTime(temporaryOf(lookup)) !== undefined;
+  #ageOf(note: string): number | null {
+    const { wraps, clock } = this.#init;
+    const atMs = wraps.notedTime(note);
+    if (atMs === undefined) return null;
+    const nowMs = Math.floor(clock.now());
+    // The clock was ahead. Left in the future, the change would also end every later credential.
+    if (atMs > nowMs) wraps.noteTime(note, nowMs);
+    return Math.max(0, nowMs - atMs);
+  }
+
+  #isCaughtUp(): boolean {
+    const { ledger, isFetchingAccounts } = this.#init.services.lag();
+    return ledger === 'none' && !isFetchingAccounts;
+  }
+
+  async #isHomeAway({ id, home }: LedgerAccount): Promise<boolean> {
+    const state = this.#stateOf(home);
+    if (state !== 'present') return state === 'away';
+    return (await this.#init.services.credentialChanges.ask(home, [id]))?.isReady !== true;
   }
 
   #deleteNotes(lookup: Uint8Array): void {
@@ -199,6 +240,6 @@ export class GuestCredentials {
   }
 }
 
-const changeOf = (person: Uint8Array): string => `credential-changed/${toHex(person)}`;
+const changeOf = (ended: WrapKind, person: Uint8Array): string => `${ended}-changed/${toHex(person)}`;
 const firstSetOf = (lookup: Uint8Array): string => `first-set/${toHex(lookup)}`;
 const temporaryOf = (lookup: Uint8Array): string => `until-home-is-back/${toHex(lookup)}`;

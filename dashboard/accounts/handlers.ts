@@ -69,9 +69,10 @@ function wrapHandlers(deps: AccountHandlerDeps) {
           kind,
           label: toBase64Url(label),
           createdAtMs,
+          ...(guests.isTemporary(lookup) && { isTemporary: true }),
         })),
       }),
-    'POST /wraps': (call) => {
+    'POST /wraps': async (call) => {
       requireCredentialProof(deps, call);
       const { actor, body } = call;
       const wrap = {
@@ -87,7 +88,7 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       const earlier = guests.passphrasesOf(accountOf(actor));
       const kept = wraps.put(accountOf(actor).id, wrap, clock.now(), hardened);
       if (kept !== 'kept') throw new HttpError('wrap-refused', { why: kept });
-      guests.added(accountOf(actor), wrap.lookup, wrap.kind, earlier);
+      await guests.added(accountOf(actor), wrap.lookup, wrap.kind, earlier);
       return replyEmpty('way-in-added', { facts: { kind: body.kind } });
     },
     'POST /wraps/removal': (call) => {
@@ -95,7 +96,7 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       const lookup = fromHex(call.body.lookup);
       const kind = wraps.describe(lookup)?.kind;
       const isRemoved = wraps.remove(accountOf(call.actor).id, lookup);
-      if (isRemoved) guests.removed(accountOf(call.actor), lookup, kind);
+      if (isRemoved) guests.removed(accountOf(call.actor), lookup, call.body.isRenewal ? undefined : kind);
       return isRemoved ? replyEmpty('way-in-removed') : { kind: 'none' };
     },
     'POST /unlock': async (call) => {

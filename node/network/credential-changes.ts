@@ -1,9 +1,11 @@
 /**
- * A member asks a person's own institution when she last removed a passphrase or a passkey there, so that the ones
+ * A member asks a person's own institution how long ago she removed a passphrase or a passkey there, so that the ones
  * that she has left at this member do not outlive that change. A question about nobody tells its receiver to ask now.
+ * The answer has ages, not times, so that the two clocks need not agree.
  */
 import * as z from 'zod/mini';
 import { decode, encode } from '#crypto';
+import { NetworkError } from './network-error.ts';
 import type { Network } from './network.ts';
 
 const PROTOCOL = '/phr/credential-changes/1.0.0';
@@ -14,12 +16,19 @@ const TIMEOUT_MS = 3_000;
 
 const personSchema = z.instanceof(Uint8Array).check(z.refine(({ length }) => length === 32));
 const questionSchema = z.object({ people: z.array(personSchema).check(z.maxLength(PEOPLE_ASKED_MAX)) });
-const answerSchema = z.object({ times: z.array(z.int()) });
+const ageSchema = z.nullable(z.int().check(z.nonnegative()));
+const answerSchema = z.object({
+  /** Whether the member can sign its own people in: it has its ledger and its accounts. */
+  isReady: z.boolean(),
+  /** For each person, the milliseconds since the latest change that ends each kind of credential elsewhere. */
+  ages: z.array(z.object({ passphrase: ageSchema, passkey: ageSchema })),
+});
+
+type Answer = z.infer<typeof answerSchema>;
 
 /** The node's accounts, which its HTTP server keeps. */
 export interface CredentialChangeSource {
-  /** In Unix milliseconds; 0 if she has made no change at this node as one of its own people. */
-  changedAtMs(person: Uint8Array): number;
+  answer(people: readonly Uint8Array[]): Answer;
   /** Somebody has made a change at another member. */
   onChange(): void;
 }
@@ -33,19 +42,21 @@ export class CredentialChanges {
     network.handle(PROTOCOL, (_from, bytes) => Promise.resolve(this.#answer(bytes)), LIMITS);
   }
 
-  /** Answers the members from this source; without one, it reports no changes. */
+  /** Answers the members from this source; without one, it is not ready. */
   serve(source: CredentialChangeSource | undefined): void {
     this.#source = source;
   }
 
-  /** The time of each person's latest change. It is empty if the member is away, or runs release 0.8.0 or earlier. */
-  async ask(member: Uint8Array, people: readonly Uint8Array[]): Promise<number[]> {
+  /** Undefined if the member does not answer. One that runs release 0.8.0 or earlier is ready, and has no changes. */
+  async ask(member: Uint8Array, people: readonly Uint8Array[]): Promise<Answer | undefined> {
     const options = { bytesMax: BYTES_MAX, timeoutMs: TIMEOUT_MS };
     try {
       const answer = await this.#network.request(member, PROTOCOL, encode({ people: [...people] }), options);
-      return answerSchema.parse(decode(answer, BYTES_MAX)).times;
-    } catch {
-      return [];
+      return answerSchema.parse(decode(answer, BYTES_MAX));
+    } catch (error) {
+      const cause = error instanceof NetworkError ? error.cause : undefined;
+      const isEarlierRelease = cause instanceof Error && cause.name === 'UnsupportedProtocolError';
+      return isEarlierRelease ? { isReady: true, ages: [] } : undefined;
     }
   }
 
@@ -57,6 +68,6 @@ export class CredentialChanges {
   #answer(bytes: Uint8Array): Uint8Array {
     const { people } = questionSchema.parse(decode(bytes, BYTES_MAX));
     if (people.length === 0) this.#source?.onChange();
-    return encode({ times: people.map((person) => this.#source?.changedAtMs(person) ?? 0) });
+    return encode(this.#source?.answer(people) ?? { isReady: false, ages: [] });
   }
 }

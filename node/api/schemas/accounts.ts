@@ -34,9 +34,16 @@ export const wrapRequestSchema = z.strictObject({
   ),
   proof: z.optional(credentialProof),
 });
-export const wrapRemovalRequestSchema = z.strictObject({ lookup: hex32, proof: z.optional(credentialProof) });
+export const wrapRemovalRequestSchema = z.strictObject({
+  lookup: hex32,
+  /** The same passphrase has just been stored anew, so this removal is no change of it. */
+  isRenewal: z.optional(z.boolean()),
+  proof: z.optional(credentialProof),
+});
 /** A request that adds or removes a credential, without its proof. */
-export type CredentialChange = Omit<z.infer<typeof wrapRequestSchema>, 'proof'> | { lookup: string };
+export type CredentialChange =
+  | Omit<z.infer<typeof wrapRequestSchema>, 'proof'>
+  | Omit<z.infer<typeof wrapRemovalRequestSchema>, 'proof'>;
 export const wrapsSchema = z.object({
   wraps: z.array(
     z.object({
@@ -44,6 +51,7 @@ export const wrapsSchema = z.object({
       kind: z.enum(WRAP_KINDS),
       label: base64Url,
       createdAtMs: integer,
+      isTemporary: z.optional(z.boolean()),
     }),
   ),
 });

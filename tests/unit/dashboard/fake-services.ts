@@ -328,7 +328,7 @@ export class FakeServices implements NodeServices {
   /** No other member has stated a policy. */
   credentialChanges: NodeServices['credentialChanges'] = {
     serve: () => undefined,
-    ask: () => Promise.resolve([]),
+    ask: () => Promise.resolve(undefined),
     announce: () => undefined,
   };
   staffPolicies: NodeServices['staffPolicies'] = { of: () => undefined, exchange: () => Promise.resolve([]) };

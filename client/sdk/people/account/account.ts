@@ -60,6 +60,8 @@ export interface CredentialInfo {
   /** True if the credential was stored under other keys, and does not unlock the current ones. */
   readonly isStale: boolean;
   readonly createdAtMs: number;
+  /** @internal True for a passphrase at another member that is deleted when her own node is back. */
+  readonly isTemporary?: boolean | undefined;
 }
 
 /** The signed-in person's credentials and sessions, which her node stores. */
@@ -263,7 +265,9 @@ export class Account {
     // name, because the old one cannot be identified.
     if (before.length !== 1 || before[0]?.lookup === lookup) return;
     const former = (await named()).find((wrap) => wrap.lookup === before[0]?.lookup);
-    if (former !== undefined) await this.removeWrap(former.lookup, options);
+    if (former === undefined) return;
+    const removal = { lookup: former.lookup, isRenewal: true };
+    await changeCredential(this.#connection, '/wraps/removal', removal, options);
   }
 
   async #isStored(secrets: AccountSecrets, options: CallOptions): Promise<boolean> {

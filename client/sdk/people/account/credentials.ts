@@ -98,6 +98,6 @@ export async function changeCredential(
     // Retry without the signature, which nodes of earlier releases reject. This is safe because the signature
     // protects against a stolen session, not against the node.
     if (!(error instanceof ClientError) || error.api?.facts?.['problem'] !== 'unrecognized_keys') throw error;
-    await send(change);
+    await send({ ...change, isRenewal: undefined });
   }
 }

@@ -89,7 +89,12 @@ export function Page() {
             <CallResult state={wraps}>
               {() => (
                 <ul class="numbered">
-                  <li>{t('account.ways.passphrase', { count: count('passphrase') })}</li>
+                  <li>
+                    {t('account.ways.passphrase', { count: count('passphrase') })}
+                    {wraps.kind === 'ready' && wraps.value.some((wrap) => wrap.isTemporary) ? (
+                      <p class="soft">{t('account.passphrase.temporary')}</p>
+                    ) : null}
+                  </li>
                   <li>
                     {count('passkey') === 0
                       ? t('account.ways.passkeys.none')

@@ -70,6 +70,7 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
     return (
       <FocusOnMount>
         <Notice tone="good" {...titleAndText('account.passphrase.changed')}>
+          <TemporaryPassphrase />
           <OtherSessions />
           {props.onDone === undefined ? null : <Button onClick={props.onDone}>{t('design.continue')}</Button>}
         </Notice>
@@ -90,6 +91,13 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
       </SubmitRow>
     </Form>
   );
+}
+
+/** Says so if the passphrase was set at another member during an outage, and ends with it. */
+function TemporaryPassphrase() {
+  const { wraps } = useCredentials();
+  const isTemporary = wraps.kind === 'ready' && wraps.value.some((wrap) => wrap.isTemporary);
+  return isTemporary ? <p>{t('account.passphrase.temporary')}</p> : null;
 }
 
 /**

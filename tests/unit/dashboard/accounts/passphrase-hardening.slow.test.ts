@@ -12,6 +12,7 @@ import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
 import { evaluateIdentities } from '#crypto/identity';
 import { connect, createClient, unlockAccount, type PhrClient } from '#client/sdk';
 import { HARDENINGS_PER_HOUR, PassphraseHardener, signHostStatement } from '#node/services';
+import { GuestCredentials } from '../../../../dashboard/accounts/guest-credentials.ts';
 import { CallError } from '../../../../dashboard/app/worker/rpc/call-error.ts';
 import { serializeError } from '../../../../dashboard/app/worker/rpc/serialize-error.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
@@ -271,7 +272,11 @@ describe('a passphrase hardened by other institutions', () => {
     services.keyOffset = 10;
     const keys = await unlockAccount(known, { ...unlock, name: 'Stranded' });
     const { account } = createClient({ ...init, keys });
+    const removed = vi.spyOn(GuestCredentials.prototype, 'removed');
     await account.strengthenPassphrase();
+    // A renewal is no change, which would end her credentials at other members.
+    expect(removed.mock.calls.map(([, , kind]) => kind)).toEqual([undefined]);
+    removed.mockRestore();
     expect((await unlockAccount(place(), unlock)).id).toEqual(maria.id);
     expect((await account.wraps()).map((one) => one.lookup)).not.toContain(lookup);
   });
