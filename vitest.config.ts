@@ -6,8 +6,14 @@ import { WAIT_MS } from './tests/tier.ts';
 // Commands that tests start must not write into the developer's own state directory.
 process.env['PHR_STATE_DIR'] = join(tmpdir(), `phr-test-state-${process.pid}`);
 
-/** Vitest leaves one core free, which on two cores leaves one test file at a time. */
-const WORKERS = Math.max(2, availableParallelism() - 1);
+/**
+ * Vitest leaves one core free, which on two cores leaves one test file at a time. The slower tiers get a third worker,
+ * because many of their files wait for timers, disks and other processes.
+ */
+const WORKERS = Math.max(
+  /slow|long/.test(process.env['PHR_TEST_TIER'] ?? '') ? 3 : 2,
+  availableParallelism() - 1,
+);
 
 /** Long tests measure memory or change the process, so each gets a process of its own. */
 const LONG = 'tests/{unit,property}/**/*.long.test.ts';
@@ -16,7 +22,12 @@ const VITE = 'tests/unit/**/*.vite{,.slow}.test.ts';
 /** End-to-end tests that run their nodes in the test's own process, and use neither the package nor the pages. */
 const WITHOUT_BUILD = 'tests/e2e/{access-matrix,care-teams,emergency,erasure,recovery}.test.ts';
 /** The files of one worker share their modules, because loading them costs more than most tests do. */
-const SHARED = { isolate: false, setupFiles: ['tests/reset-globals.ts'] };
+const SHARED = {
+  isolate: false,
+  setupFiles: ['tests/reset-globals.ts'],
+  // Tests make many short-lived objects, so a larger young generation saves collections.
+  execArgv: ['--min-semi-space-size=64', '--max-semi-space-size=64'],
+};
 /** Files with real sockets run one at a time. Vitest needs a separate group for that when a command also selects others. */
 const SERIAL = { ...SHARED, fileParallelism: false, sequence: { groupOrder: 1 } };
 

@@ -19,3 +19,7 @@ export const WAIT_MS = Number(process.env['PHR_WAIT_SECONDS'] ?? (IS_UNATTENDED 
 /** The columns to run for one row of a matrix: all in `npm run test:long`, and otherwise one, in rotation. */
 export const diagonal = <T>(columns: readonly T[], row: number): T[] =>
   columns.filter((_, column) => IS_LONG || column === row % columns.length);
+
+/** The rows to run of a matrix that repeats one case: all in `npm run test:long`, and otherwise the first few. */
+export const firstRows = <T>(rows: readonly T[], count: number): T[] =>
+  rows.slice(0, byTier(count, Infinity));

@@ -269,8 +269,8 @@ describe.each(INSTALLED_RELEASES)(
       expect(await administrator.people.find(id)).toMatchObject({ status: 'revoked' });
     });
 
-    // CI runs the remaining commands only with the oldest and the newest release.
-    if (!IS_LONG && INSTALLED_RELEASES.slice(1, -1).includes(release)) return;
+    // CI runs the remaining commands only with the newest release.
+    if (!IS_LONG && release !== INSTALLED_RELEASES.at(-1)) return;
 
     it('lets phr show the status and the members, export records, and save and verify an audit', async () => {
       // North reports that the devnet's OpenID provider is not running.

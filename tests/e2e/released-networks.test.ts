@@ -34,8 +34,8 @@ describe('the network stored by release 0.1.0', () => {
   });
 });
 
-// In CI, installed-programs.test.ts opens the networks of the last three releases, and `phr check` that of 0.2.0.
-const RELEASES = byTier(['0.3.0'], ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0']);
+// In CI, installed-programs.test.ts opens the networks of the last three releases, and `phr check` the older ones.
+const RELEASES = byTier([], ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0']);
 
 describe.each(RELEASES)('the network stored by release %s', (release) => {
   let network: ReleasedNetwork;

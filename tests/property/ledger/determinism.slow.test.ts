@@ -15,6 +15,7 @@ import {
 import { backend, person, standardConsortium } from '../../unit/ledger/consortium.ts';
 import { naiveRoot } from './naive-map.ts';
 import { fc } from '../../seeded.ts';
+import { byTier } from '../../tier.ts';
 
 /** The actions from which random sequences are drawn. The ledger may refuse any of them. */
 const STEPS = [
@@ -88,7 +89,7 @@ describe('the ledger', () => {
           toHex(chain.state.root),
         );
       }),
-      { numRuns: 40 },
+      { numRuns: byTier(15, 40) },
     );
   });
 
@@ -111,7 +112,7 @@ describe('the ledger', () => {
         }
         expect(toHex(restoreState(stored.values()).root)).toBe(toHex(chain.state.root));
       }),
-      { numRuns: 40 },
+      { numRuns: byTier(15, 40) },
     );
   });
 
@@ -128,7 +129,7 @@ describe('the ledger', () => {
         expect(applied).toMatchObject({ ok: true, changes: selected.changes, events: selected.events });
         expect(applied.ok && toHex(applied.state.root)).toBe(toHex(selected.state.root));
       }),
-      { numRuns: 40 },
+      { numRuns: byTier(15, 40) },
     );
   });
 

@@ -58,7 +58,7 @@ describe('the authenticated map', () => {
         expect(entries).toEqual(sorted.map(([k, v]) => [k, toHex(v)]));
         for (const [k] of all.flat()) expect(state.get(k)).toEqual(map.get(toHex(k)));
       }),
-      { numRuns: byTier(100, 300) },
+      { numRuns: byTier(30, 300) },
     );
   });
 
@@ -103,7 +103,7 @@ describe('proofs', () => {
         expect(shown.size).toBe(new Set(asked.map(toHex)).size);
         for (const [hex, v] of shown) expect(v).toEqual(map.get(hex));
       }),
-      { numRuns: byTier(100, 300) },
+      { numRuns: byTier(30, 300) },
     );
   });
 
@@ -131,7 +131,7 @@ describe('proofs', () => {
         }
         expect(() => verifyProof(state.root, new Uint8Array([...proof, 0]), asked)).toThrow(LedgerError);
       }),
-      { numRuns: byTier(6, 12) },
+      { numRuns: byTier(3, 12) },
     );
   });
 

@@ -3,6 +3,7 @@ import { equalBytes, toHex } from '#crypto';
 import { epochAt, readEpoch, readPerson, readSchedule, type Epoch } from '#consensus/ledger';
 import { Consortium, INSTITUTIONS, node, person } from '../../unit/ledger/consortium.ts';
 import { fc } from '../../seeded.ts';
+import { byTier } from '../../tier.ts';
 
 /**
  * Runs random actions by random administrators, and checks every membership change against an independent
@@ -155,7 +156,7 @@ test('membership changes only with more than two thirds of the votes, one instit
       }
       expect(epochAt(chain.get, last.fromHeight)).toEqual(last);
     }),
-    { numRuns: 30 },
+    { numRuns: byTier(15, 30) },
   );
   expect(changes).toBeGreaterThan(5);
 });

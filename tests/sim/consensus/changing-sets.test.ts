@@ -5,7 +5,7 @@ import { runSchedule } from './schedule.ts';
 import { byTier } from '../../tier.ts';
 
 const SEED = Number(process.env['SIM_SEED'] ?? process.env['PHR_SEED'] ?? 20_261_122);
-const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(600, 1_200));
+const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(300, 1_200));
 const EACH = Math.ceil(SCHEDULES / Object.keys(SET_SCENARIOS).length);
 /** The simulator must detect each injected bug within this many schedules. */
 const PLANTED_SCHEDULES_MAX = 600;

@@ -6,7 +6,7 @@ import type { Byzantine, Settings, SimSet } from './settings.ts';
 import { byTier } from '../../tier.ts';
 
 const SEED = Number(process.env['SIM_SEED'] ?? process.env['PHR_SEED'] ?? 20_261_123);
-const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(225, 450));
+const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(120, 450));
 /** The simulator must detect each injected bug within this many schedules. */
 const PLANTED_SCHEDULES_MAX = 300;
 const FOUR = [0, 1, 2, 3];

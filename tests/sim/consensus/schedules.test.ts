@@ -5,7 +5,7 @@ import { byTier } from '../../tier.ts';
 
 const SEED = Number(process.env['SIM_SEED'] ?? process.env['PHR_SEED'] ?? 20_261_122);
 const ONLY = process.env['SIM_ONLY'] !== undefined;
-const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(1_000, 20_000));
+const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(500, 20_000));
 
 const print = (line: string): boolean => process.stdout.write(`${line}\n`);
 

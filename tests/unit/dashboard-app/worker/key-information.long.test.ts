@@ -28,6 +28,7 @@ import { patientSummaryView } from '../../../../dashboard/app/worker/record/pati
 import { openClinic, registerAndApprove, type Clinic } from '../../sdk/support/clinic.ts';
 import { allergyFixture, fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
 import { until } from '../../../until.ts';
+import { firstRows } from '../../../tier.ts';
 
 const CATEGORY_SYSTEM = 'http://terminology.hl7.org/CodeSystem/observation-category';
 const FIXTURES = new URL('../../../fixtures/fhir/', import.meta.url);
@@ -352,38 +353,40 @@ describe('a share that is too large for one grant', () => {
 });
 
 describe("a Synthea patient's whole record", () => {
-  it.each(readdirSync(FIXTURES).filter((name) => name.endsWith('.json')))(
-    'every entry is listed and can be found by search: %s',
-    async (name) => {
-      const { network } = clinic;
-      const owner = fakeWorkerContext(await registerAndApprove(network, name.slice(0, 4), 'patient'));
-      const bytes = readFileSync(new URL(name, FIXTURES));
-      const input = { file: new File([bytes], name), format: 'bundle' } as const;
-      const { stored: taken, rejected } = await patientCalls['patient.importFile'](owner, input);
-      expect(taken).toBeGreaterThan(150);
-      expect(rejected).toBe(0);
-      const first = await recordCalls['record.buildRecordList'](owner, { patient: '', count: 60 });
-      expect(first.rows.length + first.left).toBe(taken);
-      expect(first.left).toBeGreaterThan(0);
-      const all = await recordCalls['record.buildRecordList'](owner, {
+  it.each(
+    firstRows(
+      readdirSync(FIXTURES).filter((name) => name.endsWith('.json')),
+      1,
+    ),
+  )('every entry is listed and can be found by search: %s', async (name) => {
+    const { network } = clinic;
+    const owner = fakeWorkerContext(await registerAndApprove(network, name.slice(0, 4), 'patient'));
+    const bytes = readFileSync(new URL(name, FIXTURES));
+    const input = { file: new File([bytes], name), format: 'bundle' } as const;
+    const { stored: taken, rejected } = await patientCalls['patient.importFile'](owner, input);
+    expect(taken).toBeGreaterThan(150);
+    expect(rejected).toBe(0);
+    const first = await recordCalls['record.buildRecordList'](owner, { patient: '', count: 60 });
+    expect(first.rows.length + first.left).toBe(taken);
+    expect(first.left).toBeGreaterThan(0);
+    const all = await recordCalls['record.buildRecordList'](owner, {
+      patient: '',
+      count: first.rows.length + first.left,
+    });
+    expect(new Set(all.rows.map(({ id }) => id)).size).toBe(taken);
+    expect(all).toMatchObject({ left: 0, isComplete: true });
+    // Each record is found by its kind, whatever its year.
+    const types = Map.groupBy(all.rows, ({ read }) => read?.type ?? '');
+    for (const [type, rows] of types) {
+      const keywords = [`type:${type}`];
+      const found = await recordCalls['record.buildRecordList'](owner, {
         patient: '',
-        count: first.rows.length + first.left,
+        keywords,
+        count: taken,
       });
-      expect(new Set(all.rows.map(({ id }) => id)).size).toBe(taken);
-      expect(all).toMatchObject({ left: 0, isComplete: true });
-      // Each record is found by its kind, whatever its year.
-      const types = Map.groupBy(all.rows, ({ read }) => read?.type ?? '');
-      for (const [type, rows] of types) {
-        const keywords = [`type:${type}`];
-        const found = await recordCalls['record.buildRecordList'](owner, {
-          patient: '',
-          keywords,
-          count: taken,
-        });
-        expect(found.rows.map(({ id }) => id).toSorted(), type).toEqual(rows.map(({ id }) => id).toSorted());
-      }
-    },
-  );
+      expect(found.rows.map(({ id }) => id).toSorted(), type).toEqual(rows.map(({ id }) => id).toSorted());
+    }
+  });
 });
 
 describe('imported CDA documents', () => {

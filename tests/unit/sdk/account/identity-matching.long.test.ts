@@ -15,6 +15,7 @@ import { IDENTITY_EVALUATIONS_MAX, IDENTITY_SEARCHES_PER_DAY, IdentityOracle } f
 import { decodeIdentityReply } from '../../../../node/services/identity-oracle.ts';
 import { failureCode } from '../support/clinic.ts';
 import { rowsInMemory } from '#testing/fake-identities.ts';
+import { firstRows } from '../../../tier.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 
 const PIA: Identity = { familyName: 'Müller-Sørensen', givenNames: 'Pia Maria', birthDate: '1961-03-09' };
@@ -107,7 +108,7 @@ describe('identity matching across institutions', () => {
     expect(await failureCode(north.identities.check(client.keys.id, PIA))).toBe('no-access');
   });
 
-  test.each(['doctor', 'auditor'] as const)(
+  test.each(firstRows(['doctor', 'auditor'] as const, 1))(
     'a %s can look up a patient by name and birth date a few times a day, but a patient cannot',
     async (role) => {
       const pia = await approveChecked('pia', 0, PIA);

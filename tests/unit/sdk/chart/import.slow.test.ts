@@ -309,7 +309,7 @@ describe('chart.undoImport', () => {
     return { network, maria, chart, journal: newJournal(), expectUndone };
   }
 
-  it.each(byTier([1, 3, 5], BLOCKS))('removes an import that stopped in block %i', async (count) => {
+  it.each(byTier([3], BLOCKS))('removes an import that stopped in block %i', async (count) => {
     const { network, chart, journal, expectUndone } = await setUp();
     expect(await failureCode(chart().import(mixed, { journal, signal: afterBlocks(network, count) }))).toBe(
       'aborted',
@@ -318,7 +318,7 @@ describe('chart.undoImport', () => {
     await expectUndone();
   });
 
-  it.each(byTier([2, 4], BLOCKS))(
+  it.each(byTier([2], BLOCKS))(
     'removes a resumed import when both it and the undo stop in block %i',
     async (count) => {
       const { network, chart, journal, expectUndone } = await setUp();
@@ -355,24 +355,27 @@ describe('chart.undoImport', () => {
     await expectUndone();
   });
 
-  it.each([1, 2, 3])('erases the summaries that quote an import that stopped in block %i', async (count) => {
-    const { network, maria, chart, journal } = await setUp();
-    const patient = maria.keys.id;
-    await maria.emergencies.optIn({ patient });
-    const summaries = async () => {
-      const { records } = network.client(maria.keys);
-      const { hits } = await records.search({ patient, categories: ['emergency'], keywords: '*' });
-      return resourceTexts(await records.openAll(hits)).join();
-    };
-    await chart().import(bundle(allergy('Peanut')), { journal });
-    expect(await summaries()).toContain('Peanut');
-    expect(await failureCode(chart().undoImport({ journal, signal: afterBlocks(network, count) }))).toBe(
-      'aborted',
-    );
-    await chart().undoImport({ journal });
-    expect(await summaries()).toContain('Latex');
-    expect(await summaries()).not.toContain('Peanut');
-  });
+  it.each(byTier([2], [1, 2, 3]))(
+    'erases the summaries that quote an import that stopped in block %i',
+    async (count) => {
+      const { network, maria, chart, journal } = await setUp();
+      const patient = maria.keys.id;
+      await maria.emergencies.optIn({ patient });
+      const summaries = async () => {
+        const { records } = network.client(maria.keys);
+        const { hits } = await records.search({ patient, categories: ['emergency'], keywords: '*' });
+        return resourceTexts(await records.openAll(hits)).join();
+      };
+      await chart().import(bundle(allergy('Peanut')), { journal });
+      expect(await summaries()).toContain('Peanut');
+      expect(await failureCode(chart().undoImport({ journal, signal: afterBlocks(network, count) }))).toBe(
+        'aborted',
+      );
+      await chart().undoImport({ journal });
+      expect(await summaries()).toContain('Latex');
+      expect(await summaries()).not.toContain('Peanut');
+    },
+  );
 
   async function withGuardian() {
     const { network, maria, administrators } = await openClinic();

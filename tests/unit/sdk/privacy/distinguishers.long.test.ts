@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { derivePersonKeys, keywordKey, laneIndexKey, searchTag, SHORT_TAG_BYTES, toHex } from '#crypto';
 import { readRunningGrant, readWriters, stateKeys } from '#consensus/ledger';
 import { deviceAnswer, type PhrClient, type UploadRecord } from '#client/sdk';
+import { IS_LONG } from '../../../tier.ts';
 import { NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 import { ClinicDays, DIABETES, HIV, recordAbout } from './clinic-day.ts';
 import {
@@ -246,7 +247,7 @@ describe('a search', () => {
     expect(await guessed(TRIALS, ['medication'], ['2026-10'])).toBeLessThan(chanceBound(TRIALS));
     // For a search of all months, the node's index first reveals which compartments are in use. After that,
     // the requests look like those of any other search.
-    expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceBound(TRIALS));
+    if (IS_LONG) expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceBound(TRIALS));
     const years = Array.from({ length: 100 }, (_, i) => `${2026 - i}`);
     expect(await guessed(FEW, ['condition'], [NOVEMBER, ...years])).toBeGreaterThan(chanceBound(FEW));
   });

@@ -129,6 +129,9 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
     expect(await importInto(doctor, sent(92, 13))).toMatchObject({ stored: 3 });
   });
 
+  // CI tries the acts only after the oldest and the newest release.
+  if (!IS_LONG && RELEASES.slice(1, -1).includes(release)) return;
+
   describe.each(Object.keys(ACTS))('leaves an entry %s', (act) => {
     const inputs = CONVERSIONS.filter((_, row) => diagonal(Object.keys(ACTS), row + column).includes(act));
 

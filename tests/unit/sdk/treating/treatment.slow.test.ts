@@ -3,6 +3,7 @@ import { toHex, utf8 } from '#crypto';
 import { resourceRecord } from '#client/sdk';
 import { FhirRouter, PersonAccount } from '../../../../client/fhir/index.ts';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
+import { firstRows } from '../../../tier.ts';
 import { createRouterCaller } from '../../fhir/router-fixture.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
 import { withoutExtensions } from '../support/without-extensions.ts';
@@ -182,17 +183,20 @@ it('refuses his stale change, and upholds his entry beside the patient’s corre
 });
 
 it.each(
-  Object.entries({
-    'an older program revokes it': async ({ clientOf, grant }) =>
-      (await clientOf('0.3.0', 'gp')).sharing.revoke(grant),
-    'it expires': ({ world }) => world.wait(22),
-    async 'its issuer leaves'({ world }) {
-      await world.hire('gp', 'practice', 'locum');
-      await world.setLeads('practice', ['partner', 'locum']);
-      await world.dismiss('partner', 'practice', 'gp');
-    },
-    'the patient dies': ({ world }) => world.close('gp', { reason: 'death', survivor: null }),
-  }),
+  firstRows(
+    Object.entries({
+      'an older program revokes it': async ({ clientOf, grant }) =>
+        (await clientOf('0.3.0', 'gp')).sharing.revoke(grant),
+      'it expires': ({ world }) => world.wait(22),
+      async 'its issuer leaves'({ world }) {
+        await world.hire('gp', 'practice', 'locum');
+        await world.setLeads('practice', ['partner', 'locum']);
+        await world.dismiss('partner', 'practice', 'gp');
+      },
+      'the patient dies': ({ world }) => world.close('gp', { reason: 'death', survivor: null }),
+    }),
+    2,
+  ),
 )('the ledger refuses a write that is under way when %s, and earlier ones stay', async (_, end) => {
   using scene = await openScene({ hasCard: true });
   const { world, patient, bob } = scene;

@@ -14,12 +14,10 @@ import { holdsKeys, type Scene } from './scenes.ts';
 /** The rows that run are chosen by their names, such as `FHIR stops medicine, raced, short chart`. */
 const CHOSEN = byTier(
   [
-    /^the colleague adds structured letter, undisturbed, long/,
     /^an import adds CDA letter, repeated after a reload, short/,
     /^the patient ends another share, cut off, short/,
     /^an import corrects result, undisturbed, short/,
     /^the doctor enters earlier rounds after pulse, undisturbed, short/,
-    /^the doctor corrects result, before a checkpoint of 0.5.0, long/,
     /^the patient adds damaged allergy, undisturbed, short/,
   ],
   [
