@@ -32,6 +32,6 @@ export { ResultFlags, UncheckedNote } from './result-flags.tsx';
 export { FormWizard, type WizardStep } from './forms/wizard.tsx';
 export { SummaryList, type SummaryRow } from './summary-list.tsx';
 export { Table, type DataTableColumn } from './table.tsx';
-export { Tabs } from './tabs.tsx';
+export { TabList, Tabs } from './tabs.tsx';
 export { Literal, Time } from './literal.tsx';
 export { saveFile } from './save-file.ts';

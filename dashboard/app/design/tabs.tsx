@@ -44,34 +44,9 @@ export function Tabs({ label, tabs, link }: TabsProps) {
     }
     choose(linked);
   }, [linked, chosen]);
-  const move = (event: KeyboardEvent): void => {
-    const isBack =
-      document.documentElement.dir === 'rtl' ? event.key === 'ArrowRight' : event.key === 'ArrowLeft';
-    if (event.key !== 'ArrowLeft' && event.key !== 'ArrowRight') return;
-    const at = tabs.findIndex(({ id }) => id === chosen);
-    const next = tabs[(at + (isBack ? tabs.length - 1 : 1)) % tabs.length];
-    if (next === undefined) return;
-    choose(next.id);
-    document.getElementById(`tab-${next.id}`)?.focus();
-  };
   return (
     <div class="tabs">
-      <div role="tablist" aria-label={label} onKeyDown={move}>
-        {tabs.map((tab) => (
-          <button
-            key={tab.id}
-            type="button"
-            role="tab"
-            id={`tab-${tab.id}`}
-            aria-selected={tab.id === chosen}
-            aria-controls={`panel-${tab.id}`}
-            tabIndex={tab.id === chosen ? 0 : -1}
-            onClick={() => choose(tab.id)}
-          >
-            {tab.label}
-          </button>
-        ))}
-      </div>
+      <TabList {...{ label, tabs, chosen }} onChoose={choose} />
       {tabs.map(({ id, content }) => (
         <div
           key={id}
@@ -85,6 +60,46 @@ export function Tabs({ label, tabs, link }: TabsProps) {
             {id === chosen || looked.has(id) ? content() : null}
           </TabShown.Provider>
         </div>
+      ))}
+    </div>
+  );
+}
+
+/** The row of tabs. While none is `chosen`, something else has their place, and the arrow keys move only the focus. */
+export function TabList(props: {
+  label: string;
+  tabs: readonly Omit<Tab, 'content'>[];
+  chosen?: string | undefined;
+  onChoose: (id: string) => void;
+}) {
+  const { label, tabs, chosen, onChoose } = props;
+  const move = (event: KeyboardEvent): void => {
+    const isBack =
+      document.documentElement.dir === 'rtl' ? event.key === 'ArrowRight' : event.key === 'ArrowLeft';
+    if (event.key !== 'ArrowLeft' && event.key !== 'ArrowRight') return;
+    const at = tabs.findIndex(({ id }) =>
+      chosen ? id === chosen : `tab-${id}` === document.activeElement?.id,
+    );
+    const next = tabs[(at + (isBack ? tabs.length - 1 : 1)) % tabs.length];
+    if (next === undefined) return;
+    if (chosen) onChoose(next.id);
+    document.getElementById(`tab-${next.id}`)?.focus();
+  };
+  return (
+    <div role="tablist" aria-label={label} onKeyDown={move}>
+      {tabs.map((tab) => (
+        <button
+          key={tab.id}
+          type="button"
+          role="tab"
+          id={`tab-${tab.id}`}
+          aria-selected={tab.id === chosen}
+          aria-controls={chosen && `panel-${tab.id}`}
+          tabIndex={tab.id === (chosen ?? tabs[0]?.id) ? 0 : -1}
+          onClick={() => onChoose(tab.id)}
+        >
+          {tab.label}
+        </button>
       ))}
     </div>
   );

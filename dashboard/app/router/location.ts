@@ -8,15 +8,21 @@ followRedirect();
 export const currentPath = signal(location.pathname);
 /** The query string at the time of the last navigation. */
 export const currentQuery = signal(location.search);
+/** The history entry's state at the time of the last navigation. */
+export const currentState = signal<unknown>(history.state);
+
+/** Set by a chart's frame while it is shown. It may change where a link leads, so that its form stays open. */
+export const frameLinks: { adjust?: ((url: URL) => void) | undefined } = {};
 
 /**
  * Navigates within the app. Use `replace` if Back should not return to the current page. Navigating to the
  * current URL adds no history entry, so a double click does not break Back.
  */
-export function navigate(to: string, how: 'push' | 'replace' = 'push'): void {
+export function navigate(to: string, how: 'push' | 'replace' = 'push', state: unknown = null): void {
   const url = new URL(to, location.href);
-  if (how === 'push' && url.href !== location.href) history.pushState(null, '', url);
-  else history.replaceState(null, '', url);
+  if (how === 'push') frameLinks.adjust?.(url);
+  if (how === 'push' && url.href !== location.href) history.pushState(state, '', url);
+  else history.replaceState(state, '', url);
   follow();
 }
 
@@ -29,6 +35,7 @@ function follow(): void {
   followRedirect();
   currentPath.value = location.pathname;
   currentQuery.value = location.search;
+  currentState.value = history.state;
 }
 
 window.addEventListener('popstate', follow);

@@ -20,11 +20,12 @@ export function redirectTarget(
   query: string,
   redirects: readonly Redirect[],
 ): string | undefined {
-  for (const { path: pattern, to } of redirects) {
+  const given = new URLSearchParams(query);
+  for (const { path: pattern, query: needed, to } of redirects) {
     const parameters = parametersOf(path, pattern);
-    if (parameters === undefined) continue;
+    if (parameters === undefined || (needed !== undefined && !given.get(needed))) continue;
     const target = to.replaceAll(/:([a-z]+)/gi, (_, name: string) =>
-      encodeURIComponent(parameters[name] ?? ''),
+      encodeURIComponent(parameters[name] ?? given.get(name) ?? ''),
     );
     return query === '' ? target : `${target}${target.includes('?') ? '&' : '?'}${query.slice(1)}`;
   }

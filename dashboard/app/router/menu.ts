@@ -15,6 +15,8 @@ export interface MenuSection {
   pages: readonly [MenuPage, ...MenuPage[]];
   /** Additional paths that belong to this section although they are not below any of its pages. */
   owns?: readonly string[];
+  /** The user's menu has this entry, so the main menu shows it only while it has tasks. */
+  isInUserMenu?: boolean;
 }
 
 const page = (path: string, label: TranslationKey): MenuPage => ({ path, label });
@@ -86,24 +88,20 @@ const SECTIONS: Record<PersonRole | 'receptionist', readonly MenuSection[]> = {
     {
       label: 'shell.menu.patients',
       icon: 'people',
+      pages: [PATIENT_LIST, ...DESK.pages, TEAM_MEMBERS],
+      owns: ['/doctor/shared', ...DESK_JOBS],
+    },
+    single('/doctor/messages', 'shell.menu.messages', 'message'),
+    {
+      label: 'shell.menu.sharing',
+      icon: 'share',
       pages: [
-        PATIENT_LIST,
+        page('/doctor/delegations', 'doctor.delegations.title'),
+        page('/doctor/requests', 'doctor.requests.title'),
         page('/doctor/cover', 'doctor.cover.title'),
         page('/doctor/emergency', 'doctor.emergency.title'),
-        TEAM_MEMBERS,
-      ],
-      owns: ['/doctor/shared'],
-    },
-    {
-      label: 'shell.menu.messages',
-      icon: 'message',
-      pages: [
-        page('/doctor/messages', 'shell.menu.messages'),
-        page('/doctor/requests', 'doctor.requests.title'),
-        page('/doctor/delegations', 'doctor.delegations.title'),
       ],
     },
-    DESK,
   ],
   staff: [
     single('/doctor', 'shell.menu.home', 'home'),
@@ -168,7 +166,8 @@ export function menuOf(
   isActive: boolean,
   ward = '',
 ): readonly MenuSection[] {
-  if (ward === '') return [...(isActive ? SECTIONS[role] : []), ACCOUNT];
+  if (ward === '')
+    return isActive ? [...SECTIONS[role], { ...ACCOUNT, isInUserMenu: role === 'doctor' }] : [ACCOUNT];
   const base = patientBase(ward);
   const profiles: MenuSection = {
     label: 'profile.menu',

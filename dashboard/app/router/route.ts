@@ -1,11 +1,15 @@
-import type { ComponentType } from 'preact';
+import type { ComponentChildren, ComponentType } from 'preact';
 import type { PersonRole } from '#consensus/ledger';
 import type { TranslationKey } from '../i18n/catalogue-en.ts';
 
 export interface PageProps {
   /** The decoded values of the path's `:name` parameters. */
   parameters: Record<string, string>;
+  /** For a chart's frame: the page inside it. Without one, the frame shows its tabs. */
+  children?: ComponentChildren;
 }
+
+type PageLoader = () => Promise<{ Page: ComponentType<PageProps> }>;
 
 export interface PageRoute {
   /** A pattern such as `/patient/records/:id`, in which a parameter matches one path segment. */
@@ -15,7 +19,11 @@ export interface PageRoute {
   /** Nurses and receptionists may open this doctor's page too. */
   isForStaff?: true;
   title: TranslationKey;
-  page: () => Promise<{ Page: ComponentType<PageProps> }>;
+  page: PageLoader;
+  /** `page` is a chart's frame, which stays mounted on all of its routes for one patient or share. */
+  isFrame?: true;
+  /** The page inside the frame. */
+  inner?: PageLoader | undefined;
 }
 
 /**
@@ -34,6 +42,8 @@ export const routeFactory =
 /** A redirect from the URL of a removed page. */
 export interface Redirect {
   path: string;
+  /** Redirects only a URL with this query parameter, which `to` may then use as a `:name`. */
+  query?: string;
   /** May use the `:name` parameters of `path`, also in a query. */
   to: string;
 }

@@ -16,6 +16,7 @@ import type { PageProps, PageRoute } from './route.ts';
 interface RoutePage {
   route: PageRoute;
   Page: ComponentType<PageProps>;
+  Inner: ComponentType<PageProps> | undefined;
 }
 
 /** Renders the page for the current path, if the user may see it. */
@@ -24,10 +25,9 @@ export function RouterView() {
   const isSuspended = now.kind === 'signed-in' && now.person.state === 'suspended';
   const match = matchRoute(isSuspended ? ALERTS_PATH : currentPath.value, ALL_ROUTES);
   const access = match === undefined ? 'open' : routeAccess(match.route);
-  const loaded = useLoaded(access === 'open' ? match?.route : undefined);
-  const { key } = useFocusOnNavigation(
-    match !== undefined && loaded.kind === 'shown' && loaded.route === match.route,
-  );
+  const { shown, hasFailed, retry } = useLoaded(access === 'open' ? match?.route : undefined);
+  const isLoaded = !hasFailed && match !== undefined && shown?.route === match.route;
+  const { key } = useFocusOnNavigation(isLoaded);
   useEffect(() => {
     if (match === undefined) setDocumentTitle(t('shell.not-found.title'));
     else if (access === 'other-role') setDocumentTitle(t('shell.not-yours.title'));
@@ -37,11 +37,20 @@ export function RouterView() {
   if (access === 'wait') return <Loading />;
   if (access === 'sign-in') return <SignInRequired />;
   if (access === 'other-role') return <WrongRole />;
-  if (loaded.kind !== 'shown' || loaded.route !== match.route) {
-    if (loaded.kind !== 'failed' && connectionState.value !== 'lost') return <Loading />;
-    return <NotLoaded onRetry={loaded.retry} />;
-  }
-  return <loaded.Page key={key} parameters={match.parameters} />;
+  const { route, parameters } = match;
+  const waiting = isLoaded ? null : hasFailed || connectionState.value === 'lost' ? (
+    <NotLoaded onRetry={retry} />
+  ) : (
+    <Loading />
+  );
+  if (shown === undefined || !(route.isFrame ? shown.route.page === route.page : isLoaded)) return waiting;
+  const { Page, Inner } = shown;
+  // Another patient gets a new frame, so that nothing typed can follow a link to her.
+  return (
+    <Page key={route.isFrame ? (parameters['patient'] ?? parameters['grant']) : key} parameters={parameters}>
+      {route.inner && (waiting ?? (Inner && <Inner key={key} parameters={parameters} />))}
+    </Page>
+  );
 }
 
 type RouteAccess = 'open' | 'wait' | 'sign-in' | 'other-role';
@@ -57,19 +66,25 @@ function routeAccess({ role, isForStaff }: PageRoute): RouteAccess {
   return role === 'signed-in' || now.person.role === role ? 'open' : 'other-role';
 }
 
-type Loaded = { retry: () => void } & (
-  | { kind: 'loading' }
-  | { kind: 'failed' }
-  | ({ kind: 'shown' } & RoutePage)
-);
+interface Loaded {
+  /** The last page that was loaded, which may be an earlier route's. */
+  shown: RoutePage | undefined;
+  hasFailed: boolean;
+  retry: () => void;
+}
 
 const FIRST_PAGES = new Set(['/', '/patient']);
 
-async function loadPage({ role, path, page }: PageRoute): ReturnType<PageRoute['page']> {
+async function loadPage(route: PageRoute): Promise<RoutePage> {
+  const { role, path, page, inner } = route;
   const isStaffRoute = !['public', 'signed-in', 'patient'].includes(role);
   const loadTexts = isStaffRoute ? loadStaffTexts : loadDeferredTexts;
-  const [loaded] = await Promise.all([page(), FIRST_PAGES.has(path) ? undefined : loadTexts()]);
-  return loaded;
+  const [{ Page }, loaded] = await Promise.all([
+    page(),
+    inner?.(),
+    FIRST_PAGES.has(path) ? undefined : loadTexts(),
+  ]);
+  return { route, Page, Inner: loaded?.Page };
 }
 
 function useLoaded(route: PageRoute | undefined): Loaded {
@@ -81,12 +96,12 @@ function useLoaded(route: PageRoute | undefined): Loaded {
     if (route === undefined) return;
     let isCurrent = true;
     loadPage(route).then(
-      ({ Page }) => {
+      (loaded) => {
         if (!isCurrent) return;
         setFailed(undefined);
         // Set the title before the page renders, so that the page can override it.
         setDocumentTitle(t(route.title));
-        setShown({ route, Page });
+        setShown(loaded);
       },
       () => {
         if (isCurrent) setFailed(route);
@@ -105,8 +120,7 @@ function useLoaded(route: PageRoute | undefined): Loaded {
     });
   }, [failed]);
   const retry = (): void => setRound((n) => n + 1);
-  if (route !== undefined && failed === route) return { kind: 'failed', retry };
-  return shown === undefined ? { kind: 'loading', retry } : { kind: 'shown', retry, ...shown };
+  return { shown, hasFailed: route !== undefined && failed === route, retry };
 }
 
 /**

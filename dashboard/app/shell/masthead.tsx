@@ -4,9 +4,11 @@ import type { MenuSection } from '../router/menu.ts';
 import { patientBase } from '../router/profile-paths.ts';
 import { leave } from './unsaved-notice.tsx';
 import { networkStatus } from '../state/network.ts';
+import { PATIENTS_PATH } from '../state/patient-query.ts';
 import { homePath, session } from '../state/session.ts';
 import type { SessionPerson } from '../worker/rpc/protocol.ts';
 import { chooseLanguage, language, t } from '../i18n/translate.ts';
+import { FindPatient } from './find-patient.tsx';
 import { LanguageSwitcher } from './language-switcher.tsx';
 import { MainMenu } from './navigation.tsx';
 
@@ -33,13 +35,19 @@ export function Masthead({ menu, ward }: { menu: readonly MenuSection[]; ward: s
       {node?.devnet === true ? <Tag tone="halt">{t('shell.devnet')}</Tag> : null}
       {menu.length === 0 ? null : <MainMenu menu={menu} />}
       <div class="masthead-end">
-        {now.kind === 'signed-in' ? <UserMenu person={now.person} ward={ward} /> : <LanguageSwitcher />}
+        {menu.some(({ pages }) => pages[0].path === PATIENTS_PATH) ? <FindPatient /> : null}
+        {now.kind === 'signed-in' ? (
+          <UserMenu person={now.person} {...{ menu, ward }} />
+        ) : (
+          <LanguageSwitcher />
+        )}
       </div>
     </header>
   );
 }
 
-function UserMenu({ person, ward }: { person: SessionPerson; ward: string }) {
+function UserMenu(props: { person: SessionPerson; menu: readonly MenuSection[]; ward: string }) {
+  const { person, menu, ward } = props;
   const other = language.value === 'ar' ? 'en' : 'ar';
   const signOut = (): void => leave('sign-out');
   const profiles: MenuItem = {
@@ -48,6 +56,9 @@ function UserMenu({ person, ward }: { person: SessionPerson; ward: string }) {
     to: `${patientBase(ward)}/profiles`,
   };
   const items: MenuItem[] = [
+    ...menu
+      .filter(({ isInUserMenu }) => isInUserMenu)
+      .map((one) => ({ label: t(one.label), icon: one.icon, to: one.pages[0].path })),
     ...(person.role === 'patient' && person.state === 'active' ? [profiles] : []),
     { label: t('shell.switch-user'), icon: 'switch', onSelect: () => leave('switch') },
     {

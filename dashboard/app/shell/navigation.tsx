@@ -7,9 +7,11 @@ import { t } from '../i18n/translate.ts';
 /** The main menu: part of the top bar, or a bar at the bottom of a phone. */
 export function MainMenu({ menu }: { menu: readonly MenuSection[] }) {
   const current = sectionOf(currentPath.value, menu);
+  const coveredBy = (section: MenuSection) => (path: string) => sectionOf(path, menu) === section;
+  const shown = menu.filter((section) => !section.isInUserMenu || countOf(coveredBy(section)) > 0);
   return (
     <nav class="menu" aria-label={t('shell.menu')}>
-      {menu.map((section) => (
+      {shown.map((section) => (
         <a
           key={section.label}
           href={section.pages[0].path}
@@ -17,7 +19,7 @@ export function MainMenu({ menu }: { menu: readonly MenuSection[] }) {
         >
           <Icon name={section.icon} />
           <span>{t(section.label)}</span>
-          <Count covers={(path) => sectionOf(path, menu) === section} />
+          <Count covers={coveredBy(section)} />
         </a>
       ))}
     </nav>
@@ -47,12 +49,12 @@ export function SectionMenu({ menu }: { menu: readonly MenuSection[] }) {
   );
 }
 
+const countOf = (covers: (path: string) => boolean): number =>
+  Object.entries(taskCounts.value).reduce((sum, [path, n]) => (covers(path) ? sum + n : sum), 0);
+
 /** The number of tasks on the pages that one link covers. */
 function Count({ covers }: { covers: (path: string) => boolean }) {
-  const count = Object.entries(taskCounts.value).reduce(
-    (sum, [path, n]) => (covers(path) ? sum + n : sum),
-    0,
-  );
+  const count = countOf(covers);
   const isIncomplete = incompletePaths.value.some(covers);
   if (count === 0 && !isIncomplete) return null;
   const mark = count === 0 ? '…' : `${count}+`;

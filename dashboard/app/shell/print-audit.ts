@@ -2,7 +2,7 @@ import { session } from '../state/session.ts';
 import { call } from '../worker/rpc/call.ts';
 
 const RECORD_PAGE =
-  /^\/(?:doctor\/(?:patients|messages)|patient\/wards)\/([0-9a-f]{64})(?:\/sharing\/preview\/\w+)?(?:\/records\/([0-9a-f]{64})(\/node)?|\/|$)/;
+  /^\/(?:doctor\/patients|patient\/wards)\/([0-9a-f]{64})(?:\/sharing\/preview\/\w+)?(?:\/records\/([0-9a-f]{64})(\/node)?|\/|$)/;
 
 /**
  * The patient and record that a doctor's or guardian's page shows; undefined for pages without record

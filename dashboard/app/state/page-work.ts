@@ -20,7 +20,8 @@ export function notePageWork(): void {
 export function noteInput({ target }: Event): void {
   const form = (target as Element).closest('[data-draft]');
   if (form === null) notePageWork();
-  else form.setAttribute('data-edited', '');
+  // A form beside a chart outlasts the page on which it was opened.
+  (form ?? (target as Element).closest('.workspace'))?.setAttribute('data-edited', '');
 }
 
 export function forgetPageWork(): void {

@@ -30,6 +30,9 @@ export const urgentAlerts = computed((): ChartAlert[] =>
     .toSorted((a, b) => b.alert.lastMs - a.alert.lastMs),
 );
 
+/** The hex id of the patient whose chart shows her open alerts itself. */
+export const framedPatient = signal<string | undefined>(undefined);
+
 /** The number of open alerts, including those whose values this user cannot open. */
 export const alertCount = (): number => urgentAlerts.value.length + (worklist.value?.hidden?.length ?? 0);
 

@@ -290,7 +290,7 @@ describe('a doctor in charge', () => {
   it('shares part of a record, which the delegate opens with a verifiable receipt, and then revokes it', async () => {
     const alice = await doctorAt('alice', 'north');
     await navigateInApp(alice, `/doctor/delegations/new?patient=${patient}`);
-    await alice.getByRole('heading', { name: 'KELLER, Maria' }).waitFor();
+    await alice.locator('.patient-banner').getByText('09-Mar-1971').waitFor();
     await alice
       .getByLabel(uiText('sharing.new.who.label'))
       .selectOption({ label: 'Bob Okoye (Cardiology, east)' });

@@ -30,10 +30,12 @@ session.subscribe(({ kind }) => {
  * One patient's results to review. They are opened only on request, because each read appears in the
  * patient's access history.
  */
-export function ReviewRow({ chart, review }: { chart: ChartWork; review: Review }) {
+export function ReviewRow(props: { chart: ChartWork; review: Review; isOpenAtFirst?: boolean }) {
+  const { chart, review } = props;
   // Captured when the row is opened, so that a result arriving later is not marked as reviewed without being
   // seen.
   const [opened, show] = useState(() => {
+    if (props.isOpenAtFirst) return review;
     const left = openRows.get(chartPath(chart));
     return left?.records.some((id) => review.records.includes(id)) ? left : undefined;
   });
@@ -122,7 +124,7 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
                 onDone={onDone}
               />
               {chart.grant !== null || isStaff() ? null : (
-                <Link kind="secondary" icon="message" to={`/doctor/messages/${patient}`}>
+                <Link kind="secondary" icon="message" to={`/doctor/patients/${patient}/messages`}>
                   {t('record.message')}
                 </Link>
               )}

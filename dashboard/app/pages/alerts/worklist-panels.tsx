@@ -176,8 +176,9 @@ function RepeatNote({ alert: { episodes } }: Pick<ChartAlert, 'alert'>) {
   );
 }
 
-export function SilentDevicesPanel() {
-  const rows = charts().flatMap((chart) => chart.silent.map((device) => ({ chart, ...device })));
+/** `only` limits the panel to these charts. */
+export function SilentDevicesPanel({ only }: { only?: readonly ChartWork[] }) {
+  const rows = (only ?? charts()).flatMap((chart) => chart.silent.map((device) => ({ chart, ...device })));
   return rows.length === 0 ? null : (
     <div class="worklist">
       <Panel title={t('urgent.silent.title')} icon="device">

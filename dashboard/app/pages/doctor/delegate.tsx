@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
-import { EmptyState, FocusOnMount, Link, Literal, Loading, Notice, PageLayout } from '../../design/index.ts';
+import { EmptyState, FocusOnMount, Link, Loading, Notice, PageLayout } from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
+import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { ShareInput } from '../../worker/sharing/share-calls.ts';
@@ -13,13 +14,21 @@ import { ShareForm } from '../sharing/share-form.tsx';
 import { PatientPicker } from './patient-picker.tsx';
 import type { PeopleChoices } from '../../worker/people/choices.ts';
 
-export function Page() {
+/** The share form in a patient's frame. Without a patient, it asks for one. */
+export function Page({ parameters: { patient } }: PageProps) {
+  return (
+    <PageLayout title={t('doctor.delegate.title')} isWide>
+      {patient === undefined ? <ChoosePatient /> : <Recipients patient={patient} />}
+    </PageLayout>
+  );
+}
+
+function Recipients({ patient }: { patient: string }) {
   const query = new URLSearchParams(currentQuery.value);
-  const patient = query.get('patient');
   const role = query.has('request') ? undefined : 'doctor';
   const recipients = useCall('doctor.listShareRecipients', {
     role,
-    patient: patient ?? '',
+    patient,
     named: query.getAll('to'),
   });
   // A doctor enrols a patient through a study's invitation, which records the basis of consent.
@@ -28,13 +37,9 @@ export function Page() {
     search: search && { ...search, eligible: { ...search.eligible, roles: ['doctor'] } },
   });
   return (
-    <PageLayout title={t('doctor.delegate.title')} isWide>
-      <CallResult state={recipients}>
-        {(others) =>
-          patient === null ? <ChoosePatient /> : <NamedPatient recipients={offered(others)} id={patient} />
-        }
-      </CallResult>
-    </PageLayout>
+    <CallResult state={recipients}>
+      {(others) => <NamedPatient recipients={offered(others)} id={patient} />}
+    </CallResult>
   );
 }
 
@@ -44,16 +49,16 @@ interface FormProps {
 
 function NamedPatient({ recipients, id }: FormProps & { id: string }) {
   const state = useCall('doctor.getPatientBanner', { patient: id, rightsFirst: true });
-  // The form reads the chart while the name loads, and nobody can use it before it names the patient.
+  // The form reads the chart while the name loads, and nobody can use it before the frame names the patient.
   const isUnnamed = state.kind === 'ready' && state.isPart === true;
   return (
     <CallResult state={state}>
-      {({ name, acts }) =>
+      {({ acts }) =>
         acts.includes('share') ? (
           <>
             {isUnnamed ? <Loading /> : null}
             <div class={isUnnamed ? undefined : 'stack'} hidden={isUnnamed}>
-              <DelegateForm recipients={recipients} named={{ id, name }} />
+              <DelegateForm recipients={recipients} patient={id} />
             </div>
           </>
         ) : (
@@ -66,15 +71,14 @@ function NamedPatient({ recipients, id }: FormProps & { id: string }) {
 
 function ChoosePatient() {
   const choose = (id: string): void => {
-    if (id !== '') navigate(`/doctor/delegations/new?patient=${id}`);
+    if (id !== '') navigate(`/doctor/patients/${id}/shares/new`);
   };
   return <PatientPicker patient="" onChange={choose} isOwnOnly />;
 }
 
-function DelegateForm({ recipients, named }: FormProps & { named: { id: string; name: string } }) {
+function DelegateForm({ recipients, patient }: FormProps & { patient: string }) {
   const delegate = useAction('doctor.share', { change: location.href });
   const [done, setDone] = useState<SharedProps>();
-  const patient = named.id;
   if (done !== undefined) return <Shared {...done} />;
   const share = async (input: ShareInput, recipientName: string): Promise<boolean> => {
     const result = await delegate.run({ ...input, patient });
@@ -91,11 +95,7 @@ function DelegateForm({ recipients, named }: FormProps & { named: { id: string; 
       isBusy={delegate.isRunning}
       status={<ActionStatus of={delegate} working={t('doctor.delegate.working')} />}
       cancelTo={`/doctor/patients/${patient}`}
-    >
-      <h2>
-        <Literal>{personNameText(named.name, named.id)}</Literal>
-      </h2>
-    </ShareForm>
+    />
   );
 }
 
@@ -114,8 +114,8 @@ function Shared({ patient, name }: SharedProps) {
           <Link to={`/doctor/patients/${patient}`} kind="primary">
             {t('entry.back')}
           </Link>
-          <Link to="/doctor/delegations" kind="secondary">
-            {t('doctor.delegations.title')}
+          <Link to={`/doctor/patients/${patient}/shares`} kind="secondary">
+            {t('doctor.shares.title')}
           </Link>
         </div>
       </Notice>

@@ -43,7 +43,7 @@ export function Page({ parameters: { patient } }: PageProps) {
       isWide
       actions={
         <Link
-          to={`/doctor/delegations/new${patient === undefined ? '' : `?patient=${patient}`}`}
+          to={patient === undefined ? '/doctor/delegations/new' : `/doctor/patients/${patient}/shares/new`}
           kind="primary"
         >
           {t('doctor.delegate.title')}

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import {
   EmptyState,
   fieldErrorIf,
+  FocusOnMount,
   Link,
   Notice,
   PageLayout,
@@ -11,6 +12,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { currentQuery } from '../../router/location.ts';
+import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { RequestRecipient } from '../../worker/doctor/requests.ts';
@@ -19,21 +21,49 @@ import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
+import { backToChart, chartLocation } from '../record/chart-location.ts';
 import { PatientPicker } from './patient-picker.tsx';
 
-/** Asks a patient, or one of the patient's doctors, to share records. */
-export function Page() {
+/** Asks a patient, or one of the patient's doctors, to share her record. */
+export function Page({ parameters: { grant } }: PageProps) {
+  return grant === undefined ? <NewRequest /> : <AskForMore grant={grant} />;
+}
+
+/** In a share's frame, the patient is known, and its issuer is the likeliest person to ask. */
+function AskForMore({ grant }: { grant: string }) {
+  const state = useCall('doctor.getSharedGrant', { grant });
+  const [height, setHeight] = useState<number>();
+  return (
+    <PageLayout title={t('doctor.request.more')} back={backToChart(chartLocation({ grant }))}>
+      {height === undefined ? (
+        <CallResult state={state}>
+          {({ patient, issuer }) => <Asked patient={patient} name="" proposed={issuer} onSent={setHeight} />}
+        </CallResult>
+      ) : (
+        <Sent />
+      )}
+    </PageLayout>
+  );
+}
+
+const Sent = () => (
+  <FocusOnMount>
+    <Notice tone="good" title={t('doctor.request.done')}>
+      <p>
+        <Link to="/doctor/requests">{t('doctor.requests.title')}</Link>
+      </p>
+    </Notice>
+  </FocusOnMount>
+);
+
+function NewRequest() {
   const [patient, setPatient] = useState(() => new URLSearchParams(currentQuery.value).get('patient') ?? '');
   const [name, setName] = useState('');
   const [height, setHeight] = useState<number>();
   if (height !== undefined) {
     return (
       <PageLayout title={t('doctor.request.title')}>
-        <Notice tone="good" title={t('doctor.request.done')}>
-          <p>
-            <Link to="/doctor/requests">{t('doctor.requests.title')}</Link>
-          </p>
-        </Notice>
+        <Sent />
       </PageLayout>
     );
   }
@@ -58,6 +88,8 @@ interface About {
   patient: string;
   /** The name that the doctor enters for a patient identified only by a card. */
   name: string;
+  /** The person to ask, unless the doctor chooses another. */
+  proposed?: string;
   onSent: (height: number) => void;
 }
 
@@ -70,7 +102,9 @@ function Asked(about: About) {
 function AskForm(props: About & { asked: RequestRecipient[] }) {
   const form = useDraft(`request:${props.patient}`, { to: '', message: '' });
   const { message } = form.values;
-  const to = props.asked.find(({ id }) => id === form.values.to || props.asked.length === 1)?.id;
+  const to = props.asked.find(
+    ({ id }) => id === (form.values.to || props.proposed) || props.asked.length === 1,
+  )?.id;
   if (props.asked.length === 0) return <EmptyState title={t('doctor.request.nobody')} />;
   const check = (): FieldError[] => [
     ...fieldErrorIf(to === undefined, 'to', t('doctor.request.to.missing')),

@@ -6,15 +6,17 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { Registration } from '../desk/registration.tsx';
 import { AddMenu } from '../entry/add-menu.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
-import { chartLocation, formPath } from '../record/chart-location.ts';
+import { chartLocation, formPath, framedPage } from '../record/chart-location.ts';
 import { isStaff } from '../../state/session.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { LateEntriesNotice } from '../sharing/late-entries.tsx';
 import { CareTeams, ClosureNotice } from '../team/care-teams.tsx';
+import { EntryToReview, TasksLink, UrgentValues } from './pending-work.tsx';
 
-/** One patient's record: identity, current state and all entries. */
-export function Page({ parameters }: PageProps) {
-  const chart = chartLocation(parameters);
+/** The frame around every page about a patient in the user's care. */
+export function Page(props: PageProps) {
+  const chart = chartLocation(props.parameters);
+  const page = framedPage(props);
   const { patient } = chart.chartRef;
   // Load the identity separately, so that it appears at once however long the record is. The chart reports
   // any error.
@@ -28,20 +30,26 @@ export function Page({ parameters }: PageProps) {
     icon: 'urgent',
     to: formPath(chart.base, 'limits'),
   } as const;
-  const message = { label: t('record.message'), icon: 'message', to: `/doctor/messages/${patient}` } as const;
+  const message = { label: t('record.message'), icon: 'message', to: `${chart.base}/messages` } as const;
   const devices = { label: t('patient.devices.title'), icon: 'device', to: `${chart.base}/devices` } as const;
   const shares = { label: t('doctor.shares.title'), icon: 'share', to: `${chart.base}/shares` } as const;
+  const requests = {
+    label: t('doctor.requests.title'),
+    icon: 'administrative',
+    to: `${chart.base}/requests`,
+  } as const;
   const reload = (): void => {
     banner.reload();
     care.reload();
   };
   const actions = (
     <>
+      <TasksLink chart={chart} />
       <Link to={`${chart.base}?tab=timeline`} kind="secondary" icon="search">
         {t('doctor.patient.search')}
       </Link>
       {!may('share') ? null : (
-        <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary" icon="share">
+        <Link to={`${chart.base}/shares/new`} kind="secondary" icon="share">
           {t('doctor.patient.delegate')}
         </Link>
       )}
@@ -50,7 +58,7 @@ export function Page({ parameters }: PageProps) {
         items={[
           ...(may('message') ? [message] : []),
           ...(isFullDoctor ? [limits] : []),
-          ...(may('share') ? [shares] : []),
+          ...(may('share') ? [shares, requests] : []),
           ...(may('devices') ? [devices] : []),
           { label: t('design.print'), icon: 'print', onSelect: () => window.print() },
         ]}
@@ -69,19 +77,24 @@ export function Page({ parameters }: PageProps) {
   return (
     <div class="page is-wide">
       {/* The header already names the patient, so the title is visible only if the header failed to load. */}
-      <h1 tabIndex={-1} class={banner.kind === 'failed' ? undefined : 'hidden'}>
-        {t('doctor.patient.title')}
-      </h1>
+      {page ? null : (
+        <h1 tabIndex={-1} class={banner.kind === 'failed' ? undefined : 'hidden'}>
+          {t('doctor.patient.title')}
+        </h1>
+      )}
+      <UrgentValues chart={chart} entry={props.parameters['id']} />
       <PatientChart
         chart={chart}
         actions={actions}
+        page={page}
         isSummary={isSummary}
         isClosedDuplicate={care.kind === 'ready' && care.value.closure?.reason === 'duplicate'}
         notices={
           <>
             {isSummary ? <Notice tone="wait" {...titleAndText('team.summary')} /> : null}
             {care.kind === 'ready' ? <ClosureNotice care={care.value} /> : null}
-            {may('share') ? <LateEntriesNotice chart={chart} /> : null}
+            {may('share') && !page ? <LateEntriesNotice chart={chart} /> : null}
+            <EntryToReview chart={chart} entry={props.parameters['id']} />
           </>
         }
         tabs={[

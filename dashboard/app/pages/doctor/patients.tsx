@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import {
   Chips,
   CommitNotice,
@@ -12,6 +12,7 @@ import {
 import { IncompleteNotice } from '../alerts/incomplete-notice.tsx';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
+import { isSearchAsked, patientQuery, setPatientQuery } from '../../state/patient-query.ts';
 import { isReceptionist, isStaff } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useCommit } from '../../state/use-confirmation.ts';
@@ -46,17 +47,17 @@ export function Page() {
   const teams = valueOf(ownTeams) ?? [];
   const isLoading = [...sources, ownTeams].some(({ kind }) => kind === 'loading');
   const { height, onDone } = useCommit(patients.reload);
-  const [query, setQuery] = useState('');
+  const query = patientQuery();
+  useFocusOnSearch();
   const address = new URLSearchParams(currentQuery.value);
   const isSearching = query.trim() !== '';
   const choices = filterChoices(patients, teams);
   const wanted = address.get('filter') ?? onlyWard(rows);
   const filter = (isSearching ? undefined : choices.find(({ value }) => value === wanted)?.value) ?? 'all';
-  const choose = (next: PatientFilter): void => {
-    setQuery('');
-    navigate(`/doctor/patients?filter=${next}`, 'replace');
-  };
+  const choose = (next: PatientFilter): void => navigate(`/doctor/patients?filter=${next}`, 'replace');
   const openPatient = (id: string): void => {
+    // Back would find the card, and open her again.
+    if (isWholeCard(query)) setPatientQuery('');
     const shared = rows.find((row) => row.id === id && row.shares.some(({ state }) => state === 'running'));
     navigate((shared && recordPath(shared)) ?? `/doctor/patients/${id}`);
   };
@@ -87,7 +88,7 @@ export function Page() {
           label={t('doctor.patients.search')}
           lengthMax={SCANNED_LENGTH_MAX}
           value={query}
-          onInput={setQuery}
+          onInput={setPatientQuery}
         />
         {choices.length === 1 ? null : (
           <Chips label={t('doctor.patients.filter')} choices={choices} value={filter} onChange={choose} />
@@ -129,6 +130,16 @@ export function Page() {
       )}
     </PageLayout>
   );
+}
+
+/** A search that began in the top bar goes on in this page's field. */
+function useFocusOnSearch(): void {
+  const isAsked = isSearchAsked.value;
+  useEffect(() => {
+    if (!isAsked) return;
+    isSearchAsked.value = false;
+    document.querySelector<HTMLElement>('main [name=patient-name]')?.focus();
+  }, [isAsked]);
 }
 
 /**

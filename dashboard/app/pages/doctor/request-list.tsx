@@ -109,7 +109,7 @@ function RequestItem({
           {request.isSealed && request.otherRole === 'researcher' ? null : (
             <Link
               kind="primary"
-              to={`/doctor/delegations/new?patient=${patient}&request=${request.id}&to=${other}`}
+              to={`/doctor/patients/${patient}/shares/new?request=${request.id}&to=${other}`}
             >
               {t('sharing.request.approve')}
             </Link>

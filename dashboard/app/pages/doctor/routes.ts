@@ -11,18 +11,35 @@ import {
 const page = routeFactory('doctor');
 const loadDesk = () => import('../desk/desk.tsx');
 const loadRegistration = () => import('../desk/patient-details.tsx');
+const loadShares = () => import('./delegations.tsx');
+const loadShareForm = () => import('./delegate.tsx');
+const loadRequests = () => import('./requests.tsx');
+const loadTasks = () => import('./patient-tasks.tsx');
+
+/** Creates the routes of a chart's frame, which is `frame` at `base`. */
+const frameFactory =
+  (base: string, frame: PageRoute['page']) =>
+  (path: string, title: PageRoute['title'], inner?: PageRoute['inner']): PageRoute => ({
+    ...page(base + path, title, frame),
+    isFrame: true,
+    inner,
+  });
+
+const inChart = frameFactory('/patients/:patient', () =>
+  isReceptionist() ? loadRegistration() : import('./patient-record.tsx'),
+);
+const inShare = frameFactory('/shared/:grant', () => import('./shared-record.tsx'));
 
 /** The pages that doctors share with nurses and receptionists. */
 const clinicianRoutes = [
   page('', 'doctor.home.title', () => (isReceptionist() ? loadDesk() : import('./home.tsx'))),
   page('/patients', 'doctor.patients.title', () => import('./patients.tsx')),
-  page('/patients/:patient', 'doctor.patient.title', () =>
-    isReceptionist() ? loadRegistration() : import('./patient-record.tsx'),
-  ),
+  inChart('', 'doctor.patient.title'),
+  inChart('/records/:id', 'doctor.record.title', loadRecordPage),
+  inChart('/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),
+  inChart('/series/:code', 'doctor.series.title', loadSeriesPage),
+  inChart('/tasks', 'doctor.tasks.title', loadTasks),
   page('/patients/:patient/registration', 'doctor.patient.title', loadRegistration),
-  page('/patients/:patient/records/:id', 'doctor.record.title', loadRecordPage),
-  page('/patients/:patient/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),
-  page('/patients/:patient/series/:code', 'doctor.series.title', loadSeriesPage),
   page('/desk', 'desk.title', loadDesk),
   page('/arrivals', 'desk.arrivals.title', () => import('../desk/arrivals.tsx')),
   page('/enrol', 'desk.enrol.title', () => import('../desk/enrol.tsx')),
@@ -35,17 +52,21 @@ const clinicianRoutes = [
 export const doctorRoutes: PageRoute[] = [
   ...clinicianRoutes.map((route): PageRoute => ({ ...route, isForStaff: true })),
   page('/cover', 'doctor.cover.title', () => import('./cover.tsx')),
-  page('/patients/:patient/devices', 'patient.devices.title', () => import('../patient/devices.tsx')),
-  page('/patients/:patient/shares', 'doctor.shares.title', () => import('./delegations.tsx')),
+  inChart('/messages', 'doctor.messages.title', loadMessagesPage),
+  inChart('/devices', 'patient.devices.title', () => import('../patient/devices.tsx')),
+  inChart('/shares', 'doctor.shares.title', loadShares),
+  inChart('/shares/new', 'doctor.delegate.title', loadShareForm),
+  inChart('/requests', 'doctor.requests.title', loadRequests),
   ...previewRoutes(page, '/patients/:patient'),
   page('/messages', 'doctor.messages.title', loadMessagesPage),
-  page('/messages/:person', 'doctor.messages.title', loadMessagesPage),
-  page('/requests', 'doctor.requests.title', () => import('./requests.tsx')),
+  page('/requests', 'doctor.requests.title', loadRequests),
   page('/requests/new', 'doctor.request.title', () => import('./new-request.tsx')),
-  page('/delegations', 'doctor.delegations.title', () => import('./delegations.tsx')),
-  page('/delegations/new', 'doctor.delegate.title', () => import('./delegate.tsx')),
-  page('/shared/:grant', 'doctor.granted.title', () => import('./shared-record.tsx')),
-  page('/shared/:grant/records/:id', 'doctor.record.title', loadRecordPage),
-  page('/shared/:grant/series/:code', 'doctor.series.title', loadSeriesPage),
+  page('/delegations', 'doctor.delegations.title', loadShares),
+  page('/delegations/new', 'doctor.delegate.title', loadShareForm),
+  inShare('', 'doctor.granted.title'),
+  inShare('/records/:id', 'doctor.record.title', loadRecordPage),
+  inShare('/series/:code', 'doctor.series.title', loadSeriesPage),
+  inShare('/tasks', 'doctor.tasks.title', loadTasks),
+  inShare('/request', 'doctor.request.more', () => import('./new-request.tsx')),
   page('/emergency', 'doctor.emergency.title', () => import('./emergency.tsx')),
 ];

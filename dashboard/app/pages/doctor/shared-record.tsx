@@ -13,33 +13,38 @@ import { CallResult } from '../common/call-result.tsx';
 import { exactMonthsText } from '../sharing/share-period.ts';
 import { UnsharedSections } from '../sharing/unshared-sections.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
-import { chartLocation } from '../record/chart-location.ts';
+import { chartLocation, framedPage } from '../record/chart-location.ts';
 import { issuerText, PrintButton, proxiesOf, Receipts, useOpenings } from '../record/receipts.tsx';
 import { ShareEndedNotice } from '../record/access-guard.tsx';
 import { WholeHistory } from '../record/measurements/latest-coverage.tsx';
 import { AddMenu } from '../entry/add-menu.tsx';
+import { EntryToReview, TasksLink, UrgentValues } from './pending-work.tsx';
 
 const PROXIES_NAMED_MAX = 10;
 
 /**
- * A shared record of another doctor's patient. It is opened through the institutions, and each opening has a
+ * The frame around the shared record of another doctor's patient. It is opened through the institutions, and each opening has a
  * receipt.
  */
-export function Page({ parameters }: PageProps) {
+export function Page(props: PageProps) {
+  const { parameters, children } = props;
   const state = useCall('doctor.getSharedGrant', { grant: parameters['grant'] ?? '' });
   const share = state.kind === 'ready' ? state.value : undefined;
+  const isRunning = share?.state === 'running';
   return (
     <div class="page is-wide">
       {/* While the share is active, the chart's header names the patient. */}
-      <h1 tabIndex={-1} class={share?.state === 'running' ? 'hidden' : undefined}>
-        {share === undefined ? t('doctor.granted.title') : patientNameText(share.person, share.patient)}
-      </h1>
-      <CallResult state={state}>{(ready) => <Share share={ready} />}</CallResult>
+      {children && isRunning ? null : (
+        <h1 tabIndex={-1} class={isRunning ? 'hidden' : undefined}>
+          {share === undefined ? t('doctor.granted.title') : patientNameText(share.person, share.patient)}
+        </h1>
+      )}
+      <CallResult state={state}>{(ready) => <Share share={ready} frame={props} />}</CallResult>
     </div>
   );
 }
 
-function Share({ share }: { share: SharedChartView }) {
+function Share({ share, frame }: { share: SharedChartView; frame: PageProps }) {
   const { id: grant, patient, others, treatment } = share;
   const chart = { ...chartLocation({ grant, patient }), treatment };
   const categories = [...new Set([share, ...others].flatMap((one) => one.categories))];
@@ -52,6 +57,8 @@ function Share({ share }: { share: SharedChartView }) {
   // An opening may rest on any of several shares, and a long list would not fit. The receipts then name the proxies.
   const areProxiesNamed = others.length === 0 && proxies.length <= PROXIES_NAMED_MAX;
   const firstWhole = [share, ...others].find(({ isWholeHistory }) => isWholeHistory);
+  const entry = frame.parameters['id'];
+  const askForMore = <Link to={`${chart.base}/request`}>{t('doctor.request.more')}</Link>;
   const terms = (
     <div class="share-terms">
       {[share, ...others].map((one) => (
@@ -63,7 +70,9 @@ function Share({ share }: { share: SharedChartView }) {
         />
       ))}
       {isRunning ? (
-        <UnsharedSections categories={categories} patient={{ born: share.person.born, sex: share.sex }} />
+        <UnsharedSections categories={categories} patient={{ born: share.person.born, sex: share.sex }}>
+          {askForMore}
+        </UnsharedSections>
       ) : null}
     </div>
   );
@@ -71,12 +80,20 @@ function Share({ share }: { share: SharedChartView }) {
     <WholeHistory.Provider
       value={[share, ...others].flatMap((one) => (one.isWholeHistory ? one.categories : []))}
     >
+      <UrgentValues {...{ chart, entry }} />
       <PatientChart
         chart={chart}
         categories={categories}
-        notices={terms}
+        page={framedPage(frame)}
+        notices={
+          <>
+            {terms}
+            <EntryToReview {...{ chart, entry }} />
+          </>
+        }
         actions={
           <>
+            <TasksLink chart={chart} />
             <Link to={`${chart.base}?tab=timeline`} kind="secondary" icon="search">
               {t('doctor.patient.search')}
             </Link>
@@ -91,7 +108,11 @@ function Share({ share }: { share: SharedChartView }) {
   ) : (
     <>
       {terms}
-      <ShareEndedNotice />
+      <ShareEndedNotice>
+        <Link to={`/doctor/requests/new?patient=${patient}`} kind="secondary">
+          {t('doctor.no-access.ask')}
+        </Link>
+      </ShareEndedNotice>
       {consultPanel()}
     </>
   );

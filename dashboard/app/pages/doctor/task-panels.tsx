@@ -101,7 +101,7 @@ function UnreadRows({ count }: { count: number }) {
       {state.value.map(({ id, name, unread, timeMs }) => (
         <ListRow
           key={id}
-          to={`/doctor/messages/${id}`}
+          to={`/doctor/patients/${id}/messages`}
           icon="message"
           title={<Literal>{personNameText(name, id)}</Literal>}
           time={<Ago atMs={timeMs} />}
@@ -113,7 +113,8 @@ function UnreadRows({ count }: { count: number }) {
   );
 }
 
-function CorrectionRows() {
+/** `only` limits the rows to one patient, by hex id. */
+export function CorrectionRows({ only }: { only?: string }) {
   const state = useCall('doctor.listCorrections', undefined);
   if (state.kind === 'failed')
     return (
@@ -123,17 +124,19 @@ function CorrectionRows() {
     );
   return (
     <>
-      {(state.kind === 'ready' ? state.value : []).map(({ patient, name, record, category, timeMs }) => (
-        <ListRow
-          key={record}
-          to={`/doctor/patients/${patient}/records/${record}`}
-          icon="note"
-          title={<Literal>{personNameText(name, patient)}</Literal>}
-          time={<Ago atMs={timeMs} />}
-        >
-          <Tag tone="busy">{t('contact.correction', { category: categoryName(category) })}</Tag>
-        </ListRow>
-      ))}
+      {(state.kind === 'ready' ? state.value : [])
+        .filter(({ patient }) => patient === (only ?? patient))
+        .map(({ patient, name, record, category, timeMs }) => (
+          <ListRow
+            key={record}
+            to={`/doctor/patients/${patient}/records/${record}`}
+            icon="note"
+            title={<Literal>{personNameText(name, patient)}</Literal>}
+            time={<Ago atMs={timeMs} />}
+          >
+            <Tag tone="busy">{t('contact.correction', { category: categoryName(category) })}</Tag>
+          </ListRow>
+        ))}
     </>
   );
 }

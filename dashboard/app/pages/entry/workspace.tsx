@@ -5,11 +5,11 @@ import type { ComponentChildren, ComponentType } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Button, FocusOnMount, Literal, Loading, Notice } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { currentQuery, navigate } from '../../router/location.ts';
+import { currentPath, currentQuery, frameLinks, navigate } from '../../router/location.ts';
 import { connectionState } from '../../state/network.ts';
 import { NotLoaded } from '../common/load-failure.tsx';
 import { FormHeading } from '../common/draft-form.tsx';
-import { chartPath, type ChartLocation } from '../record/chart-location.ts';
+import type { ChartLocation } from '../record/chart-location.ts';
 import {
   CHART_FORMS,
   isChartFormKind,
@@ -29,27 +29,74 @@ export interface OpenForm {
   close: () => void;
 }
 
+const FORM_PARAMETERS = ['form', 'record', 'row'];
+
 /** Reads `?form=`, `&record=` and `&row=`. Call it in a component that stays mounted while forms open and close. */
 export function useOpenForm(chart: ChartLocation): OpenForm | undefined {
-  const query = new URLSearchParams(currentQuery.value);
-  const kind = query.get('form') ?? '';
-  const record = query.get('record') ?? '';
-  const row = query.get('row') ?? '';
-  const key = isChartFormKind(kind) ? `${kind} ${record}${row}` : '';
-  const visit = useRef({ key, isFromChart: false, opener: null as Element | null });
+  const path = currentPath.value;
+  const [kind = '', record = '', row = ''] = FORM_PARAMETERS.map(
+    (name) => new URLSearchParams(currentQuery.value).get(name) ?? '',
+  );
+  const asked = isChartFormKind(kind) ? `${kind} ${record}${row}` : '';
+  // A form that has followed links is in several history entries. Once it is closed, Back must not open it again.
+  const closed = useRef<string>(undefined);
+  const isClosed = asked === closed.current;
+  const key = isClosed ? '' : asked;
+  const visit = useRef({ key, path, isFromChart: false, hasMoved: false, opener: null as Element | null });
   const before = visit.current;
   if (before.key !== key) {
-    const isFromChart = before.key === '';
-    visit.current = { key, isFromChart, opener: isFromChart ? document.activeElement : before.opener };
-  }
+    const isFirst = before.key === '';
+    const opener = isFirst ? document.activeElement : before.opener;
+    visit.current = { key, path, isFromChart: isFirst && before.path === path, hasMoved: false, opener };
+  } else if (before.path !== path) visit.current = { ...before, path, isFromChart: false, hasMoved: true };
   useLayoutEffect(() => {
     if (key === '' && before.key !== '') returnFocus(visit.current.opener);
   }, [key]);
-  if (!isChartFormKind(kind)) return undefined;
-  // Closing pops the history entry that opened the form, so that Back then leaves the chart.
-  const close = (): void =>
-    visit.current.isFromChart ? history.back() : navigate(chartPath(chart), 'replace');
+  useLayoutEffect(() => {
+    if (isClosed) navigate(addressWithoutForm(), 'replace');
+  }, [isClosed]);
+  useLayoutEffect(() => {
+    // A patient's pages, and a preview's, have no frame around them.
+    if (chart.reader !== 'doctor' && chart.chartRef.grant === undefined) return undefined;
+    const adjust = (url: URL): void => {
+      if (url.searchParams.has('form')) closed.current = undefined;
+      keepFormInFrame(url, chart.base);
+    };
+    frameLinks.adjust = adjust;
+    return () => {
+      if (frameLinks.adjust === adjust) frameLinks.adjust = undefined;
+    };
+  }, [chart.base]);
+  if (isClosed || !isChartFormKind(kind)) return undefined;
+  const close = (): void => {
+    // Pop the history entry that opened the form, so that Back then leaves the page.
+    if (visit.current.isFromChart) return history.back();
+    if (visit.current.hasMoved) closed.current = key;
+    navigate(addressWithoutForm(), 'replace');
+  };
   return { key, form: CHART_FORMS[kind], record, row, close };
+}
+
+function addressWithoutForm(): string {
+  const url = new URL(location.href);
+  for (const name of [...FORM_PARAMETERS, 'tab']) url.searchParams.delete(name);
+  return url.href;
+}
+
+/** Changes a link within the chart at `base`, so that the page stays when a form opens, and the form when a page opens. */
+function keepFormInFrame(url: URL, base: string): void {
+  if (!`${url.pathname}/`.startsWith(`${base}/`) || url.pathname.includes('/sharing/preview/')) return;
+  const { searchParams: query } = url;
+  const here = new URLSearchParams(location.search);
+  if (!query.has('form')) {
+    // A form that covers the chart would cover the link's page too. It closes, and its draft stays.
+    if (document.querySelector('.workspace.is-beside') === null) return;
+    for (const [name, value] of here) if (FORM_PARAMETERS.includes(name)) query.set(name, value);
+  } else if (!query.has('record') && location.pathname !== base) {
+    // A form that changes an entry opens beside the chart instead, which will show the result.
+    url.pathname = location.pathname;
+    for (const [name, value] of here) if (!FORM_PARAMETERS.includes(name)) query.set(name, value);
+  }
 }
 
 /** The same breakpoint as in `workspace.css`. */
@@ -135,7 +182,8 @@ function Content({ chart, open: { form, record, row, close } }: { chart: ChartLo
     if (!mayReopen) return;
     // A link to this form changes no address, so the router would leave the confirmation in place.
     const reopen = ({ target }: MouseEvent): void => {
-      if (target instanceof Element && target.closest('a')?.href === location.href) addAnother();
+      const link = target instanceof Element ? target.closest('a') : null;
+      if (link?.search === `?form=${new URLSearchParams(location.search).get('form')}`) addAnother();
     };
     document.addEventListener('click', reopen);
     return () => document.removeEventListener('click', reopen);

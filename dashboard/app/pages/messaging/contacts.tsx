@@ -23,7 +23,7 @@ export function ContactsPage() {
             <Panel>
               <ul class="lines">
                 {people.map((row) => (
-                  <Person key={row.id} row={row} to={`/doctor/messages/${row.id}`} />
+                  <Person key={row.id} row={row} to={`/doctor/patients/${row.id}/messages`} />
                 ))}
               </ul>
             </Panel>

@@ -11,7 +11,6 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { PhoneNumber } from '../../design/phone-number.tsx';
-import { RecordBanner } from '../record/record-banner.tsx';
 import { formPath, type ChartLocation } from '../record/chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { MessageForm } from './message-form.tsx';
@@ -40,7 +39,6 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
       title={isDoctor && conversation ? t('contact.with', { name }) : t('contact.title')}
       lead={isDoctor ? undefined : t('contact.urgent.patient')}
     >
-      {isDoctor ? <RecordBanner patient={person} /> : null}
       {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
         <CallResult state={state}>
           {(ready) => (
@@ -74,7 +72,7 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
       {conversation === undefined ? null : conversation.isOpen ? (
         <MessageForm
           person={person}
-          patient={chart.chartRef.patient}
+          patient={isDoctor ? '' : chart.chartRef.patient}
           role={isDoctor ? 'doctor' : 'patient'}
           answers={conversation.messages.at(-1)?.id ?? null}
           onSent={onChange}

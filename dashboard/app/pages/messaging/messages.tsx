@@ -6,7 +6,7 @@ import { lastPerson } from '../../state/session.ts';
 
 /** A doctor's list of conversations, or one conversation. A patient has only one, whichever doctor the address names. */
 export function Page({ parameters }: PageProps) {
-  const person = lastPerson.value?.role === 'doctor' ? parameters['person'] : '';
+  const person = lastPerson.value?.role === 'doctor' ? parameters['patient'] : '';
   const chart = chartLocation(parameters);
   return person === undefined ? (
     <ContactsPage />

@@ -26,7 +26,6 @@ import { useConfirmation } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { PageProps } from '../../router/route.ts';
 import { backToChart, chartLocation } from '../record/chart-location.ts';
-import { RecordBanner } from '../record/record-banner.tsx';
 import { textFor } from './ward-text.ts';
 
 const STATUS_POLL_MS = 10_000;
@@ -59,7 +58,6 @@ export function Page({ parameters }: PageProps) {
       lead={textFor(patient, 'patient.devices.lead')}
       {...(isDoctor && { back: backToChart(chart) })}
     >
-      {isDoctor ? <RecordBanner patient={patient} /> : null}
       <CommitNotice height={height} />
       {isOffered.current ? (
         <ConnectApp

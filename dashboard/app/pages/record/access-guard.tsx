@@ -39,8 +39,8 @@ export function RecordAccessGuard<T>(props: {
   return <CallResult state={state}>{children}</CallResult>;
 }
 
-export function ShareEndedNotice() {
-  return <EmptyState {...titleAndText('doctor.granted.over')} />;
+export function ShareEndedNotice({ children }: { children?: ComponentChildren }) {
+  return <EmptyState {...titleAndText('doctor.granted.over')}>{children}</EmptyState>;
 }
 
 function NotTheGuardian() {

@@ -11,7 +11,7 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { chartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
-import { ChartBanner } from './record-banner.tsx';
+import { ChartBanner, useFrameBanner } from './record-banner.tsx';
 import { ResourceTitle, TaggedValue } from './resource-row.tsx';
 
 const TEXT_LENGTH_MAX = 300;
@@ -23,6 +23,7 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('record.encryptedView', { ...chart.chartRef, record: id });
   const readable = useCall('record.recordView', { ...chart.chartRef, record: id });
   useReportedView(chart.chartRef, readable);
+  useFrameBanner(readable);
   return (
     <PageLayout title={t('record.node.title')} lead={t('record.node.lead')} isWide>
       <RecordAccessGuard state={state} chart={chart}>

@@ -1,8 +1,16 @@
 import './chart.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
-import { GapNotice, outdatedOf, OutdatedResult, ProofStatus, Tabs } from '../../design/index.ts';
+import { useRef, useState } from 'preact/hooks';
+import {
+  GapNotice,
+  outdatedOf,
+  OutdatedResult,
+  PageLayout,
+  ProofStatus,
+  TabList,
+  Tabs,
+} from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
 import { useReportedView } from '../../state/use-reported-view.ts';
@@ -26,9 +34,9 @@ import { LatestCoverage } from './measurements/latest-coverage.tsx';
 import { LatestResults } from './measurements/latest-results.tsx';
 import { ObservationTable } from './measurements/observation-table.tsx';
 import { ResultLetters } from './measurements/result-letters.tsx';
-import { ChartBanner, RecordBanner } from './record-banner.tsx';
+import { ChartBanner, FrameBanner, RecordBanner, type PageBanner } from './record-banner.tsx';
 import { RECORDS_PER_PAGE } from './record-rows.tsx';
-import { showsBanner, type ChartLocation } from './chart-location.ts';
+import { chartPath, showsBanner, type ChartLocation } from './chart-location.ts';
 import { FilteredRecords, RecordList } from './record-list.tsx';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { UnopenedNote } from './unopened-note.tsx';
@@ -58,6 +66,8 @@ interface PatientChartProps {
   isClosedDuplicate?: boolean;
   /** Buttons in the header. */
   actions?: ComponentChildren;
+  /** A page in the place of the tabs' content. With `hasBanner`, it calls `useFrameBanner`. */
+  page?: { content: ComponentChildren; hasBanner: boolean } | undefined;
 }
 
 /** A patient's chart. The same view serves the patient, doctors, guardians and colleagues with a share. */
@@ -69,30 +79,126 @@ export function PatientChart(props: PatientChartProps) {
   return <Workspace key={open.key} {...{ chart, open, banner }} />;
 }
 
+/** The frame: the banner with its actions, the tabs or a page in their place, and the open form. */
 function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
-  const { chart, open, categories, tabs = [], isSummary = false } = props;
+  const { chart, open, page } = props;
   const [isWhole, setWhole] = useState(false);
   useWatchedChart(chart.chartRef);
-  const state = useCall('record.getKeyInformation', { ...chart.chartRef, ...(isWhole && { isWhole }) });
+  // A link to an entry or a trend must open nothing else.
+  const isRead = useRef(false);
+  isRead.current ||= page?.hasBanner !== true;
+  const input = { ...chart.chartRef, ...(isWhole && { isWhole }) };
+  const state = useCall('record.getKeyInformation', input, isRead.current);
   useReportedView(chart.chartRef, state);
-  useOfflineForms(chart, state.kind === 'ready');
-  const calls = useOverviewCalls(chart, state, !isSummary);
-  const isLong = useIsReadingLongLog(state);
-  const letters = state.kind === 'ready' ? state.value.resultLetters : undefined;
-  const kind = (id: string) =>
-    isSummary || categories?.includes(id) === false
-      ? []
-      : [{ id, label: categoryName(id), content: () => <Category {...{ chart, id, letters, ...calls }} /> }];
-  const timeline = (view: KeyInformationView) => () => <Timeline {...props} view={view} />;
-  const banner = state.kind === 'ready' ? bannerOf(state.value, props.loadingBanner) : props.loadingBanner;
-  const link = tabLink(new URLSearchParams(currentQuery.value));
+  const [ofPage, setOfPage] = useState<PageBanner>();
+  const isWholeView = state.kind === 'ready' && !state.isPart;
+  // The banner of a page that was left follows no change.
+  if (ofPage && isWholeView && !page?.hasBanner) setOfPage(undefined);
+  const { banner, outdated } = newestBanner(state, ofPage, props);
+  useOfflineForms(chart, state.kind === 'ready' || ofPage?.banner !== undefined);
   const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
     <>
-      <OutdatedResult.Provider value={outdatedOf(state)}>
+      <OutdatedResult.Provider value={outdated}>
         {banner === undefined ? null : <ChartHeader {...{ banner, chart }} actions={props.actions} />}
       </OutdatedResult.Provider>
       {props.notices}
+      {page === undefined ? (
+        <ChartTabs {...props} {...{ state, isWhole }} onWhole={() => setWhole(true)} />
+      ) : isRefused ? (
+        <PageLayout title={t('doctor.patient.title')}>
+          <RecordAccessGuard state={state} chart={chart}>
+            {() => null}
+          </RecordAccessGuard>
+        </PageLayout>
+      ) : (
+        <div class="tabs chart-page">
+          {banner === undefined ? null : (
+            <TabList label={t('record.parts')} tabs={tabNames(props)} onChoose={(id) => openTab(chart, id)} />
+          )}
+          <FrameBanner.Provider value={setOfPage}>{page.content}</FrameBanner.Provider>
+        </div>
+      )}
+      {open === undefined || isRefused ? null : (
+        <Workspace
+          key={open.key}
+          {...{ chart, open }}
+          name={showsBanner(chart) ? banner?.name : undefined}
+          banner={
+            <OutdatedResult.Provider value={outdated}>
+              {banner && <ChartBanner {...{ banner, chart }} />}
+            </OutdatedResult.Provider>
+          }
+        />
+      )}
+    </>
+  );
+}
+
+/** The banner that came with the page, or else the chart's own, or else the patient's name alone. */
+function newestBanner(
+  state: CallState<KeyInformationView>,
+  ofPage: PageBanner | undefined,
+  { page, loadingBanner }: PatientChartProps,
+): PageBanner {
+  if (ofPage?.banner && (page?.hasBanner || state.kind !== 'failed')) return ofPage;
+  if (state.kind === 'ready')
+    return { banner: bannerOf(state.value, loadingBanner), outdated: outdatedOf(state) };
+  const hasFailed =
+    page !== undefined && (state.kind === 'failed' || (page.hasBanner && ofPage !== undefined));
+  return {
+    banner: hasFailed && loadingBanner ? { ...loadingBanner, gap: 'unread' } : loadingBanner,
+    outdated: undefined,
+  };
+}
+
+/** The chart's tabs, in order. */
+function tabNames({ categories, isSummary, tabs = [] }: PatientChartProps): { id: string; label: string }[] {
+  const kind = (id: string) =>
+    isSummary || categories?.includes(id) === false ? [] : [{ id, label: categoryName(id) }];
+  return [
+    { id: 'holds', label: t('record.holds') },
+    ...kind('laboratory'),
+    { id: 'timeline', label: t('record.timeline') },
+    ...kind('document'),
+    ...tabs,
+  ];
+}
+
+/** The history's state names the tab too, so that `Tabs` does not move the focus into its first field. */
+const openTab = (chart: ChartLocation, id: string): void =>
+  navigate(`${chartPath(chart)}?tab=${id}`, 'push', id);
+
+type ChartTabsProps = PatientChartProps & {
+  state: CallState<KeyInformationView>;
+  isWhole: boolean;
+  onWhole: () => void;
+};
+
+function ChartTabs(props: ChartTabsProps) {
+  const { chart, categories, state, isWhole, onWhole, isSummary = false } = props;
+  const calls = useOverviewCalls(chart, state, !isSummary);
+  const isLong = useIsReadingLongLog(state);
+  const link = tabLink(new URLSearchParams(currentQuery.value));
+  const contentOf = (id: string, keyInformation: KeyInformationView): ComponentChildren => {
+    if (id === 'timeline') return <Timeline {...props} view={keyInformation} />;
+    if (id !== 'holds')
+      return <Category {...{ chart, id }} latest={calls.latest} letters={keyInformation.resultLetters} />;
+    if (isSummary) return <ChartKeyInformation chart={chart} view={keyInformation} />;
+    return (
+      <>
+        <Overview {...{ chart, categories, keyInformation, ...calls }} onCheck={onWhole} />
+        <UnopenedNote count={keyInformation.unopened} onOpen={onWhole} />
+        {isWhole && mayCheck(chart, keyInformation) && !keyInformation.checkpoint ? (
+          <p class="soft small" role="status">
+            {t('record.checkpoint.checked')}
+          </p>
+        ) : null}
+      </>
+    );
+  };
+  return (
+    <>
       <RecordAccessGuard state={state} chart={chart}>
         {(keyInformation) =>
           keyInformation.outage ? (
@@ -116,33 +222,10 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
               <Tabs
                 label={t('record.parts')}
                 link={link}
-                tabs={[
-                  {
-                    id: 'holds',
-                    label: t('record.holds'),
-                    content: () =>
-                      isSummary ? (
-                        <ChartKeyInformation chart={chart} view={keyInformation} />
-                      ) : (
-                        <>
-                          <Overview
-                            {...{ chart, categories, keyInformation, ...calls }}
-                            onCheck={() => setWhole(true)}
-                          />
-                          <UnopenedNote count={keyInformation.unopened} onOpen={() => setWhole(true)} />
-                          {isWhole && mayCheck(chart, keyInformation) && !keyInformation.checkpoint ? (
-                            <p class="soft small" role="status">
-                              {t('record.checkpoint.checked')}
-                            </p>
-                          ) : null}
-                        </>
-                      ),
-                  },
-                  ...kind('laboratory'),
-                  { id: 'timeline', label: t('record.timeline'), content: timeline(keyInformation) },
-                  ...kind('document'),
-                  ...tabs,
-                ]}
+                tabs={tabNames(props).map((tab) => ({
+                  content: () => contentOf(tab.id, keyInformation),
+                  ...tab,
+                }))}
               />
             </ListedUnreadable.Provider>
           )
@@ -151,18 +234,6 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
       {isLong ? (
         <NewestRecords input={{ ...chart.chartRef, count: RECORDS_PER_PAGE }} base={chart.base} />
       ) : null}
-      {open === undefined || isRefused ? null : (
-        <Workspace
-          key={open.key}
-          {...{ chart, open }}
-          name={showsBanner(chart) ? banner?.name : undefined}
-          banner={
-            <OutdatedResult.Provider value={outdatedOf(state)}>
-              {banner && <ChartBanner {...{ banner, chart }} />}
-            </OutdatedResult.Provider>
-          }
-        />
-      )}
     </>
   );
 }

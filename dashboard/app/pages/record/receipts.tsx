@@ -11,16 +11,6 @@ import { personNameText } from '../common/name-text.ts';
 export const issuerText = ({ issuer, issuerName, patient, person }: SharedGrant): string =>
   personNameText(issuer === patient ? person.name : issuerName, issuer);
 
-/**
- * Shown below every page of a share: what has been opened so far. In print it also names the share, the
- * reader and the time.
- */
-export function ShareReceipts({ grant }: { grant: string }) {
-  const share = useCall('doctor.getSharedGrant', { grant });
-  const opened = useOpenings(grant);
-  return share.kind === 'ready' ? <Receipts share={share.value} opened={opened} /> : null;
-}
-
 /** The openings under a share since the sign-in. Undefined until there is one. */
 export function useOpenings(grant: string, isWanted = true): OpeningReceipts | undefined {
   const state = useCall('doctor.watchOpenings', { grant }, isWanted);
@@ -31,7 +21,7 @@ export function useOpenings(grant: string, isWanted = true): OpeningReceipts | u
 export const proxiesOf = (opened: OpeningReceipts | undefined): string[] =>
   [...new Set(opened?.receipts.flatMap(({ institutions }) => institutions))].toSorted();
 
-/** `ShareReceipts` for a page that has loaded the share and its openings itself. */
+/** Shown below every page of a share: what has been opened so far. In print it also names the share, the reader and the time. */
 export function Receipts(props: {
   share: SharedGrant;
   opened: OpeningReceipts | undefined;

@@ -35,10 +35,9 @@ import { UncheckedList } from './measurements/unchecked-list.tsx';
 import { ResourceTags, ResourceTitle, resourceTitleText, TaggedValue } from './resource-row.tsx';
 import { EraseRecord, ErasureOutcome } from './erase-record.tsx';
 import { WithholdRecord } from './withhold-record.tsx';
-import { ChartBanner } from './record-banner.tsx';
+import { ChartBanner, useFrameBanner } from './record-banner.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
-import { ShareReceipts } from './receipts.tsx';
 import { chartLocation, type ChartLocation } from './chart-location.ts';
 import { backToResults } from './last-search.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
@@ -62,6 +61,7 @@ export function Page({ parameters }: PageProps) {
   if (!isErasing || current.kind !== 'failed') shown.current = current;
   const state = shown.current;
   useReportedView(chart.chartRef, state);
+  useFrameBanner(state);
   const [erasure, setErasure] = useState<{ record: string; result: ErasureView }>();
   if (erasure !== undefined && erasure.record === parameters['id'])
     return (
@@ -82,7 +82,6 @@ export function Page({ parameters }: PageProps) {
           />
         )}
       </RecordAccessGuard>
-      {chart.chartRef.grant === undefined ? null : <ShareReceipts grant={chart.chartRef.grant} />}
     </PageLayout>
   );
 }
@@ -151,7 +150,7 @@ function Opened({
       {record.summary === null ? null : <PatientSummarySheet summary={record.summary} isAlone={false} />}
       <div class="actions">
         {chart.reader === 'doctor' && !isStaff() && RESULT_TYPES.has(read?.type) ? (
-          <Link kind="secondary" icon="message" to={`/doctor/messages/${chart.chartRef.patient}`}>
+          <Link kind="secondary" icon="message" to={`${base}/messages`}>
             {t('record.message')}
           </Link>
         ) : null}

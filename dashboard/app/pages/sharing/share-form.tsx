@@ -61,8 +61,6 @@ interface ShareFormProps {
   /** The patient's hex id. Empty for a patient's own record, and while a doctor has not chosen one. */
   patient: string;
   recipients: PeopleChoices;
-  /** Shows or asks for the patient, when the user is sharing somebody else's record. */
-  children?: ComponentChildren;
   /** Resolves to whether the share was made. */
   onShare: (input: ShareInput, recipientName: string) => Promise<boolean>;
   isBusy: boolean;
@@ -118,7 +116,6 @@ export function ShareForm(props: ShareFormProps) {
       {request === undefined ? null : <RequestMessage id={request} />}
       <div class="share-form">
         <div class="stack">
-          {props.children}
           {request !== undefined && named !== undefined ? null : (
             <Recipient people={recipients} finder={finder} values={values} set={set} nowMs={nowMs} />
           )}

@@ -16,12 +16,12 @@ export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { reader, base } = chartLocation({ patient });
   const [kind, to, request] = share.split('_');
-  const query = Object.entries({ patient: reader === 'doctor' ? patient : '', to, request })
+  const query = Object.entries({ to, request })
     .flatMap(([name, value]) => (value ? `${name}=${value}` : []))
     .join('&');
   const [list, form] =
     reader === 'doctor'
-      ? [`${base}/shares`, '/doctor/delegations/new']
+      ? [`${base}/shares`, `${base}/shares/new`]
       : [`${base}/sharing`, `${base}/sharing/new`];
   // A reload or a lock forgets the planned share. The form still has its draft.
   if (kind === PLANNED_SHARE && chart.chartRef.preview?.share === share)

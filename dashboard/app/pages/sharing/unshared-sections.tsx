@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { ageInYears, unsharedSections } from '#client/clinical';
 import { categoryName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
@@ -23,9 +24,12 @@ function mayBePregnant({ born, sex }: Patient): boolean {
 export function UnsharedSections({
   categories,
   patient,
+  children,
 }: {
   categories: readonly string[];
   patient?: Patient;
+  /** A link that follows the names. A share that lacks no category may still lack months. */
+  children?: ComponentChildren;
 }) {
   const names = [
     ...RECORDS.filter((one) => !categories.includes(one)).map(categoryName),
@@ -33,7 +37,10 @@ export function UnsharedSections({
   ];
   if (!categories.includes('survey'))
     names.push(patient && mayBePregnant(patient) ? t('sharing.sections.survey') : categoryName('survey'));
-  return names.length === 0 ? null : (
-    <p class="soft small">{t('sharing.sections.unshared', { names: listText(names) })}</p>
+  return names.length === 0 && !children ? null : (
+    <p class="soft small">
+      {names.length === 0 ? null : t('sharing.sections.unshared', { names: listText(names) })}
+      {children && <span class="no-print"> {children}</span>}
+    </p>
   );
 }

@@ -45,6 +45,8 @@ export interface WorklistView {
   hidden?: HiddenAlert[];
   ending?: EndingCare[];
   endingDevices?: (ListedChart & { device: string; untilMs: number; hasEnded: boolean })[];
+  /** The items that have pages of their own, so that a patient's frame can lead to them. */
+  waiting?: { patient: string; kind: 'message' | 'request' | 'correction' | 'referral' }[];
   /** The duplicates whose merge is unfinished. */
   merges?: ListedChart[];
   /** The doctor's own patients whose keys have not been handed over. */
@@ -86,6 +88,11 @@ function viewOf(list: Worklist): Omit<WorklistView, 'isWhole'> {
         untilMs: item.timeMs,
         hasEnded: item.hasEnded,
       })),
+    waiting: list.items.flatMap(({ patient, kind }) =>
+      kind === 'message' || kind === 'request' || kind === 'correction' || kind === 'referral'
+        ? { patient: toHex(patient), kind }
+        : [],
+    ),
     merges: list.items.filter(({ kind }) => kind === 'merge').map(listedChart),
     withoutKeys: list.unchecked.filter(({ reason }) => reason === 'no-keys').map(listedChart),
     appointmentsSinceMs: list.appointmentsSinceMs,

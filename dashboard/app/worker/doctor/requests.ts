@@ -47,10 +47,10 @@ export interface DoctorRequest {
   reason: string;
 }
 
-/** This doctor's newest incoming and outgoing requests, including answered ones. */
+/** This doctor's newest incoming and outgoing requests, including answered ones. `patient` keeps those about her. */
 export async function listDoctorRequests(
   context: WorkerContext,
-  { limit }: { limit: number },
+  { limit, patient }: { limit: number; patient?: string },
 ): Promise<{ rows: DoctorRequest[]; older: number }> {
   const { client } = context.signedIn();
   const options = { signal: context.signal, limit };
@@ -63,7 +63,7 @@ export async function listDoctorRequests(
   const all = [
     ...[...toMe.entries, ...others].map((request) => ({ request, direction: 'to-me' as const })),
     ...fromMe.entries.map((request) => ({ request, direction: 'from-me' as const })),
-  ];
+  ].filter(({ request }) => patient === undefined || toHex(request.patient) === patient);
   return { rows: await requestRows(context, all), older: toMe.older + fromMe.older };
 }
 

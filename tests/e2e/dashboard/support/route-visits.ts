@@ -142,10 +142,13 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/patient/requests/:id', { who: ASKED, path: found.request }],
     ...by(DOCTOR, '/doctor', '/doctor/patients', '/doctor/requests', '/doctor/requests/new'),
     ...by(DOCTOR, '/doctor/delegations', '/doctor/delegations/new', '/doctor/emergency', '/doctor/messages'),
-    ['/doctor/messages/:person', { who: DOCTOR, path: `/doctor/messages/${id(PATIENT)}` }],
     ['/doctor/patients/:patient', { who: DOCTOR, path: ward }],
-    ['/doctor/patients/:patient/devices', { who: DOCTOR, path: `${ward}/devices` }],
-    ['/doctor/patients/:patient/shares', { who: DOCTOR, path: `${ward}/shares` }],
+    ...['messages', 'devices', 'shares', 'shares/new', 'requests', 'tasks'].map(
+      (page): [string, RouteVisit] => [
+        `/doctor/patients/:patient/${page}`,
+        { who: DOCTOR, path: `${ward}/${page}` },
+      ],
+    ),
     ['/doctor/patients/:patient/records/:id', { who: DOCTOR, path: `${ward}/records/${found.record}` }],
     [
       '/doctor/patients/:patient/records/:id/node',
@@ -157,6 +160,8 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/doctor/shared/:grant', { who: DELEGATE, path: found.grant }],
     ['/doctor/shared/:grant/records/:id', { who: DELEGATE, path: found.sharedRecord }],
     ['/doctor/shared/:grant/series/:code', { who: DELEGATE, path: `${found.grant}/series/8867-4` }],
+    ['/doctor/shared/:grant/request', { who: DELEGATE, path: `${found.grant}/request` }],
+    ['/doctor/shared/:grant/tasks', { who: DELEGATE, path: `${found.grant}/tasks` }],
     ...by(RESEARCHER, '/researcher', '/researcher/ask', '/researcher/requests', '/researcher/accesses'),
     ['/researcher/studies/:protocol', { who: RESEARCHER, path: '/researcher/studies/PHR-2026-014' }],
     ...by(ADMINISTRATOR, '/administrator', '/administrator/approvals', '/administrator/people'),

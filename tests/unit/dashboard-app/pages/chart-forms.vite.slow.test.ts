@@ -113,7 +113,7 @@ it("a lock keeps a doctor's conversation open", async () => {
     canWrite: true,
   });
   await signIn({ role: 'doctor' });
-  await show(MessagesPage, { parameters: { person: 'ab' } });
+  await show(MessagesPage, { parameters: { patient: 'ab' } });
   const heading = screen.getByRole('heading', { name: /Erna/ });
   await lock();
   expect(screen.getByRole('heading', { name: /Erna/ })).toBe(heading);

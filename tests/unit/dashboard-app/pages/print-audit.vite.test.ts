@@ -9,12 +9,12 @@ describe('printing a page', () => {
   it('is audited for the patient on every doctor or guardian page that shows a record', () => {
     const shown = [...doctorRoutes, ...patientRoutes]
       .map(({ path }) => path)
-      .filter((path) => /\/(patients|wards)\/:patient|^\/doctor\/messages\/:/.test(path));
+      .filter((path) => /\/(patients|wards)\/:patient/.test(path));
     expect(shown).toContain('/patient/wards/:patient');
     expect(shown.length).toBeGreaterThan(4);
     for (const path of shown.filter((each) => !each.endsWith('/node'))) {
       const real = path
-        .replace(/:patient|:person/, PATIENT)
+        .replace(':patient', PATIENT)
         .replace(':share', 'new')
         .replace(':id', RECORD)
         .replace(':code', '8867-4');

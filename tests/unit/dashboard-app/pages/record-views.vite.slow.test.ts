@@ -6,7 +6,7 @@ import { PatientSummarySheet } from '../../../../dashboard/app/pages/record/pati
 import { RecordsByDay } from '../../../../dashboard/app/pages/record/records-by-day.tsx';
 import { ObservationTable } from '../../../../dashboard/app/pages/record/measurements/observation-table.tsx';
 import { RecordActions } from '../../../../dashboard/app/pages/record/record-actions.tsx';
-import { ShareReceipts } from '../../../../dashboard/app/pages/record/receipts.tsx';
+import { Receipts } from '../../../../dashboard/app/pages/record/receipts.tsx';
 import { isPrinting } from '../../../../dashboard/app/i18n/relative-time.ts';
 import { RemovedEntries } from '../../../../dashboard/app/pages/record/removed-entries.tsx';
 import { referenceRangeRow } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
@@ -89,9 +89,8 @@ it('stamps a printed share with the time of printing', async () => {
   const now = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2020, 5, 15));
   onTestFinished(() => (now.mockRestore(), void (isPrinting.value = false)));
   const known = { issuer: 'a', issuerName: 'Alice', home: 'North', threshold: 2 };
-  worker.answer('doctor.watchOpenings', { count: 1, height: 1, receipts: [], liars: [], refusals: [] });
-  worker.answer('doctor.getSharedGrant', known);
-  await show(ShareReceipts, { grant: '1' });
+  const opened = { count: 1, height: 1, receipts: [], liars: [], refusals: [] };
+  await show(Receipts, { share: known, opened });
   now.mockReturnValue(Date.UTC(2021, 5, 15));
   await settle(() => (isPrinting.value = true));
   expect(textOf()).toContain('Jun-2021');

@@ -85,9 +85,19 @@ describe('legacy URLs', () => {
     expect(redirectTarget('/a/1', '', redirects)).toBeUndefined();
   });
 
+  it.each([
+    ['/doctor/messages/ab', '', '/doctor/patients/ab/messages'],
+    ['/doctor/delegations/new', '?patient=ab&to=c', '/doctor/patients/ab/shares/new?patient=ab&to=c'],
+    ['/doctor/delegations/new', '?patient=../a', '/doctor/patients/..%2Fa/shares/new?patient=../a'],
+    ['/doctor/delegations/new', '?patient=', undefined],
+  ])('leads %s%s into the patient’s frame', (path, query, target) => {
+    expect(redirectTarget(path, query, REDIRECTS)).toBe(target);
+  });
+
   it('redirects to a page in one step, and shadows no route', () => {
-    for (const { path } of REDIRECTS) {
-      const [target] = redirectTarget(path.replaceAll(/:[a-z]+/gi, 'x1'), '', REDIRECTS).split(/[?#]/);
+    for (const { path, query } of REDIRECTS) {
+      const old = path.replaceAll(/:[a-z]+/gi, 'x1');
+      const [target] = redirectTarget(old, query ? `?${query}=x1` : '', REDIRECTS).split(/[?#]/);
       expect(matchRoute(target, ALL_ROUTES), path).toBeDefined();
     }
     for (const { path } of ALL_ROUTES)

@@ -49,7 +49,7 @@ it('shows a single button, which names every value, for values from the same rec
   expect(acknowledged()).toEqual([['01', '02'], ['03']]);
 });
 
-it("the banner counts urgent values, and names a patient's newest two on her chart", async () => {
+it('the banner counts urgent values, except on the worklist', async () => {
   const alerts = [191, 192, 193].map((value, i) => ({ ...pulseAlert(value, i + 1), lastMs: i }));
   const person = { name: 'Erna', born: '' };
   const charts = [
@@ -61,13 +61,4 @@ it("the banner counts urgent values, and names a patient's newest two on her cha
   const bannerAt = (path) => visit(path).then(() => textOf());
   expect(await bannerAt('/doctor/patients')).toContain(t('urgent.banner', { count: 4 }));
   expect(await bannerAt(WORKLIST_PATH)).toBe('');
-
-  const onChart = await bannerAt('/doctor/patients/0a');
-  expect(onChart.match(/\b(?:19\d|25)\b/g)).toEqual(['193', '192']);
-  expect(onChart).toContain(t('urgent.banner.others', { number: 2 }));
-
-  const onValue = await bannerAt(`/doctor/patients/0a/records/${alerts[0].id}`);
-  expect(onValue.match(/\b19\d\b/g)).toEqual(['191']);
-  await press(/^Acknowledge/);
-  expect(acknowledged()).toEqual([['01']]);
 });

@@ -10,9 +10,9 @@ import { dateText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { SeriesPage } from '../../../worker/record/measurements/series.ts';
 import { MeasurementPlots } from './measurement-plots.tsx';
-import { PrintButton, ShareReceipts } from '../receipts.tsx';
+import { PrintButton } from '../receipts.tsx';
 import { backToChart, chartLocation, formPath, type ChartLocation } from '../chart-location.ts';
-import { ChartBanner } from '../record-banner.tsx';
+import { ChartBanner, useFrameBanner } from '../record-banner.tsx';
 import { RecordAccessGuard } from '../access-guard.tsx';
 
 /** Days back from now; 0 for all time. */
@@ -31,6 +31,7 @@ export function Page({ parameters }: PageProps) {
   useWatchedChart(chart.chartRef);
   const state = useCall('record.loadSeriesPlots', { ...chart.chartRef, code, days: PERIOD_DAYS[period] });
   useReportedView(chart.chartRef, state);
+  useFrameBanner(state);
   const title =
     code === 'all' ? t('record.series.all') : measurementName(PRESSURES.includes(code) ? '85354-9' : code);
   const choices = PERIODS.map((value) => ({ value, label: t(`record.series.period.${value}`) }));
@@ -61,7 +62,6 @@ export function Page({ parameters }: PageProps) {
           />
         )}
       </RecordAccessGuard>
-      {chart.chartRef.grant === undefined ? null : <ShareReceipts grant={chart.chartRef.grant} />}
     </PageLayout>
   );
 }
