@@ -81,7 +81,7 @@ async function open(path, role = 'doctor') {
     bytes: 1,
     isOwn: true,
     rights: {},
-    withholding: {},
+    withholding: { isWithheld: false },
     proof: { signers: [] },
     ...Object.fromEntries(['attachments', 'alsoSent', 'behind'].map((name) => [name, []])),
     ...Object.fromEntries(['file', 'json', 'summary', 'claimedAuthor'].map((name) => [name, null])),

@@ -231,7 +231,7 @@ it('loads an institution’s teams again after a failure', async () => {
 it.each([
   ['', '/patient/sharing/new'],
   ['', '/patient/sharing/new?to=aa'],
-  ['cc', '/doctor/delegations/new?patient=cc&to=aa&request=bb'],
+  ['cc', '/doctor/patients/cc/shares/new?to=aa&request=bb'],
 ])('returns from a forgotten preview of "%s" to %s', async (patient, form) => {
   await visit(form);
   previewPlannedShare(patient, {});
