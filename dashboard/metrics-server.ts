@@ -184,6 +184,11 @@ const METRICS: readonly MetricDefinition[] = [
     (s) => s.pages && flag(s.pages.fault === undefined),
   ],
   [
+    'phr_stand_in_ready',
+    '0 while the member in standIn is not ready to stand in for this node',
+    (s) => s.standIn && flag(s.standIn.fault === undefined),
+  ],
+  [
     'phr_certificate_start_seconds',
     'when the certificate of the pages became valid, Unix time',
     (s) => s.certificateStartsAtMs && s.certificateStartsAtMs / 1000,

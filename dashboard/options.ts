@@ -84,6 +84,8 @@ export interface OpenIdOptions extends RelyingPartyInit {
 export interface StaffOptions {
   readonly secondFactor: boolean | 'announce';
   readonly logSignIns: boolean;
+  readonly outageNetworks?: readonly string[] | undefined;
+  readonly standInNetworks?: readonly string[] | undefined;
 }
 
 export interface DashboardOptions {

@@ -15,6 +15,7 @@ import {
   type Logger,
 } from '#node/services';
 import { GuestCredentials } from './accounts/guest-credentials.ts';
+import { GuestLists } from './accounts/guest-list.ts';
 import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
 import { countPendingPassphrases } from './accounts/pilot-passphrases.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';
@@ -64,6 +65,7 @@ import {
 import { KnownBrowsers } from './security/known-browsers.ts';
 import { PassphraseBudget } from './security/passphrase-budget.ts';
 import { answerProbe, isProbe } from './security/probe-answer.ts';
+import { AddressProof } from './security/proven-address.ts';
 import { addressKey, AddressRateLimiter, RateLimiter } from './security/rate-limits.ts';
 import { SecurityLog } from './security/security-log.ts';
 import { plainCookie, readCookie, readSessionToken, Sessions, type Admission } from './security/sessions.ts';
@@ -163,6 +165,8 @@ class RequestRouter {
   readonly #budget: PassphraseBudget;
   readonly #legacyWraps: LegacyWrapMigration;
   readonly #guests: GuestCredentials;
+  readonly #guestLists: GuestLists;
+  readonly #addressProof: AddressProof;
   readonly #provider: OpenIdProvider | undefined;
   /** Undefined when the app was not built. */
   readonly #assets: Assets | undefined;
@@ -176,6 +180,8 @@ class RequestRouter {
   /** See `NodeDashboard`. */
   certificate: TlsListener['certificate'] = () => undefined;
   #requests = 0;
+  /** The origin of the pages, once the port is known. */
+  #url = '';
   #hosts: AllowedHosts | undefined;
   #unsubscribe: (() => void) | undefined;
   #kept: ReturnType<NodeServices['startPeerBackup']> | undefined;
@@ -211,6 +217,15 @@ class RequestRouter {
     this.#guests = new GuestCredentials({ ...options, wraps: this.#wraps, sessions: this.#sessions });
     this.#views = new EncryptedViewCache(options.accountsFile);
     this.#provider = options.openid && new OpenIdProvider(options.openid, options, this.#sessions);
+    this.#guestLists = new GuestLists({
+      services,
+      wraps: this.#wraps,
+      provider: this.#provider,
+      staff: options.staff,
+      url: () => this.#url,
+      clock,
+    });
+    this.#addressProof = new AddressProof(options);
     this.#accounts = new RateLimiter(limits.accountRate, clock);
     this.#addresses = new AddressRateLimiter(limits.addressRate, clock);
     this.#isTrusted = networkMatcher(options.trustedNetworks ?? []);
@@ -224,6 +239,13 @@ class RequestRouter {
     this.#guests.start();
     this.#provider?.monitor.start();
     const url = publicOrigin ?? `http://${name}.localhost:${port}`;
+    this.#url = url;
+    services.standInFeed.serve(this.#guestLists);
+    services.standIn.serve((networks) => {
+      if (services.status().pages?.fault !== undefined) return undefined;
+      const trustsNetworks = networks.every((network) => this.#isTrusted(network.split('/')[0]));
+      return { url, knowsAddresses: this.#addressProof.isPossible, trustsNetworks };
+    });
     const onAddressChange = (person: Uint8Array): void => this.#wraps.pages.addressChanged(person);
     this.notifier = MailNotifier.open({
       ...this.#options,
@@ -252,6 +274,8 @@ class RequestRouter {
     this.#sessions.endAll();
     this.#legacyWraps.stop();
     this.#guests.stop();
+    this.#options.services.standInFeed.serve(undefined);
+    this.#options.services.standIn.serve(undefined);
     this.#kept?.end();
     this.#wraps.close();
     this.#views.close();
@@ -298,6 +322,7 @@ class RequestRouter {
     app.use((ctx, next) => this.#answerErrors(ctx, next));
     app.use(async (ctx, next) => {
       const client = this.#checkOrigin(ctx);
+      this.#addressProof.observe(ctx.req, this.#hosts?.originOf(ctx.headers.host));
       if (client === 'application') {
         admitApplication(ctx);
         // Preflights are not rate-limited: they carry no token, so a signed-in user's requests would count
@@ -340,6 +365,7 @@ class RequestRouter {
       wraps: this.#wraps,
       legacyWraps: this.#legacyWraps,
       guests: this.#guests,
+      guestLists: this.#guestLists,
       budget: this.#budget,
       browsers,
       views: this.#views,
@@ -359,6 +385,8 @@ class RequestRouter {
       signIns: new AddressRateLimiter(limits.signInRate, clock),
       registrations: new AddressRateLimiter(limits.registrationRate, clock),
       log: this.#log,
+      isAddressProven: (ctx: Context) =>
+        this.#addressProof.covers(ctx.req, this.#hosts?.originOf(ctx.headers.host)),
       browserTagOf: (ctx: Context) => browsers.tagIn(ctx.headers.cookie, { isPlain: this.#isPlain(ctx) }),
       openIdCookieOf: (ctx: Context) =>
         readCookie(ctx.headers.cookie, OPENID_COOKIE, { isPlain: this.#isPlain(ctx) }),
@@ -499,7 +527,7 @@ class RequestRouter {
     if (
       account === undefined ||
       !isCurrentSessionKey(account, live.binding) ||
-      !isStillAdmitted(account, live.admission)
+      !isStillAdmitted(this.#options.services, account, live.admission)
     ) {
       this.#sessions.endUnless((id, ...rest) => id !== live.account || this.#mayHold(id, ...rest));
       return { ...stranger, session: 'closed' };
@@ -525,7 +553,9 @@ class RequestRouter {
   #mayHold(id: string, binding: string, admission: Admission): boolean {
     const account = this.#options.services.account(fromHex(id));
     return (
-      account !== undefined && isCurrentSessionKey(account, binding) && isStillAdmitted(account, admission)
+      account !== undefined &&
+      isCurrentSessionKey(account, binding) &&
+      isStillAdmitted(this.#options.services, account, admission)
     );
   }
 

@@ -167,6 +167,19 @@ const openIdSchema = z.strictObject({
     ),
 });
 
+const ownNetworks = z
+  .array(
+    z
+      .union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'expected an IP address or a CIDR range')
+      .refine((text) => !text.endsWith('/0'), 'expected the institution’s own addresses, not all addresses'),
+  )
+  .min(1)
+  .max(TRUSTED_NETWORKS_MAX)
+  .optional();
+
+/** A member's name on the ledger, or its id. */
+const memberName = z.string().min(1).max(128);
+
 const staffSchema = z.strictObject({
   secondFactor: z
     .literal([false, 'announce', true], 'expected true, false or "announce"')
@@ -180,6 +193,12 @@ const staffSchema = z.strictObject({
     .describe(
       'Whether the log has the account number and IP address of [each professional who signs in](SECOND-FACTOR.md#log-who-signs-in)',
     ),
+  outageNetworks: ownNetworks.describe(
+    'Addresses or CIDR ranges, as this node sees them, from which a linked passphrase needs [no second factor while the provider is down](STAND-IN.md#with-the-second-factor)',
+  ),
+  standInNetworks: ownNetworks.describe(
+    'Addresses or CIDR ranges, as the stand-in sees them, from which it accepts passphrases; by default none with `staff.secondFactor`, and otherwise all',
+  ),
 });
 
 const bucketSchema = z.strictObject({
@@ -269,6 +288,14 @@ export const configSchema = z
     mail: mailSchema.optional(),
     openid: openIdSchema.optional(),
     staff: staffSchema.optional(),
+    standIn: memberName
+      .optional()
+      .describe('Name or id of the member at which staff [sign in while this node is away](STAND-IN.md)'),
+    standsInFor: z
+      .array(memberName)
+      .max(PEERS_MAX)
+      .optional()
+      .describe('Names or ids of the members whose `standIn` this node consents to be'),
     bucket: bucketSchema.optional(),
     peers: z
       .array(peerSchema)
@@ -466,6 +493,36 @@ function isLoopback(host: string): boolean {
   return host === '::1' || /^127\.[0-9]+\.[0-9]+\.[0-9]+$/.test(host);
 }
 
+/** Refuses the settings for outages that cannot work. Those that depend on the members are refused in the status. */
+function checkOutageRules(config: ParsedConfig): { path: string[]; message: string }[] {
+  const { name, api, openid, staff, standIn, standsInFor, logLevel } = config;
+  const issues: { path: string[]; message: string }[] = [];
+  const refuse = (setting: string, message: string): void =>
+    void issues.push({ path: setting.split('.'), message });
+  const admitsNobody = (openid?.outageHours ?? 0) === 0;
+  if (standIn === name) refuse('standIn', 'must name another member');
+  if (standsInFor?.includes(name)) refuse('standsInFor', 'must name other members');
+  if (staff?.standInNetworks && standIn === undefined) refuse('staff.standInNetworks', 'needs standIn');
+  if (staff?.standInNetworks && staff.secondFactor === true && admitsNobody)
+    refuse(
+      'staff.standInNetworks',
+      'needs openid with outageHours above 0: only linked staff can go without the second factor',
+    );
+  if (staff?.outageNetworks && admitsNobody)
+    refuse('staff.outageNetworks', 'needs openid with outageHours above 0');
+  if (staff?.outageNetworks && api.behindProxy && api.publicOrigin === undefined)
+    refuse('staff.outageNetworks', 'needs api.publicOrigin behind a proxy');
+  if (
+    (staff?.outageNetworks ?? standIn ?? standsInFor?.[0]) !== undefined &&
+    ['error', 'silent'].includes(logLevel)
+  )
+    refuse(
+      'logLevel',
+      'must be warn or lower with a stand-in or staff.outageNetworks, so that every waiver is logged',
+    );
+  return issues;
+}
+
 function checkCrossFieldRules(config: ParsedConfig): { path: string[]; message: string }[] {
   const issues: { path: string[]; message: string }[] = [];
   const listens = config.listen.map(parseListenAddress).filter((address) => address !== undefined);
@@ -504,6 +561,7 @@ function checkCrossFieldRules(config: ParsedConfig): { path: string[]; message: 
     issues.push({ path: ['mail', 'user'], message: 'must be set together with passwordFile' });
   if (config.staff?.logSignIns === true && config.logLevel !== 'info' && config.logLevel !== 'debug')
     issues.push({ path: ['staff', 'logSignIns'], message: 'needs the logLevel info or debug' });
+  issues.push(...checkOutageRules(config));
   if (new Set(config.listen).size !== config.listen.length) {
     issues.push({ path: ['listen'], message: 'names an address twice' });
   }

@@ -35,6 +35,8 @@ import { ClientCensus } from './network/client-census.ts';
 import type { RosterPeer } from './network/roster.ts';
 import { CredentialChanges } from './network/credential-changes.ts';
 import { StaffPolicies } from './network/staff-policies.ts';
+import { StandInFeed } from './network/stand-in-feed.ts';
+import { StandIn } from './network/stand-in.ts';
 import { VERSION_EXCHANGE_LIMITS, VERSION_EXCHANGE_PROTOCOL } from './network/version-exchange.ts';
 import { networkKeyStatus } from './monitoring/network-key-status.ts';
 import { pendingGrowth } from './monitoring/pilot.ts';
@@ -115,6 +117,8 @@ class RunningNode implements PhrNode {
   #lost: readonly LostPart[];
   readonly #consults: ConsultRelay;
   readonly #staffPolicies: StaffPolicies;
+  readonly #standIn: StandIn;
+  readonly #standInFeed: StandInFeed;
   readonly #monitor: HealthMonitor;
   readonly #ledgerScrub: LedgerScrub;
   readonly #setAside: SetAsideRemover;
@@ -167,27 +171,33 @@ class RunningNode implements PhrNode {
       onArrival: (reader) => this.#events.emit({ kind: 'advice', reader }),
     });
     parts.application.onCommit(({ events, block }) => this.#consults.committed(events, block.header.time));
-    this.#staffPolicies = new StaffPolicies({
+    const { staff, standIn, standsInFor = [] } = context.config;
+    const member = {
       self: context.keys.id,
-      own: { secondFactor: context.config.staff?.secondFactor === true },
       members: () => parts.roster.members(),
       network: parts.network,
       rows: parts.store,
       clock: context.clock,
+      logger: context.logger,
+    };
+    const own = { secondFactor: staff?.secondFactor === true, ...(standIn !== undefined && { standIn }) };
+    const policies = new StaffPolicies({ ...member, own });
+    this.#staffPolicies = policies;
+    this.#standIn = new StandIn({ ...member, policies, consents: standsInFor, status: () => this.#status() });
+    this.#standInFeed = new StandInFeed({
+      ...member,
+      policies,
+      name: standIn,
+      logSignIns: staff?.logSignIns === true,
     });
     this.services = createNodeServices({
       ...parts,
-      staffPolicies: this.#staffPolicies,
+      staffPolicies: policies,
+      standIn: this.#standIn,
+      standInFeed: this.#standInFeed,
       credentialChanges: new CredentialChanges(parts.network),
       consults: this.#consults,
-      clients: new ClientCensus({
-        programs: new OlderPrograms(context.config.dataDir, context.clock),
-        self: context.keys.id,
-        members: () => parts.roster.members(),
-        network: parts.network,
-        rows: parts.store,
-        clock: context.clock,
-      }),
+      clients: new ClientCensus({ ...member, programs: new OlderPrograms(dataDir, context.clock) }),
       nodeId: context.keys.id,
       chainId: context.chainId,
       submitTimeoutMs: context.config.limits.submitTimeoutMs,
@@ -224,7 +234,8 @@ class RunningNode implements PhrNode {
     network.handle(PROXY_PROTOCOL, (_from, bytes, signal) => proxy.answer(bytes, signal), PROXY_LIMITS);
     network.handle(
       IDENTITY_PROTOCOL,
-      (from, bytes) => Promise.resolve(oracle.answer(from, bytes)),
+      (from, bytes) =>
+        Promise.resolve(oracle.answer(from, bytes, (home) => this.#standIn.mayAskFor(from, home))),
       IDENTITY_LIMITS,
     );
     network.handle(
@@ -251,6 +262,7 @@ class RunningNode implements PhrNode {
     });
     await network.start();
     this.#staffPolicies.start();
+    this.#standIn.start();
     await this.#monitor.start();
     this.#work = this.#begin();
     // The first snapshot may take minutes, so do not wait for it: the API must be up to show its progress.
@@ -301,6 +313,7 @@ class RunningNode implements PhrNode {
     const { snapshotSync, lagDetector, backfill, snapshotServer } = this.#parts;
     this.#cancelStatus?.();
     this.#staffPolicies.stop();
+    this.#standIn.stop();
     snapshotSync.stop();
     await this.#work.catch(() => undefined);
     await this.#monitor.stop();
@@ -485,6 +498,6 @@ class RunningNode implements PhrNode {
       counting: repair.counting,
     });
     this.#lost = stillLost(this.#lost, status);
-    return status;
+    return { ...status, ...this.#standIn.statusAt(status), ...this.#standInFeed.statusAt(status) };
   }
 }

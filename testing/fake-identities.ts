@@ -66,6 +66,7 @@ export class FakeIdentities {
     const init = {
       nodeId: node.id,
       oracle: this.#oracleOf(node.id),
+      standIn: { isStandingInFor: () => false },
       institutions: () => network.nodes.map(({ id }) => id),
       state: () => network.state,
       request: (to: Uint8Array, _protocol: string, bytes: Uint8Array) => {

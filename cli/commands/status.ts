@@ -1,6 +1,7 @@
 import { loadConfig } from '#node/config';
 import { blockingBlock, withLostVotes } from '#node/monitoring/network-advice.ts';
 import { describeRefusal, findProblems, rulesProblem, type Problem } from '#node/monitoring/problems.ts';
+import { describeGuests, describeStandIn } from '#node/monitoring/stand-in-advice.ts';
 import { isReady, savingObstacle } from '#node/monitoring/readiness.ts';
 import { describeDuration, describeOffset } from '#node/monitoring/time-text.ts';
 import {
@@ -163,6 +164,13 @@ function bucketRows({ bucket }: NodeStatus): Row[] {
   ];
 }
 
+/** A stand-in that is not ready is among the problems, unless this node is only starting. */
+function standInRows({ standIn, standsInFor = [] }: NodeStatus): Row[] {
+  const isShown = standIn !== undefined && (standIn.fault === undefined || standIn.fault === 'starting');
+  const texts = [...(isShown ? [describeStandIn(standIn).text] : []), ...standsInFor.map(describeGuests)];
+  return texts.map((text) => ['stand-in', text]);
+}
+
 export function describeBackup(backup: NodeStatus['backup']): string {
   if (backup === undefined) return 'none recorded';
   const { atMs, missing, isContinuous, isDamaged } = backup;
@@ -220,6 +228,7 @@ function statusRows(status: NodeStatus): Row[] {
     ...(status.disk ? [['backup', describeBackup(status.backup)] satisfies Row] : []),
     ...(status.backup?.jobs ?? []).map((job): Row => ['', describeBackupJob(job)]),
     ...bucketRows(status),
+    ...standInRows(status),
     ...certificateRows(status),
     ...diagnoseNetworkKey(status).map(({ text, mend }): Row =>
       mend === undefined ? ['key shares', text] : ['WARNING', `${text}. ${mend}`, 'red'],

@@ -1,5 +1,12 @@
 import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
-import { ServiceError, type LedgerAccount, type NodeServices, type Clock } from '#node/services';
+import {
+  hasGuestRole,
+  ServiceError,
+  type GuestWrap,
+  type LedgerAccount,
+  type NodeServices,
+  type Clock,
+} from '#node/services';
 import {
   accountOf,
   decodeBase64Field,
@@ -14,13 +21,14 @@ import { HttpError } from '../api/errors.ts';
 import { admit, type AdmissionDeps } from '../openid/admission.ts';
 import type { KnownBrowsers } from '../security/known-browsers.ts';
 import type { PassphraseBudget } from '../security/passphrase-budget.ts';
-import type { SecurityEvent } from '../security/security-log.ts';
+import { loggableIp, type SecurityEvent } from '../security/security-log.ts';
 import { SIGN_OUT_HEADERS } from '../security/sessions.ts';
 import { requireCredentialProof, type CredentialProofDeps } from './credential-proof.ts';
 import type { GuestCredentials } from './guest-credentials.ts';
+import type { GuestLists } from './guest-list.ts';
 import type { LegacyWrapMigration } from './legacy-wrap-migration.ts';
 import { canGainHardeners, mayLackHardener } from './pilot-passphrases.ts';
-import { requireSecondFactor, type SecondFactorDeps } from './second-factor.ts';
+import { requireGuestFactor, requireSecondFactor, type SecondFactorDeps } from './second-factor.ts';
 import { staffReportHandlers } from './staff-report.ts';
 import type { EncryptedViewCache } from './view-cache.ts';
 import type { WrapStore } from './wrap-store.ts';
@@ -38,10 +46,13 @@ export interface AccountHandlerDeps extends CredentialProofDeps, AdmissionDeps, 
     | 'lag'
     | 'selfSealer'
     | 'staffPolicies'
+    | 'standIn'
+    | 'standInFeed'
   >;
   wraps: WrapStore;
   legacyWraps: LegacyWrapMigration;
   guests: GuestCredentials;
+  guestLists: GuestLists;
   budget: PassphraseBudget;
   browsers: KnownBrowsers;
   views: EncryptedViewCache;
@@ -60,7 +71,7 @@ export const accountHandlers = (deps: AccountHandlerDeps) => ({
 });
 
 function wrapHandlers(deps: AccountHandlerDeps) {
-  const { wraps, guests, clock } = deps;
+  const { services, wraps, guests, guestLists, clock } = deps;
   return {
     'GET /wraps': ({ actor }) =>
       replyJson({
@@ -81,14 +92,19 @@ function wrapHandlers(deps: AccountHandlerDeps) {
         box: decodeBase64Field(body.box, 'box'),
         label: decodeBase64Field(body.label, 'label'),
       };
-      const hardened = (body.doors ?? []).map(({ lookup, box }) => ({
+      if (wrap.kind === 'passphrase' && keepsPassphraseAtHome(deps, accountOf(actor)))
+        throw new HttpError('wrap-refused', { why: 'set-at-home' });
+      const isOwnStaff = guestLists.isOwnStaff(accountOf(actor).id);
+      const hardened = (body.doors ?? []).map(({ lookup, box, by }) => ({
         lookup: fromHex(lookup),
         box: decodeBase64Field(box, 'box'),
+        by: isOwnStaff && by !== undefined ? fromHex(by) : undefined,
       }));
       const earlier = guests.passphrasesOf(accountOf(actor));
       const kept = wraps.put(accountOf(actor).id, wrap, clock.now(), hardened);
       if (kept !== 'kept') throw new HttpError('wrap-refused', { why: kept });
       await guests.added(accountOf(actor), wrap.lookup, wrap.kind, earlier);
+      if (isOwnStaff) services.standInFeed.changed();
       return replyEmpty('way-in-added', { facts: { kind: body.kind } });
     },
     'POST /wraps/removal': (call) => {
@@ -97,6 +113,7 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       const kind = wraps.describe(lookup)?.kind;
       const isRemoved = wraps.remove(accountOf(call.actor).id, lookup);
       if (isRemoved) guests.removed(accountOf(call.actor), lookup, call.body.isRenewal ? undefined : kind);
+      if (isRemoved && guestLists.isOwnStaff(accountOf(call.actor).id)) services.standInFeed.changed();
       return isRemoved ? replyEmpty('way-in-removed') : { kind: 'none' };
     },
     'POST /unlock': async (call) => {
@@ -104,11 +121,16 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       await guests.review(lookup);
       // Read before the decision, which may wait for the provider, so that it covers the box that is sent.
       const { box, isKnown } = wraps.find(lookup);
+      const guestWrap = isKnown ? undefined : services.standIn.find(lookup);
+      if (guestWrap && admitGuest(deps, guestWrap, call))
+        return replyJson({ box: toBase64Url(guestWrap.wrap.box) });
       if (!isKnown && mayLackCredentials(deps.services)) throw catchingUp();
       const event = isKnown ? await admitOwner(deps, lookup, call) : ({ name: 'unlock-missed' } as const);
       // Only hardened wraps get `isFormer`: clients of release 0.1.0 never ask for one, and would reject the field.
       const isFormer =
-        wraps.isHardenedLegacyWrap(lookup) || canGainHardeners(deps.services.status(), wraps, lookup);
+        wraps.isHardenedLegacyWrap(lookup) ||
+        canGainHardeners(services.status(), wraps, lookup) ||
+        guestLists.wantsRenewal(lookup);
       const found = { box: toBase64Url(box), ...(isFormer && { isFormer }) };
       return replyJson(found, event && { event });
     },
@@ -136,16 +158,53 @@ async function admitOwner(
   const { actor } = call;
   const isOwnSession = owner && actor.kind === 'account' && equalBytes(actor.account.id, owner.id);
   if (!isOwnSession) {
-    if (owner !== undefined) {
-      call.onProven(owner.id);
-      await admit(deps, owner, call);
-    }
-    requireSecondFactor(deps, { kind, owner, login: deps.provider?.userOf(call.openIdCookie())?.login });
+    if (owner !== undefined) call.onProven(owner.id);
+    const admitted = owner && (await admit(deps, owner, call)).login;
+    const login = deps.provider?.userOf(call.openIdCookie())?.login;
+    const factor = requireSecondFactor(deps, { kind, owner, login, admitted, provenIp: call.provenIp });
+    if (owner && factor === 'waived') return { name: 'second-factor-waived', account: owner.id };
   }
   // Clients that already hold the root ask for wraps of that kind too, so a line would wrongly say that the code was used.
   return owner && kind !== 'recovery-code'
     ? { name: 'unlocked', account: owner.id, facts: { kind } }
     : undefined;
+}
+
+/**
+ * Decides about a wrap in the list of a member for which this node is standing in. Returns false if the entry no longer
+ * counts, so that it is answered like any unknown id.
+ */
+function admitGuest(deps: AccountHandlerDeps, found: GuestWrap, call: HandlerRequest<unknown>): boolean {
+  const { services, clock } = deps;
+  const { home, guest, wrap } = found;
+  // A node that is behind, or cut off from all members, may have missed a suspension.
+  if (services.lag().ledger !== 'none') throw catchingUp();
+  if (services.status().reachable < 2) throw new ServiceError('no-quorum');
+  const owner = services.account(guest.person);
+  if (owner === undefined || !hasGuestRole(owner) || !equalBytes(owner.home, home)) return false;
+  if (wrap.kind === 'recovery-code') return true;
+  if (!equalBytes(owner.signPublicKey, guest.key)) return false;
+  call.onProven(owner.id);
+  if (owner.state !== 'active') throw new ServiceError('forbidden', { state: owner.state });
+  if (typeof owner.login === 'string' && !services.standIn.isVouchedFor(owner))
+    throw new HttpError('provider-elsewhere');
+  if (guest.untilMs <= clock.now()) return false;
+  const factor = requireGuestFactor(deps, owner, found, call.provenIp);
+  const event = factor === 'waived' ? 'second-factor-waived' : 'unlocked';
+  services.standIn.record(home, { event, person: owner.id, ip: loggableIp(call.ip) });
+  return true;
+}
+
+/**
+ * A guest's new passphrase would seem to replace the one in her institution's list, which would still open her account.
+ * A linked guest's would also outlast the outage, and escape `staff.standInNetworks` in the next one.
+ */
+function keepsPassphraseAtHome(
+  { services: { standIn } }: AccountHandlerDeps,
+  account: LedgerAccount,
+): boolean {
+  if (!hasGuestRole(account) || !standIn.isStandInOf(account.home)) return false;
+  return typeof account.login === 'string' || standIn.isStandingInFor(account.home);
 }
 
 async function evaluatePassphrase(
@@ -185,6 +244,7 @@ async function evaluatePassphrase(
       signature: toBase64Url(signature),
     })),
     hasFormer: wraps.hasLegacy() || mayLackHardener(status, wraps, answering),
+    ...(isNew && { wantsEvaluators: true }),
     hostSignature: toBase64Url(services.signHost(host)),
   });
 }

@@ -1,16 +1,20 @@
 /**
- * Decides whether a credential is enough to get a wrapped root (docs/SECOND-FACTOR.md).
+ * Decides whether a credential is enough to get a wrapped root (docs/SECOND-FACTOR.md, docs/STAND-IN.md).
  *
  * The rule guards the wrapped root, not the session. Whoever has the root can sign in at every member, whereas every
  * client, of any release, has to ask for the wrapped root at `POST /unlock`.
+ *
+ * There is one waiver. The institution's own network can replace the staff sign-in while that cannot be reached, for an
+ * active, linked account that the provider admitted within `outageHours`.
  */
 import { fromHex } from '#crypto';
 import type { StaffReport, WrapKind } from '#node/api';
-import type { LedgerAccount, NodeServices } from '#node/services';
+import type { GuestWrap, LedgerAccount, NodeServices } from '#node/services';
 import { catchingUp } from '../api/catching-up.ts';
 import { HttpError } from '../api/errors.ts';
 import type { StaffOptions } from '../options.ts';
 import { isStaff } from '../security/authorize.ts';
+import { networkMatcher } from '../security/trusted-networks.ts';
 
 /** Whether knowing a credential is enough to use it, so that it can be phished or guessed. */
 const IS_SINGLE_FACTOR: Readonly<Record<WrapKind, boolean>> = {
@@ -45,25 +49,67 @@ export function stageFor(deps: SecondFactorDeps, account: LedgerAccount): Stage 
     : configuredStage(deps);
 }
 
-/**
- * @param owner undefined if this node's ledger lacks the account, as while it catches up after a restore
- * @param login the login under which this browser has signed in at the provider. Only the one that is already linked
- * counts, and an outage of the provider waives nothing.
- * @throws HttpError `second-factor-required`; ServiceError `unavailable` while the owner's role is unknown
- */
+type ProvenIp = () => string | undefined;
+
+/** A request for a wrapped root that this node stores. */
+interface Attempt {
+  readonly kind: WrapKind;
+  /** Undefined if this node's ledger lacks the account, as while it catches up after a restore. */
+  readonly owner: LedgerAccount | undefined;
+  /** The login under which this browser has signed in at the provider. Only the one that is already linked counts. */
+  readonly login: string | undefined;
+  /** The login under which `admit` has let her in. Without this browser's sign-in, it does so only in an outage. */
+  readonly admitted: string | undefined;
+  readonly provenIp: ProvenIp;
+}
+
+/** @throws HttpError `second-factor-required`; ServiceError `unavailable` while the owner's role is unknown */
 export function requireSecondFactor(
   deps: SecondFactorDeps,
-  { kind, owner, login }: { kind: WrapKind; owner: LedgerAccount | undefined; login: string | undefined },
-): void {
+  { kind, owner, login, admitted, provenIp }: Attempt,
+): 'met' | 'waived' {
   // A kind that a later release stored has no row, and is withheld too.
-  if (Object.hasOwn(IS_SINGLE_FACTOR, kind) && !IS_SINGLE_FACTOR[kind]) return;
+  if (Object.hasOwn(IS_SINGLE_FACTOR, kind) && !IS_SINGLE_FACTOR[kind]) return 'met';
   if (owner === undefined) {
     if (isRequiredAnywhere(deps)) throw catchingUp();
-    return;
+    return 'met';
   }
-  if (stageFor(deps, owner) !== 'required' || (login !== undefined && login === owner.login)) return;
-  throw new HttpError('second-factor-required');
+  if (stageFor(deps, owner) !== 'required' || (login !== undefined && login === owner.login)) return 'met';
+  return requireWaiver(owner, admitted, deps.staff?.outageNetworks, provenIp);
 }
+
+/**
+ * The same for a guest's passphrase at the stand-in. Her own institution decides, so this node's setting plays no part.
+ * @param owner an active account that her institution still vouches for
+ * @throws HttpError `second-factor-required`
+ */
+export function requireGuestFactor(
+  { services }: SecondFactorDeps,
+  owner: LedgerAccount,
+  { list, guest }: GuestWrap,
+  provenIp: ProvenIp,
+): 'met' | 'waived' {
+  // The policy arrives before the list that was made under it.
+  if (list.secondFactor || services.staffPolicies.of(owner.home)?.secondFactor === true)
+    return requireWaiver(owner, guest.login ?? undefined, list.networks ?? undefined, provenIp);
+  if (list.networks === null || isInside(list.networks, provenIp)) return 'met';
+  throw new HttpError('second-factor-required', { why: 'network' });
+}
+
+/** @param admitted the login that the provider has admitted within `outageHours`, given only during an outage */
+function requireWaiver(
+  owner: LedgerAccount,
+  admitted: string | undefined,
+  networks: readonly string[] | undefined,
+  provenIp: ProvenIp,
+): 'waived' {
+  const isEligible = owner.state === 'active' && admitted !== undefined && admitted === owner.login;
+  if (isEligible && isInside(networks, provenIp)) return 'waived';
+  throw new HttpError('second-factor-required', isEligible && networks?.length ? { why: 'network' } : {});
+}
+
+export const isInside = (networks: readonly string[] | undefined, provenIp: ProvenIp): boolean =>
+  networks !== undefined && networkMatcher(networks)(provenIp());
 
 const isRequiredAnywhere = (deps: SecondFactorDeps): boolean =>
   configuredStage(deps) === 'required' ||

@@ -15,7 +15,7 @@ const REQUEST_AGE_MS_MAX = MINUTE_MS;
 const ACCOUNTS_AT_ONCE = 1_000;
 
 interface StaffReportDeps {
-  services: Pick<NodeServices, 'account' | 'lag' | 'selfSealer' | 'staffPolicies'>;
+  services: Pick<NodeServices, 'account' | 'lag' | 'selfSealer' | 'staffPolicies' | 'standInFeed' | 'status'>;
   staff: StaffOptions | undefined;
   wraps: WrapStore;
   clock: Pick<Clock, 'now'>;
@@ -27,10 +27,12 @@ export const staffReportHandlers = (deps: StaffReportDeps) =>
       if (!isFromOperator(deps, decodeBase64Field(body.request, 'request')))
         throw new ServiceError('forbidden');
       if (mayLackCredentials(deps.services)) throw catchingUp();
-      const [staff, members] = await Promise.all([
+      const [staff, members, checked] = await Promise.all([
         staffWithoutPasskey(deps, signal),
         deps.services.staffPolicies.exchange(),
+        deps.services.standInFeed.check(),
       ]);
+      const { standIn } = deps.services.status();
       const unlinked = staff.filter(({ login }) => typeof login !== 'string');
       return replyJson({
         secondFactor: configuredStage(deps),
@@ -40,6 +42,7 @@ export const staffReportHandlers = (deps: StaffReportDeps) =>
           .map(({ id, role }) => ({ id: toHex(id), role })),
         linkedOnly: staff.length - unlinked.length,
         members,
+        ...(standIn && { standIn: { ...standIn, ...checked } }),
       } satisfies StaffReport);
     },
   }) satisfies Partial<RouteHandlers>;

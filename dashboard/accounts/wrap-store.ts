@@ -25,11 +25,15 @@ const IS_PASSPHRASE = `kind = 'passphrase'`;
  */
 const IS_LEGACY = `${IS_PASSPHRASE} AND lookup NOT IN (SELECT lookup FROM doors)`;
 const IS_UNHARDENED = `${IS_LEGACY} AND lookup NOT IN (SELECT wrap FROM doors)`;
+/** The name of the row in `meta` that says which institution hardened a wrap. */
+const EVALUATOR = `'by/' || hex(doors.lookup)`;
 
 /** The id and box of a wrap as hardened by one institution. */
 export interface StoredHardenedWrap {
   readonly lookup: Uint8Array;
   readonly box: Uint8Array;
+  /** That institution, if the client said which. The other members do not back it up. */
+  readonly by?: Uint8Array | undefined;
 }
 
 /**
@@ -156,9 +160,28 @@ export class WrapStore {
 
   #putHardenedWraps(wrap: Uint8Array, hardened: readonly StoredHardenedWrap[]): void {
     this.pages.changed(wrap);
+    this.#database
+      .prepare(`DELETE FROM meta WHERE name IN (SELECT ${EVALUATOR} FROM doors WHERE wrap = ?)`)
+      .run(wrap);
     this.#database.prepare('DELETE FROM doors WHERE wrap = ?').run(wrap);
     const insert = this.#database.prepare('INSERT OR REPLACE INTO doors VALUES (?, ?, ?)');
     for (const { lookup, box } of hardened) insert.run(lookup, wrap, box);
+    const note = this.#database.prepare(
+      `INSERT OR REPLACE INTO meta SELECT ${EVALUATOR}, ? FROM doors WHERE lookup = ?`,
+    );
+    for (const { lookup, by } of hardened) if (by !== undefined) note.run(by, lookup);
+  }
+
+  /** For each of these institutions, the wrap that it hardened of the passphrase with this id, if that is known. */
+  listHardenedBy(
+    lookup: Uint8Array,
+    institutions: readonly Uint8Array[],
+  ): { lookup: Uint8Array; box: Uint8Array }[] {
+    const isBy = `wrap = ? AND (SELECT value FROM meta WHERE name = ${EVALUATOR}) = ? ORDER BY lookup LIMIT 1`;
+    const wrap = this.#wrapOf(lookup);
+    return institutions
+      .flatMap((institution) => this.#select('doors', isBy, wrap, institution))
+      .map((row) => ({ lookup: blob(row['lookup']), box: blob(row['box']) }));
   }
 
   /** The id of the wrap that a hardened wrap belongs to. Any other id is returned unchanged. */

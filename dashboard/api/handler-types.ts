@@ -19,6 +19,8 @@ export interface HandlerRequest<Body> {
   accept: string | undefined;
   client: ClientKind;
   ip: string | undefined;
+  /** The same, unless a proxy may have hidden it or passed on a claim. Only this one may admit anybody. */
+  provenIp: () => string | undefined;
   /** The `Host` header, which is one of this node's allowed host names. */
   host: string;
   /** The account tag in the cookie of a browser that has signed in before (see `KnownBrowsers`). */

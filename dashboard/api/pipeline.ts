@@ -42,6 +42,7 @@ export interface PipelineDeps {
   signIns: AddressRateLimiter;
   registrations: AddressRateLimiter;
   log: SecurityLog;
+  isAddressProven(ctx: Context): boolean;
   browserTagOf(ctx: Context): string | undefined;
   openIdCookieOf(ctx: Context): string | undefined;
 }
@@ -98,6 +99,7 @@ export async function handleApiRequest(
         accept: caller.accept,
         client: caller.client,
         ip: caller.ip,
+        provenIp: () => (deps.isAddressProven(ctx) ? caller.ip : undefined),
         host: ctx.get('Host').toLowerCase(),
         browserTag: () => deps.browserTagOf(ctx),
         openIdCookie: () => deps.openIdCookieOf(ctx),

@@ -10,7 +10,7 @@ import type { Admission } from '../security/sessions.ts';
 import type { OpenIdProvider } from './provider.ts';
 
 export interface AdmissionDeps {
-  services: Pick<NodeServices, 'nodeId'>;
+  services: Pick<NodeServices, 'nodeId' | 'standIn'>;
   provider: OpenIdProvider | undefined;
 }
 
@@ -31,6 +31,9 @@ export async function admit(
   if (login === undefined) return {};
   if (provider === undefined || !equalBytes(account.home, services.nodeId)) {
     if (login === null) return {};
+    const { standIn } = services;
+    if (account.state === 'active' && standIn.isVouchedFor(account) && standIn.isStandingInFor(account.home))
+      return { isGuest: true };
     throw new HttpError('provider-elsewhere');
   }
   if (login === null) return await admitUnlinked(provider, account, browser);
@@ -58,6 +61,16 @@ async function admitUnlinked(
   throw new HttpError('provider-required');
 }
 
-/** Linking an account ends its sessions at every node, except those that were admitted under that login. */
-export const isStillAdmitted = ({ login }: LedgerAccount, admission: Admission): boolean =>
-  typeof login !== 'string' || admission.login === login || admission.toObject === true;
+/**
+ * Linking an account ends its sessions at every node, except those that were admitted under that login. A guest's session
+ * outlasts her node's return, so that she can finish what she is writing.
+ */
+export function isStillAdmitted(
+  { standIn }: AdmissionDeps['services'],
+  account: LedgerAccount,
+  admission: Admission,
+): boolean {
+  const { login } = account;
+  if (typeof login !== 'string' || admission.login === login || admission.toObject === true) return true;
+  return admission.isGuest === true && standIn.isVouchedFor(account);
+}

@@ -1,6 +1,6 @@
 import { equalBytes } from '#crypto';
 import { ServiceError } from '#node/services';
-import { configuredStage, stageFor, type SecondFactorDeps } from '../accounts/second-factor.ts';
+import { configuredStage, isInside, stageFor, type SecondFactorDeps } from '../accounts/second-factor.ts';
 import { accountOf, replyEmpty, replyJson, type RouteHandlers } from '../api/handler-types.ts';
 import type { Sessions } from '../security/sessions.ts';
 import type { AdmissionDeps } from './admission.ts';
@@ -14,7 +14,7 @@ export function openIdHandlers(deps: AdmissionDeps & SecondFactorDeps & { sessio
     return provider;
   };
   return {
-    'GET /openid': ({ actor, token = '', openIdCookie }) => {
+    'GET /openid': ({ actor, token = '', openIdCookie, provenIp }) => {
       const stage = actor.kind === 'account' ? stageFor(deps, actor.account) : 'off';
       const secondFactor = stage === 'off' ? undefined : stage;
       if (provider === undefined) return replyJson({ provider: null, secondFactor });
@@ -27,12 +27,16 @@ export function openIdHandlers(deps: AdmissionDeps & SecondFactorDeps & { sessio
         actor.account.state === 'active' &&
         equalBytes(actor.account.home, services.nodeId);
       const mayLink = login === null && sessions.use(token)?.admission.login === user?.login;
+      const { isDown } = provider.health;
+      const needsSecondFactor = configuredStage(deps) === 'required';
+      const isWaived = needsSecondFactor && isDown && isInside(deps.staff?.outageNetworks, provenIp);
       return replyJson({
         provider: {
           name,
           outageHours,
-          isDown: provider.health.isDown,
-          ...(configuredStage(deps) === 'required' && { needsSecondFactor: true }),
+          isDown,
+          ...(needsSecondFactor && { needsSecondFactor }),
+          ...(isWaived && { waivesSecondFactor: true }),
         },
         user: user?.name,
         loginToLink: mayLink ? user?.login : undefined,

@@ -64,6 +64,8 @@ interface LoginMonitorInit {
   readonly store: LoginStore;
   readonly leavers: Leavers;
   readonly sessions: Pick<Sessions, 'logins' | 'endUnless'>;
+  /** Called when a login has signed in, or was refused or readmitted. */
+  readonly onChange?: () => void;
   /** How long after its sign-in a login can still admit its user. */
   readonly recentMs: number;
   /** How long after its sign-in a login without a session is still checked. */
@@ -133,6 +135,7 @@ export class LoginMonitor {
     this.#keepLockout(id);
     this.#logins.set(id, login);
     this.#save(id, login);
+    this.#init.onChange?.();
   }
 
   find(id: string): Readonly<LoginTimes> | undefined {
@@ -228,6 +231,7 @@ export class LoginMonitor {
     sessions.endUnless((_account, _binding, admission) => admission.login !== id);
     logger.warn({ reason }, 'openid-login-refused');
     this.#save(id, login);
+    this.#init.onChange?.();
   }
 
   #readmit(id: string, login: Login): void {
@@ -238,6 +242,7 @@ export class LoginMonitor {
     if (login.check?.atMs !== Infinity) delete login.check;
     this.#init.logger.info({}, 'openid-login-readmitted');
     this.#save(id, login);
+    this.#init.onChange?.();
   }
 
   /** Makes the browsers that signed in before the current refusal go to the provider again, even after it ends. */

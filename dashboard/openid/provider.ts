@@ -45,6 +45,7 @@ export class OpenIdProvider {
       recentMs,
       retentionMs: Math.max(recentMs, options.watchDays * DAY_MS),
       sessions,
+      onChange: () => services.standInFeed.changed(),
       clock,
       logger,
     });
@@ -91,6 +92,12 @@ export class OpenIdProvider {
   isRecent(login: string): boolean {
     const { signedInAtMs = -Infinity } = this.monitor.find(login) ?? {};
     return this.#node.clock.now() - signedInAtMs < this.options.outageHours * HOUR_MS;
+  }
+
+  /** Until when the login counts during an outage; 0 if the provider has refused it. */
+  admittedUntilMs(login: string): number {
+    const { signedInAtMs = 0, refusedAtMs = 0 } = this.monitor.find(login) ?? {};
+    return signedInAtMs > refusedAtMs ? signedInAtMs + this.options.outageHours * HOUR_MS : 0;
   }
 
   #loginOf(subject: string): string {

@@ -11,7 +11,7 @@ const PSEUDONYM_CHARS = 16;
 
 /**
  * The events, by whether their lines name a member of staff under `staff.logSignIns`: `named` ones do, `named-only` ones
- * are written for nobody else, and `pseudonymous` ones never do.
+ * are written for nobody else, and `pseudonymous` ones never do. A `waiver` names her without that setting too.
  */
 const EVENTS = {
   'signed-in': 'named',
@@ -25,6 +25,7 @@ const EVENTS = {
   'keys-replaced': 'named-only',
   'login-linked': 'named-only',
   'login-unlinked': 'named-only',
+  'second-factor-waived': 'waiver',
   'openid-signed-in': 'pseudonymous',
   'unlock-missed': 'pseudonymous',
   'request-refused': 'pseudonymous',
@@ -52,6 +53,10 @@ export interface LogSubject {
 /** Status codes that mean that access was denied, or that the request was one that our clients never send. */
 const REFUSALS = new Set([400, 401, 403, 405, 413, 415, 421, 429]);
 const CREDENTIAL_ROUTES: ReadonlySet<string> = new Set(['POST /wraps', 'POST /wraps/removal']);
+
+/** Null for anything but an address: behind a proxy that writes no X-Forwarded-For, the caller chooses this text. */
+export const loggableIp = (ip = ''): string | null =>
+  isIP(ip) === 0 ? null : ip.replace(/^::ffff:(?=\d+\.)|%.*/gi, '');
 
 /**
  * Logs sign-ins, session ends and API refusals. People and addresses appear only as pseudonyms, under a key
@@ -83,9 +88,10 @@ export class SecurityLog {
 
   note(event: SecurityEvent, from: LogSubject): void {
     const account = event.account ?? from.account;
-    if (account !== undefined && EVENTS[event.name] !== 'pseudonymous' && this.#isNamed(account))
+    const kind = EVENTS[event.name];
+    if (account !== undefined && (kind === 'waiver' || (kind !== 'pseudonymous' && this.#isNamed(account))))
       this.#writeNamed(event, from, account);
-    else if (EVENTS[event.name] !== 'named-only') this.#writePseudonymous(event, from);
+    else if (kind !== 'named-only') this.#writePseudonymous(event, from);
   }
 
   /**
@@ -115,8 +121,7 @@ export class SecurityLog {
     this.#write(event, from, {
       account: this.#pseudonym('account', account),
       staff: toHex(account),
-      // Behind a proxy that writes no X-Forwarded-For, the caller chooses this text.
-      ip: isIP(from.ip ?? '') === 0 ? null : from.ip?.replace(/^::ffff:(?=\d+\.)|%.*/g, ''),
+      ip: loggableIp(from.ip),
       ...(!equalBytes(actor, account) && { administrator: toHex(actor) }),
     });
   }
@@ -134,7 +139,7 @@ export class SecurityLog {
 
   #write({ name, facts }: SecurityEvent, { request }: LogSubject, more: object): void {
     const line = { request, ...more, ...facts };
-    if (name.endsWith('-refused')) this.#logger.warn(line, name);
+    if (name.endsWith('-refused') || EVENTS[name] === 'waiver') this.#logger.warn(line, name);
     else this.#logger.info(line, name);
   }
 

@@ -19,6 +19,8 @@ export interface Admission {
   readonly login?: string;
   /** The session bypassed the provider, and has only the rights of a suspended account. */
   readonly toObject?: true;
+  /** A linked guest's session at the stand-in. It lasts while her own institution vouches for her. */
+  readonly isGuest?: true;
 }
 
 interface Session {

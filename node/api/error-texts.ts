@@ -254,7 +254,7 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
     message: 'This sign-in method could not be saved.',
     safe: 'Your existing sign-in methods are unchanged.',
     action:
-      'If the facts say `taken`, choose another account name or passphrase. If they say `full`, remove a passkey that you no longer use.',
+      'If the facts say `taken`, choose another account name or passphrase. If they say `full`, remove a passkey that you no longer use. If they say `set-at-home`, change your passphrase at your own institution when its node is back.',
   },
 };
 

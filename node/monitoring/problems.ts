@@ -13,6 +13,7 @@ import { describeUnusableSetting } from './setting-advice.ts';
 import { hasSlowUpload, slowLineWarning } from './slow-lines.ts';
 import { describeDuration, describeOffset, describeTime } from './time-text.ts';
 import { describePagesFault } from './pages-advice.ts';
+import { describeStandIn, isStandInRefused } from './stand-in-advice.ts';
 
 /** A save waits for several syncs in a row, so slower ones are noticeable. */
 const SYNC_MS_MAX = 500;
@@ -35,6 +36,7 @@ export interface Problem {
     | 'mail'
     | 'openid'
     | 'pages'
+    | 'stand-in'
     | 'setting'
     | 'disk'
     | 'damage'
@@ -81,6 +83,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     leaversProblem,
     pagesProblem,
     proxyProblem,
+    standInProblem,
     backupProblem,
   ]) {
     const problem = find(status);
@@ -292,6 +295,16 @@ function proxyProblem({ pages }: NodeStatus): Problem | undefined {
   if (pages?.warning === undefined) return undefined;
   const [fault, remedy] = describePagesFault(pages.warning);
   return { part: 'pages', state: 'warning', text: `The public address of the pages ${fault}. ${remedy}` };
+}
+
+function standInProblem({ standIn }: NodeStatus): Problem | undefined {
+  if (standIn?.fault === undefined || standIn.fault === 'starting') return undefined;
+  const { text, mend = '' } = describeStandIn(standIn);
+  return {
+    part: 'stand-in',
+    state: isStandInRefused(standIn) ? 'failed' : 'warning',
+    text: `The stand-in ${text}. ${mend}`,
+  };
 }
 
 /** The most serious problem with the backups. */

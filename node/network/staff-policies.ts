@@ -1,6 +1,6 @@
 /**
- * Members tell each other whether their staff need a second factor. A professional can set a passphrase at any member,
- * so every member must know the policy of her institution, also while that institution's node is down.
+ * Members tell each other whether their staff need a second factor, and who stands in for them. A professional can set a
+ * passphrase at any member, so every member must know the policy of her institution, also while its node is down.
  */
 import * as z from 'zod/mini';
 import { MINUTE_MS } from '#base';
@@ -19,7 +19,7 @@ const TIMEOUT_MS = 3_000;
 const ROW_NAMESPACE = 'staff-policies';
 
 /** Unknown fields are dropped, so that a later release can add some. */
-const policySchema = z.object({ secondFactor: z.boolean() });
+const policySchema = z.object({ secondFactor: z.boolean(), standIn: z.optional(z.string()) });
 export type StaffPolicy = z.infer<typeof policySchema>;
 
 type MemberAnswer = StaffReport['members'][number];
@@ -51,7 +51,7 @@ export class StaffPolicies {
       },
       LIMITS,
     );
-    init.network.onPeer((node, state) => void (state === 'up' && this.#exchangeWith(node)));
+    init.network.onPeer((node, state) => void (state === 'up' && this.exchangeWith(node)));
   }
 
   /** Repeats the exchange, in case the one at the start of a connection failed. */
@@ -78,11 +78,11 @@ export class StaffPolicies {
     const { members, self } = this.#init;
     const others = members().filter(({ id }) => !equalBytes(id, self));
     return await Promise.all(
-      others.map(async ({ id, name }) => ({ name, answer: await this.#exchangeWith(id) })),
+      others.map(async ({ id, name }) => ({ name, answer: await this.exchangeWith(id) })),
     );
   }
 
-  async #exchangeWith(member: Uint8Array): Promise<MemberAnswer['answer']> {
+  async exchangeWith(member: Uint8Array): Promise<MemberAnswer['answer']> {
     const { network, own } = this.#init;
     const options = { signal: this.#stopped.signal, bytesMax: BYTES_MAX, timeoutMs: TIMEOUT_MS };
     try {

@@ -12,6 +12,7 @@ import {
 } from './identity-oracle.ts';
 import { ServiceError, type IdentityAnswers, type IdentityKeyStatement } from './service-types.ts';
 import type { Network } from '../network/network.ts';
+import type { StandIn } from '../network/stand-in.ts';
 
 const IDENTITY_TIMEOUT_MS = 10_000;
 
@@ -21,6 +22,7 @@ export interface IdentityCollectorInit {
   /** All institutions, this one included. */
   institutions(): readonly Uint8Array[];
   state(): LedgerState;
+  standIn: Pick<StandIn, 'isStandingInFor'>;
   request: Network['request'];
 }
 
@@ -29,7 +31,8 @@ export interface IdentityCollectorInit {
  * checks each proof against the published keys. Another institution's desk gets no answers, so that it can enrol
  * a patient and leave the check to its administrators.
  * @throws ServiceError `forbidden` unless an administrator of this institution asks about one of its
- * applicants or patients, or one of its doctors, auditors or staff searches under their own id
+ * applicants or patients, or one of its doctors, auditors or staff searches under their own id. So may those of
+ * a member for which this node is standing in.
  */
 export async function collectIdentities(
   init: IdentityCollectorInit,
@@ -48,19 +51,20 @@ export async function collectIdentities(
     !equalBytes(asker.home, init.nodeId) &&
     equalBytes(applicant, requester) &&
     maySearchPatientsAt(get, requester, asker.home);
-  if (isGuest) {
-    if (question.purpose !== 'check') throw new ServiceError('forbidden', { what: 'names' });
-    // Her client would take this node's tags for her institution's, and enrol under tags that nobody searches.
+  // Her client would take this node's tags for her institution's, and enrol under tags that nobody searches.
+  if (isGuest && question.purpose === 'check')
     return { answers: [], refusals: init.institutions().map((node) => ({ node, code: 'unavailable' })) };
-  }
-  if (!isAboutApplicant && !isSearch) throw new ServiceError('forbidden');
+  // A query without a purpose may be a check too.
+  if (isGuest && (question.purpose === undefined || !init.standIn.isStandingInFor(asker.home)))
+    throw new ServiceError('forbidden', { what: 'names' });
+  if (!isAboutApplicant && !isSearch && !isGuest) throw new ServiceError('forbidden');
   const bytes = IdentityOracle.request(question);
   const result: IdentityAnswers = { answers: [], refusals: [] };
   const ask = async (node: Uint8Array): Promise<void> => {
     try {
       const options = { signal, bytesMax: IDENTITY_MESSAGE_BYTES_MAX, timeoutMs: IDENTITY_TIMEOUT_MS };
       const reply = equalBytes(node, init.nodeId)
-        ? init.oracle.answer(init.nodeId, bytes)
+        ? init.oracle.answer(init.nodeId, bytes, () => isGuest)
         : await init.request(node, IDENTITY_PROTOCOL, bytes, options);
       const decoded = decodeIdentityReply(reply);
       if (!('refused' in decoded)) result.answers.push({ node, ...decoded });

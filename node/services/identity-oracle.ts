@@ -86,11 +86,16 @@ export class IdentityOracle {
     return encode({ applicant, blinded: [...blinded], ...(purpose && { purpose }) });
   }
 
-  /** Answers a member: canonical `{ evaluated, proof }` or `{ refused: code, limit? }`. */
-  answer(from: Uint8Array, request: Uint8Array): Uint8Array {
+  /**
+   * Answers a member: canonical `{ evaluated, proof }` or `{ refused: code, limit? }`.
+   * @param standsInFor whether that member is standing in for another, whose allowances its guests' searches then use
+   */
+  answer(from: Uint8Array, request: Uint8Array, standsInFor?: (home: Uint8Array) => boolean): Uint8Array {
     try {
       const question = decodeQuery(request);
-      this.#admit(from, question);
+      const home = readPerson(this.#get, question.applicant)?.home;
+      const isGuest = home && maySearchPatientsAt(this.#get, question.applicant, home) && standsInFor?.(home);
+      this.#admit(isGuest ? home : from, question);
       const { evaluated, proof } = this.#evaluate(question);
       return encode({ evaluated: [...evaluated], proof });
     } catch (error) {

@@ -10,6 +10,7 @@ import { diagnoseOpenId } from './openid.ts';
 import { diagnosePeers } from './peers.ts';
 import { diagnoseRunningNode } from './running-node.ts';
 import { diagnoseSecondFactor } from './second-factor.ts';
+import { diagnoseConsents } from './stand-in.ts';
 import { diagnoseStorage } from './storage.ts';
 import { diagnoseUnits } from './units.ts';
 import type { Diagnostic } from './diagnostic.ts';
@@ -63,6 +64,7 @@ async function diagnoseNode(
     genesis && self !== undefined ? diagnoseBucket(configFile, config, backend, status) : [],
     diagnoseOpenId(config, status?.rules?.inForce),
     diagnoseSecondFactor(config, backend, status !== undefined && self !== undefined),
+    status === undefined ? [] : diagnoseConsents(config, status),
     diagnoseMail(config, mailTo),
   ]);
   return [

@@ -5,19 +5,25 @@ import type { Config } from '#node/config';
 import { nodeKeysOf, readNodeKeyFile } from '#node/node-key.ts';
 import { localApiUrl } from '../../fetch-status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
+import { diagnoseOwnStandIn } from './stand-in.ts';
 
 const TIMEOUT_MS = 30_000;
 /** The pages show this many digits of an account number. */
 const ACCOUNT_DIGITS = 8;
 
-/** Says whether staff need a second factor, whom it stops, and which members would let a passphrase through. */
+/**
+ * Says whether staff need a second factor, whom it stops, and which members would let a passphrase through.
+ * The same report says whether the stand-in is ready.
+ */
 export async function diagnoseSecondFactor(
   config: Config,
   backend: Backend,
   isRunning: boolean,
 ): Promise<Diagnostic[]> {
-  if (config.devnet && config.staff === undefined) return [];
-  return describeSecondFactor(config, isRunning ? await fetchStaffReport(config, backend) : undefined);
+  const isExempt = config.devnet && config.staff === undefined;
+  if (isExempt && config.standIn === undefined) return [];
+  const report = isRunning ? await fetchStaffReport(config, backend) : undefined;
+  return [...(isExempt ? [] : describeSecondFactor(config, report)), ...diagnoseOwnStandIn(config, report)];
 }
 
 /** @param report undefined if the node gave none */
@@ -32,7 +38,9 @@ export function describeSecondFactor(
   );
   return [
     settingDiagnostic(secondFactor, report),
-    ...(report === undefined ? [] : [...accountDiagnostics(report), ...memberDiagnostics(report)]),
+    ...(report === undefined
+      ? []
+      : [...accountDiagnostics(report, staff?.outageNetworks !== undefined), ...memberDiagnostics(report)]),
     ...(logSignIns ? [] : [unlogged]),
   ];
 }
@@ -67,12 +75,10 @@ function settingDiagnostic(setting: boolean | 'announce', report: StaffReport | 
       };
 }
 
-function* accountDiagnostics({
-  secondFactor,
-  passphraseOnly,
-  accounts,
-  linkedOnly,
-}: StaffReport): Generator<Diagnostic> {
+function* accountDiagnostics(
+  { secondFactor, passphraseOnly, accounts, linkedOnly }: StaffReport,
+  hasOutageNetworks: boolean,
+): Generator<Diagnostic> {
   const stops = secondFactor === 'required' ? 'stops' : 'would stop';
   const listed = accounts.map(({ id, role }) => `${id.slice(0, ACCOUNT_DIGITS)} (${role})`);
   if (passphraseOnly > accounts.length) listed.push(`and ${passphraseOnly - accounts.length} more`);
@@ -87,8 +93,8 @@ function* accountDiagnostics({
       };
   if (linkedOnly > 0)
     yield warning(
-      `with the second factor, ${counted(linkedOnly, 'linked account')} without a passkey can sign in only by recovery code while the provider is down`,
-      'Ask linked staff to add a passkey too.',
+      `with the second factor, ${counted(linkedOnly, 'linked account')} without a passkey can sign in only by recovery code while the provider is down${hasOutageNetworks ? ', except from staff.outageNetworks' : ''}`,
+      `Ask linked staff to add a passkey too${hasOutageNetworks ? '' : ', or set staff.outageNetworks'}.`,
     );
 }
 

@@ -22,7 +22,7 @@ export type CredentialProof = z.infer<typeof credentialProof>;
 /**
  * `box` holds the root key and `label` the person's name for this credential; the node can open neither.
  * `doors` has a hardened wrap of the root key for each institution that evaluated the passphrase, including
- * the wrap under `lookup`.
+ * the wrap under `lookup`. `by` is that institution.
  */
 export const wrapRequestSchema = z.strictObject({
   lookup: hex32,
@@ -30,7 +30,9 @@ export const wrapRequestSchema = z.strictObject({
   box: accountBox,
   label: accountBox,
   doors: z.optional(
-    z.array(z.strictObject({ lookup: hex32, box: accountBox })).check(z.maxLength(HARDENED_WRAPS_MAX)),
+    z
+      .array(z.strictObject({ lookup: hex32, box: accountBox, by: z.optional(hex32) }))
+      .check(z.maxLength(HARDENED_WRAPS_MAX)),
   ),
   proof: z.optional(credentialProof),
 });
@@ -58,7 +60,7 @@ export const wrapsSchema = z.object({
 export const unlockRequestSchema = z.strictObject({ lookup: hex32 });
 /**
  * An unknown id gets a decoy box that no key opens. `isFormer` means that the passphrase should be set
- * again, because it dates from the first release or from a pilot.
+ * again, because it dates from the first release or from a pilot, or because the stand-in cannot be given it.
  */
 export const unlockedSchema = z.object({ box: base64Url, isFormer: z.optional(z.boolean()) });
 
@@ -77,13 +79,15 @@ export const hardeningRequestSchema = z.strictObject({
 });
 /**
  * `hasFormer` means that the node has passphrases, from the first release or a pilot, that these answers may not open.
- * `hostSignature` is the node's signature over the host name that the request was sent to.
+ * `hostSignature` is the node's signature over the host name that the request was sent to. `wantsEvaluators` means
+ * that the node accepts `by` in a new passphrase.
  */
 export const hardeningSchema = z.object({
   answers: z.array(
     z.object({ node: hex32, evaluated: hex32, proof: base64Url, publicKey: hex32, signature: base64Url }),
   ),
   hasFormer: z.boolean(),
+  wantsEvaluators: z.optional(z.boolean()),
   hostSignature: z.optional(base64Url),
 });
 

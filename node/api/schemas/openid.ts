@@ -9,8 +9,11 @@ export const openIdStatusSchema = z.object({
     z.object({
       name: z.string(),
       isDown: z.boolean(),
-      outageHours: integer /** Present if this node requires a second factor of staff. */,
+      outageHours: integer,
+      /** Present if this node requires a second factor of staff. */
       needsSecondFactor: z.optional(z.boolean()),
+      /** Present if the provider is down, and the caller's network replaces the second factor of linked staff. */
+      waivesSecondFactor: z.optional(z.boolean()),
     }),
   ),
   /** The user who has signed in at the provider in this browser. */

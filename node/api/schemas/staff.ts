@@ -1,5 +1,6 @@
 import * as z from 'zod/mini';
 import { boundedBase64Url, hex32, integer } from './fields.ts';
+import { standInSchema } from './status.ts';
 
 /** The context of the box in a request for the staff report. */
 export const STAFF_REPORT_CONTEXT = 'staff-report';
@@ -20,5 +21,10 @@ export const staffReportSchema = z.object({
   linkedOnly: integer,
   /** Whether each other member applies this institution's policy, runs a release that ignores it, or did not answer. */
   members: z.array(z.object({ name: z.string(), answer: z.enum(['applies', 'ignores', 'silent']) })),
+  /**
+   * As in the status. `unrenewed` people must first sign in here once with their passphrase. `trustsNetworks` means that
+   * the stand-in has `staff.standInNetworks` in its `api.trustedNetworks`.
+   */
+  standIn: z.optional(z.object({ ...standInSchema.shape, unrenewed: integer, trustsNetworks: z.boolean() })),
 });
 export type StaffReport = z.infer<typeof staffReportSchema>;

@@ -63,6 +63,18 @@ export const basicStatusSchema = z.object({
   fork: z.optional(z.object({ height: integer, evidence: base64Url })),
 });
 
+/**
+ * The member at which staff sign in while this node is away, and the origin of its pages. `fault` is the reason why it is
+ * not ready. Of the `staff`, `ready` people could use their passphrase there.
+ */
+export const standInSchema = z.object({
+  name: z.string(),
+  url: z.optional(z.string()),
+  fault: z.optional(z.string()),
+  staff: integer,
+  ready: integer,
+});
+
 /** The answer of `GET /status/details`. New fields of the status go here. */
 export const statusSchema = z.object({
   ...basicStatusSchema.shape,
@@ -162,6 +174,11 @@ export const statusSchema = z.object({
       unchecked: integer,
       unsuspended: z.optional(z.object({ count: integer, sinceMs: integer })),
     }),
+  ),
+  standIn: z.optional(standInSchema),
+  /** The members whose stand-in this node is, with the origin of their own pages. `isActive` means that one is away. */
+  standsInFor: z.optional(
+    z.array(z.object({ member: hex32, name: z.string(), url: z.string(), isActive: z.boolean() })),
   ),
   /**
    * Versions of the ledger rules: in force for the next block, the newest supported here, and a scheduled

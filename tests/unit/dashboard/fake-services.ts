@@ -213,6 +213,11 @@ export class FakeServices implements NodeServices {
     return [...this.accounts.values()].filter(({ login }) => typeof login === 'string');
   }
 
+  ownStaff(): Uint8Array[] {
+    const own = [...this.accounts.values()].filter(({ home }) => Buffer.from(home).equals(this.nodeId));
+    return own.filter(({ role }) => ['doctor', 'staff', 'administrator'].includes(role)).map(({ id }) => id);
+  }
+
   putBlocks(blocks: { codec: 'raw' | 'dag-cbor'; bytes: Uint8Array }[]): Promise<CID[]> {
     this.#note('putBlocks', blocks);
     const cids = blocks.map(({ codec, bytes }) => linkOf(codec, bytes));
@@ -332,6 +337,20 @@ export class FakeServices implements NodeServices {
     announce: () => undefined,
   };
   staffPolicies: NodeServices['staffPolicies'] = { of: () => undefined, exchange: () => Promise.resolve([]) };
+  standIn: NodeServices['standIn'] = {
+    serve: () => undefined,
+    isStandInOf: () => false,
+    isStandingInFor: () => false,
+    find: () => undefined,
+    isVouchedFor: () => false,
+    record: () => undefined,
+  };
+  standInFeed: NodeServices['standInFeed'] = {
+    serve: () => undefined,
+    changed: () => undefined,
+    evaluators: () => [],
+    check: () => Promise.resolve({ unrenewed: 0, trustsNetworks: false }),
+  };
 
   readonly reportDamage = (): void => undefined;
 

@@ -10,7 +10,7 @@ const LEDGER_ROUTES = /\/(genesis|institutions|changes|head)$/;
 export const hardeningKeysOf = (institution: number) =>
   deriveHardeningKeys(new Uint8Array(32).fill(institution + 1));
 
-/** The services of a network's first node, with real passphrase evaluations by the three others. */
+/** The services of one of a network's nodes, with real passphrase evaluations by the three others. */
 export class HardeningServices extends FakeServices {
   away: number[] = [];
   /** The institutions that answer only if the node waits for them. */
@@ -21,11 +21,13 @@ export class HardeningServices extends FakeServices {
   keyOffset = 0;
   evaluations = 0;
   readonly #network: FakeNetwork;
+  readonly #self: number;
 
-  constructor(network: FakeNetwork) {
+  constructor(network: FakeNetwork, self = 0) {
     super();
     this.#network = network;
-    Object.assign(this, { nodeId: network.nodes[0]!.id, chainId: network.chainId });
+    this.#self = self;
+    Object.assign(this, { nodeId: network.nodes[self]!.id, chainId: network.chainId });
   }
 
   /** Sends requests for ledger proofs to the in-memory network, and all others to the dashboard under test. */
@@ -40,8 +42,8 @@ export class HardeningServices extends FakeServices {
     waitsForAll?: boolean;
   }): Promise<HardeningAnswer[]> {
     this.evaluations += 1;
-    const answering = [1, 2, 3].filter(
-      (i) => !this.away.includes(i) && (waitsForAll || !this.late.includes(i)),
+    const answering = [0, 1, 2, 3].filter(
+      (i) => i !== this.#self && !this.away.includes(i) && (waitsForAll || !this.late.includes(i)),
     );
     return Promise.resolve(answering.map((i) => this.evaluate(i, blinded, this.impostor)));
   }
@@ -61,6 +63,9 @@ export class HardeningServices extends FakeServices {
   }
 
   override signHost(host: string): Uint8Array {
-    return signHostStatement({ backend, chainId: this.chainId, keys: this.#network.nodes[0]! }, host);
+    return signHostStatement(
+      { backend, chainId: this.chainId, keys: this.#network.nodes[this.#self]! },
+      host,
+    );
   }
 }

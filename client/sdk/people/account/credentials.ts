@@ -54,9 +54,10 @@ export async function addCredential(
       ? (await hardenPassphrase(context, secrets, { isNew: true }, options)).hardened
       : [];
   // The wrapped root is wrapped again for each institution that evaluated the passphrase.
-  const wraps = hardened
-    .map(secretsOfHardening)
-    .map((one) => ({ lookup: one.lookup, box: sealAccountBox(one, inner) }));
+  const wraps = hardened.map((hardening) => {
+    const one = secretsOfHardening(hardening);
+    return { lookup: one.lookup, box: sealAccountBox(one, inner), by: hardening.by };
+  });
   // Passkeys and recovery codes cannot be guessed, so they need no hardening.
   const { lookup, box } = wraps[0] ?? { lookup: secrets.lookup, box: inner };
   const labelled = { lookup, key: labelKey };
@@ -67,7 +68,13 @@ export async function addCredential(
     label: toBase64Url(sealAccountBox(labelled, utf8(label))),
     ...(wraps.length === 0
       ? {}
-      : { doors: wraps.map((one) => ({ lookup: toHex(one.lookup), box: toBase64Url(one.box) })) }),
+      : {
+          doors: wraps.map((one) => ({
+            lookup: toHex(one.lookup),
+            box: toBase64Url(one.box),
+            ...(one.by && { by: one.by }),
+          })),
+        }),
   };
   try {
     await changeCredential(connection, '/wraps', json, options);

@@ -21,9 +21,12 @@ import { readRoster, type RosterEntry } from '../../network/consortium/roster.ts
 /** The number of institutions that a node asks during a sign-in. */
 const RENEWAL_ANSWERS_MIN = 3;
 
+/** `by` is the hex id of the institution that evaluated it, if the node wants to know. */
+type AttributedHardening = Hardening & { readonly by?: string };
+
 /** The results of hardening a passphrase: one from each other institution that evaluated it. */
 export interface HardenedSecrets {
-  readonly hardened: readonly [Hardening, ...Hardening[]];
+  readonly hardened: readonly [AttributedHardening, ...AttributedHardening[]];
   /** True if the node reports that it stores passphrases which these results may not open. It is not proven. */
   readonly hasFormer: boolean;
   /**
@@ -91,7 +94,10 @@ export async function hardenPassphrase(
       const evaluation = { evaluated: [fromHex(one.evaluated)], proof: fromBase64Url(one.proof) };
       return [
         {
-          hardening: finishHardening(item, evaluation, publicKey),
+          hardening: {
+            ...finishHardening(item, evaluation, publicKey),
+            ...(answer.wantsEvaluators && { by: one.node }),
+          },
           epoch: isCurrent ? institution.keyEpoch : -1,
           index: institution.index,
         },

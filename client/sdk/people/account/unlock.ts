@@ -20,13 +20,24 @@ import {
   type PersonKeys,
 } from '#crypto';
 import { secretsOfHardening, type Hardening } from '#crypto/hardening';
-import { ClientError, errorFor, genesisSchema, hasReason, recoveredSchema, unlockedSchema } from '#node/api';
+import {
+  ClientError,
+  errorFor,
+  genesisSchema,
+  hasReason,
+  recoveredSchema,
+  statusSchema,
+  unlockedSchema,
+} from '#node/api';
 import { Connection, type ConnectionInit } from '../../network/connection.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import { NodeHttpClient } from '../../network/transport/http-client.ts';
 import { keysUnderId } from '../../network/vault/former-keys.ts';
 import { recallHardening, rememberHardening } from './known-device.ts';
 import { hardenPassphrase, type HardenedSecrets, type HardeningContext } from './passphrase-hardening.ts';
+
+/** Each absent institution that a stand-in names costs a guest another second. */
+const HOMES_TRIED_MAX = 4;
 
 /** A credential that unlocks an account's keys. */
 export type Unlock =
@@ -86,7 +97,7 @@ export async function deriveAccountSecrets(place: AccountPlace, unlock: Unlock):
 
 /**
  * Returns the keys that a credential unlocks. `connect` calls this automatically. A passphrase takes about a
- * second of CPU time.
+ * second of CPU time. It also works at her institution's stand-in while her own node is away.
  * @throws CryptoError `open-failed` if the credential unlocks no account at this node,
  * `recovery-code-invalid`; ClientError when the node fails
  */
@@ -95,19 +106,51 @@ export async function unlockAccount(
   unlock: Unlock,
   options: CallOptions = {},
 ): Promise<PersonKeys> {
-  return await unlockThrough(new NodeHttpClient(node.baseUrl, node.fetch), node, unlock, options);
+  const api = new NodeHttpClient(node.baseUrl, node.fetch);
+  try {
+    return await unlockThrough(api, node, unlock, options);
+  } catch (error) {
+    if (unlock.kind !== 'passphrase' || !opensNothing(error)) throw error;
+    const status = await api
+      .get('/status/details', statusSchema, options, 'no-session')
+      .catch(() => throwIfAborted(options));
+    for (const { member } of status?.standsInFor
+      ?.filter(({ isActive }) => isActive)
+      .slice(0, HOMES_TRIED_MAX) ?? []) {
+      try {
+        return await unlockThrough(
+          api,
+          { ...node, offlineStore: undefined },
+          unlock,
+          options,
+          fromHex(member),
+        );
+      } catch (next) {
+        if (!opensNothing(next)) throw next;
+      }
+    }
+    throw error;
+  }
 }
 
-/** Like `unlockAccount`, but sends any session that `api` holds. @internal */
+const opensNothing = (error: unknown): boolean =>
+  (error instanceof CryptoError && error.code === 'open-failed') || hasReason(error, 'passphrase-upgrade');
+
+/**
+ * Unlocks a credential of this node, and sends any session that `api` holds.
+ * @param home the institution at which a guest set her passphrase. Only the salt depends on it.
+ * @internal
+ */
 export async function unlockThrough(
   api: NodeHttpClient,
   node: AccountNode,
   unlock: Unlock,
   options: CallOptions,
+  home = node.nodeId,
 ): Promise<PersonKeys> {
   // No client exists yet to install the backend's Argon2id.
   usePrimitives(node.backend);
-  const secrets = await deriveAccountSecrets(node, unlock);
+  const secrets = await deriveAccountSecrets({ ...node, nodeId: home }, unlock);
   try {
     const isTyped = unlock.kind === 'passphrase';
     const opened = isTyped
@@ -116,7 +159,8 @@ export async function unlockThrough(
     const { root, person, wrapSecrets } = opened;
     const keys = keysUnderId(derivePersonKeys(node.backend, root), person);
     wipe(root);
-    if (isTyped && opened.isFormer) {
+    // A renewal would store a guest's passphrase at this node.
+    if (isTyped && opened.isFormer && home === node.nodeId) {
       const copy = { lookup: secrets.lookup, key: Uint8Array.from(secrets.key) };
       legacyPassphrases.set(keys.root, { name: unlock.name.trim(), secrets: copy, wrapSecrets });
     }

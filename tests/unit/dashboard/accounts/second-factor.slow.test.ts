@@ -1,8 +1,9 @@
-/** Who gets an account's root: each kind of account and credential, by each route, under each setting. */
+/** Who gets an account's root: each kind of account and credential, by each route, under each setting, and in each outage. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { DAY_MS } from '#base';
 import { deriveNodeKeys, recoveryCodeOf, sha256, toHex, utf8, wrapRoot, type Backend } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { PERSON_ROLES } from '#consensus/ledger';
@@ -20,6 +21,7 @@ import { LocalOpenIdProvider } from '../../../../scripts/devnet/openid-provider.
 import { signInAtProvider } from '../../../support/openid.ts';
 import { INSTALLED_RELEASES, releasedSdk } from '../../../support/released-programs.ts';
 import { diagonal } from '../../../tier.ts';
+import { StandInMembers } from '../../node/network/stand-in-members.ts';
 import { FakeNetwork, fakeNodeRoot } from '../../sdk/support/fake-network.ts';
 import { fetchUrl } from '../../sdk/support/fake-responses.ts';
 import { backend as plainBackend } from '../fake-services.ts';
@@ -66,6 +68,8 @@ interface Setting {
   here?: boolean | 'announce';
   home?: boolean;
   logSignIns?: boolean;
+  /** Both lists of the institution's own addresses. */
+  networks?: string[] | undefined;
 }
 
 const network = new FakeNetwork(plainBackend);
@@ -212,7 +216,7 @@ function expectedOf(
   return name !== 'patient' && setting.isRequired ? CREDENTIALS[credential] : OPENS;
 }
 
-async function start({ here, home, logSignIns = false }: Setting): Promise<void> {
+async function start({ here, home, logSignIns = false, networks }: Setting): Promise<void> {
   await node?.dashboard.stop();
   const homeId = home === undefined ? services.nodeId : otherMember;
   for (const name of NAMES) {
@@ -244,7 +248,14 @@ async function start({ here, home, logSignIns = false }: Setting): Promise<void>
       accountsFile: join(folder, 'accounts.sqlite'),
       trustedNetworks: ['127.0.0.1'],
       openid,
-      ...((here !== undefined || logSignIns) && { staff: { secondFactor: here ?? false, logSignIns } }),
+      ...((here !== undefined || logSignIns) && {
+        staff: {
+          secondFactor: here ?? false,
+          logSignIns,
+          outageNetworks: networks,
+          standInNetworks: networks,
+        },
+      }),
     },
   });
   provider.addClient({ ...CLIENT, redirectUris: [`${node.origin}/sign-in/callback`] });
@@ -336,17 +347,9 @@ describe('a required second factor', () => {
   it.each([
     [false, OPENS],
     [true, REFUSED],
-  ])('is not waived by an outage of the provider (setting: %s)', async (here, outcome) => {
+  ])('is not waived by an outage of the provider alone (setting: %s)', async (here, outcome) => {
     await start({ here });
-    await browser('linked');
-    isProviderDown = true;
-    // The node's first sweep may still bring an answer from before the outage.
-    await expect
-      .poll(() => {
-        node.clock.advance(ANSWER_REUSE_MS);
-        return outcomeOf('linked', connect('linked', 'passkey'));
-      })
-      .toBe(OPENS);
+    await stopProvider();
     expect(await outcomeOf('linked', connect('linked', 'passphrase'))).toBe(outcome);
   });
 
@@ -373,6 +376,253 @@ describe('a required second factor', () => {
     await start({ here: true });
     const unlock = { ...unlockOf('doctor', 'passphrase'), passphrase: 'a guess at the passphrase' };
     await expect(connect('doctor', 'passphrase', { unlock })).rejects.toMatchObject({ code: 'open-failed' });
+  });
+});
+
+const HERE = ['127.0.0.1'];
+/** The test's requests come from `HERE`, so each of these lists says where the caller is. */
+const PLACES = { inside: HERE, outside: ['192.0.2.0/24'], 'with no list': undefined };
+
+async function stopProvider(): Promise<void> {
+  await browser('linked');
+  isProviderDown = true;
+  // The node's first sweep may still bring an answer from before the outage.
+  await expect
+    .poll(() => {
+      node.clock.advance(ANSWER_REUSE_MS);
+      return outcomeOf('linked', connect('linked', 'passkey'));
+    })
+    .toBe(OPENS);
+}
+
+const waiversIn = ({ lines }: TestDashboard['logger']): string[] =>
+  lines
+    .filter(({ event }) => event.endsWith('-waived'))
+    .map(
+      ({ event, facts }) =>
+        `${NAMES.find((name) => toHex(keysOf(name).id) === facts['staff'])} ${event} ${String(facts['ip'])}`,
+    );
+
+describe('while the provider is down', () => {
+  it.each(Object.entries(PLACES))('a passphrase %s', async (place, networks) => {
+    await start({ here: true, networks });
+    await stopProvider();
+    const others = place === 'inside' ? NAMES : diagonal(NAMES, place.length);
+    for (const name of new Set<Name>(['linked', ...others])) {
+      const opens = name === 'patient' || (name === 'linked' && place === 'inside');
+      expect([name, await outcomeOf(name, connect(name, 'passphrase'))]).toEqual([
+        name,
+        opens ? OPENS : REFUSED,
+      ]);
+    }
+    expect(waiversIn(node.logger)).toEqual(
+      place === 'inside' ? ['linked second-factor-waived 127.0.0.1'] : [],
+    );
+  });
+
+  it('nothing is waived before the outage, after outageHours, for a suspended account or through an unknown proxy', async () => {
+    await start({ here: true, networks: HERE });
+    await browser('linked');
+    const outcome = (more = {}) => outcomeOf('linked', connect('linked', 'passphrase', more));
+    expect(await outcome()).toBe('provider-required');
+    await stopProvider();
+    const forwarded: typeof fetch = (input, init) =>
+      wire(input, {
+        ...init,
+        headers: { ...Object.fromEntries(new Headers(init?.headers)), 'x-forwarded-for': HERE[0]! },
+      });
+    expect(await outcome({ fetch: forwarded })).toBe(REFUSED);
+    const account = services.account(keysOf('linked').id)!;
+    account.state = 'suspended';
+    expect(await outcome()).toBe(REFUSED);
+    account.state = 'active';
+    node.clock.advance(3 * DAY_MS);
+    expect(await outcome()).toBe('provider-unavailable');
+    expect(waiversIn(node.logger)).toEqual([]);
+  });
+});
+
+describe('at the stand-in', () => {
+  const UNKNOWN = 'open-failed';
+  const { standIn, standInFeed } = services;
+  let members: StandInMembers;
+  let north: ReturnType<StandInMembers['start']>;
+  let east: TestDashboard;
+
+  async function arrange(here: boolean, networks?: string[], { logSignIns = false, ...options } = {}) {
+    await east?.dashboard.stop();
+    members = new StandInMembers(network.nodes.map(({ id }) => id));
+    north = members.start('north', { standIn: 'east', secondFactor: here, logSignIns });
+    await node.dashboard.stop();
+    services.standInFeed = north.standInFeed;
+    await start({ here, networks, logSignIns });
+    await browser('linked');
+    const host = members.start('east', { standsInFor: ['north'] });
+    const hosting = Object.assign(new HardeningServices(network, 1), host, {
+      accounts: services.accounts,
+      away: [0],
+    });
+    hosting.status = () => {
+      const seen = members.statusAt('east');
+      return { ...hosting.current, node: toHex(otherMember), ...seen, ...host.standIn.statusAt(seen) };
+    };
+    east = await startTestDashboard({
+      services: hosting,
+      limits: { signInRate: UNLIMITED, addressRate: UNLIMITED, accountRate: UNLIMITED },
+      options: { backend, name: 'east', trustedNetworks: HERE, ...options },
+    });
+    await north.standInFeed.check();
+    members.away.add('north');
+    return host;
+  }
+
+  const atEast = (name: Name, credential: Credential, more = {}) =>
+    connect(name, credential, { node: east.origin, ...more });
+  const guestOutcome = (name: Name, credential: Credential = 'passphrase', more = {}) =>
+    outcomeOf(name, atEast(name, credential, more)).catch((error: { code: string }) => error.code);
+
+  afterAll(async () => {
+    await east.dashboard.stop();
+    await node.dashboard.stop();
+    Object.assign(services, { standIn, standInFeed });
+  });
+
+  describe.each([false, true])('with the second factor set to %s', (here) => {
+    it.each(Object.entries(PLACES))('%s', async (place, networks) => {
+      const host = await arrange(here, networks);
+      const listed: Name[] = !here
+        ? ['doctor', 'server', 'administrator', 'linked']
+        : networks
+          ? ['linked']
+          : [];
+      const [got, expected] = [{} as Record<string, string>, {} as Record<string, string>];
+      const turn = Object.keys(PLACES).indexOf(place) + (here ? 3 : 0);
+      const others = here && place === 'inside' ? NAMES : diagonal(NAMES, turn);
+      for (const name of new Set<Name>(['linked', ...others]))
+        for (const credential of Object.keys(CREDENTIALS) as Credential[]) {
+          if (credential !== 'passphrase' && name !== 'linked' && !diagonal(NAMES, turn).includes(name))
+            continue;
+          const ofPassphrase = !listed.includes(name) ? UNKNOWN : place === 'outside' ? REFUSED : OPENS;
+          got[`${name}, ${credential}`] = await guestOutcome(name, credential);
+          expected[`${name}, ${credential}`] =
+            { passphrase: ofPassphrase, passkey: UNKNOWN }[credential as string] ?? OPENS;
+        }
+      expect(got).toEqual(expected);
+
+      members.away.clear();
+      await north.standInFeed.check();
+      const ready = listed.length;
+      expect(north.standInFeed.statusAt(members.statusAt('north')).standIn).toMatchObject({
+        staff: 4,
+        ready,
+      });
+      const waivers = waiversIn(north.logger);
+      expect(waivers).toEqual(waiversIn(host.logger));
+      expect(waivers.includes('linked second-factor-waived 127.0.0.1')).toBe(here && place === 'inside');
+      expect(waivers).toContain('linked staff-sign-in-waived 127.0.0.1');
+    });
+  });
+
+  it('the stand-in’s own setting plays no part, and the home’s log gets every sign-in that it asks for', async () => {
+    await arrange(false, undefined, {
+      logSignIns: true,
+      staff: { secondFactor: true, logSignIns: false },
+    } as never);
+    expect(await guestOutcome('doctor')).toBe(OPENS);
+    members.away.clear();
+    await north.standInFeed.check();
+    expect(north.logger.lines).toMatchObject([
+      { event: 'unlocked', facts: { staff: toHex(keysOf('doctor').id) } },
+    ]);
+  });
+
+  it('no wrap in the list was hardened by the stand-in', async () => {
+    await arrange(false);
+    const hosting = east.services as HardeningServices;
+    // Only the stand-in's own evaluation is left, presented through the home node's client.
+    const lookups: string[] = [];
+    services.away = [2, 3];
+    const spy: typeof fetch = (input, init) => {
+      if (fetchUrl(input).endsWith('/unlock'))
+        lookups.push((JSON.parse(init!.body as string) as { lookup: string }).lookup);
+      return wire(input, init);
+    };
+    await connect('doctor', 'passphrase', { fetch: spy }).finally(() => (services.away = []));
+    expect(hosting.standIn.find(Buffer.from(lookups[0]!, 'hex'))).toBeUndefined();
+    expect(await guestOutcome('doctor')).toBe(OPENS);
+  });
+
+  it.each([
+    ['her node is back', 'doctor', () => members.away.clear(), UNKNOWN],
+    ['she is suspended', 'linked', { state: 'suspended' }, 'forbidden'],
+    ['her keys are replaced', 'doctor', { signPublicKey: new Uint8Array(32) }, UNKNOWN],
+    ['she belongs to another member', 'doctor', { home: network.nodes[2]!.id }, UNKNOWN],
+    ['she is linked to another login', 'linked', { login: '0'.repeat(64) }, 'provider-elsewhere'],
+    ['she has been linked since', 'doctor', { login: '0'.repeat(64) }, 'provider-elsewhere'],
+    ['outageHours have passed', 'linked', () => members.clock.advance(3 * DAY_MS + 1), 'provider-elsewhere'],
+    ['the list is eight days old', 'doctor', () => east.clock.advance(8 * DAY_MS), UNKNOWN],
+    ['the stand-in is cut off', 'doctor', () => void members.away.add('east'), 'no-quorum'],
+  ] as const)('a passphrase stops working when %s', async (_, name, change, outcome) => {
+    await arrange(false);
+    expect(await guestOutcome(name)).toBe(OPENS);
+    if (typeof change === 'function') change();
+    else Object.assign(services.account(keysOf(name).id)!, change);
+    expect(await guestOutcome(name)).toBe(outcome);
+  });
+
+  it('the waiver ends when she is unlinked', async () => {
+    await arrange(true, HERE);
+    services.account(keysOf('linked').id)!.login = null;
+    expect(await guestOutcome('linked')).toBe(REFUSED);
+  });
+
+  it('a linked guest keeps her session when her node is back, until it stops vouching for her', async () => {
+    await arrange(true, HERE);
+    const token = await east.signIn(personOf('linked'));
+    const status = async () => (await east.ask({ path: '/api/v1/wraps', token })).status;
+    members.away.clear();
+    expect(await status()).toBe(200);
+    expect(await guestOutcome('linked', 'keystore')).toBe('provider-elsewhere');
+    node.clock.advance(3 * DAY_MS);
+    members.clock.advance(3 * DAY_MS);
+    expect(await status()).toBe(401);
+  });
+
+  it('a guest can add a passkey, but no passphrase, and a change at home reaches the stand-in', async () => {
+    await arrange(false);
+    const { account } = await atEast('doctor', 'passphrase');
+    const changed = { name: 'doctor', passphrase: 'a passphrase for the outage' };
+    await expect(account.changePassphrase(changed)).rejects.toMatchObject({
+      api: { facts: { why: 'set-at-home' } },
+    });
+    await account.addPasskey({ prf: sha256(utf8('doctor')), label: 'Key' });
+    expect(await guestOutcome('doctor', 'passkey')).toBe(OPENS);
+
+    const changeAtHome = async (to: typeof changed) => {
+      members.away.clear();
+      await (await connect('doctor', 'keystore')).account.changePassphrase(to);
+      await north.standInFeed.check();
+      members.away.add('north');
+    };
+    await changeAtHome(changed);
+    expect(await guestOutcome('doctor')).toBe(UNKNOWN);
+    await changeAtHome({ name: 'doctor', passphrase: PASSPHRASE });
+    expect(await guestOutcome('doctor')).toBe(OPENS);
+  });
+
+  it('a passphrase that an installed client set works after one sign-in at home', async () => {
+    await arrange(false);
+    members.away.clear();
+    const old = await releasedSdk('0.8.0');
+    const { account } = await connect('doctor', 'keystore', { backend: remembering(old.backend) }, old.sdk);
+    await account.changePassphrase({ name: 'doctor', passphrase: PASSPHRASE });
+    expect(await north.standInFeed.check()).toMatchObject({ unrenewed: 1 });
+    const before = services.current;
+    services.current = { ...before, ...members.statusAt('north') };
+    await connect('doctor', 'passphrase').finally(() => (services.current = before));
+    expect(await north.standInFeed.check()).toMatchObject({ unrenewed: 0 });
+    members.away.add('north');
+    expect(await guestOutcome('doctor')).toBe(OPENS);
   });
 });
 

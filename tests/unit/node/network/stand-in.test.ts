@@ -1,0 +1,240 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { MINUTE_MS } from '#base';
+import { encode, sha256, toHex, utf8 } from '#crypto';
+import { parseConfig } from '#node/config';
+import { diagnoseOwnStandIn } from '../../../../cli/commands/doctor/stand-in.ts';
+import { STAND_IN_PROTOCOL } from '../../../../node/network/stand-in-messages.ts';
+import { isAway } from '../../../../node/network/stand-in.ts';
+import { StandInMembers } from './stand-in-members.ts';
+
+const idOf = (text: string) => sha256(utf8(text));
+const [ADA, BEA, LOOKUP] = [idOf('ada'), idOf('bea'), idOf('lookup')];
+const WRAP = { kind: 'passphrase', lookup: LOOKUP, box: new Uint8Array(300) } as const;
+const GUEST = { person: ADA, key: idOf('key'), login: null, untilMs: 2e12, wraps: [WRAP] };
+const LIST = {
+  url: 'https://north.example',
+  secondFactor: false,
+  logSignIns: false,
+  networks: null,
+  guests: [GUEST],
+};
+const PAGES = { url: 'https://east.example', knowsAddresses: true, trustsNetworks: true };
+
+let members: StandInMembers;
+let north: ReturnType<StandInMembers['start']>;
+let east: typeof north;
+
+function startNorth(standIn: string | undefined, list: object = {}): void {
+  north = members.start('north', standIn === undefined ? {} : { standIn });
+  north.standInFeed.serve({
+    prepare: () => Promise.resolve({ list: { ...LIST, ...list }, staff: 3, ready: 1, unrenewed: 1 }),
+    isOwnStaff: (person) => [ADA, BEA].some((own) => toHex(own) === toHex(person)),
+  });
+}
+
+function startEast(standsInFor = ['north'], pages: object = {}): void {
+  east = members.start('east', { standsInFor });
+  east.standIn.serve(() => ({ ...PAGES, ...pages }));
+  east.standIn.start();
+}
+
+async function standInOfNorth() {
+  await north.standInFeed.check();
+  return north.standInFeed.statusAt(members.statusAt('north')).standIn!;
+}
+
+function opensWhileNorthIsAway(): boolean {
+  members.away.add('north');
+  const found = east.standIn.find(LOOKUP);
+  members.away.delete('north');
+  return found !== undefined;
+}
+
+beforeEach(() => {
+  members = new StandInMembers(['north', 'east', 'south', 'west'].map(idOf));
+  startNorth('east');
+  startEast();
+});
+
+describe('a stand-in', () => {
+  it('finds a wrap only while its home is away, also after a restart', async () => {
+    expect(await standInOfNorth()).toEqual({ name: 'east', url: PAGES.url, staff: 3, ready: 1 });
+    expect(east.standIn.find(LOOKUP)).toBeUndefined();
+    startEast();
+    expect(opensWhileNorthIsAway()).toBe(true);
+    expect(east.standIn.statusAt(members.statusAt('east')).standsInFor).toEqual([
+      { member: toHex(idOf('north')), name: 'north', url: LIST.url, isActive: false },
+    ]);
+  });
+
+  it.each([
+    ['stopped', { connected: false }, true],
+    ['hung', { silence: 'unresponsive' }, true],
+    ['rebuilding its ledger', { height: 3_000 }, true],
+    ['a little behind', { height: 4_900 }, false],
+    ['serving without votes', { silence: 'lost-votes' }, false],
+  ] as const)('and a member that is %s: %o, away: %s', (_, seen, expected) => {
+    const member = { id: toHex(ADA), name: 'north', self: false, connected: true, height: 5_000, ...seen };
+    expect(isAway({ height: 5_000, validators: [member] }, ADA)).toBe(expected);
+  });
+
+  it('is sent no wrap without its consent, and a list only once', async () => {
+    startEast([]);
+    expect(await standInOfNorth()).toMatchObject({ fault: 'no-consent', ready: 0 });
+    const lists = () => members.sent.filter((bytes) => bytes > WRAP.box.length).length;
+    expect(lists()).toBe(0);
+    startEast([toHex(idOf('north'))]);
+    for (const _ of [1, 2]) expect((await standInOfNorth()).fault).toBeUndefined();
+    expect(lists()).toBe(1);
+  });
+
+  it.each([
+    ['its consent ends', () => startEast([])],
+    ['another is named', () => startNorth('south')],
+    ['none is named', () => startNorth(undefined)],
+    ['the home leaves the network', () => void (members.list = members.list.slice(1))],
+  ])('forgets the list when %s', async (_, change) => {
+    await standInOfNorth();
+    change();
+    await north.staffPolicies.exchange();
+    expect(opensWhileNorthIsAway()).toBe(false);
+    members.clock.advance(MINUTE_MS);
+    expect(members.rowsOf('east', 'guest-lists')).toBe(0);
+  });
+
+  it('takes no list from a member that has not named it, or to which it has not consented', async () => {
+    for (const [standsInFor, standIn] of [
+      [['south'], 'west'],
+      [['north'], 'east'],
+    ] as const) {
+      startEast([...standsInFor]);
+      await members.start('south', { standIn }).staffPolicies.exchange();
+      await members.request(
+        'south',
+        idOf('east'),
+        STAND_IN_PROTOCOL,
+        encode({ list: encode(LIST), logged: [] }),
+      );
+      expect(members.rowsOf('east', 'guest-lists')).toBe(0);
+    }
+  });
+
+  it.each([
+    ['an address that is not an origin', { url: 'javascript:void(0)' }],
+    ['an address without TLS', { url: 'http://north.example' }],
+    ['a network that is none', { networks: ['everywhere'] }],
+    ['too many guests', { guests: Array.from({ length: 10_001 }, () => ({ ...GUEST, wraps: [] })) }],
+    ['too many wraps', { guests: [{ ...GUEST, wraps: Array.from({ length: 49 }, () => WRAP) }] }],
+    ['a large box', { guests: [{ ...GUEST, wraps: [{ ...WRAP, box: new Uint8Array(2_049) }] }] }],
+  ])('refuses a list with %s', async (_, list) => {
+    startNorth('east', list);
+    expect((await standInOfNorth()).fault).toBe('failed');
+    expect(members.rowsOf('east', 'guest-lists')).toBe(0);
+  });
+
+  it('applies a withdrawal that a full disk keeps it from storing, and is not ready', async () => {
+    await standInOfNorth();
+    members.fullDisks.add('east');
+    startNorth('east', { guests: [] });
+    expect((await standInOfNorth()).fault).toBe('not-stored');
+    expect(opensWhileNorthIsAway()).toBe(false);
+  });
+
+  it('may search for the staff of a member that named it, while that member is away', async () => {
+    const south = members.start('south');
+    await north.staffPolicies.exchange();
+    const askers = () =>
+      ['east', 'west'].filter((name) => south.standIn.mayAskFor(idOf(name), idOf('north')));
+    expect(askers()).toEqual([]);
+    members.away.add('north');
+    expect(askers()).toEqual(['east']);
+  });
+
+  it('hands over every waiver once, after its restart, and lets nobody crowd out another’s', async () => {
+    await standInOfNorth();
+    const waive = (person: Uint8Array) =>
+      east.standIn.record(idOf('north'), { event: 'second-factor-waived', person, ip: '198.51.100.7' });
+    for (let i = 0; i <= 2_000; i += 1) waive(ADA);
+    for (const person of [BEA, idOf('a stranger to north')]) waive(person);
+    startEast();
+    for (const _ of [1, 2]) await standInOfNorth();
+    const lines = north.logger.lines.filter(({ event }) => event === 'second-factor-waived');
+    expect(lines).toHaveLength(2_001);
+    expect(lines.at(-1)?.facts).toMatchObject({ staff: toHex(BEA), ip: '198.51.100.7', standIn: 'east' });
+    expect(members.rowsOf('east', 'guest-visits')).toBe(0);
+  });
+});
+
+describe('phr doctor', () => {
+  const findings = async (staff?: object, older: string[] = []) =>
+    diagnoseOwnStandIn(
+      { standIn: 'east', staff } as never,
+      {
+        secondFactor: staff === undefined ? 'off' : 'required',
+        members: older.map((name) => ({ name, answer: 'ignores' })),
+        standIn: { ...(await standInOfNorth()), ...(await north.standInFeed.check()) },
+      } as never,
+    ).map(({ state, text }) => `${state}: ${text}`);
+
+  it('says for how many staff the stand-in is ready, and what limits it', async () => {
+    expect(await findings({ secondFactor: true }, ['west'])).toEqual([
+      'ok: east is ready at https://east.example, for the passphrases of 1 of 3 staff',
+      'warning: passphrases that east cannot be given yet: 1',
+      expect.stringContaining('no passphrase without staff.standInNetworks'),
+      expect.stringMatching(/no search by name.*: west$/),
+    ]);
+  });
+
+  it.each([
+    ['failed: east is refused: in a network of two', () => void (members.list = members.list.slice(0, 2))],
+    ['failed: central is refused: it is not the name', () => startNorth('central')],
+    ['failed: east is refused: it is not the name', () => void (members.list[2]!.name = 'east')],
+    ['failed: south runs a release that cannot stand in', () => startNorth('south')],
+    ['failed: east does not serve its pages', () => east.standIn.serve(undefined)],
+    ['warning: east does not answer', () => void members.away.add('east')],
+    [
+      'failed: east cannot tell where a request comes from',
+      () => {
+        startNorth('east', { networks: ['198.51.100.7'] });
+        startEast(['north'], { knowsAddresses: false });
+      },
+    ],
+  ])('%s', async (text, change) => {
+    change();
+    expect(await findings()).toEqual([expect.stringContaining(text)]);
+  });
+});
+
+describe('a configuration', () => {
+  const openid = { issuer: 'https://id.example', clientId: 'pages', clientSecretFile: 'secret', name: 'ID' };
+  const inside = ['198.51.100.0/24'];
+  const parse = (more: object) => () =>
+    parseConfig({ name: 'north', listen: ['/ip4/127.0.0.1/tcp/7400'], api: { port: 7401 }, ...more }, '/');
+
+  it.each([
+    ['standIn: must name another', { standIn: 'north' }],
+    ['standsInFor: must name other', { standsInFor: ['north'] }],
+    ['standInNetworks: needs standIn', { staff: { standInNetworks: inside } }],
+    [
+      'standInNetworks: needs openid',
+      { standIn: 'east', staff: { secondFactor: true, standInNetworks: inside } },
+    ],
+    [
+      'outageNetworks: needs openid',
+      { openid: { ...openid, outageHours: 0 }, staff: { outageNetworks: inside } },
+    ],
+    ['not all addresses', { openid, staff: { outageNetworks: ['0.0.0.0/0'] } }],
+    [
+      'needs api.publicOrigin',
+      { openid, api: { port: 7401, behindProxy: true }, staff: { outageNetworks: inside } },
+    ],
+    ['every waiver is logged', { standsInFor: ['east'], logLevel: 'error' }],
+  ])('is refused with "%s"', (reason, settings) => {
+    expect(parse(settings)).toThrow(reason);
+  });
+
+  it('may have all the settings together', () => {
+    const staff = { secondFactor: true, outageNetworks: inside, standInNetworks: inside };
+    expect(parse({ openid, staff, standIn: 'east', standsInFor: ['east'] })).not.toThrow();
+  });
+});
