@@ -11,7 +11,7 @@ import { Literal } from './literal.tsx';
 export function ErrorMessage({ error, onRetry }: { error: CallError | undefined; onRetry?: () => void }) {
   if (error === undefined) return null;
   return (
-    <div class="failure" role="alert">
+    <div class="failure" role="alert" data-code={error.code}>
       <Icon name="warning" />
       <p class="failure-what">{error.what}</p>
       <p>

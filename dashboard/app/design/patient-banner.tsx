@@ -1,4 +1,5 @@
 import './patient-banner.css';
+import { Fragment } from 'preact';
 import type { BannerView } from '../worker/record/key-information.ts';
 import { formatPhrase } from '../i18n/format-phrase.ts';
 import { listText } from '../i18n/locale.ts';
@@ -10,7 +11,7 @@ import { PhoneNumber } from './phone-number.tsx';
 
 /** Shown on every page of a record: the patient, directives, allergies and blood group. `base` is the path of those pages. */
 export function PatientBanner({ banner, base }: { banner: BannerView; base?: string }) {
-  const { name, hasDied, identity, directives, allergies } = banner;
+  const { name, hasDied, identity, directives, allergies, allergyEntries } = banner;
   const { omittedDirectives, allergyNotes, bloodGroup = [], contact, otherContact } = banner;
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
@@ -38,7 +39,16 @@ export function PatientBanner({ banner, base }: { banner: BannerView; base?: str
           {allergies.length === 0 ? (
             <dd>{noAllergiesText(banner)}</dd>
           ) : (
-            <dd class="is-grave">{listText(allergies.map(formatPhrase), '; ')}</dd>
+            <dd class="is-grave">
+              {base === undefined || allergyEntries === undefined
+                ? listText(allergies.map(formatPhrase), '; ')
+                : allergies.map((allergy, i) => (
+                    <Fragment key={i}>
+                      {i > 0 && t('design.semicolon')}
+                      <a href={`${base}/records/${allergyEntries[i]}`}>{formatPhrase(allergy)}</a>
+                    </Fragment>
+                  ))}
+            </dd>
           )}
           {allergyNotes.length === 0 ? null : <dd>{listText(allergyNotes.map(formatPhrase), '; ')}</dd>}
           <dd>

@@ -61,12 +61,16 @@ export const LeftOutNotice = ({ proof }: { proof: Proof }) =>
  * Keeps the proof of a complete result one click away. An incomplete result gets a
  * `GapNotice` instead. `children` are further details, which a result without a proof can have too.
  */
-export function ProofStatus({ children, ...proof }: Partial<Proof> & { children?: ComponentChildren }) {
+export function ProofStatus({
+  label,
+  children,
+  ...proof
+}: Partial<Proof> & { label?: string; children?: ComponentChildren }) {
   const { gap, height, signers = 0, total = 0 } = proof;
   if (gap !== undefined || height === undefined)
     return children ? (
       <details class="disclosure no-print">
-        <summary>{t('design.technical')}</summary>
+        <summary>{label ?? t('design.technical')}</summary>
         {children}
       </details>
     ) : null;
@@ -74,9 +78,9 @@ export function ProofStatus({ children, ...proof }: Partial<Proof> & { children?
   return (
     <>
       <details class="proof-line">
-        <summary>{t('design.proof')}</summary>
-        {text}
+        <summary>{label ?? t('design.proof')}</summary>
         {children}
+        <p>{text}</p>
       </details>
       <p class="print-only">{text}</p>
     </>

@@ -39,8 +39,11 @@ export const UNCHECKED_MARKS: Partial<Record<UncheckedReason, string>> = { limit
 /** Whether the enclosing list explains those marks; see `UncheckedList`. */
 export const UncheckedLegend = createContext(false);
 
+/** "No limits" would read as a contradiction beside a usual range, so those reasons have their own sentences. */
 export const uncheckedText = (reason: UncheckedReason): string =>
-  t('design.unchecked', { reason: formatPhrase({ word: `unchecked.${reason}` }) });
+  reason === 'limits' || reason === 'age' || reason === 'specimen'
+    ? t(`design.unchecked.${reason}`)
+    : t('design.unchecked', { reason: formatPhrase({ word: `unchecked.${reason}` }) });
 
 /** Explains why a value was not checked against the alert limits. Renders nothing if it was checked. */
 export function UncheckedNote({ reason }: { reason: UncheckedReason | undefined }) {

@@ -23,6 +23,12 @@ export function auditPrinting(): void {
   window.addEventListener('beforeprint', () => {
     const printed = session.value.kind === 'signed-in' ? printedRecord(location.pathname) : undefined;
     // If the network is stopped, the report is sent later. No failure may block printing.
-    if (printed !== undefined) void call('record.reportPrinted', printed).catch(() => undefined);
+    if (printed !== undefined && !showsOnlyRefusal())
+      void call('record.reportPrinted', printed).catch(() => undefined);
   });
 }
+
+/** Such a page prints nothing of the record. The ledger would refuse its line, which would then stay queued for good. */
+const showsOnlyRefusal = (): boolean =>
+  document.querySelector('main [data-code=no-access]') !== null &&
+  document.querySelector('main :is(.patient-banner, .panel)') === null;

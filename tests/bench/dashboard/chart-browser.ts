@@ -115,7 +115,7 @@ async function readAndWrite({ page, measure }: Visit, { patients }: WardDevnet):
   await navigateInApp(page, '/doctor/emergency');
   report('first screen', await measure(() => navigateInApp(page, chart), [ALLERGEN, 'Sodium', 'Slept well']));
   await navigateInApp(page, `${chart}?form=note`);
-  await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Review');
+  await page.locator('#note-title').fill('Review');
   await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Eats well.');
   const save = button(page, 'doctor.note.action');
   report('save a note', await measure(() => save.click(), [uiText('doctor.note.done')]));

@@ -213,7 +213,7 @@ describe('an unsent form', () => {
       if (!isRecordWrite(request)) await route.continue();
     });
     onTestFinished(() => page.unrouteAll({ behavior: 'ignoreErrors' }));
-    await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Murmur');
+    await page.locator('#note-title').fill('Murmur');
     const sent = page.waitForRequest(isRecordWrite);
     await page.getByRole('button', { name: uiText('doctor.note.action') }).click();
     await sent;

@@ -286,7 +286,6 @@ describe('sharing', () => {
 describe('who has seen my data', () => {
   it('lists the records that the doctor opened, with the block, its signers and the assurance level', async () => {
     await open('/patient/accesses', 'Who has seen my data');
-    await page.getByLabel(uiText('patient.accesses.seen')).check();
     const line = page.getByRole('link', {
       name: uiText('patient.act.access.request', { name: 'Bob Whitfield’s app', count: 1 }),
     });

@@ -245,7 +245,7 @@ describe('every route', () => {
       await navigateAndWait(page, `/doctor/patients/${fixture.account(patient).id}`);
       await page.locator(awaited).waitFor();
       for (const selector of [
-        '[data-section=allergies]',
+        '.patient-banner',
         '[data-section=drugs]',
         '[data-section=conditions]',
         '.vitals',

@@ -135,7 +135,7 @@ describe('on a failing connection', () => {
 
   it('a note is stored once although the page is reloaded before any request is answered', async () => {
     await navigateInApp(page, `${chart}?form=note`);
-    await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Ward round');
+    await page.locator('#note-title').fill('Ward round');
     await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Pulse 38.');
     const fail = await hang();
     await press('doctor.note.action');
@@ -168,7 +168,7 @@ it('a new browser that has opened a chart takes a note and vital signs while the
   await context.route('**/assets/**', () => undefined);
   (await hang())();
   await navigateInApp(page, `${chart}?form=note`);
-  await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Night round');
+  await page.locator('#note-title').fill('Night round');
   await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Asleep.');
   await press('doctor.note.action');
   await notice('outbox.pending.text').waitFor();

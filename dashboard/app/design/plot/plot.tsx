@@ -145,14 +145,19 @@ function PlotRow({
 }
 
 /** Describes the plot for screen readers. */
-function describe({ unit }: PlotSeries, { values, levels = [] }: PlotLine): string {
+function describe({ unit }: PlotSeries, { values, levels }: PlotLine): string {
   const extremes = minMax(values);
   if (extremes === undefined) return '';
-  return t('record.plot.summary', {
+  const summary = t('record.plot.summary', {
     count: Array.from(values).filter((value) => !Number.isNaN(value)).length,
     low: measuredText(extremes.low),
     high: measuredText(extremes.high),
     unit,
+  });
+  // Values that were never compared with a range, such as a study's means, must not be called normal.
+  if (levels === undefined) return summary;
+  return t('record.plot.summary.levels', {
+    summary,
     outside: levels.filter((level) => level !== 0).length,
     urgent: levels.filter((level) => level === LEVEL_URGENT).length,
   });

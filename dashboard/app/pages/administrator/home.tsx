@@ -111,7 +111,7 @@ export function Page() {
   );
 }
 
-/** Tiles for the less common kinds of task. Each is shown only while such a task is pending. */
+/** Tiles for the less common kinds of task. Those without a pending task are left out. */
 function peopleTiles(tasks: OutputOf<'administrator.countPeopleTasks'>): StatTile[] {
   return (['moves', 'guardians', 'recovery', 'reinstatements'] as const).flatMap((kind) => {
     const { due, later, person } = tasks[kind];
@@ -149,11 +149,12 @@ function People({ now }: { now: OutputOf<'administrator.getAdministratorHome'> }
   );
 }
 
-/** A row of labelled counts. */
+/** A row of labelled counts, without those that have nothing to say. */
 function StatTiles({ tiles }: { tiles: readonly StatTile[] }) {
-  return (
+  const shown = tiles.filter(({ value, note }) => value > 0 || note !== undefined);
+  return shown.length === 0 ? null : (
     <ul class="figures">
-      {tiles.map(({ label, value, isWaiting, to, note }) => (
+      {shown.map(({ label, value, isWaiting, to, note }) => (
         <li key={label} class={isWaiting === true ? 'is-waiting' : undefined}>
           <span class="value" translate={false}>
             {numberText(value)}

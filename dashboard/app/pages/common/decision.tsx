@@ -2,6 +2,8 @@ import { Button, Literal, SummaryList } from '../../design/index.ts';
 import type { ConfirmationState } from '../../state/use-confirmation.ts';
 import type { Decision } from '../../worker/account/decisions.ts';
 import { t } from '../../i18n/translate.ts';
+import { session } from '../../state/session.ts';
+import { EntryNames } from '../record/entry-name.tsx';
 import { ConfirmDialog } from './confirm-dialog.tsx';
 import { ErasureGuard } from './erasure-guard.tsx';
 
@@ -44,6 +46,8 @@ export function DecisionQuestion({
 }: { proposal: Proposal } & Pick<ConfirmationState<Proposal>, 'onClose' | 'onDone'>) {
   const { decision, name, fingerprint } = proposal;
   const { act } = decision;
+  const entries = decision.act === 'complete-erasure' ? decision.records : undefined;
+  const isOwn = session.value.kind === 'signed-in' && session.value.person.id === decision.person;
   const code =
     'guardian' in decision
       ? { label: t('alerts.guardian-number'), value: decision.guardian.replaceAll(/(.{8})(?=.)/g, '$1 ') }
@@ -58,7 +62,8 @@ export function DecisionQuestion({
       guard={ERASURES.has(act) ? ErasureGuard : undefined}
       {...answer}
     >
-      <p>{t(`alerts.${act}.text`, { name })}</p>
+      <p>{t(entries === null ? 'alerts.complete-erasure.account' : `alerts.${act}.text`, { name })}</p>
+      {entries && <EntryNames patient={isOwn ? '' : decision.person} ids={entries} />}
       {code ? (
         <SummaryList rows={[{ label: code.label, value: <Literal isCode>{code.value}</Literal> }]} />
       ) : null}

@@ -14,10 +14,7 @@ export function NoteForm({ chart, onSaved }: ChartFormProps) {
     <DraftForm
       form={form}
       call="doctor.addNote"
-      check={() => [
-        ...fieldErrorIf(title.trim() === '', 'note-title', t('doctor.note.name.missing')),
-        ...fieldErrorIf(text.trim() === '', 'note-text', t('doctor.note.text.missing')),
-      ]}
+      check={() => fieldErrorIf(text.trim() === '', 'note-text', t('doctor.note.text.missing'))}
       input={(submission) => ({ ...chart.chartRef, title, text, submission })}
       onSent={(written) =>
         onSaved(
@@ -38,7 +35,13 @@ export function NoteForm({ chart, onSaved }: ChartFormProps) {
             : 'doctor.note.lead',
         )}
       </p>
-      <TextField {...form.bind('title')} name="note-title" label={t('doctor.note.name')} lengthMax={120} />
+      <TextField
+        {...form.bind('title')}
+        name="note-title"
+        label={t('doctor.note.name')}
+        isOptional
+        lengthMax={120}
+      />
       <TextArea
         {...form.bind('text')}
         name="note-text"

@@ -4,7 +4,6 @@ import {
   Button,
   EmptyState,
   Literal,
-  Notice,
   PageLayout,
   Panel,
   ProofStatus,
@@ -20,14 +19,7 @@ import { minuteText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { automaticChecks, groupIntoVisits } from '../../worker/patient/visits.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
-import {
-  actorText,
-  auditEntryText,
-  isByApp,
-  isViewingEntry,
-  recipientFacts,
-  visitText,
-} from './audit-text.ts';
+import { actorText, auditEntryText, isByApp, recipientFacts, visitText } from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { personNameText } from '../common/name-text.ts';
@@ -37,7 +29,7 @@ import { patientBase } from '../../router/profile-paths.ts';
 import { chartLocation } from '../record/chart-location.ts';
 import { textFor } from './ward-text.ts';
 
-type Filter = 'seen' | 'others' | 'all' | 'keys' | 'card';
+type Filter = 'others' | 'all';
 
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
@@ -46,44 +38,35 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('patient.getAuditLog', { limit, patient });
   const [filter, setFilter] = useState<Filter>('others');
   return (
-    <PageLayout
-      title={textFor(patient, 'patient.accesses.title')}
-      lead={textFor(patient, 'patient.accesses.lead')}
-      isWide
-    >
+    <PageLayout title={textFor(patient, 'patient.accesses.title')} isWide>
       <Chips<Filter>
         label={t('patient.accesses.filter')}
         value={filter}
         onChange={setFilter}
         choices={[
           { value: 'others', label: t('patient.accesses.others') },
-          { value: 'seen', label: t('patient.accesses.seen') },
-          { value: 'keys', label: t('team.history.keys') },
-          { value: 'card', label: t('team.history.card') },
           { value: 'all', label: t('patient.accesses.all') },
         ]}
       />
       <CallResult state={state}>
         {(view) => (
           <>
-            {filter === 'keys' || filter === 'card' ? (
-              <KeyHistory patient={patient} list={filter} />
-            ) : (
-              <>
-                <AuditEntryList
-                  rows={view.rows.filter((row) => isShown(row, filter))}
-                  checks={automaticChecks(view.rows)}
-                  isWhole={view.older === 0}
-                />
-                <ShowMore older={view.older} onMore={() => setLimit(2 * Math.max(limit, view.rows.length))} />
-                {view.older === 0 ? <ProofStatus {...view.proof} /> : null}
-              </>
-            )}
+            <AuditEntryList
+              rows={view.rows.filter((row) => filter === 'all' || !row.isOwn)}
+              checks={automaticChecks(view.rows)}
+              isWhole={view.older === 0}
+            />
+            <ShowMore older={view.older} onMore={() => setLimit(2 * Math.max(limit, view.rows.length))} />
+            {view.older === 0 ? <ProofStatus {...view.proof} /> : null}
             <Refused refusals={view.refusals} />
-            <DownloadAuditLog patient={patient} />
-            <Notice title={t('patient.accesses.certainty.title')}>
+            <KeyHistory patient={patient} list="keys" />
+            <KeyHistory patient={patient} list="card" />
+            <details class="panel">
+              <summary>{t('patient.accesses.certainty.title')}</summary>
+              <p>{textFor(patient, 'patient.accesses.lead')}</p>
               <p>{textFor(patient, 'patient.accesses.certainty.text')}</p>
-            </Notice>
+            </details>
+            <DownloadAuditLog patient={patient} />
           </>
         )}
       </CallResult>
@@ -91,27 +74,28 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-/** Shows one of the two key history lists. Unlike the other filters, they cover the whole history at once. */
+/** One of the two lists that cover the whole history at once, and so load only on request. */
 function KeyHistory({ patient, list }: { patient: string; list: 'keys' | 'card' }) {
-  const state = useCall('team.getKeyHistory', { patient });
+  const [isOpen, setOpen] = useState(false);
+  const state = useCall('team.getKeyHistory', { patient }, isOpen);
   return (
-    <>
+    <details class="panel" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{t(`team.history.${list}`)}</summary>
       <p class="soft">{t(`team.history.${list}.text`)}</p>
-      <CallResult state={state}>
-        {(history) =>
-          history[list].length === 0 ? (
-            <EmptyState title={t(`team.history.${list}.none`)} />
-          ) : (
-            <AuditEntryList rows={history[list]} isWhole />
-          )
-        }
-      </CallResult>
-    </>
+      {isOpen && (
+        <CallResult state={state}>
+          {(history) =>
+            history[list].length === 0 ? (
+              <EmptyState title={t(`team.history.${list}.none`)} />
+            ) : (
+              <AuditEntryList rows={history[list]} isWhole />
+            )
+          }
+        </CallResult>
+      )}
+    </details>
   );
 }
-
-const isShown = (row: AuditEntryView, filter: Filter): boolean =>
-  filter === 'all' || (!row.isOwn && (filter === 'others' || isViewingEntry(row)));
 
 function AuditEntryList(props: {
   rows: readonly AuditEntryView[];

@@ -7,17 +7,6 @@ import { textFor } from './ward-text.ts';
 
 type ActKey = Extract<TranslationKey, `patient.act.${string}`>;
 
-/** Transaction kinds in which somebody viewed or searched the content. */
-const SEEING = new Set([
-  'access.request',
-  'access.search',
-  'access.report',
-  'emergency.countersign',
-  'key.request',
-]);
-
-export const isViewingEntry = ({ kind }: AuditEntryView): boolean => SEEING.has(kind);
-
 /** The actor's name, or the role and institution if there is no name. */
 export function actorText({ actorName, actorRole, actorHome, actor, isOwn, ward }: AuditEntryView): string {
   if (isOwn) return t('clinical.you');

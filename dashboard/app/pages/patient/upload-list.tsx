@@ -159,6 +159,11 @@ function UploadActions({ upload: { id, patient, state, title, step } }: { upload
         closeLabel={t('design.cancel')}
       >
         <p>
+          <strong>
+            <Literal>{title}</Literal>
+          </strong>
+        </p>
+        <p>
           {t(patient === '' ? 'patient.upload.discard.text' : 'patient.upload.discard.kept', {
             stored: fileSizeText(step?.done ?? 0),
           })}

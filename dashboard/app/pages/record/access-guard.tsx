@@ -18,25 +18,35 @@ export function RecordAccessGuard<T>(props: {
   const shownPatient = useRef<string | undefined>(undefined);
   if (state.kind === 'ready') shownPatient.current = chart.chartRef.patient;
   const hasEnded = shownPatient.current === chart.chartRef.patient;
-  if (state.kind === 'failed' && state.error.code === 'no-access') {
-    if (state.error.reason === 'receptionist')
-      return (
-        <EmptyState {...titleAndText('team.reception.no-chart')}>
-          <Link to={`${chart.base}/registration`}>{t('team.reception.registration')}</Link>
-        </EmptyState>
-      );
-    if (isStaff())
-      return (
-        <EmptyState {...titleAndText('team.no-access')}>
-          <Link to="/doctor/admit">{t('team.admit.title')}</Link>
-        </EmptyState>
-      );
-    if (chart.reader === 'doctor')
-      return <NotInCharge error={state.error} hasEnded={hasEnded} patient={chart.chartRef.patient} />;
-    if (chart.reader === 'guardian') return <NotTheGuardian />;
-    if (chart.chartRef.preview === undefined && chart.reader === 'colleague') return <ShareEndedNotice />;
-  }
-  return <CallResult state={state}>{children}</CallResult>;
+  const refusal =
+    state.kind === 'failed' && state.error.code === 'no-access'
+      ? refusalOf(state.error, chart, hasEnded)
+      : null;
+  if (refusal === null) return <CallResult state={state}>{children}</CallResult>;
+  return (
+    <div class="stack" data-code="no-access">
+      {refusal}
+    </div>
+  );
+}
+
+function refusalOf(error: CallError, { reader, chartRef, base }: ChartLocation, hasEnded: boolean) {
+  if (error.reason === 'receptionist')
+    return (
+      <EmptyState {...titleAndText('team.reception.no-chart')}>
+        <Link to={`${base}/registration`}>{t('team.reception.registration')}</Link>
+      </EmptyState>
+    );
+  if (isStaff())
+    return (
+      <EmptyState {...titleAndText('team.no-access')}>
+        <Link to="/doctor/admit">{t('team.admit.title')}</Link>
+      </EmptyState>
+    );
+  if (reader === 'doctor')
+    return <NotInCharge error={error} hasEnded={hasEnded} patient={chartRef.patient} />;
+  if (reader === 'guardian') return <NotTheGuardian />;
+  return chartRef.preview === undefined && reader === 'colleague' ? <ShareEndedNotice /> : null;
 }
 
 export function ShareEndedNotice({ children }: { children?: ComponentChildren }) {

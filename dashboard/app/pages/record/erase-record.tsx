@@ -18,12 +18,15 @@ import { OtherReadings } from './other-readings.tsx';
 export function EraseRecord({
   chart,
   view,
+  name,
   onAsking,
   onDone,
   children,
 }: {
   chart: ChartLocation;
   view: Pick<RecordView, 'id'> & Partial<Pick<RecordView, 'read'>>;
+  /** Says which entry it is. */
+  name: ComponentChildren;
   /** Told whether the dialog is open. */
   onAsking?: (isAsking: boolean) => void;
   onDone: (result: ErasureView) => void;
@@ -61,6 +64,7 @@ export function EraseRecord({
           onClose={() => setPlan(undefined)}
           onDone={onDone}
         >
+          <p>{name}</p>
           <Copies lead={t('ties.erase.now')} kinds={plan.erased} />
           {children}
           <Remainder base={chart.base} view={plan} />
@@ -85,7 +89,7 @@ export function EraseRecord({
   );
 }
 
-/** Shown in place of an erased record, which must not stay on screen. */
+/** Shown in place of an erased entry, which must not stay on screen. */
 export function ErasureOutcome({ chart, result }: { chart: ChartLocation; result: ErasureView }) {
   const isRequest = result.waiting.includes('version');
   return (

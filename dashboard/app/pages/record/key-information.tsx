@@ -92,6 +92,10 @@ const isEmptySection = ({ lines, gap, isPartial }: KeyInformationSectionView): b
   lines.some(({ table }) => table) &&
   lines.every(({ kind, table }) => kind === 'warning' || table?.isEmpty);
 
+/** Whether a section only counts the entries that no list has. */
+export const isOnlyCounts = ({ section, lines }: KeyInformationSectionView): boolean =>
+  section === 'other' && lines.every(({ kind }) => kind === 'omitted');
+
 /** The column of the first screen that has a section. The others follow the results. */
 function columnOf(view: PlacedSection): (typeof COLUMNS)[number] | 'wide' | 'rest' {
   const { section, isWide } = view;
@@ -143,7 +147,13 @@ export function ChartKeyInformation(
     hasGapNotice?: boolean;
   },
 ) {
-  const { chart, view, sections = view.sections, hasGapNotice = false } = props;
+  const { chart, view, hasGapNotice = false } = props;
+  // Only the card says that an allergy is kept out of shares.
+  const isInBanner =
+    showsBanner(chart) && view.banner.allergyEntries?.every((id) => !view.withheld?.includes(id));
+  const sections = (props.sections ?? view.sections).filter(
+    ({ section }) => section !== 'allergies' || !isInBanner,
+  );
   const authors = sections.flatMap(({ lines }) => lines.flatMap((line) => line.authors ?? []));
   const unnamed = ['patient', 'device', ...(chart.reader === 'colleague' ? ['guardian'] : [])];
   const named = authors.filter(({ kind, writer }) => writer !== '' && !unnamed.includes(kind));
@@ -192,7 +202,7 @@ export function KeyInformationSections({
     columns[name] && (
       <div key={name} class="holds" data-column={name}>
         {columns[name].map((view) =>
-          view.section === 'other' && view.lines.every(({ kind }) => kind === 'omitted') ? (
+          isOnlyCounts(view) ? (
             <Disclosure
               key="other"
               label={t('record.not-listed')}
@@ -216,7 +226,7 @@ export function KeyInformationSections({
       )}
       <div class="first-screen stack">
         {vitals}
-        <div class={COLUMNS.every((name) => columns[name]) ? 'chart-columns is-full' : 'chart-columns'}>
+        <div class={columns.drugs && columns.conditions ? 'chart-columns is-full' : 'chart-columns'}>
           {COLUMNS.map(column)}
         </div>
       </div>

@@ -2,15 +2,7 @@ import './chart.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import {
-  GapNotice,
-  outdatedOf,
-  OutdatedResult,
-  PageLayout,
-  ProofStatus,
-  TabList,
-  Tabs,
-} from '../../design/index.ts';
+import { GapNotice, outdatedOf, OutdatedResult, PageLayout, TabList, Tabs } from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
 import { useReportedView } from '../../state/use-reported-view.ts';
@@ -26,7 +18,7 @@ import { ChartHeader } from './chart-header.tsx';
 import { CheckpointNote } from './checkpoint-note.tsx';
 import { KeyHelp } from './key-helpers.tsx';
 import { LastNote } from './last-note.tsx';
-import { ChartKeyInformation } from './key-information.tsx';
+import { ChartKeyInformation, isOnlyCounts } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { OutageNotice } from './outage-notice.tsx';
 import { AbnormalResultsMark, FurtherResults } from './measurements/lab-results.tsx';
@@ -42,6 +34,7 @@ import { RecordAccessGuard } from './access-guard.tsx';
 import { UnopenedNote } from './unopened-note.tsx';
 import { useLatest, type Latest } from './measurements/use-latest.ts';
 import { Vitals } from './measurements/vitals.tsx';
+import { OverviewDetails } from './overview-details.tsx';
 import { PersonalDetails } from './personal-details.tsx';
 import {
   LeftOutEntries,
@@ -318,9 +311,9 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
   const { reader, chartRef, base } = chart;
   const { sections, lastNote, checkpoint } = keyInformation;
   // The banner already shows the blood group, so its card appears only if it has more information.
-  const cards = sections.filter(
-    ({ section, lines }) => section !== 'blood-group' || lines.length > 1 || !showsBanner(chart),
-  );
+  const cards = sections
+    .filter((one) => !isOnlyCounts(one))
+    .filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1 || !showsBanner(chart));
   const isShared = reader === 'colleague';
   const note = useCall('record.recordView', { ...chartRef, record: lastNote ?? '' }, lastNote !== undefined);
   const view = latest.state.kind === 'ready' ? latest.state.value : undefined;
@@ -345,7 +338,7 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
     <OutdatedResult.Provider value={outdatedOf(latest.state)}>
       {isUnshared('results') ? null : <FurtherResults {...{ view, base, sections }} />}
       <ResultLetters letters={keyInformation.resultLetters} base={base} />
-      <LatestCoverage latest={latest} view={view} />
+      <LatestCoverage latest={latest} view={view} isFoldedElsewhere />
       <div class="overview-panels">
         {view.observations && <ObservationTable {...view.observations} latest={view.vitals} base={base} />}
         {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}
@@ -358,7 +351,6 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
       </div>
     </OutdatedResult.Provider>
   );
-  const isPart = Boolean(view?.unopened || keyInformation.unopened);
   return (
     <div class={reader === 'doctor' || isShared ? 'stack is-for-clinician' : 'stack'}>
       <ChartKeyInformation
@@ -367,13 +359,13 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
         sections={cards}
         hasGapNotice
       />
-      {view && (
+      {latest.state.kind === 'loading' ? null : (
         <OutdatedResult.Provider value={outdatedOf(latest.state)}>
-          <ProofStatus {...(keyInformation.proof !== null && !isPart && view.proof)}>
+          <OverviewDetails {...{ keyInformation, latest }}>
             {checkpoint && mayCheck(chart, keyInformation) ? (
               <CheckpointNote {...{ checkpoint, onCheck }} />
             ) : null}
-          </ProofStatus>
+          </OverviewDetails>
         </OutdatedResult.Provider>
       )}
     </div>

@@ -34,6 +34,7 @@ import { Trend } from './measurements/trend.tsx';
 import { UncheckedList } from './measurements/unchecked-list.tsx';
 import { ResourceTags, ResourceTitle, resourceTitleText, TaggedValue } from './resource-row.tsx';
 import { EraseRecord, ErasureOutcome } from './erase-record.tsx';
+import { EntryName } from './entry-name.tsx';
 import { WithholdRecord } from './withhold-record.tsx';
 import { ChartBanner, useFrameBanner } from './record-banner.tsx';
 import { RecordActions } from './record-actions.tsx';
@@ -105,6 +106,8 @@ function Opened({
   const { read } = record;
   const { base } = chart;
   const isPatientsPage = chart.reader === 'patient' || chart.reader === 'guardian';
+  // A trend, a report's results or a summary belong to the answer, so the entry's source follows them.
+  const hasMore = read?.type === 'Observation' || record.behind.length > 0 || record.summary !== null;
   return (
     <>
       <ChartBanner banner={record.banner} chart={chart} />
@@ -132,22 +135,21 @@ function Opened({
       )}
       <Panel>
         {read === null || read.isFolded ? null : <Finding read={read} />}
-        <SummaryList rows={rowsOf(record)} />
-        <div class="proof-row">
-          <ProofStatus {...record.proof} />
-          {chart.reader === 'colleague' ? null : (
-            <a class="small no-print" href={`${base}/records/${record.id}/node`}>
-              {t('record.node')}
-            </a>
-          )}
-        </div>
+        <SummaryList rows={[...findingRows(record), ...(hasMore ? [] : sourceRows(record))]} />
+        {hasMore ? null : <Proof {...{ record, chart }} />}
       </Panel>
-      <AlsoSent fields={record.alsoSent} />
       {read?.type === 'Observation' && read.struck === null ? (
         <Trend chart={chart} record={record.id} />
       ) : null}
       <ReportParts rows={record.behind} base={base} />
       {record.summary === null ? null : <PatientSummarySheet summary={record.summary} isAlone={false} />}
+      {isPatientsPage ? null : <AlsoSent record={record} />}
+      {hasMore ? (
+        <Panel>
+          <SummaryList rows={sourceRows(record)} />
+          <Proof {...{ record, chart }} />
+        </Panel>
+      ) : null}
       <div class="actions">
         {chart.reader === 'doctor' && !isStaff() && RESULT_TYPES.has(read?.type) ? (
           <Link kind="secondary" icon="message" to={`${base}/messages`}>
@@ -163,11 +165,32 @@ function Opened({
         <details class="panel no-print">
           <summary>{t('record.privacy')}</summary>
           <WithholdRecord chart={chart} view={record} />
-          <EraseRecord key={record.id} chart={chart} view={record} onAsking={onErasing} onDone={onErased} />
+          <EraseRecord
+            key={record.id}
+            chart={chart}
+            view={record}
+            name={<EntryName read={read} />}
+            onAsking={onErasing}
+            onDone={onErased}
+          />
         </details>
       ) : null}
+      {isPatientsPage ? <AlsoSent record={record} isFolded /> : null}
       <Technical record={record} />
     </>
+  );
+}
+
+function Proof({ record, chart }: { record: RecordView; chart: ChartLocation }) {
+  return (
+    <div class="proof-row">
+      <ProofStatus {...record.proof} />
+      {chart.reader === 'colleague' ? null : (
+        <a class="small no-print" href={`${chart.base}/records/${record.id}/node`}>
+          {t('record.node')}
+        </a>
+      )}
+    </div>
   );
 }
 
@@ -281,7 +304,11 @@ function FindingPart({ part }: { part: ResourceDisplayView['parts'][number] }) {
   );
 }
 
-function AlsoSent({ fields }: { fields: RecordView['alsoSent'] }) {
+const RANGE_BOUND = /^Reference range › (?:low|high)$/;
+
+function AlsoSent({ record, isFolded = false }: { record: RecordView; isFolded?: boolean }) {
+  const isRangeShown = record.read?.type === 'Observation' && record.range !== undefined;
+  const fields = record.alsoSent.filter(({ label }) => !(isRangeShown && RANGE_BOUND.test(label)));
   const rows = [...Map.groupBy(fields, ({ label }) => label)].map(([label, same]) => ({
     label,
     value: same.map(({ about, text }, i) => (
@@ -290,13 +317,22 @@ function AlsoSent({ fields }: { fields: RecordView['alsoSent'] }) {
       </div>
     )),
   }));
-  return rows.length === 0 ? null : (
-    <Panel title={t('record.sent')}>
+  if (rows.length === 0) return null;
+  const content = (
+    <>
       <p class="soft small">{t('record.sent.note')}</p>
       <div lang="en" dir="ltr" translate={false}>
         <SummaryList rows={rows} />
       </div>
-    </Panel>
+    </>
+  );
+  return isFolded ? (
+    <details class="panel">
+      <summary>{t('record.sent')}</summary>
+      {content}
+    </details>
+  ) : (
+    <Panel title={t('record.sent')}>{content}</Panel>
   );
 }
 
@@ -329,8 +365,8 @@ function writerText({ isOwn, writer, writerName, writerRole, read }: RecordView)
     : name;
 }
 
-function rowsOf(record: RecordView) {
-  const { read, category, anchoredMs } = record;
+function findingRows(record: RecordView) {
+  const { read } = record;
   const range = read?.type === 'Observation' ? referenceRangeRow(record) : undefined;
   return [
     range !== undefined && { label: range.label, value: <Literal>{range.text}</Literal> },
@@ -343,6 +379,12 @@ function rowsOf(record: RecordView) {
           <Literal>{formatPhrase(read.time)}</Literal>
         ),
     },
+  ];
+}
+
+function sourceRows(record: RecordView) {
+  const { read, category, anchoredMs } = record;
+  return [
     read !== null &&
       formatPhrase(read.by) !== '' && {
         label: t('record.by'),

@@ -68,7 +68,12 @@ function EntryList({ chart, ids = [], isSetAside = false }: Props) {
                 </Button>
               </div>
             ) : null}
-            <EraseRecord chart={chart} view={entry} onDone={setErased}>
+            <EraseRecord
+              chart={chart}
+              view={entry}
+              name={<Facts entry={entry} base={chart.base} />}
+              onDone={setErased}
+            >
               {entry.replaced ? <Notice tone="wait" text={t('record.unreadable.erase-earlier')} /> : null}
             </EraseRecord>
           </li>

@@ -1,6 +1,6 @@
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { fieldErrorIf, Form, Notice, PageLayout, SubmitRow, type FieldError } from '../../design/index.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { usePageNavigate } from '../../router/use-page-navigate.ts';
 import { useAction } from '../../state/use-action.ts';
 import { ActionStatus } from '../common/action-status.tsx';
@@ -24,16 +24,22 @@ function AdmitForm({ team, isReceptionist }: { team: string; isReceptionist: boo
   const navigate = usePageNavigate();
   const admit = useAction('team.admit');
   const [card, setCard] = useState('');
+  const latest = useRef(card);
+  latest.current = card;
+  const [isMissed, setMissed] = useState(false);
   const [problems, setProblems] = useState<FieldError[]>([]);
   const submit = async (): Promise<void> => {
     const found = fieldErrorIf(card.trim() === '', 'card', t('team.card.missing'));
     setProblems(found);
     setAdmitted(undefined);
+    setMissed(false);
     if (found.length > 0) return;
     const patient = await admit.run({ team, card });
+    const hasScannedAnother = latest.current !== card;
+    setMissed(hasScannedAnother);
     // Clear the field, or a scanner would append the next card to this one.
     setCard('');
-    if (isReceptionist) setAdmitted(patient);
+    if (isReceptionist || hasScannedAnother) setAdmitted(patient);
     else if (patient !== undefined) navigate(`/doctor/patients/${patient}`);
   };
   return (
@@ -46,6 +52,9 @@ function AdmitForm({ team, isReceptionist }: { team: string; isReceptionist: boo
           isBusy={admit.isRunning}
         />
       </Form>
+      <div role="alert">
+        {isMissed ? <Notice tone="wait" {...titleAndText('team.admit.missed')} /> : null}
+      </div>
       {admitted === undefined ? null : (
         <>
           <Notice tone="good" text={t('team.admit.done')} />

@@ -6,23 +6,33 @@ import { saveOrQueue, type FormInput, type FormResult } from '../record/write-re
 
 export interface NoteInput extends FormInput {
   patient: string;
+  /** If it is blank, the note's first words are its title. */
   title: string;
   text: string;
 }
 
 export const CLINICAL_NOTE_LENGTH_MAX = 20_000;
+const TITLE_LENGTH_MAX = 60;
 
 /** Adds a doctor's note as a plain-text document, encrypted for the patient and the clinicians in charge. */
 export async function addNote(context: WorkerContext, input: NoteInput): Promise<FormResult> {
   const chart = newEntryAccess(context, input.patient);
-  const [title, text] = [input.title.trim(), input.text.trim()];
-  if (title === '' || text === '' || text.length > CLINICAL_NOTE_LENGTH_MAX)
+  const text = input.text.trim();
+  if (text === '' || text.length > CLINICAL_NOTE_LENGTH_MAX)
     throw new ClientError('input-invalid', { what: 'note' });
   const note = {
-    title,
+    title: input.title.trim() || firstWords(text),
     text,
     date: new Date(nowOf(chart.client)).toISOString(),
     isSummaryScope: input.grant === undefined && (await hasSummaryScope(context, input.patient)),
   };
   return await saveOrQueue(chart, input, { note });
+}
+
+/** The first line, cut between words so that no name or dose is shown in part. */
+function firstWords(text: string): string {
+  const line = (text.split('\n')[0] ?? '').trim();
+  if (line.length <= TITLE_LENGTH_MAX) return line;
+  const end = line.lastIndexOf(' ', TITLE_LENGTH_MAX);
+  return `${line.slice(0, end > 0 ? end : TITLE_LENGTH_MAX).toWellFormed()}…`;
 }

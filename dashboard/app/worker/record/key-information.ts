@@ -37,6 +37,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import { entryRights, type EntryRights } from './authorship.ts';
+import { entriesInBanner } from './banner-allergies.ts';
 import { openEntryKind, type EntryKind } from './resource-view.ts';
 import { chartOf, type ChartAccess } from './chart-access.ts';
 import { quoteViews, type QuoteView } from './quote-view.ts';
@@ -60,6 +61,8 @@ export interface BannerView extends PatientBannerData {
   gap: MissingReason | null;
   /** The documents and entries that may name another allergy. */
   toOpen?: SourceLink[] | undefined;
+  /** The hex ids of its allergies, if it stands in for their card and so links to them. */
+  allergyEntries?: string[];
   /** The shared list categories that may lack an entry. */
   partialLists?: readonly string[] | undefined;
   /** The patient's hex id, if an allergy or a medicine is withheld from a treating colleague. */
@@ -324,7 +327,7 @@ export function buildKeyInformationView(
   const allergyLinks = linksToOpen(allergies, displayContext, records);
   // Extracts stand in for the unopened documents, so only the banner mentions them.
   const readingGap = gap === 'unopened' ? null : gap;
-  return {
+  const view = {
     held: new Set(
       keyInformation.flatMap(({ items }) =>
         items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
@@ -377,6 +380,9 @@ export function buildKeyInformationView(
       };
     }),
   };
+  const card = view.sections.find(({ section }) => section === 'allergies');
+  const allergyEntries = card && entriesInBanner(banner, card);
+  return allergyEntries ? { ...view, banner: { ...view.banner, allergyEntries } } : view;
 }
 
 /**

@@ -147,7 +147,6 @@ describe('an emergency at night, with one node down', () => {
     expect(await list.innerText()).toContain(REASON);
     await navigateAndWait(page, '/patient/accesses');
     await page.getByText(uiText('patient.act.emergency.request', { name: 'Bob Whitfield' })).waitFor();
-    await tickCheckbox(page.getByLabel(uiText('patient.accesses.seen')));
     await page
       .getByText(uiText('patient.act.emergency.countersign', { name: '', subject: 'Bob Whitfield' }))
       .waitFor();

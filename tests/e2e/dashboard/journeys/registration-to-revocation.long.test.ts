@@ -155,7 +155,6 @@ describe('from registration to revocation', () => {
 
   it('the patient sees who has read her record, with block and signers', async () => {
     await navigateAndWait(of(maria), '/patient/accesses');
-    await tickCheckbox(of(maria).getByLabel(uiText('patient.accesses.seen')));
     const line = of(maria).getByRole('link', {
       name: uiText('patient.act.access.request', { name: 'Bob Whitfield’s app', count: 1 }),
     });

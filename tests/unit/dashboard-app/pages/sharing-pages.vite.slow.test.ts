@@ -50,6 +50,19 @@ it.each([
   expect(location.pathname).toBe(shown);
 });
 
+it('says that a card was not admitted if it was scanned during another admission', async () => {
+  worker.answer('team.listOwnTeams', [{ id: 't', name: 'Ward' }]);
+  const answer = worker.hold('team.admit');
+  await visit('/doctor/admit');
+  await show(AdmitPage);
+  await fill(t('team.card'), 'first');
+  await submit();
+  await fill(t('team.card'), 'firstsecond');
+  await answer('admitted');
+  expect([location.pathname, field(t('team.card')).value]).toEqual(['/doctor/admit', '']);
+  expect(textOf()).toMatch(/second card was not admitted.*This patient is in your team’s care/);
+});
+
 const bob = { id: 'b', name: 'Bob', family: 'Bob', role: 'doctor', speciality: '', home: 'South' };
 
 /** Shows the form of a share with Bob. `share` submits it, and returns what it would send. */

@@ -41,5 +41,7 @@ it('tells the patient that erasing it erases the earlier versions too', async ()
     isComplete: true,
   });
   await press('Erase this entry');
-  expect(textOf(screen.getByRole('dialog'))).toContain('earlier versions of this entry are erased too');
+  expect(textOf(screen.getByRole('dialog'))).toMatch(
+    /Bob Adeyemi.*earlier versions of this entry are erased too/,
+  );
 });

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { Resource } from '#client/clinical';
 import type { Chart } from '#client/sdk';
+import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { withGaps } from '../../../../dashboard/app/worker/record/proof.ts';
 import { identityOnlyView } from '../../../../dashboard/app/worker/record/key-information.ts';
@@ -16,6 +17,7 @@ let chart: Chart;
 beforeAll(async () => {
   world = await World.open();
   chart = (await world.as('pat')).chart();
+  await world.assign('alice');
 });
 afterAll(() => world[Symbol.dispose]());
 
@@ -141,4 +143,14 @@ it('names the patient of a share whose key information failed to load', async ()
   const access = await requireReadAccess(bob, { ...OWN, grant: toHex(grant) });
   Object.assign(access.share!.coverage.letter, { patient: 'Maria Berg' });
   expect((await identityOnlyView(access, 'unread')).banner.name).toBe('Maria Berg');
+});
+
+it.each([
+  ['Seen today.\nNo change.', 'Seen today.'],
+  [`${'Feels better. '.repeat(4)}Take 100 mg daily.`, `${'Feels better. '.repeat(4)}Take…`],
+])('names a note without a title after its first words: %j', async (text, title) => {
+  const doctor = fakeWorkerContext(await world.as('alice'), 'doctor');
+  const patient = toHex((await world.as('pat')).keys.id);
+  const { id } = await addNote(doctor, { patient, title: ' ', text });
+  expect((await view(id)).attachments).toMatchObject([{ title, text }]);
 });

@@ -62,6 +62,9 @@ function Erase({ duplicate, onDone }: { duplicate: Duplicate } & Pick<SectionPro
           onClose={() => setOpen(false)}
           onDone={onDone}
         >
+          <p>
+            <strong>{t('access.duplicate', { id: shortId(person) })}</strong>
+          </p>
           <p>{t('access.duplicate.erase.text')}</p>
         </ConfirmDialog>
       ) : null}

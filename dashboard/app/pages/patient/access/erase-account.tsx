@@ -11,6 +11,7 @@ import { Reauthenticate } from '../../account/reauthenticate.tsx';
 import { useCredentials } from '../../account/use-credentials.ts';
 import { ActionStatus } from '../../common/action-status.tsx';
 import { CallResult } from '../../common/call-result.tsx';
+import { personNameText } from '../../common/name-text.ts';
 import { textFor } from '../ward-text.ts';
 import type { SectionProps } from './access-row.tsx';
 
@@ -49,6 +50,9 @@ export function EraseAccount(section: SectionProps) {
 function Erasure({ ward, list, onDone, onClose }: SectionProps & { onClose: () => void }) {
   const person = list.patient;
   const duplicates = useCall('account.listDuplicates', { person });
+  const guardians = useCall('patient.listGuardians', undefined, ward !== '');
+  const wards = guardians.kind === 'ready' ? guardians.value.wards : [];
+  const wardName = personNameText(wards.find(({ patient }) => patient === ward)?.patientName ?? '', ward);
   const decide = useAction('account.decide');
   const { name } = useCredentials();
   const [isConfirmed, setConfirmed] = useState(false);
@@ -73,6 +77,9 @@ function Erasure({ ward, list, onDone, onClose }: SectionProps & { onClose: () =
         const stay = all.some(({ erasure }) => erasure === 'impossible');
         return (
           <>
+            {mustWait ? (
+              <p>{ward === '' ? t('access.erase.text') : t('ward.access.erase.whose', { name: wardName })}</p>
+            ) : null}
             <p>
               <strong>{t(mustWait ? 'access.erase.wait' : 'access.erase.now')}</strong>
             </p>

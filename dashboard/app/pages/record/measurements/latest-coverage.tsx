@@ -58,17 +58,19 @@ export function emptyText(
 }
 
 /** Follows the lists. While a wider reading is loading it says so, and afterwards it offers to open the rest. */
-export function LatestCoverage({ latest, view }: { latest: Latest; view: LatestView }) {
+export function LatestCoverage(props: {
+  latest: Latest;
+  view: LatestView;
+  /** Whether the page has its own disclosure for `foldedCoverage`. */
+  isFoldedElsewhere?: boolean;
+}) {
+  const { latest, view } = props;
   const { wider, openAll } = latest;
   if (wider?.kind === 'loading') return <Loading what={t('latest.coming')} />;
   if (wider?.kind === 'failed')
     return <Note text={t('latest.failed')} action={t('latest.retry')} onClick={wider.reload} />;
-  const { unopened = 0, hasUnopenedResults, periods } = view;
-  const streamedSince = periods?.vitals.streamedSince ?? periods?.results.streamedSince;
-  const sentences = [
-    unopened > 0 && t('latest.unopened', { number: unopened }),
-    hasUnopenedResults === true && t('latest.unopened.panels'),
-  ].filter((one) => one !== false);
+  const streamedSince = streamedSinceOf(view);
+  const sentences = unopenedSentences(view);
   if (streamedSince !== undefined) {
     const streamed = t('latest.streamed', { month: partialDateText(streamedSince) });
     return (
@@ -76,7 +78,7 @@ export function LatestCoverage({ latest, view }: { latest: Latest; view: LatestV
     );
   }
   // Every long chart skips repeats, so saying it in the open would be a warning that nobody reads.
-  return (
+  return props.isFoldedElsewhere ? null : (
     <Disclosure label={t('latest.earlier')} lines={sentences}>
       <Button kind="secondary" onClick={openAll}>
         {t('latest.open')}
@@ -84,6 +86,21 @@ export function LatestCoverage({ latest, view }: { latest: Latest; view: LatestV
     </Disclosure>
   );
 }
+
+/** What `LatestCoverage` says only on request. */
+export const foldedCoverage = ({ wider }: Latest, view: LatestView): string[] =>
+  wider?.kind === 'loading' || wider?.kind === 'failed' || streamedSinceOf(view) !== undefined
+    ? []
+    : unopenedSentences(view);
+
+const streamedSinceOf = ({ periods }: LatestView) =>
+  periods?.vitals.streamedSince ?? periods?.results.streamedSince;
+
+const unopenedSentences = ({ unopened = 0, hasUnopenedResults }: LatestView): string[] =>
+  [
+    unopened > 0 && t('latest.unopened', { number: unopened }),
+    hasUnopenedResults === true && t('latest.unopened.panels'),
+  ].filter((one) => one !== false);
 
 function Note({ text, action, onClick }: { text: string; action: string; onClick: () => void }) {
   return (

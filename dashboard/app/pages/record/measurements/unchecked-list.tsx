@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { UNCHECKED_MARKS, UncheckedLegend, uncheckedText } from '../../../design/result-flags.tsx';
 
 /**
- * A list of results that gives "no limits for this test" and "test not recognised" once, as footnotes. Its rows may
+ * A list of results that gives "raises no urgent alert" and "test not recognised" once, as footnotes. Its rows may
  * load or page by themselves, so the style sheet shows a footnote only while a row has its mark.
  */
 export function UncheckedList({ children }: { children: ComponentChildren }) {
