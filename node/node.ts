@@ -41,6 +41,7 @@ import { VERSION_EXCHANGE_LIMITS, VERSION_EXCHANGE_PROTOCOL } from './network/ve
 import { networkKeyStatus } from './monitoring/network-key-status.ts';
 import { pendingGrowth } from './monitoring/pilot.ts';
 import { buildNodeStatus, stillLost } from './monitoring/status.ts';
+import { CopyStore } from './services/copy-store.ts';
 import { lagOf } from './sync/lag.ts';
 
 export type { NodeInit } from './startup/node-context.ts';
@@ -115,6 +116,7 @@ class RunningNode implements PhrNode {
   readonly #parts: NodeComponents;
   readonly #unlock: () => void;
   #lost: readonly LostPart[];
+  readonly #archiveCopies: CopyStore;
   readonly #consults: ConsultRelay;
   readonly #staffPolicies: StaffPolicies;
   readonly #standIn: StandIn;
@@ -190,12 +192,14 @@ class RunningNode implements PhrNode {
       name: standIn,
       logSignIns: staff?.logSignIns === true,
     });
+    this.#archiveCopies = new CopyStore(parts.store);
     this.services = createNodeServices({
       ...parts,
       staffPolicies: policies,
       standIn: this.#standIn,
       standInFeed: this.#standInFeed,
       credentialChanges: new CredentialChanges(parts.network),
+      archiveCopies: this.#archiveCopies,
       consults: this.#consults,
       clients: new ClientCensus({ ...member, programs: new OlderPrograms(dataDir, context.clock) }),
       nodeId: context.keys.id,

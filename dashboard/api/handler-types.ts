@@ -1,4 +1,4 @@
-import { fromBase64Url } from '#crypto';
+import { fromBase64Url, parseLink, type CID } from '#crypto';
 import { ServiceError, type LedgerAccount } from '#node/services';
 import type { ClientKind } from '../security/allowed-hosts.ts';
 import type { Requester } from '../security/authorize.ts';
@@ -62,6 +62,15 @@ export function decodeBase64Field(text: string, field: string, length?: number):
   if (length !== undefined && bytes.length !== length)
     throw new ServiceError('malformed', { field, bytes: length });
   return bytes;
+}
+
+export function linkFrom(text: string): CID {
+  if (text.length > 128) throw new ServiceError('malformed', { field: 'cid' });
+  try {
+    return parseLink(text);
+  } catch (error) {
+    throw new ServiceError('malformed', { field: 'cid' }, { cause: error });
+  }
 }
 
 /** @param more response headers, and the event to log */

@@ -114,6 +114,9 @@ const MATRIX: Record<string, readonly string[] | Record<string, Variant>> = {
   // Only the two parties of a share write notes, and only a team's people write arrivals.
   'POST /advice': [],
   'POST /advice/read': ACTIVE,
+  // Only a team with an archive leaves copies, and only that archive collects them.
+  'POST /copies': [],
+  'POST /copies/read': [],
   'POST /arrivals': [],
   'POST /arrivals/read': ACTIVE,
   'GET /gateway': ACTIVE,

@@ -90,5 +90,5 @@ function copyOf(record: OpenedRecord, author: Uint8Array): UploadRecord {
   const bytes = utf8(JSON.stringify(withExactDecimals({ ...stored, id })));
   const init = { bytes, category: compartment.category, author: toHex(author) };
   // The entry was checked for urgent values when it was first written.
-  return { ...resourceRecord(parseResource(bytes), init), urgent: [] };
+  return { ...resourceRecord(parseResource(bytes), init), urgent: [], isDerived: true };
 }

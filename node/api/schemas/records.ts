@@ -23,6 +23,8 @@ export const receiptsRequestSchema = z.strictObject({
 });
 export const receiptsSchema = z.object({
   receipts: z.array(z.object({ node: hex32, signature: base64Url })),
+  /** A `CopyOffer` in CBOR, if the client asks for one and a team of the writer has an archive. */
+  offer: z.optional(z.string()),
 });
 
 /** `without` lists the nodes to skip because they have already answered, validly or not. */

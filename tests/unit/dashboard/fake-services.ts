@@ -304,6 +304,15 @@ export class FakeServices implements NodeServices {
     this.#note('recoveredAccount', keys);
   }
 
+  readonly archives: NodeServices['archives'] = {
+    offer: () => Promise.resolve(undefined),
+    keep: (sender) => Promise.resolve(this.#note('archives', sender)),
+    collect: (reader) => {
+      this.#note('archives', reader);
+      return [];
+    },
+  };
+
   readonly arrivals: NodeServices['arrivals'] = {
     post: (writer) => this.#note('arrivals', writer),
     read: (reader) => {

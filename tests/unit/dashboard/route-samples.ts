@@ -41,6 +41,8 @@ const BODIES: Record<string, unknown> = {
   '/advice/read': { grant: hexOf('grant') },
   '/gateway/requests': { box: 'AAAA' },
   '/gateway/answers': { answers: [] },
+  '/copies': { archive: hexOf('team'), keyNumber: 1, box: 'AAAA', headers: [SAMPLE_CID] },
+  '/copies/read': { archive: hexOf('team'), collected: [] },
   '/arrivals': { kind: 'list', team: hexOf('team'), keyNumber: 1, box: 'AAAA' },
   '/arrivals/read': { kind: 'list', teams: [hexOf('team')] },
   '/updates': { token: 'AAAA', sinceMs: 0 },

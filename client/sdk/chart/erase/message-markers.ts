@@ -3,7 +3,7 @@ import { equalBytes, utf8 } from '#crypto';
 import { erasureMarkerOf, writeMarkerOf } from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { EntryCopy } from '../../reading/entries/entry-copies.ts';
-import { FILE_PART_KEYWORD } from '../../records/search/tag-match.ts';
+import { ERASED_KEYWORD, FILE_PART_KEYWORD } from '../../records/search/tag-match.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { UploadRecord } from '../../records/store/seal-and-upload.ts';
 import { parseRecordResource } from '../../records/store/versions.ts';
@@ -27,7 +27,7 @@ export async function markErasedMessages(
   }
   const named = markers.map((marker): UploadRecord => ({
     ...marker,
-    keywords: ['*erased', FILE_PART_KEYWORD],
+    keywords: [ERASED_KEYWORD, FILE_PART_KEYWORD],
     isUnlisted: true,
     labels: [],
   }));

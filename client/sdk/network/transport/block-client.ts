@@ -146,9 +146,25 @@ export class BlockClient {
     args: { patient: Uint8Array; headers: readonly CID[] },
     options: CallOptions = {},
   ): Promise<Receipt[]> {
-    const json = { patient: toHex(args.patient), headers: args.headers.map(String) };
-    const answer = await this.#api.post('/receipts', json, receiptsSchema, options);
-    return answer.receipts.map((r) => ({ node: fromHex(r.node), signature: fromBase64Url(r.signature) }));
+    return (await this.receiptsWithOffer(args, options)).receipts;
+  }
+
+  /** Like `receipts`, with the node's `CopyOffer` if `accept` asks for it and the writer has an archive. */
+  async receiptsWithOffer(
+    {
+      patient,
+      headers,
+      accept,
+    }: { patient: Uint8Array; headers: readonly CID[]; accept?: string | undefined },
+    options: CallOptions,
+  ): Promise<{ receipts: Receipt[]; offer: string | undefined }> {
+    const json = { patient: toHex(patient), headers: headers.map(String) };
+    const request = { method: 'POST', path: '/receipts', json, accept } as const;
+    const { receipts, offer } = await this.#api.json(request, receiptsSchema, options);
+    return {
+      receipts: receipts.map((r) => ({ node: fromHex(r.node), signature: fromBase64Url(r.signature) })),
+      offer,
+    };
   }
 }
 

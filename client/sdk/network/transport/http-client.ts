@@ -35,6 +35,8 @@ interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
   readonly path: string;
   readonly json?: unknown;
+  /** A further media type for `Accept`, in a request whose answer is JSON. */
+  readonly accept?: string | undefined;
   readonly body?: { readonly type: string; readonly bytes: Uint8Array };
   /** The expected maximum size of a large response, which extends the timeout. */
   readonly lineBytes?: number;
@@ -175,7 +177,8 @@ export class NodeHttpClient {
     use: SessionUse,
   ): Promise<Uint8Array | undefined> {
     const headers: Record<string, string> = {
-      accept: `application/json, application/octet-stream, ${RULES_MEDIA_TYPE}, ${PROGRESS_MEDIA_TYPE}`,
+      // Without spaces, because browsers need CORS permission for more than 128 bytes.
+      accept: `application/json,${request.accept ?? 'application/octet-stream'},${RULES_MEDIA_TYPE},${PROGRESS_MEDIA_TYPE}`,
     };
     let body: Uint8Array | string | undefined;
     if (request.json !== undefined) {

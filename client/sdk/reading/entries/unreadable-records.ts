@@ -18,7 +18,7 @@ import type { UploadRecord } from '../../records/store/seal-and-upload.ts';
 import { isMalformed, isReplaced } from '../../records/store/versions.ts';
 import type { ChartSource, OpenedRecords } from './source.ts';
 
-const SET_ASIDE_KEYWORD = 'type:set-aside';
+export const SET_ASIDE_KEYWORD = 'type:set-aside';
 const ID_BYTES = 32;
 export const SET_ASIDE_RECORDS_MAX = 4096;
 

@@ -7,6 +7,7 @@ import {
   release,
   toHex,
   verifyRecordHeader,
+  type BodyKey,
   type CID,
   type OpenedSlot,
   type OpeningKey,
@@ -295,7 +296,7 @@ async function verifyHeader(
 export async function openContent(
   { backend, blocks }: Pick<Connection, 'backend'> & { readonly blocks: BlockReader },
   header: RecordHeader,
-  key: OpeningKey | OpenedSlot,
+  key: OpeningKey | BodyKey,
   options: CallOptions,
 ): Promise<RecordContent> {
   // The writer chooses a record's length, so check it before fetching anything.

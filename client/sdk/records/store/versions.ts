@@ -131,6 +131,10 @@ export function withRepeatKeywords(
   ];
 }
 
+/** Whether a version with these keywords only repeats what somebody else wrote. */
+export const repeatsAnotherAuthor = (keywords: readonly string[], previous: Uint8Array | null): boolean =>
+  previous !== null && AUTHOR_KINDS.some((kind) => keywords.includes(repeatKeyword(previous, kind)));
+
 /** Only the signer vouches for these keywords, so they name no person and never raise an entry's rank. */
 function repeatedAuthorship(
   { hit: { previous }, keywords = [], origin }: Pick<RecordContent, 'hit' | 'keywords' | 'origin'>,

@@ -48,7 +48,9 @@ export async function prepareSharedUpload(
     ...(await readLimits(chart, entry, options)),
     birthDate: birthDateIn(shares),
   });
-  return await screenUpload(connection, limits, { ...init, records, keys }, options, load);
+  const name = shares.map(({ letter }) => letter.patient).find((one) => one !== '');
+  const identity = name === undefined ? undefined : { name, born: birthDateIn(shares) ?? '' };
+  return await screenUpload(connection, limits, { ...init, records, keys, identity }, options, load);
 }
 
 /**

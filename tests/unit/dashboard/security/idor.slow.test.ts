@@ -133,6 +133,8 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   // The owner comes from the session, so a request cannot name another person's view.
   'GET /views/:view': nobodys('GET /views/:view'),
   'POST /views': nobodys('POST /views', 204),
+  'POST /copies': { ...nobodys('POST /copies', 204), isByAsker: true },
+  'POST /copies/read': { ...nobodys('POST /copies/read'), isByAsker: true },
   'POST /arrivals': { ...nobodys('POST /arrivals', 204), isByAsker: true },
   'POST /arrivals/read': { ...nobodys('POST /arrivals/read'), isByAsker: true },
   // This node has no gateway; tests/unit/gateway/connect-app.slow.test.ts has one.

@@ -1,0 +1,209 @@
+/** Reads from the chain which records an archive should have. Loaded on demand. */
+import { equalBytes, fromHex, recordIdOf, toHex } from '#crypto';
+import { STATE, type DecodedTransaction, type Team } from '#consensus/ledger';
+import { ClientError, decodeNaming } from '#node/api';
+import { fetchIfStored } from '../../keys/keyring/stored-block.ts';
+import type { Connection } from '../../network/connection.ts';
+import { decodeAnyCertified } from '../../network/ledger/certified-blocks.ts';
+import { readListedEntries } from '../../network/ledger/counted-list.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { mapConcurrently } from '../../network/transport/concurrency.ts';
+import type { Comparison, ComparisonStep } from './archives.ts';
+import { isAgreed, readNaming, requireTeam } from './naming.ts';
+import type { ArchiveParts } from './send-copies.ts';
+import { followTeams, type HistoryContext, type TeamHistory } from './team-history.ts';
+
+/** A step ends after this many blocks or findings, which bounds the memory and the work that a crash loses. */
+const STEP_BLOCKS_MAX = 2048;
+const STEP_FINDINGS_MAX = 2048;
+
+/** How far the chain has been read. Ids are hex. */
+interface Cursor extends TeamHistory {
+  readonly version: 1;
+  readonly archive: string;
+  term: number;
+  height: number;
+  hash: string;
+  /** The teams whose members' records have been listed from the first block on. */
+  whole: string[];
+}
+
+type Findings = Pick<ComparisonStep, 'expected' | 'erasures'>;
+
+/** See `Archives.compare`. */
+export async function compare(
+  { client, connection }: ArchiveParts,
+  { archive: id, cursor: given }: { readonly archive: Uint8Array; readonly cursor: string | undefined },
+  save: (step: ComparisonStep) => Promise<void>,
+  { onProgress, known: _known, ...options }: CallOptions,
+): Promise<Comparison> {
+  const archive = await requireTeam(connection, id, options);
+  const stored = given === undefined ? undefined : parseCursor(given, id);
+  // The head is read first, so that the teams are known as of a block that is no older.
+  const { height: last } = await connection.state.read([STATE.team.key(id)], options);
+  const teams = await readListedEntries(connection, STATE.team, 'teams-at', archive.home, options);
+  const { agreed, awaitingConsent } = await findNamingTeams(connection, id, teams, options);
+  const restarts = (await connection.state.restarts(options)).filter(
+    ({ term }) => term > (stored?.term ?? 0),
+  );
+  let abandonedAfter = restarts.length > 0 ? Math.min(...restarts.map(({ height }) => height)) : undefined;
+  const whole = agreed.map((team) => toHex(team));
+  const canContinue =
+    stored !== undefined &&
+    stored.height <= (abandonedAfter ?? Infinity) &&
+    whole.every((team) => stored.whole.includes(team));
+  const start = { version: 1, archive: toHex(id), height: 0, hash: toHex(client.chainId) } as const;
+  const cursor: Cursor = {
+    ...(canContinue ? stored : { ...start, teams: {}, proposals: {} }),
+    term: connection.state.term,
+    whole,
+  };
+
+  const context = historyContext(connection, archive, options);
+  const findAuthors = authorFinder(connection, { archive: id, teams, cursor }, options);
+  let authors = await findAuthors();
+  let found: Findings = { expected: [], erasures: [] };
+  const endStep = async (): Promise<void> => {
+    await save({
+      ...found,
+      cursor: JSON.stringify(cursor),
+      ...(abandonedAfter !== undefined && { abandonedAfter }),
+    });
+    found = { expected: [], erasures: [] };
+    abandonedAfter = undefined;
+  };
+  const range = { from: cursor.height + 1, to: last, parent: fromHex(cursor.hash) };
+  for await (const { header, hash, transactions } of client.chain.blocks(range, options)) {
+    const block = { height: header.height, timeMs: header.time };
+    for (const decoded of transactions.map((wire) => decodeAnyCertified(wire))) {
+      if (!isKnown(decoded)) continue;
+      const { transaction } = decoded;
+      if (await followTeams(cursor, context, { transaction, ...block })) authors = await findAuthors();
+      if (transaction.kind === 'record.anchor' && authors.has(toHex(transaction.sender))) {
+        const { sender: writer, body } = transaction;
+        for (const { nonce } of body.records)
+          found.expected.push({
+            id: recordIdOf(body.patient, writer, nonce),
+            patient: body.patient,
+            writer,
+            ...block,
+          });
+      }
+      for (const erasure of await erasuresIn(connection, decoded, options))
+        found.erasures.push({ ...erasure, ...block });
+    }
+    cursor.height = header.height;
+    cursor.hash = toHex(hash);
+    const done = header.height - range.from + 1;
+    const isFull = found.expected.length + found.erasures.length >= STEP_FINDINGS_MAX;
+    if (isFull || done % STEP_BLOCKS_MAX === 0) await endStep();
+    onProgress?.({ what: 'read', done, total: last - range.from + 1 });
+  }
+  await endStep();
+  const formerTeams = Object.entries(cursor.teams).flatMap(([team, { hadArchive, salt }]) =>
+    hadArchive && salt === undefined && !whole.includes(team) ? fromHex(team) : [],
+  );
+  return { height: cursor.height, teams: agreed, awaitingConsent, formerTeams };
+}
+
+const isKnown = (decoded: ReturnType<typeof decodeAnyCertified>): decoded is DecodedTransaction =>
+  decoded.transaction.kind !== 'unknown';
+
+/** An archive's id depends on its network, so a cursor of another network is refused too. */
+function parseCursor(text: string, archive: Uint8Array): Cursor {
+  let cursor: Partial<Cursor> | null = null;
+  try {
+    cursor = JSON.parse(text) as Partial<Cursor> | null;
+  } catch {
+    // It is refused below.
+  }
+  const isWhole =
+    cursor?.version === 1 &&
+    [cursor.term, cursor.height].every(Number.isSafeInteger) &&
+    /^[\da-f]{64}$/.test(cursor.hash ?? '') &&
+    [cursor.teams, cursor.proposals].every((value) => value instanceof Object) &&
+    Array.isArray(cursor.whole);
+  if (!isWhole || cursor?.archive !== toHex(archive))
+    throw new ClientError('input-invalid', { what: 'the cursor is damaged, or belongs to another archive' });
+  return cursor as Cursor;
+}
+
+async function findNamingTeams(
+  connection: Connection,
+  archive: Uint8Array,
+  teams: readonly Team[],
+  options: CallOptions,
+): Promise<{ agreed: Uint8Array[]; awaitingConsent: Uint8Array[] }> {
+  const consents = await mapConcurrently(teams, async (team) => {
+    const naming = await readNaming(connection, team.profile, options);
+    return naming && equalBytes(naming.archive, archive)
+      ? await isAgreed(connection, team, naming, options)
+      : undefined;
+  });
+  const withConsent = (wanted: boolean): Uint8Array[] =>
+    teams.flatMap(({ id }, i) => (consents[i] === wanted ? id : []));
+  return { agreed: withConsent(true), awaitingConsent: withConsent(false) };
+}
+
+function historyContext(connection: Connection, { id, home }: Team, options: CallOptions): HistoryContext {
+  const administrators = new Map<string, boolean>();
+  return {
+    chainId: connection.chainId,
+    home,
+    archive: id,
+    async isOwnAdministrator(person) {
+      const known = administrators.get(toHex(person));
+      if (known !== undefined) return known;
+      const entry = await connection.state.entry(STATE.person, person, options);
+      const isOwn = entry !== undefined && equalBytes(entry.home, home);
+      administrators.set(toHex(person), isOwn);
+      return isOwn;
+    },
+    async namingIn(profile) {
+      const block = await fetchIfStored(connection, profile, options);
+      return block instanceof Uint8Array ? decodeNaming(block) : 'unknown';
+    },
+  };
+}
+
+/**
+ * Returns a function that lists the people whose records are expected at the cursor: the members of a team that has the
+ * archive now, or that had it at that block.
+ */
+function authorFinder(
+  connection: Connection,
+  { archive, teams, cursor }: { archive: Uint8Array; teams: readonly Team[]; cursor: Cursor },
+  options: CallOptions,
+): () => Promise<Set<string>> {
+  const byId = new Map(teams.map((team) => [toHex(team.id), team]));
+  const consents = new Map<string, boolean>();
+  const wasAgreed = async (id: string, salt: string): Promise<boolean> => {
+    const team = byId.get(id);
+    const known =
+      consents.get(id + salt) ??
+      (team !== undefined && (await isAgreed(connection, team, { archive, salt: fromHex(salt) }, options)));
+    consents.set(id + salt, known);
+    return known;
+  };
+  return async () => {
+    const authors = new Set<string>();
+    for (const [id, team] of Object.entries(cursor.teams)) {
+      if (!cursor.whole.includes(id) && !(team.salt && (await wasAgreed(id, team.salt)))) continue;
+      team.hadArchive = true;
+      for (const person of Object.keys(team.members)) authors.add(person);
+    }
+    return authors;
+  };
+}
+
+/** An account's erasure also erases the duplicates that were merged into it. */
+async function erasuresIn(
+  { state }: Connection,
+  { transaction: { kind, body }, hash }: DecodedTransaction,
+  options: CallOptions,
+): Promise<Pick<Findings['erasures'][number], 'patient' | 'records'>[]> {
+  if (kind === 'record.erase') return [{ patient: body.patient, records: body.records }];
+  if (kind !== 'person.erase') return [];
+  const duplicates = (await state.entry(STATE.endedWith, hash, options))?.patients ?? [];
+  return [body.patient, ...duplicates].map((patient) => ({ patient, records: 'account' }));
+}

@@ -1,0 +1,233 @@
+/** Sends an archive the stored records of one patient that it may have missed. Loaded on demand. */
+import { equalBytes, toHex, type OpeningKey } from '#crypto';
+import {
+  findMember,
+  findReceptionist,
+  readCare,
+  readTeam,
+  type CarePeriod,
+  type Team,
+} from '#consensus/ledger';
+import { CATEGORIES } from '#client/clinical';
+import {
+  ClientError,
+  COPY_RECORDS_MAX,
+  errorFor,
+  readJoinedTeams,
+  readPresentTeams,
+  readRecipient,
+  type CopyRecipient,
+} from '#node/api';
+import { chunks, uniqueBy, uniqueIds } from '../../network/collections.ts';
+import type { Connection } from '../../network/connection.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
+import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
+import type { Hit } from '../../records/search/search.ts';
+import { FILE_PART_KEYWORD, LISTING_KEYWORD } from '../../records/search/tag-match.ts';
+import {
+  fetchVerifiedHeaders,
+  openContent,
+  skippingUnavailable,
+  skippingUnreadable,
+} from '../../records/store/open-record.ts';
+import { BATCH_BYTES_MAX } from '../../records/store/seal-and-upload.ts';
+import { isUnavailable } from '../../keys/keyring/stored-block.ts';
+import { readPatientName } from '../teams/patient-name.ts';
+import type { Filled, FillOptions } from './archives.ts';
+import { sendCopy, type CopiedRecord } from './copy-box.ts';
+import { derivedAmong, factsOf, type StoredFacts } from './derived.ts';
+import { hasArchive, requireTeam } from './naming.ts';
+import type { ArchiveParts } from './send-copies.ts';
+
+/** A writer's relation to one of the teams that she has ever joined. */
+interface Membership {
+  readonly team: Team;
+  readonly hasArchive: boolean;
+  /** Undefined if she has left. */
+  readonly sinceHeight: number | undefined;
+  readonly timesJoined: number;
+}
+
+type Opened = StoredFacts & { readonly secret: Uint8Array; readonly bytes: number };
+
+/** See `Archives.fill`. */
+export async function fill(
+  parts: ArchiveParts,
+  { patient, archive }: { readonly patient: Uint8Array; readonly archive: Uint8Array },
+  { records: only, onProgress, ...options }: FillOptions,
+): Promise<Filled> {
+  const { client, connection } = parts;
+  const keeps = teamFilter(connection, archive, options);
+  const recipient = await requireRecipient(connection, archive, keeps, options);
+  const { periods } = await followState(connection.state, (get) => readCare(get, patient), options);
+  const wanted = only && new Set(only.map((id) => toHex(id)));
+  const isWanted = ({ recordId }: Hit): boolean => wanted?.has(toHex(recordId)) ?? true;
+  const copies: (CopiedRecord & { readonly bytes: number })[] = [];
+  let candidates = 0;
+  const all = await findAll(parts, patient, options);
+  for (const hits of Map.groupBy(all, ({ writer }) => toHex(writer)).values()) {
+    const writer = hits.find(isWanted)?.writer;
+    const teams = writer ? await readMemberships(connection, writer, keeps, options) : [];
+    const owed = new Set(
+      hits.filter((hit) => isWanted(hit) && teams.some((one) => one.hasArchive && wasIn(one, hit) !== false)),
+    );
+    if (owed.size === 0) continue;
+    candidates += owed.size;
+    const opened = await openAll(parts, hits, options);
+    const judge = derivedAmong(opened);
+    for (const one of opened) {
+      const { hit, secret, bytes } = one;
+      const isDerived = owed.has(hit) ? judge(one) : undefined;
+      if (isDerived === undefined || (!isDerived && !isWrittenForArchive(hit, teams, periods))) continue;
+      const told = isDerived ? { secret: null, bytes: 0 } : { secret, bytes };
+      copies.push({ id: hit.recordId, header: hit.header, previous: hit.previous, ...told });
+    }
+  }
+  const disclosed = copies.flatMap(({ id, secret }) => (secret ? id : []));
+  if (disclosed.length > 0) await client.records.report(patient, disclosed, 'export', options);
+  const identity = disclosed.length > 0 ? await readPatientName(client, patient, options) : undefined;
+  let done = 0;
+  for (const records of groupBySize(copies)) {
+    await sendCopy(connection, recipient, { patient, identity, records }, options);
+    done += records.length;
+    onProgress?.({ what: 'stored', done, total: copies.length });
+  }
+  return { sent: disclosed.length, left: (wanted?.size ?? candidates) - copies.length };
+}
+
+type TeamFilter = (team: Team) => Promise<boolean>;
+
+function teamFilter(connection: Connection, archive: Uint8Array, options: CallOptions): TeamFilter {
+  const answers = new Map<string, Promise<boolean>>();
+  return (team) => {
+    const answer = answers.get(toHex(team.id)) ?? hasArchive(connection, team, archive, options);
+    answers.set(toHex(team.id), answer);
+    return answer;
+  };
+}
+
+/** @throws ClientError `no-access` unless one of the caller's teams has this archive */
+async function requireRecipient(
+  connection: Connection,
+  archive: Uint8Array,
+  keeps: TeamFilter,
+  options: CallOptions,
+): Promise<CopyRecipient> {
+  const { home } = await requireTeam(connection, archive, options);
+  const { teams, recipient } = await followState(
+    connection.state,
+    (get) => ({
+      teams: readPresentTeams(get, connection.keys.id),
+      recipient: readRecipient(get, archive, home),
+    }),
+    options,
+  );
+  if (recipient && (await Promise.all(teams.map(keeps))).includes(true)) return recipient;
+  throw errorFor('not-permitted', { what: 'only a member of a team that has this archive can fill it' });
+}
+
+/** Every version of every entry, and the unlisted records. */
+async function findAll({ client }: ArchiveParts, patient: Uint8Array, options: CallOptions): Promise<Hit[]> {
+  const hits: Hit[] = [];
+  for (const keywords of [LISTING_KEYWORD, FILE_PART_KEYWORD]) {
+    const query = { patient, categories: CATEGORIES, keywords, withRefiled: true, isByPeople: true };
+    for (const hit of (await client.records.search(query, options)).hits) hits.push(hit);
+  }
+  return uniqueBy(hits, ({ recordId }) => toHex(recordId));
+}
+
+async function readMemberships(
+  { state }: Connection,
+  writer: Uint8Array,
+  keeps: TeamFilter,
+  options: CallOptions,
+): Promise<Membership[]> {
+  const teams = await followState(
+    state,
+    (get) => {
+      const joined = readJoinedTeams(get, writer);
+      return uniqueIds(joined)
+        .flatMap((id) => readTeam(get, id) ?? [])
+        .map((team) => ({
+          team,
+          sinceHeight: (findMember(get, team.id, writer) ?? findReceptionist(get, team.id, writer))
+            ?.sinceHeight,
+          timesJoined: joined.filter((id) => equalBytes(id, team.id)).length,
+        }));
+    },
+    options,
+  );
+  return await Promise.all(teams.map(async (one) => ({ ...one, hasArchive: await keeps(one.team) })));
+}
+
+/** Whether the writer was in the team when she wrote the record. Undefined if the ledger's state no longer tells. */
+function wasIn({ sinceHeight, timesJoined }: Membership, { height }: Hit): boolean | undefined {
+  if (sinceHeight === undefined) return undefined;
+  if (sinceHeight <= height) return true;
+  return timesJoined > 1 ? undefined : false;
+}
+
+/**
+ * Whether the archive would have got the secret at writing; see `planCopies`. If the writer may have been in another team
+ * too, that needs proof that she was in one of the archive's teams while it cared for the patient.
+ */
+function isWrittenForArchive(
+  hit: Hit,
+  teams: readonly Membership[],
+  periods: readonly CarePeriod[],
+): boolean {
+  if (teams.every((one) => one.hasArchive || wasIn(one, hit) === false)) return true;
+  const caring = periods.filter(
+    ({ sinceMs, untilMs }) => sinceMs <= hit.timeMs && hit.timeMs < (untilMs ?? Infinity),
+  );
+  return teams.some(
+    (one) => one.hasArchive && wasIn(one, hit) && caring.some(({ team }) => equalBytes(team, one.team.id)),
+  );
+}
+
+/** Opens one record at a time, and keeps no content. Damaged and unavailable records are left out. */
+async function openAll(
+  { connection, keyrings }: ArchiveParts,
+  hits: readonly Hit[],
+  given: CallOptions,
+): Promise<Opened[]> {
+  const { backend } = connection;
+  const options = skippingUnavailable(skippingUnreadable(unlogged(given)));
+  const keyOf = (hit: Hit): OpeningKey | undefined => {
+    const compartment = keyrings.compartment(hit.patient, hit.compartment);
+    return compartment && { kind: 'owner', compartment };
+  };
+  const opened: Opened[] = [];
+  for (const some of chunks(hits, 4 * COPY_RECORDS_MAX))
+    for (const { hit, header, opened: slot, blocks } of await fetchVerifiedHeaders(
+      connection,
+      some,
+      options,
+      keyOf,
+    )) {
+      if (slot === undefined) continue;
+      try {
+        const content = await openContent({ backend, blocks }, header, slot, options);
+        opened.push({ ...factsOf({ ...content, hit }), secret: slot.sigma, bytes: header.bodyLength });
+      } catch (error) {
+        if (!isUnavailable(error) && !(error instanceof ClientError && error.code === 'record-invalid'))
+          throw error;
+      }
+    }
+  return opened;
+}
+
+function* groupBySize<T extends { readonly bytes: number }>(records: readonly T[]): Generator<T[]> {
+  let group: T[] = [];
+  let bytes = 0;
+  for (const record of records) {
+    if (group.length === COPY_RECORDS_MAX || (group.length > 0 && bytes + record.bytes > BATCH_BYTES_MAX)) {
+      yield group;
+      group = [];
+      bytes = 0;
+    }
+    group.push(record);
+    bytes += record.bytes;
+  }
+  if (group.length > 0) yield group;
+}

@@ -1,0 +1,111 @@
+/** Sends the copies of an upload, with one request for each archive. Loaded when a node first makes an offer. */
+import {
+  CryptoError,
+  decodeRecordHeader,
+  equalBytes,
+  fromBase64Url,
+  linkOf,
+  matchesLink,
+  openSlot,
+  toHex,
+  type CID,
+} from '#crypto';
+import type { Get, Team } from '#consensus/ledger';
+import { PERIOD_ALL } from '#client/clinical';
+import {
+  ClientError,
+  decodeCopyOffer,
+  decodeNaming,
+  findConsent,
+  planCopies,
+  type CopyOffer,
+} from '#node/api';
+import type { Keyrings } from '../../keys/keyring/keyring.ts';
+import type { Connection } from '../../network/connection.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { isOwner, OWNER_RECORD } from '../../records/patient/owner-resource.ts';
+import type { CopyJob } from '../../records/store/archive-copy.ts';
+import { openContent } from '../../records/store/open-record.ts';
+import { tryParseResource } from '../../records/store/resource-record.ts';
+import { lastSeenIdentities, patientNameIn, type PatientName } from '../teams/patient-name.ts';
+import type { TeamworkClient } from '../teamwork-client.ts';
+import { sendCopy } from './copy-box.ts';
+import { isDerived } from './derived.ts';
+
+export interface ArchiveParts {
+  readonly connection: Connection;
+  readonly keyrings: Keyrings;
+  readonly client: TeamworkClient;
+}
+
+export async function sendCopies(
+  parts: ArchiveParts,
+  job: CopyJob,
+  { known: _known, onProgress: _onProgress, ...options }: CallOptions,
+): Promise<void> {
+  const { connection, client } = parts;
+  const { patient } = job;
+  const offer = decodeCopyOffer(fromBase64Url(job.offer));
+  const recipients = await verifyOffer(connection, offer, job, options);
+  const identity =
+    (await openOwner(parts, patient, offer, options)) ??
+    job.identity ??
+    lastSeenIdentities(client).get(toHex(patient));
+  const sending = recipients.map((recipient) => {
+    const records = job.records.map(({ id, header, secret, record }) => ({
+      id,
+      header,
+      previous: record.amends?.recordId ?? null,
+      secret: recipient.getsSecrets && !isDerived(record, options) ? secret : null,
+    }));
+    return sendCopy(connection, recipient, { patient, identity, records }, options);
+  });
+  await Promise.allSettled(sending);
+}
+
+/** A node that leaves something out of its offer only prevents a copy. It cannot send one to another archive. */
+async function verifyOffer(
+  { keys, state }: Connection,
+  offer: CopyOffer,
+  { patient, askedAtHeight }: CopyJob,
+  options: CallOptions,
+): Promise<ReturnType<typeof planCopies>> {
+  const proven = await state.acceptProof(offer, offer.keys, options, askedAtHeight);
+  if (proven === undefined) return [];
+  const getIfProven: Get = (key) => proven.values.get(toHex(key));
+  const get: Get = (key) => {
+    if (!proven.values.has(toHex(key))) throw new ClientError('proof-invalid', { what: 'offer' });
+    return getIfProven(key);
+  };
+  const archiveOf = (team: Team): Uint8Array | undefined => {
+    const profile = offer.profiles.find((bytes) => linkOf('raw', bytes).equals(team.profile));
+    const naming = profile && decodeNaming(profile);
+    return naming && findConsent(getIfProven, team, naming) !== undefined ? naming.archive : undefined;
+  };
+  return planCopies(get, { writer: keys.id, patient, timeMs: proven.header.time }, archiveOf);
+}
+
+/** The name in the offer's account record. Only somebody with the patient's keys can have sealed one that opens. */
+async function openOwner(
+  { connection: { backend }, keyrings }: ArchiveParts,
+  patient: Uint8Array,
+  { owner: [headerBytes, body] }: CopyOffer,
+  options: CallOptions,
+): Promise<PatientName | undefined> {
+  if (headerBytes === undefined || body === undefined) return undefined;
+  const get = (cid: CID): Promise<Uint8Array> =>
+    matchesLink(cid, body) ? Promise.resolve(body) : Promise.reject(new ClientError('proof-invalid'));
+  try {
+    const header = decodeRecordHeader(headerBytes);
+    if (!equalBytes(header.patient, patient)) return undefined;
+    for (const compartment of keyrings.compartments(patient, [OWNER_RECORD.category], [PERIOD_ALL])) {
+      const slot = openSlot(backend, header, { kind: 'owner', compartment });
+      const resource =
+        slot && tryParseResource(await openContent({ backend, blocks: { get } }, header, slot, options));
+      if (resource && isOwner(resource, patient)) return patientNameIn([], resource);
+    }
+  } catch (error) {
+    if (!(error instanceof CryptoError || error instanceof ClientError)) throw error;
+  }
+  return undefined;
+}
