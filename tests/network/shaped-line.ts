@@ -14,6 +14,9 @@ export class ShapedLine {
   readonly #sent = new Map<ShapedLine, number>();
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
+  /** The sockets of the connections that this member has opened, for each line at the other end. */
+  readonly #links = new Map<ShapedLine, Socket[]>();
+  readonly #cut = new Set<ShapedLine>();
   #freeAtMs = 0;
 
   sentTo(other: ShapedLine): number {
@@ -23,14 +26,27 @@ export class ShapedLine {
   /** Opens a relay on loopback, through which this member reaches another's port. Returns its address. */
   async relayTo(other: ShapedLine, port: number): Promise<string> {
     const server = createServer({ noDelay: true }, (near) => {
+      if (this.#cut.has(other) || other.#cut.has(this)) return void near.destroy();
       const far = connect({ port, host: '127.0.0.1', noDelay: true });
       for (const socket of [near, far]) this.#sockets.add(socket.on('error', () => socket.destroy()));
+      this.#links.set(other, [...(this.#links.get(other) ?? []), near, far]);
       void this.#carry(near, far, other);
       void other.#carry(far, near, this);
     });
     this.#servers.push(server);
     await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
     return `/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`;
+  }
+
+  /** Ends and refuses all connections between the two members, until `mend`. */
+  cutFrom(other: ShapedLine): void {
+    this.#cut.add(other);
+    for (const socket of [...(this.#links.get(other) ?? []), ...(other.#links.get(this) ?? [])])
+      socket.destroy();
+  }
+
+  mend(): void {
+    this.#cut.clear();
   }
 
   close(): void {
