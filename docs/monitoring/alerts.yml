@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: The node runs, but its public address does not lead to the pages.
           action: Run phr status, which names the cause. Check the certificate, the name, and the proxy if you use one.
+      - alert: PhrStandInNotReady
+        expr: phr_stand_in_ready == 0
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: The stand-in is not ready, so staff may be unable to sign in if this node fails.
+          action: Run phr doctor, which names the cause.
       - alert: PhrSettingUnusable
         expr: phr_setting_unusable == 1
         for: 2m

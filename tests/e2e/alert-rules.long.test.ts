@@ -48,6 +48,8 @@ const CASES: readonly (readonly [Record<string, string>, string?])[] = [
   [{ phr_openid_unsuspended_seconds: '0+60x20' }],
   [{ phr_fhir_subscriptions_failing: '1x20' }, 'PhrFhirSubscriptionFails'],
   [{ phr_fhir_subscriptions_with_gap: '0x14 1x5' }, 'PhrFhirSubscriptionGap'],
+  [{ phr_stand_in_ready: '1x20' }],
+  [{ phr_stand_in_ready: '0x20' }, 'PhrStandInNotReady'],
   [{ phr_pages_reachable: '1x20' }],
   [{ phr_pages_reachable: '0x13 1 0x6' }, 'PhrPagesUnreachable'],
   [{ phr_hl7_certificate_start_seconds: '0x20', phr_hl7_certificate_end_seconds: '43200x20' }],

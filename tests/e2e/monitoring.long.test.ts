@@ -191,7 +191,7 @@ describe.skipIf(lacks('prometheus') || lacks('openssl'))(
       const used = new Set(queries.match(/phr_\w+/g));
       const unsampled = async () =>
         [...used.difference(new Set(await api('label/__name__/values')))].toSorted();
-      // These have samples only with a bucket, a message, mail or OpenID, but their targets declare them.
+      // These have samples only with a bucket, a message, mail, OpenID or a stand-in, but their targets declare them.
       const optional = [
         'phr_bucket_working',
         'phr_hl7_held',
@@ -200,6 +200,7 @@ describe.skipIf(lacks('prometheus') || lacks('openssl'))(
         'phr_openid_unchecked',
         'phr_openid_unsuspended_seconds',
         'phr_openid_working',
+        'phr_stand_in_ready',
         'phr_urgent_mails_bounced',
         'phr_urgent_mails_undelivered',
       ];

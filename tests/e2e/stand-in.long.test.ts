@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DAY_MS, HOUR_MS } from '#base';
 import { fromHex, sha256, toHex, utf8 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
@@ -125,13 +125,10 @@ async function foundWard(at: NodeName, doctors: [PhrClient, ...PhrClient[]], ide
 }
 
 const untilEastStandsInFor = (names: string[]) =>
-  expect
-    .poll(
-      async () =>
-        (await network.status('east')).standsInFor?.flatMap(({ name, isActive }) => (isActive ? name : [])),
-      WAIT,
-    )
-    .toEqual(names);
+  vi.waitFor(async () => {
+    const { standsInFor } = await network.status('east');
+    expect(standsInFor?.flatMap(({ name, isActive }) => (isActive ? name : []))).toEqual(names);
+  }, WAIT);
 
 async function searchOf(client: PhrClient, identity: typeof ILSE) {
   const { matches, unchecked } = await client.identities.find(identity, { ...LONG_RETRY, emergency: true });

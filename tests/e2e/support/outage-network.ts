@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { connect, createClient, emptyProfile, type NodeStatus, type PhrClient, type Unlock } from '#client';
 import { decodeGenesis, type PersonRole } from '#consensus/ledger';
 import { toHex, type Backend } from '#crypto';
@@ -85,7 +85,8 @@ export class OutageNetwork {
   /** Waits until these nodes work, and see each other vote. */
   async untilWorking(names: readonly NodeName[] = NODE_NAMES): Promise<void> {
     const working = { condition: 'working', voting: names.length, networkKey: { settled: 1 } };
-    for (const name of names) await expect.poll(() => this.status(name), WAIT).toMatchObject(working);
+    for (const name of names)
+      await vi.waitFor(async () => expect(await this.status(name)).toMatchObject(working), WAIT);
   }
 
   logOf(name: NodeName): Record<string, unknown>[] {

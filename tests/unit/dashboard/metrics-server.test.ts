@@ -22,6 +22,7 @@ beforeEach(async () => {
     urgentMail: { undelivered: 0, bounced: 0 },
     mailServer: {},
     staffSignIn: { unchecked: 0 },
+    standIn: { name: 'East Clinic', url: 'https://east.example', staff: 2, ready: 2 },
     bucket: { packs: 1, bytes: 9, waiting: 0, orphans: 0 },
     backup: { atMs: 5000, missing: 0, isContinuous: true, isLate: false },
   });
