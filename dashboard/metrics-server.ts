@@ -145,6 +145,16 @@ const METRICS: readonly MetricDefinition[] = [
     (s) => flag(s.isErasureLate === true || s.backup?.delaysErasure === true),
   ],
   [
+    'phr_archive_copies_bytes',
+    'size of the copies that wait for an archive',
+    (s) => s.archiveCopies?.bytes ?? 0,
+  ],
+  [
+    'phr_archive_wait_seconds',
+    'how long the oldest copy has waited for its archive',
+    (s) => (s.archiveCopies ? (s.timeMs - s.archiveCopies.sinceMs) / 1000 : 0),
+  ],
+  [
     'phr_bucket_working',
     '0 while the bucket fails or lacks packs',
     (s) => s.bucket && flag(s.bucket.error === undefined),

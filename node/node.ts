@@ -502,6 +502,11 @@ class RunningNode implements PhrNode {
       counting: repair.counting,
     });
     this.#lost = stillLost(this.#lost, status);
-    return { ...status, ...this.#standIn.statusAt(status), ...this.#standInFeed.statusAt(status) };
+    return {
+      ...status,
+      ...this.#archiveCopies.status,
+      ...this.#standIn.statusAt(status),
+      ...this.#standInFeed.statusAt(status),
+    };
   }
 }

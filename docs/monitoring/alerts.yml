@@ -257,6 +257,13 @@ groups:
         annotations:
           summary: Deleted records have been on the disk or in the bucket for more than a day, or an old daily backup cannot be pruned.
           action: Run phr status. Check the free space, the backup disk, and that the bucket allows permanent deletion.
+      - alert: PhrArchiveLate
+        expr: phr_archive_wait_seconds > 2 * 86400 or phr_archive_copies_bytes > 2 * 2^30
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: Copies have waited for an archive for two days, or fill half of an archive's quota. They exist only on this node and in its backups.
+          action: Have phr archive collect run at this node, and see why its timer did not. A stand-in also keeps the copies of its guests.
       - alert: PhrCertificateEnds
         expr: >-
           phr_certificate_end_seconds - time() < 14 * 86400 unless phr_certificate_end_seconds - time() > (phr_certificate_end_seconds - phr_certificate_start_seconds) / 6

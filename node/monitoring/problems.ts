@@ -2,10 +2,12 @@
  * Finds the problems in a node's status that need an operator. `phr status`, `phr doctor`, `/readyz` and the
  * log all use this list.
  */
+import { DAY_MS } from '#base';
 import type { NodeStatus } from '#node/api';
 import { bucketAdvice } from '../bucket/bucket-advice.ts';
 import { CLOCK_OFFSET_MS_MAX } from '../consensus/clock-guard.ts';
 import { PROPOSAL_AHEAD_MS_MAX } from '../consensus/proposals.ts';
+import { COPY_QUOTA } from '../services/copy-store.ts';
 import { namesOf, networkAdvice, soleOtherClock } from './network-advice.ts';
 import { pilotWarning } from './pilot.ts';
 import { holdersNeeded, lacksHolders } from './readiness.ts';
@@ -17,6 +19,8 @@ import { describeStandIn, isStandInRefused } from './stand-in-advice.ts';
 
 /** A save waits for several syncs in a row, so slower ones are noticeable. */
 const SYNC_MS_MAX = 500;
+/** An archive collects at least daily, and the copy of a failed save waits for one day. */
+const COPY_WAIT_MS_MAX = 2 * DAY_MS;
 
 export const FORK_ADVICE = 'Call the other operators at once. RECOVERY.md has the steps, under "A fork".';
 
@@ -42,6 +46,7 @@ export interface Problem {
     | 'damage'
     | 'backup'
     | 'bucket'
+    | 'archive'
     | 'erasure';
   /** A failure needs action now, and makes `phr status` and `phr doctor` exit with 3. */
   readonly state: 'warning' | 'failed';
@@ -85,6 +90,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     proxyProblem,
     standInProblem,
     backupProblem,
+    archiveProblem,
   ]) {
     const problem = find(status);
     if (problem !== undefined) problems.push(problem);
@@ -151,6 +157,18 @@ export function rulesProblem({ rules }: NodeStatus): Problem | undefined {
   if (rules === undefined || rules.inForce <= rules.known) return undefined;
   const text = `this release supports rules only up to version ${rules.known}, so the node stopped voting. Nothing is lost, and its records can still be read. Install the newest release and start the node again.`;
   return { part: 'rules', state: 'failed', text };
+}
+
+function archiveProblem({ archiveCopies, timeMs }: NodeStatus): Problem | undefined {
+  if (archiveCopies === undefined) return undefined;
+  const { count, bytes, sinceMs } = archiveCopies;
+  const isLate = timeMs - sinceMs > COPY_WAIT_MS_MAX;
+  if (!isLate && bytes < COPY_QUOTA.archiveBytes / 2) return undefined;
+  const why = isLate
+    ? `The oldest has waited for ${describeDuration(timeMs - sinceMs)}`
+    : `They fill ${(bytes / 2 ** 30).toFixed(1)} GiB, and an archive's copies are refused beyond ${COPY_QUOTA.archiveBytes / 2 ** 30} GiB`;
+  const text = `Copies are waiting for an archive (${count}). ${why}. Ask the archive's lead to run "phr archive collect" at this node.`;
+  return { part: 'archive', state: 'warning', text };
 }
 
 function indexingProblem({ indexing }: NodeStatus): Problem | undefined {

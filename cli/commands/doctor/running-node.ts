@@ -22,6 +22,7 @@ const RELAYED_PARTS: ReadonlySet<Problem['part']> = new Set([
   'setting',
   'disk',
   'damage',
+  'archive',
 ]);
 
 /** Findings that need a running node: the network, the other members' clocks, releases and rules. */

@@ -3,7 +3,7 @@
  * the ledger shows about a record, so it opens nothing and cannot tell what changed.
  */
 import { fromHex, toHex } from '#crypto';
-import { readChangesSince, readRunningCare, type PhrClient } from '#client/sdk';
+import { readChangesSince, readRunningCare, readTeamsLeftSince, type PhrClient } from '#client/sdk';
 import type { RecordSet } from './record-set.ts';
 
 /** A patient in the care of a team or a doctor, and the ledger time after which her changes are owed. Ids are in hex. */
@@ -111,7 +111,11 @@ export async function findMissedChanges(
   // A patient's own server, and one that only enrols patients, have no stays.
   if (!isInstitution && (await repository.account.holder(caller))?.resourceType !== 'Practitioner')
     return { departed: 0, isListed: true, hasUnserved: false };
-  const { carers, stays, isListed } = await findChangedStays(records, sinceMs - 1);
+  const left = isInstitution ? await readTeamsLeftSince(clientOf(records), sinceMs - 1, caller) : [];
+  const formerCarers = left
+    .map((id) => toHex(id))
+    .filter((id) => caller.access.principal.teams?.includes(id) ?? true);
+  const { carers, stays, isListed } = await findChangedStays(records, sinceMs - 1, formerCarers);
   const asked = stays.filter(({ carer }) => (team ?? carer) === carer);
   const { running, cutShort } = await reviewStays(records, asked, carers, team === undefined);
   const served = new Set(await records.patients());

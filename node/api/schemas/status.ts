@@ -242,6 +242,8 @@ export const statusSchema = z.object({
   ),
   /** Whether deleted bytes have been on the disk or in the bucket for more than a day. */
   isErasureLate: z.optional(z.boolean()),
+  /** The copies that wait for an archive, and when the oldest arrived. */
+  archiveCopies: z.optional(z.object({ count: integer, bytes: integer, sinceMs: integer })),
   /**
    * The last backup. `atMs` is null until a continuous backup succeeds. `missing` is null if the missing
    * blocks were not counted.

@@ -59,6 +59,7 @@ export async function play(
       await take(step);
     }
     if (isClosing) await close();
+    for (const team of isClosing ? model.archives.keys() : []) await take({ name: 'collect', args: [team] });
     if (model.isLiving) await hoards.pryBoxes(model);
     hoards.check(model);
     return { script: { ...script, steps }, days: model.day };
@@ -72,6 +73,7 @@ async function perform(world: World, before: Model, after: Model, step: Step): P
   const run = async (): Promise<unknown> => await ACTS[step.name]!.run(world, before, ...step.args);
   const participants = participantsOf(step);
   for (const name of participants) await world.as(name);
+  world.hadFault ||= Boolean(step.fault);
   try {
     await (step.fault ? withFault(world, { before, after, step }, run) : run());
   } catch (error) {

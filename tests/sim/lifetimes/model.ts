@@ -113,6 +113,8 @@ export class Model {
   readonly registered = new Set<string>();
   readonly suspended = new Set<string>();
   readonly teams = new Map<string, Team>();
+  /** The teams that are their own archive, with the tokens that each must keep. */
+  readonly archives = new Map<string, string[]>();
 
   patient: 'unknown' | 'card-only' | 'account' | 'erased' = 'unknown';
   patientHasKeys = false;
@@ -382,7 +384,18 @@ export class Model {
       rules: this.rules,
       writer,
     });
+    if (writer !== undefined) this.#archive(writer);
     if (writer !== undefined) this.summaryMayLag = !this.readsAll(writer) || this.isBehind(writer);
+  }
+
+  /** The newest entry goes to the archives of the writer's teams that care for the patient, or of all if none does. */
+  #archive(writer: string): void {
+    const own = [...this.teams.keys()].filter((team) => this.jobOf(writer, team));
+    const caring = own.filter((team) =>
+      this.periods.some((one) => one.team === team && one.until > this.day),
+    );
+    for (const team of caring.length > 0 ? caring : own)
+      this.archives.get(team)?.push(this.entries.at(-1)!.token);
   }
 
   /**

@@ -67,6 +67,8 @@ const SCRIPTS = {
     'check nurse warm; merge partner',
   'a patient writes after a cover that began and ended since her last write':
     'found practice; register; assign pat alice; cover alice bob; end-cover alice bob; refer pat practice full',
+  'an archive has its team’s entries after a lost answer and an erasure':
+    'register; found ward; archive ward; refer pat ward full; write pat lab; write nurse allergy ! lose-answer 1; erase-person',
   'a team writes while its patient is suspended':
     'register; found practice; refer pat practice full; suspend pat; write partner lab',
 };

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
 import { RULES_KNOWN } from '#consensus/ledger';
-import { byTier } from '../../tier.ts';
+import { byTier, IS_LONG } from '../../tier.ts';
 import { play } from './lifetime.ts';
 import { NEWEST_RULES } from './model.ts';
 import { allowedPart, formatScript, parseScript } from './script.ts';
@@ -91,6 +91,13 @@ describe('the simulator’s self-checks', () => {
       void vi.spyOn(world.administrator(0).care, 'endAssignment').mockResolvedValue(undefined!);
     const script = `${CARE}; unassign office alice; write pat lab; sign-in alice`;
     expect(await failureOf(script, ignoreDismissal)).toBe('kept keys open a new entry');
+  });
+
+  it.runIf(IS_LONG)('the checks detect an archive that lacks an entry', async () => {
+    const dropCopies = ({ network }: World): void =>
+      void vi.spyOn(network.copies, 'withOffer').mockImplementation(async (receipts) => receipts);
+    const script = 'register; found ward; archive ward; refer pat ward full; write nurse allergy';
+    expect(await failureOf(script, dropCopies)).toBe('an archive lacks an entry');
   });
 
   it('the shrinker reduces a failing script to the steps that cause the failure', async () => {

@@ -26,6 +26,7 @@ import {
   type PhrClient,
   type UploadedRecord,
 } from '#client/sdk';
+import type { MemoryArchive } from '../../unit/sdk/support/archive.ts';
 import { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
 import { admissionBody, FakeResharing, fifthNode } from '../../unit/sdk/support/membership-changes.ts';
 import { createNetworkKey } from '../../unit/sdk/support/network-key.ts';
@@ -101,6 +102,10 @@ export class World {
   emergencies = new Map<string, Uint8Array>();
   /** The table of participants' codes in the study's first export. */
   studyKey: string | undefined;
+  /** What each team's archive has collected. */
+  readonly archives = new Map<string, MemoryArchive>();
+  /** Whether a fault was injected, which may have cost a copy. */
+  hadFault = false;
   /** The clients that `fresh` has made. */
   readonly visitors: PhrClient[] = [];
   /** Wraps every client that a procedure uses, for example to repeat a call that fails. */

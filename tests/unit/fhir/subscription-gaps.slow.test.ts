@@ -1,4 +1,4 @@
-import { afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { AccessScopes, type FhirRouter } from '#client/fhir';
 import { until } from '../../until.ts';
@@ -94,6 +94,25 @@ it('does not call a history complete that lacks the entries of a discharged pati
   const { changes } = server.client;
   vi.spyOn(changes, 'patients').mockResolvedValue({ patients: undefined, cursor: { term: 0, nextMs: {} } });
   expect(await tagsOf(`_history?_since=${since}`)).toEqual(['suppressed']);
+});
+
+it('does not call a history complete that lacks the entries of a team that the server has left', async () => {
+  const { consultant, gp, program, ward } = hospital;
+  const now = async () => new Date((await gp.head()).time + 1).toISOString();
+  const tagsOf = async (since: string) =>
+    (await server.get(`_history?_since=${since}`)).body.meta?.tag?.map(({ code }) => code) ?? [];
+  const since = await now();
+  const { id } = await hospital.admit('Edda');
+  await write(id, 'before it left');
+  await consultant.teams.removeMember(ward, program.keys.id);
+  onTestFinished(async () => {
+    await discharge(id);
+    await consultant.teams.addMembers(ward, [program.keys.id]);
+  });
+  await until(async () => expect(await tagsOf(since)).toEqual(['suppressed']));
+  const afterwards = await now();
+  await write(id, 'after it left');
+  expect(await tagsOf(afterwards)).not.toContain('suppressed');
 });
 
 it("reports what a discharge cut off during the receiver's outage, until that is acknowledged", async () => {

@@ -17,6 +17,7 @@ const COPY_WAIT_MS_MAX = 2_000;
 export interface SealedForCopy {
   readonly id: Uint8Array;
   readonly header: CID;
+  readonly sequence: number;
   readonly secret: Uint8Array;
   readonly record: QueuedRecord;
 }

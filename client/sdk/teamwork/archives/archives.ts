@@ -33,6 +33,8 @@ export interface ExpectedRecord {
 
 /** A version that somebody of the archive's institution wrote. */
 export interface ArchivedRecord extends ExpectedRecord {
+  /** Its position among its writer's records for this patient. */
+  readonly sequence: number;
   /** The version that it corrects. */
   readonly previous: Uint8Array | null;
   /** Absent if the writer did not know the patient's name. */
@@ -59,6 +61,8 @@ export interface Collected {
 /** What some blocks of the chain mean for an archive. Store it together with its `cursor`. */
 export interface ComparisonStep {
   readonly expected: ExpectedRecord[];
+  /** The new versions by anybody, for all patients. `previous` is the version that one corrects. */
+  readonly corrections: (ExpectedRecord & { readonly previous: Uint8Array })[];
   /** The erasures of all patients. */
   readonly erasures: {
     readonly patient: Uint8Array;

@@ -29,9 +29,9 @@ import type { BlockReader } from '../../network/transport/block-client.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import type { RecordContent } from '../../records/store/content.ts';
 import { openContent } from '../../records/store/open-record.ts';
-import { isRefiled } from '../../records/store/refiled.ts';
 import type { ArchivedRecord, Collected, CollectOptions } from './archives.ts';
 import { openCopyBox, type CopiedRecord, type CopyContents } from './copy-box.ts';
+import { skipRefiled } from './derived.ts';
 import { requireTeam } from './naming.ts';
 import type { ArchiveParts } from './send-copies.ts';
 
@@ -159,13 +159,9 @@ function readAnchors(
   );
 }
 
-/** A record's entry. Its `previous` skips refiled versions, which no archive gets. */
 function readVersion(get: Get, id: Uint8Array): RecordEntry | undefined {
   const entry = readRecord(get, id);
-  let previous = entry?.previous ?? null;
-  for (let earlier; previous && (earlier = readRecord(get, previous)) && isRefiled(earlier);)
-    previous = earlier.previous;
-  return entry && { ...entry, previous };
+  return entry && { ...entry, previous: entry.previous && skipRefiled(get, entry.previous) };
 }
 
 async function openRecords(
@@ -200,9 +196,9 @@ function locate(copy: WaitingCopy, patient: Uint8Array, record: CopiedRecord, an
   const { id } = record;
   const entry = anchors.entries.get(toHex(id));
   if (entry?.header.equals(record.header)) {
-    const { writer, previous, height, timeMs } = entry;
+    const { writer, sequence, previous, height, timeMs } = entry;
     const isOurs = anchors.staff.has(toHex(writer)) && equalBytes(entry.patient, patient);
-    return isOurs ? { id, patient, writer, previous, height, timeMs } : 'unopened';
+    return isOurs ? { id, patient, writer, sequence, previous, height, timeMs } : 'unopened';
   }
   // The record was sealed again, and that attempt has its own copy.
   if (entry !== undefined) return 'failed';
@@ -211,7 +207,16 @@ function locate(copy: WaitingCopy, patient: Uint8Array, record: CopiedRecord, an
     if (record.secret === null) return 'failed';
     if (!anchors.staff.has(toHex(copy.sender))) return 'unopened';
     const { sender: writer, timeMs } = copy;
-    return { id, patient, writer, previous: record.previous, height: 0, timeMs, isAbandoned: true };
+    return {
+      id,
+      patient,
+      writer,
+      sequence: record.sequence,
+      previous: record.previous,
+      height: 0,
+      timeMs,
+      isAbandoned: true,
+    };
   }
   return anchors.timeMs > copy.timeMs + ANCHOR_WAIT_MS ? 'failed' : 'waiting';
 }

@@ -1,14 +1,16 @@
 /** Reads from the chain which records an archive should have. Loaded on demand. */
 import { equalBytes, fromHex, recordIdOf, toHex } from '#crypto';
-import { STATE, type DecodedTransaction, type Team } from '#consensus/ledger';
+import { STATE, type AnchorBody, type DecodedTransaction, type Team } from '#consensus/ledger';
 import { ClientError, decodeNaming } from '#node/api';
 import { fetchIfStored } from '../../keys/keyring/stored-block.ts';
 import type { Connection } from '../../network/connection.ts';
 import { decodeAnyCertified } from '../../network/ledger/certified-blocks.ts';
 import { readListedEntries } from '../../network/ledger/counted-list.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import type { Comparison, ComparisonStep } from './archives.ts';
+import { skipRefiled } from './derived.ts';
 import { isAgreed, readNaming, requireTeam } from './naming.ts';
 import type { ArchiveParts } from './send-copies.ts';
 import { followTeams, type HistoryContext, type TeamHistory } from './team-history.ts';
@@ -28,7 +30,7 @@ interface Cursor extends TeamHistory {
   whole: string[];
 }
 
-type Findings = Pick<ComparisonStep, 'expected' | 'erasures'>;
+type Findings = Pick<ComparisonStep, 'expected' | 'corrections' | 'erasures'>;
 
 /** See `Archives.compare`. */
 export async function compare(
@@ -62,14 +64,20 @@ export async function compare(
   const context = historyContext(connection, archive, options);
   const findAuthors = authorFinder(connection, { archive: id, teams, cursor }, options);
   let authors = await findAuthors();
-  let found: Findings = { expected: [], erasures: [] };
+  let found: Findings = { expected: [], corrections: [], erasures: [] };
   const endStep = async (): Promise<void> => {
+    const corrections = await followState(
+      connection.state,
+      (get) => found.corrections.map((one) => ({ ...one, previous: skipRefiled(get, one.previous) })),
+      options,
+    );
     await save({
       ...found,
+      corrections,
       cursor: JSON.stringify(cursor),
       ...(abandonedAfter !== undefined && { abandonedAfter }),
     });
-    found = { expected: [], erasures: [] };
+    found = { expected: [], corrections: [], erasures: [] };
     abandonedAfter = undefined;
   };
   const range = { from: cursor.height + 1, to: last, parent: fromHex(cursor.hash) };
@@ -79,23 +87,15 @@ export async function compare(
       if (!isKnown(decoded)) continue;
       const { transaction } = decoded;
       if (await followTeams(cursor, context, { transaction, ...block })) authors = await findAuthors();
-      if (transaction.kind === 'record.anchor' && authors.has(toHex(transaction.sender))) {
-        const { sender: writer, body } = transaction;
-        for (const { nonce } of body.records)
-          found.expected.push({
-            id: recordIdOf(body.patient, writer, nonce),
-            patient: body.patient,
-            writer,
-            ...block,
-          });
-      }
+      if (transaction.kind === 'record.anchor') noteAnchor(found, { ...transaction, ...block }, authors);
       for (const erasure of await erasuresIn(connection, decoded, options))
         found.erasures.push({ ...erasure, ...block });
     }
     cursor.height = header.height;
     cursor.hash = toHex(hash);
     const done = header.height - range.from + 1;
-    const isFull = found.expected.length + found.erasures.length >= STEP_FINDINGS_MAX;
+    const isFull =
+      found.expected.length + found.corrections.length + found.erasures.length >= STEP_FINDINGS_MAX;
     if (isFull || done % STEP_BLOCKS_MAX === 0) await endStep();
     onProgress?.({ what: 'read', done, total: last - range.from + 1 });
   }
@@ -104,6 +104,28 @@ export async function compare(
     hadArchive && salt === undefined && !whole.includes(team) ? fromHex(team) : [],
   );
   return { height: cursor.height, teams: agreed, awaitingConsent, formerTeams };
+}
+
+function noteAnchor(
+  found: Findings,
+  {
+    sender: writer,
+    body,
+    height,
+    timeMs,
+  }: { sender: Uint8Array; body: AnchorBody; height: number; timeMs: number },
+  authors: ReadonlySet<string>,
+): void {
+  const { patient } = body;
+  const isExpected = authors.has(toHex(writer));
+  for (const { nonce, previous } of body.records) {
+    // A refiled version has its predecessor's id as its nonce, and corrects nothing.
+    const isCorrection = previous !== null && !equalBytes(nonce, previous);
+    if (!isExpected && !isCorrection) continue;
+    const record = { id: recordIdOf(patient, writer, nonce), patient, writer, height, timeMs };
+    if (isExpected) found.expected.push(record);
+    if (isCorrection) found.corrections.push({ ...record, previous });
+  }
 }
 
 const isKnown = (decoded: ReturnType<typeof decodeAnyCertified>): decoded is DecodedTransaction =>

@@ -5,6 +5,7 @@ import {
   decode,
   encodeUserData,
   expectBytes,
+  expectInteger,
   expectLink,
   expectList,
   expectMap,
@@ -28,6 +29,7 @@ const TEXT_LENGTH_MAX = 256;
 export interface CopiedRecord {
   readonly id: Uint8Array;
   readonly header: CID;
+  readonly sequence: number;
   readonly previous: Uint8Array | null;
   /** Null for a record that is derived or was written for another team. The archive then does not miss it. */
   readonly secret: Uint8Array | null;
@@ -54,7 +56,13 @@ export async function sendCopy(
   const plaintext = encodeUserData({
     patient,
     identity: named.map((text) => text.slice(0, TEXT_LENGTH_MAX).toWellFormed()),
-    records: records.map(({ id, header, previous, secret }) => ({ id, header, previous, secret })),
+    records: records.map(({ id, header, sequence, previous, secret }) => ({
+      id,
+      header,
+      sequence,
+      previous,
+      secret,
+    })),
   });
   const box = sealBox(backend, {
     sender: { id: keys.id, secretKey: keys.sign.secretKey },
@@ -101,10 +109,11 @@ function decodeContents(bytes: Uint8Array): CopyContents {
     patient: expectBytes(contents.patient, ID_BYTES, 'patient'),
     identity: name ? { name, born, ...(number && { number }) } : undefined,
     records: expectList(contents.records, 1, COPY_RECORDS_MAX, 'records').map((value) => {
-      const record = expectMap(value, ['id', 'header', 'previous', 'secret'], 'record');
+      const record = expectMap(value, ['id', 'header', 'sequence', 'previous', 'secret'], 'record');
       return {
         id: expectBytes(record.id, ID_BYTES, 'id'),
         header: expectLink(record.header, 'header', 'dag-cbor'),
+        sequence: expectInteger(record.sequence, 0, Number.MAX_SAFE_INTEGER, 'sequence'),
         previous: idOrNull(record.previous),
         secret: idOrNull(record.secret),
       };

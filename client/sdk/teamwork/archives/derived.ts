@@ -4,6 +4,7 @@
  * cannot be left undecided.
  */
 import { equalBytes, toHex } from '#crypto';
+import { readRecord, type Get } from '#consensus/ledger';
 import { at } from '#client/clinical';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -32,6 +33,18 @@ export function isDerived(record: QueuedRecord, { isMerging }: CallOptions): boo
     keywords.some((keyword) => DERIVED_KEYWORDS.has(keyword)) ||
     (amends !== undefined && nonce !== undefined && equalBytes(nonce, amends.recordId))
   );
+}
+
+/** The id of the version that a refiled one repeats, since no archive gets the refiled one. Any other id is returned as it is. */
+export function skipRefiled(get: Get, id: Uint8Array): Uint8Array {
+  let original = id;
+  for (
+    let entry = readRecord(get, id);
+    entry?.previous && isRefiled(entry);
+    entry = readRecord(get, original)
+  )
+    original = entry.previous;
+  return original;
 }
 
 /** What is remembered of a stored record, to decide about it together with the others. */

@@ -80,7 +80,13 @@ export async function fill(
       const isDerived = owed.has(hit) ? judge(one) : undefined;
       if (isDerived === undefined || (!isDerived && !isWrittenForArchive(hit, teams, periods))) continue;
       const told = isDerived ? { secret: null, bytes: 0 } : { secret, bytes };
-      copies.push({ id: hit.recordId, header: hit.header, previous: hit.previous, ...told });
+      copies.push({
+        id: hit.recordId,
+        header: hit.header,
+        sequence: hit.sequence,
+        previous: hit.previous,
+        ...told,
+      });
     }
   }
   const disclosed = copies.flatMap(({ id, secret }) => (secret ? id : []));

@@ -52,9 +52,10 @@ export async function sendCopies(
     job.identity ??
     lastSeenIdentities(client).get(toHex(patient));
   const sending = recipients.map((recipient) => {
-    const records = job.records.map(({ id, header, secret, record }) => ({
+    const records = job.records.map(({ id, header, sequence, secret, record }) => ({
       id,
       header,
+      sequence,
       previous: record.amends?.recordId ?? null,
       secret: recipient.getsSecrets && !isDerived(record, options) ? secret : null,
     }));

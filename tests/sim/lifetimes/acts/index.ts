@@ -3,6 +3,7 @@ import { checkPerson } from '../checks/reading.ts';
 import { ACCOUNT_ACTS } from './accounts.ts';
 import type { Acts } from './act.ts';
 import { APPOINTMENT_ACTS } from './appointments.ts';
+import { ARCHIVE_ACTS } from './archives.ts';
 import { CARE_ACTS } from './care.ts';
 import { NETWORK_ACTS } from './network.ts';
 import { RECORD_ACTS } from './records.ts';
@@ -25,6 +26,7 @@ export const ACTS: Acts = {
   ...RECORD_ACTS,
   ...APPOINTMENT_ACTS,
   ...TEAM_ACTS,
+  ...ARCHIVE_ACTS,
   ...CARE_ACTS,
   ...MERGE_ACTS,
   ...SHARING_ACTS,

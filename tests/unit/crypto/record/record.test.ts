@@ -10,6 +10,7 @@ import {
   delegateCompartment,
   encode,
   encodeRecordHeader,
+  keyOfSecret,
   laneIndexKey,
   linkOf,
   openRecord,
@@ -67,6 +68,20 @@ describe.each(backends)('records on $name', (backend) => {
       });
       expect(opened).toEqual(plaintext);
     }
+  });
+
+  it('opens with its own secret, and with no other record’s', async () => {
+    const sealed = [await sealFor([laboratory], plaintext), await sealFor([laboratory], plaintext)];
+    const [own, other] = sealed.map(
+      (one) => openSlot(backend, headerOf(one), { kind: 'owner', compartment: laboratory })!.sigma,
+    );
+    const header = headerOf(sealed[0]);
+    const key = keyOfSecret(header, own)!;
+    expect(await openRecord(backend, { header, fetch: sealed[0].fetch, key })).toEqual(plaintext);
+    expect([keyOfSecret(header, other), keyOfSecret(header, flipBit(own, 0))]).toEqual([
+      undefined,
+      undefined,
+    ]);
   });
 
   it('has a proof that verifies the same way whether or not a slot was opened', async () => {

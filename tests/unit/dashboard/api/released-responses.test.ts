@@ -58,6 +58,7 @@ it.each(Object.entries(FIRST_RELEASE))('%s has only the fields of release 0.1.0'
   // sign-in methods (checked by hardening.test.ts), and a limit only when the request has a `purpose`.
   const onRequest: Record<string, string> = {
     'POST /transactions': ' state.certificate state.header state.proof',
+    'POST /receipts': ' offer',
     'POST /unlock': ' isFormer',
     'POST /identity/evaluations': ' refusals.limit.max refusals.limit.name refusals.limit.untilMs',
   };

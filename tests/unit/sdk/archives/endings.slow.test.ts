@@ -113,6 +113,9 @@ it.each(Object.entries<any>(ENDINGS).slice(0, byTier(2, Infinity)))(
     );
     expect(texts.toSorted()).toEqual(written.toSorted());
     expect(kept[texts.indexOf('corrected doctor')].previous).toEqual(kept[texts.indexOf('first doctor')].id);
+    expect(office.archive.corrections).toContainEqual(
+      expect.objectContaining({ previous: kept[texts.indexOf('first doctor')].id }),
+    );
     for (const { identity } of kept) expect(identity).toEqual({ name: 'SANDVIK, Ida', born: '1950-03-02' });
     expect(hospital.network.copies.rows.size).toBe(0);
   },

@@ -28,6 +28,7 @@ export class MemoryArchive {
   readonly records = new Map();
   readonly expected = new Map();
   erasures: any[] = [];
+  readonly corrections: unknown[] = [];
   cursor: string | undefined;
   /** The ids of all records that a copy has named, with or without content. */
   readonly #heardOf = new Set();
@@ -42,6 +43,7 @@ export class MemoryArchive {
       for (const [id, { height }] of this.expected) if (height > abandonedAfter) this.expected.delete(id);
       for (const one of step.expected) this.expected.set(toHex(one.id), one);
       this.erasures = [...this.erasures.filter(({ height }) => height <= abandonedAfter), ...step.erasures];
+      this.corrections.push(...step.corrections);
       this.cursor = step.cursor;
     });
     const before = this.records.size;
