@@ -197,13 +197,15 @@ function admitGuest(deps: AccountHandlerDeps, found: GuestWrap, call: HandlerReq
 
 /**
  * A guest's new passphrase would seem to replace the one in her institution's list, which would still open her account.
- * A linked guest's would also outlast the outage, and escape `staff.standInNetworks` in the next one.
+ * A linked guest's would also outlast the outage, and escape `staff.standInNetworks` in the next one. An
+ * applicant is in no list.
  */
 function keepsPassphraseAtHome(
   { services: { standIn } }: AccountHandlerDeps,
   account: LedgerAccount,
 ): boolean {
-  if (!hasGuestRole(account) || !standIn.isStandInOf(account.home)) return false;
+  if (!hasGuestRole(account) || account.state === 'pending' || !standIn.isStandInOf(account.home))
+    return false;
   return typeof account.login === 'string' || standIn.isStandingInFor(account.home);
 }
 

@@ -60,7 +60,7 @@ export type GuestList = z.infer<typeof guestListSchema>;
 export const visitSchema = z.object({
   event: z.enum(['second-factor-waived', 'staff-sign-in-waived', 'unlocked']),
   person: bytes(32),
-  ip: z.nullable(z.union([z.ipv4(), z.ipv6()])),
+  ip: z.nullable(z.string().check(z.regex(/^[\da-f:.]{2,45}$/i))),
   timeMs: z.int(),
 });
 /** A guest's sign-in, which the stand-in keeps until her own node has logged it. */

@@ -27,7 +27,7 @@ export const doctorCommand: Command = {
   summary: "diagnose problems with a node's setup and suggest fixes",
   description: `
 Checks files, permissions, disk space, damage found, backups, the installed systemd units, the bucket,
-ports, dashboard addresses, the OpenID provider, the staff's second factor, the mail server, the other members, the clock, the release and the ledger
+ports, dashboard addresses, the OpenID provider, the staff's second factor, the stand-in, the mail server, the other members, the clock, the release and the ledger
 rules, whether or not the node is running. It also lists the older programs that newer rules lock out. It changes nothing, and contacts only the addresses in the configuration and
 the genesis. Run it as the node's user.
 

@@ -114,22 +114,17 @@ export async function unlockAccount(
     const status = await api
       .get('/status/details', statusSchema, options, 'no-session')
       .catch(() => throwIfAborted(options));
-    for (const { member } of status?.standsInFor
-      ?.filter(({ isActive }) => isActive)
-      .slice(0, HOMES_TRIED_MAX) ?? []) {
+    const homes = status?.standsInFor?.filter(({ isActive }) => isActive) ?? [];
+    const asGuest = { ...node, offlineStore: undefined };
+    for (const { member } of homes.slice(0, HOMES_TRIED_MAX)) {
       try {
-        return await unlockThrough(
-          api,
-          { ...node, offlineStore: undefined },
-          unlock,
-          options,
-          fromHex(member),
-        );
+        return await unlockThrough(api, asGuest, unlock, options, fromHex(member));
       } catch (next) {
         if (!opensNothing(next)) throw next;
       }
     }
-    throw error;
+    // It may be right at an absent institution, which gives its stand-in only some passphrases.
+    throw homes.length > 0 && error instanceof CryptoError ? new UncheckedPassphraseError() : error;
   }
 }
 

@@ -595,6 +595,9 @@ describe('at the stand-in', () => {
     await expect(account.changePassphrase(changed)).rejects.toMatchObject({
       api: { facts: { why: 'set-at-home' } },
     });
+    await (
+      await atEast('applicant', 'keystore')
+    ).account.addPassphrase({ name: 'applicant', passphrase: PASSPHRASE });
     await account.addPasskey({ prf: sha256(utf8('doctor')), label: 'Key' });
     expect(await guestOutcome('doctor', 'passkey')).toBe(OPENS);
 
