@@ -64,7 +64,6 @@ async function diagnoseNode(
     genesis && self !== undefined ? diagnoseBucket(configFile, config, backend, status) : [],
     diagnoseOpenId(config, status?.rules?.inForce),
     diagnoseSecondFactor(config, backend, status !== undefined && self !== undefined),
-    status === undefined ? [] : diagnoseConsents(config, status),
     diagnoseMail(config, mailTo),
   ]);
   return [
@@ -74,6 +73,7 @@ async function diagnoseNode(
     diagnostic,
     ...diagnoseCertificate(config),
     ...around.flat(),
+    ...(status === undefined ? [] : diagnoseConsents(config, status)),
     ...diagnoseTrustedNetworks(config),
     ...(status === undefined ? [] : diagnoseRunningNode(status)),
     ...diagnoseOlderPrograms(config.dataDir, status?.rules?.inForce),
