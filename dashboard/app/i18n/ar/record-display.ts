@@ -336,7 +336,7 @@ export const recordDisplayAr: DisplayMessages = {
   'section.contacts': 'أقرب الأقارب وجهات الاتصال',
   'section.other': 'بقية السجل',
   'section.appointments': 'المواعيد القادمة',
-  'no-information': 'لا توجد معلومات في هذه السجلات',
+  'no-information': 'لا توجد معلومات في هذا السجل',
   'none-known': 'لا يوجد شيء معروف',
   'share-unknown': 'غير معروف: لم يُشارك كل شيء معك',
   'share-incomplete': 'قد تكون هذه القائمة غير مكتملة: اسأل المريض أو من شاركها',

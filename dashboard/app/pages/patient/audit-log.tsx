@@ -88,7 +88,11 @@ function KeyHistory({ patient, list }: { patient: string; list: 'keys' | 'card' 
             history[list].length === 0 ? (
               <EmptyState title={t(`team.history.${list}.none`)} />
             ) : (
-              <AuditEntryList rows={history[list]} isWhole />
+              <ul class="lines">
+                {groupIntoVisits(history[list]).map((visit) => (
+                  <Visit key={visit.at(-1)?.position} rows={visit} />
+                ))}
+              </ul>
             )
           }
         </CallResult>

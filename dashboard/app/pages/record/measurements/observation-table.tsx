@@ -27,6 +27,9 @@ const SIGNS = MANUAL_MEASURES.filter(({ field }) => field !== 'diastolic').map((
 
 /** The number of sets that fit beside the key information without scrolling. Further ones get another table below. */
 const SETS_A_TABLE = 5;
+const SETS_A_TABLE_ON_PHONE = 2;
+/** The same breakpoint as in the style sheet. */
+const PHONE = '(max-width: 43.99rem)';
 
 const valueOf = (set: ObservationSet, code: string) => set.values.find((one) => one.code === code);
 const signsOf = (sets: readonly ObservationSet[]) =>
@@ -55,11 +58,12 @@ export function ObservationTable(props: {
   });
   if ((repeatsLatest || sets.length * signsOf(sets).length < 2) && !sets.some(({ news2 }) => news2))
     return null;
-  const shown = sets.slice(0, tables * SETS_A_TABLE);
+  const perTable = matchMedia(PHONE).matches ? SETS_A_TABLE_ON_PHONE : SETS_A_TABLE;
+  const shown = sets.slice(0, tables * perTable);
   return (
     <Panel title={t('record.observations')} icon="vital-signs">
       <UncheckedList>
-        {[...Map.groupBy(shown, (_, i) => Math.floor(i / SETS_A_TABLE))].map(([key, some]) => (
+        {[...Map.groupBy(shown, (_, i) => Math.floor(i / perTable))].map(([key, some]) => (
           <Sets key={key} sets={some} base={base} />
         ))}
       </UncheckedList>
