@@ -294,10 +294,10 @@ export async function fetchNodeIdAt(baseUrl: string, signal: AbortSignal): Promi
  * @throws UsageError for an invalid URL, and for plain HTTP to another machine, which would expose the
  * session to eavesdroppers
  */
-export function parseNodeOrigin(text: string): string {
+export function parseNodeOrigin(text: string, option = '--node'): string {
   const url = URL.parse(text);
-  if (url === null) throw new UsageError('--node takes a URL such as http://127.0.0.1:7401');
-  if (!isSecureOrigin(url)) throw new UsageError('--node takes https://, or http:// on this machine');
+  if (url === null) throw new UsageError(`${option} takes a URL such as http://127.0.0.1:7401`);
+  if (!isSecureOrigin(url)) throw new UsageError(`${option} takes https://, or http:// on this machine`);
   return url.origin;
 }
 

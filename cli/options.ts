@@ -22,6 +22,11 @@ export class Options {
     this.#cwd = cwd;
   }
 
+  /** The same options, with other values for some. */
+  with(values: OptionValues): Options {
+    return new Options({ ...this.values, ...values }, this.#cwd);
+  }
+
   flag(name: string): boolean {
     return this.values[name] === true;
   }

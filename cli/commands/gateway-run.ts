@@ -4,6 +4,7 @@ import type { EnrolmentEvent, InstitutionGatewayInit } from '#client/gateway';
 import { isLoopback, isSecureOrigin } from '#client/sdk';
 import { EXIT, jsonLine, UsageError, type CommandArgs, type ExitCode } from '../command.ts';
 import { connectPerson, parseNodeOrigin, type Retry } from '../connect.ts';
+import { fetchNodeStatus } from '../fetch-status.ts';
 import { readGenesisFile } from '../membership/genesis-file.ts';
 import { readFirstLine } from '../files/small-file.ts';
 import { localCodesOption } from '../local-codes.ts';
@@ -24,6 +25,7 @@ import { serverOfflineStore } from '../servers/offline-store.ts';
 import { ServerBackup } from '../servers/server-backup.ts';
 
 export const PORT_DEFAULT = 7_480;
+const STATUS_TIMEOUT_MS = 10_000;
 
 /** The gateway's directory and the passphrase of its keys. */
 export async function gatewayStore(
@@ -46,16 +48,17 @@ export async function runGateway(args: CommandArgs): Promise<ExitCode> {
   const { Gateway, openEnrolments, openGatewayEnrolment } = await loadGateway();
   const common = { ...commonOptions(args), ...brokerOptions(args) };
   if (common.mqttUrl !== undefined) trustSystemAuthorities();
+  const other = await findOtherNode(args);
   const place = { ...(await gatewayStore(args)), members: options.text('members') };
   const backend = await loadNativeBackend();
   const { enrolments, leftOut } = await openEnrolments({ ...place, backend });
   for (const { name, error } of leftOut) common.onEnrolment({ kind: 'left-out', enrolment: name, error });
   const gateway = new Gateway({
     ...common,
-    enrolments,
+    enrolments: enrolments.map((enrolment) => ({ ...enrolment, ...other })),
     leftOut: leftOut.map(({ name }) => name),
     backend,
-    open: (name) => openGatewayEnrolment({ ...place, backend, name }),
+    open: async (name) => ({ ...(await openGatewayEnrolment({ ...place, backend, name })), ...other }),
   });
   const port = await gateway.start();
   io.out(jsonLine({ event: 'started', port, enrolments: enrolments.map(({ name }) => name) }));
@@ -65,6 +68,12 @@ export async function runGateway(args: CommandArgs): Promise<ExitCode> {
   } finally {
     await gateway.stop();
   }
+}
+
+/** Replaces `--node` with `--other-node`, if that is given. */
+export function atOtherNode(args: CommandArgs): CommandArgs {
+  const node = otherNodeOption(args);
+  return node === undefined ? args : { ...args, options: args.options.with({ node }) };
 }
 
 export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCode> {
@@ -79,6 +88,7 @@ export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Prom
     nodeUrl: parseNodeOrigin(options.requiredText('node')),
     genesis: readGenesisFile(options.requiredPath('genesis')),
     members: options.text('members'),
+    isAtOtherNode: otherNodeOption(args) !== undefined,
   };
   const server = { kind: 'gateway', options } as const;
   using backup = await ServerBackup.open(server, io);
@@ -103,6 +113,20 @@ export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Prom
     await backup?.stop();
     await institution.stop();
   }
+}
+
+function otherNodeOption({ options }: CommandArgs): string | undefined {
+  const text = options.text('other-node');
+  return text === undefined ? undefined : parseNodeOrigin(text, '--other-node');
+}
+
+/** The address and id of `--other-node`, which replace those in each enrolment's file. */
+async function findOtherNode(args: CommandArgs): Promise<{ nodeUrl: string; nodeId: string } | undefined> {
+  const nodeUrl = otherNodeOption(args);
+  if (nodeUrl === undefined) return undefined;
+  const answer = await fetchNodeStatus(nodeUrl, STATUS_TIMEOUT_MS, args.io.signal);
+  if (!answer.ok) throw new UsageError(`--other-node gave no status (${answer.reason})`);
+  return { nodeUrl, nodeId: answer.status.node };
 }
 
 function commonOptions(args: CommandArgs) {

@@ -9,7 +9,14 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { admitGateway, inviteGateway, MONTHS_DEFAULT } from './gateway-invite.ts';
-import { gatewayStore, loadGateway, PORT_DEFAULT, runGateway, serveApps } from './gateway-run.ts';
+import {
+  atOtherNode,
+  gatewayStore,
+  loadGateway,
+  PORT_DEFAULT,
+  runGateway,
+  serveApps,
+} from './gateway-run.ts';
 import { requireUnusedPath } from '../files/atomic-write.ts';
 import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 import { MEMBERS_OPTION, PASSPHRASE_FILE_OPTION, PERSON_OPTIONS } from '../connect.ts';
@@ -194,6 +201,10 @@ const WRITING_OPTIONS = {
   ...LOCAL_CODES_OPTION,
 };
 
+const OTHER_NODE_OPTION = {
+  '--other-node <url>': "another member's node, to which the existing enrolments write while yours is down",
+};
+
 export const gatewayServeCommand: Command = {
   name: 'serve',
   summary: "run an institution's gateway, to which patients connect phone apps on the pages",
@@ -212,8 +223,9 @@ apps by itself, and needs a directory of its own. Without --tls-cert it listens 
     ...METRICS_OPTIONS,
     ...WRITING_OPTIONS,
     ...PERSON_OPTIONS,
+    ...OTHER_NODE_OPTION,
   },
-  run: asServer('gateway', serveApps),
+  run: (args) => asServer('gateway', serveApps)(atOtherNode(args)),
 };
 
 export const gatewayCommand: Command = {
@@ -270,6 +282,7 @@ phr/<source>/answers. docs/DEVICES.md describes both.`,
         '--mqtt-password-file <file>': 'a file whose first line is the password of the user in --mqtt',
         ...WRITING_OPTIONS,
         '--members <fingerprint>': MEMBERS_OPTION,
+        ...OTHER_NODE_OPTION,
       },
       run: runGateway,
     },

@@ -44,6 +44,8 @@ export interface InstitutionGatewayInit
     > {
   /** The origin at which phones reach this gateway. */
   readonly publicUrl: string;
+  /** True at another member's node, which takes the readings of existing apps, but relays no new ones. */
+  readonly isAtOtherNode?: boolean;
 }
 
 /**
@@ -60,7 +62,7 @@ export class InstitutionGateway {
   /** @throws GatewayError `account-unfit`, and as `Gateway` does */
   static async open(init: InstitutionGatewayInit): Promise<InstitutionGateway> {
     const account = await init.client.care.gatewayAccount();
-    if (!(await account.isAccepted()))
+    if (init.isAtOtherNode !== true && !(await account.isAccepted()))
       throw new GatewayError('account-unfit', { account: toHex(init.client.keys.id) });
     mkdirSync(init.directory, { recursive: true, mode: 0o700 });
     const enrolments: AppEnrolment[] = [];
@@ -107,7 +109,8 @@ export class InstitutionGateway {
   /** @returns the port */
   async start(): Promise<number> {
     const port = await this.gateway.start();
-    this.#loops = [this.#repeat(() => this.#serve(), RETRY_MS), this.#repeat(() => this.sweep(), SWEEP_MS)];
+    this.#loops = [this.#repeat(() => this.sweep(), SWEEP_MS)];
+    if (this.#init.isAtOtherNode !== true) this.#loops.push(this.#repeat(() => this.#serve(), RETRY_MS));
     return port;
   }
 

@@ -223,7 +223,7 @@ export class FourNodes {
   }
 
   /** Registers a person, and collects the required approvals from her institution's administrators. */
-  async admit(name: string, role: 'patient' | 'doctor', home: NodeName): Promise<PhrClient> {
+  async admit(name: string, role: 'patient' | 'doctor' | 'staff', home: NodeName): Promise<PhrClient> {
     const client = this.client(this.person(name), home);
     await client.people.register({ role, home: this.keysOf(home).id }, LONG_RETRY);
     for (const administrator of this.administrators(home)) {

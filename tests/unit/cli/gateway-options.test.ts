@@ -8,6 +8,7 @@ import { phr } from './run-phr.ts';
 it.each([
   ['--backup copies', 'an option of "phr gateway serve"'],
   ['--mqtt broker.example', '--mqtt takes a URL'],
+  ['--other-node http://east.example', '--other-node takes https://'],
   ['--mqtt-password-file empty', 'needs --mqtt'],
   ['--mqtt mqtts://broker.example --mqtt-password-file empty', 'mqtts://<user>@<broker>'],
   ['--mqtt mqtts://ward:hunter2@broker.example --mqtt-password-file empty', 'mqtts://<user>@<broker>'],
