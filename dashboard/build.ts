@@ -39,8 +39,13 @@ const MANIFEST = 'manifest.json';
 /** The modules in each script. Used by tests, and never served. */
 const CHUNKS = 'chunks.json';
 const WORKER_SOURCE = 'dashboard/app/worker/worker.ts';
-/** Scripts that the page does not name, but that the offline shell needs: the worker and the start page. */
-const SHELL_SOURCES = [WORKER_SOURCE, 'dashboard/app/pages/public/start.tsx'];
+/** Scripts that the page does not name, but that the offline shell needs: the worker, the start page and the way to the stand-in. */
+const SHELL_SOURCES = [
+  WORKER_SOURCE,
+  'dashboard/app/pages/public/start.tsx',
+  'dashboard/app/pages/stand-in/notices.tsx',
+  'dashboard/app/i18n/catalogue-en-deferred.ts',
+];
 /** Smaller files gain nothing from compression. */
 const COMPRESS_BYTES_MIN = 512;
 /**

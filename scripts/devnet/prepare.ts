@@ -112,6 +112,19 @@ export function writeNode(dataDir: string, seed: string, node: NodePlan, peers?:
   createNodeKeyFile(files.key, { root: seededNodeRoot(seed, node.name), devnet: true });
 }
 
+/** Makes the second node the stand-in of the first, which takes effect when they next start. It needs a third. */
+export function configureStandIn(dataDir: string, { nodes: [home, standIn, third] }: DevnetPlan): void {
+  if (home === undefined || standIn === undefined || third === undefined) return;
+  for (const [{ name }, settings] of [
+    [home, { standIn: standIn.name }],
+    [standIn, { standsInFor: [home.name] }],
+  ] as const) {
+    const file = nodeFiles(dataDir, name).config;
+    const config = JSON.parse(readFileSync(file, 'utf8')) as ConfigInput;
+    writeFileSync(file, `${JSON.stringify({ ...config, ...settings, ...config }, undefined, 2)}\n`);
+  }
+}
+
 /** @throws DevnetError `already-running` with every live node's pid */
 export function requireNotRunning(dataDir: string): void {
   const state = readDevnetState(dataDir);

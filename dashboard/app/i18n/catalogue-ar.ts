@@ -25,6 +25,7 @@ import publicPages from './ar/public.json' with { type: 'json' };
 import record from './ar/record.json' with { type: 'json' };
 import researcher from './ar/researcher.json' with { type: 'json' };
 import sharing from './ar/sharing.json' with { type: 'json' };
+import standIn from './ar/stand-in.json' with { type: 'json' };
 import team from './ar/team.json' with { type: 'json' };
 import urgent from './ar/urgent.json' with { type: 'json' };
 import vitals from './ar/vitals.json' with { type: 'json' };
@@ -63,6 +64,7 @@ export const arabicCatalogue: Catalogue = {
   ...record,
   ...researcher,
   ...sharing,
+  ...standIn,
   ...team,
   ...urgent,
   ...vitals,

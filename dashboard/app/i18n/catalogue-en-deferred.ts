@@ -15,6 +15,7 @@ import patientSharing from './en/patient-sharing.json' with { type: 'json' };
 import publicPages from './en/public.json' with { type: 'json' };
 import record from './en/record.json' with { type: 'json' };
 import sharing from './en/sharing.json' with { type: 'json' };
+import standIn from './en/stand-in.json' with { type: 'json' };
 import team from './en/team.json' with { type: 'json' };
 import transactionKinds from './en/transaction-kinds.json' with { type: 'json' };
 import vitals from './en/vitals.json' with { type: 'json' };
@@ -42,6 +43,7 @@ export const deferredTexts = {
   ...publicPages,
   ...record,
   ...sharing,
+  ...standIn,
   ...team,
   ...transactionKinds,
   ...vitals,

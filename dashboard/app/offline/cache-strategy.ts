@@ -20,6 +20,9 @@ const AGAIN_MS = 1_000;
 /** Limits retries, because browsers terminate a service worker that has not responded within five minutes. */
 const TRIES = 240;
 
+/** A hung node accepts a connection and never answers, so the cached page is shown after this long. */
+const PAGE_WAIT_MS = 5_000;
+
 /** Whether a proxy has answered for a node that is down. */
 const isOutage = ({ status }: Response): boolean => status >= 502 && status <= 504;
 
@@ -85,10 +88,12 @@ async function serveAsset<R extends FetchRequest>(
 async function servePage<R extends FetchRequest>(
   request: R,
   shellCache: ShellCache,
-  { ask }: NetworkFetcher<R>,
+  { ask, pause }: NetworkFetcher<R>,
 ): Promise<Response> {
   try {
-    const response = await ask(request);
+    const asked = ask(request);
+    const response =
+      (await Promise.race([asked, pause(PAGE_WAIT_MS)])) ?? (await shellCache.match(PAGE)) ?? (await asked);
     return isOutage(response) ? ((await shellCache.match(PAGE)) ?? response) : response;
   } catch (error) {
     const page = await shellCache.match(PAGE);

@@ -6,6 +6,7 @@ import { networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/ne
 import { accountErasure } from '../state/account-erasure.ts';
 import { actingFor } from '../state/profile.ts';
 import { lastPerson, session } from '../state/session.ts';
+import { standInNotices, watchStandIn } from '../state/stand-in.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t, withDeferredTexts } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
@@ -77,6 +78,7 @@ export function Shell() {
   const personCount = usePersonCount();
   useEffect(() => {
     watchNetwork(onSessionEnded, () => NODE_PAGES.has(currentPath.value));
+    watchStandIn();
     auditPrinting();
     namePrintedPages();
     watchCalendarAndPrinting();
@@ -121,6 +123,7 @@ export function Shell() {
         <Masthead menu={menu} ward={ward} />
         {ward === '' ? null : <ProfileBanner key={`${person} ${ward}`} ward={ward} />}
         <NetworkBanner />
+        {standInNotices.value && <standInNotices.value.StandInBanner />}
         {isActive ? <UrgentBanner /> : null}
         {isActive && role === 'patient' ? <LazyAdviceBanner key={`advice ${person}`} ward={ward} /> : null}
         {isActive ? <AlertBanner /> : null}

@@ -35,7 +35,14 @@ import {
   type Scenario,
 } from '../plan.ts';
 import { requireFreePorts } from '../ports.ts';
-import { DATA_DEFAULT, genesisFile, prepareDevnet, removeDevnet, requireNotRunning } from '../prepare.ts';
+import {
+  configureStandIn,
+  DATA_DEFAULT,
+  genesisFile,
+  prepareDevnet,
+  removeDevnet,
+  requireNotRunning,
+} from '../prepare.ts';
 import { processState } from '../processes/process-table.ts';
 import { waitReady } from '../processes/readiness.ts';
 import { clinicInvitation, offerSampleAccounts } from '../scenario/accounts.ts';
@@ -167,6 +174,7 @@ export async function startDevnet(
   );
   try {
     if (hasHospital) {
+      configureStandIn(dataDir, plan);
       configureAppGateway({ dataDir, plan });
       await startStandIns({ dataDir, plan, io });
     }

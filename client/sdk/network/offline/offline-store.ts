@@ -50,7 +50,7 @@ export class SealedTable<Row> {
   async put(id: string, row: Row): Promise<boolean> {
     const { store } = this.#init;
     if (store === undefined) return false;
-    const [keys, name, plaintext] = [this.keys(), this.#prefix() + id, encodeUserData(row)];
+    const [keys, name, plaintext] = [this.keys(), this.prefix() + id, encodeUserData(row)];
     if (plaintext.length > DRAFT_BYTES_MAX) return false;
     const box = sealDraft(keys, this.#slot(keys, name), plaintext);
     try {
@@ -71,7 +71,7 @@ export class SealedTable<Row> {
 
   /** The rows whose ids begin with `start`, each decrypted only when it is asked for. */
   async sealed(start: string): Promise<{ id: string; bytes: number; open: () => Row | undefined }[]> {
-    const prefix = this.#prefix();
+    const prefix = this.prefix();
     const boxes = (await this.#init.store?.list(prefix + start)) ?? [];
     return [...boxes].map(([name, box]) => ({
       id: name.slice(prefix.length),
@@ -81,7 +81,7 @@ export class SealedTable<Row> {
   }
 
   async delete(id: string): Promise<void> {
-    await this.#init.store?.delete(this.#prefix() + id);
+    await this.#init.store?.delete(this.prefix() + id);
   }
 
   /**
@@ -114,8 +114,9 @@ export class SealedTable<Row> {
   /**
    * The prefix is derived from the person's id and not the keys, so older rows are still found after a key
    * change.
+   * @internal
    */
-  #prefix(): string {
+  prefix(): string {
     const { chainId, keys } = this.#connection;
     const { kind, tag = '' } = this.#init;
     return tag + toHex(hash(DOMAIN.draft, utf8(`${kind}s`), chainId, keys.id)).slice(0, 32);

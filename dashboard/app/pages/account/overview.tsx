@@ -2,6 +2,7 @@ import { Link, Literal, PageLayout, Panel, SummaryList, Tag } from '../../design
 import { session } from '../../state/session.ts';
 import { LanguageSwitcher } from '../../shell/language-switcher.tsx';
 import { t } from '../../i18n/translate.ts';
+import { guestHome } from '../../state/guest.ts';
 import { LinkedNotice } from '../openid/linked-notice.tsx';
 import { LinkCards } from '../common/link-cards.tsx';
 import { AccountNumber } from './account-number.tsx';
@@ -30,6 +31,7 @@ export function Page() {
   if (now.kind !== 'signed-in') return null;
   const { person } = now;
   const list = wraps.kind === 'ready' ? wraps.value : [];
+  const keeper = guestHome()?.name;
   const count = (kind: string): number => list.filter((wrap) => wrap.kind === kind && !wrap.isStale).length;
   return (
     <PageLayout title={t('account.title')} lead={t('account.lead')} isWide>
@@ -90,7 +92,9 @@ export function Page() {
               {() => (
                 <ul class="numbered">
                   <li>
-                    {t('account.ways.passphrase', { count: count('passphrase') })}
+                    {keeper === undefined
+                      ? t('account.ways.passphrase', { count: count('passphrase') })
+                      : t('stand-in.passphrase', { home: keeper })}
                     {wraps.kind === 'ready' && wraps.value.some((wrap) => wrap.isTemporary) ? (
                       <p class="soft">{t('account.passphrase.temporary')}</p>
                     ) : null}

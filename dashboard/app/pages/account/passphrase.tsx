@@ -14,6 +14,7 @@ import { useAction } from '../../state/use-action.ts';
 import { useOnLock } from '../../state/use-on-lock.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { guestHome } from '../../state/guest.ts';
 import { newAccountProblems, PassphraseFields, type NewAccountValues } from '../public/passphrase-fields.tsx';
 import { credentialsChanged, useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
@@ -23,6 +24,13 @@ import { CallResult } from '../common/call-result.tsx';
 export function Page() {
   const { wraps, name } = useCredentials();
   const [isConfirmed, setConfirmed] = useState(false);
+  const home = guestHome()?.name;
+  if (home !== undefined)
+    return (
+      <PageLayout title={t('account.passphrase.title')}>
+        <Notice title={t('stand-in.passphrase', { home })} text={t('stand-in.passphrase.text')} />
+      </PageLayout>
+    );
   return (
     <PageLayout title={t('account.passphrase.title')} lead={t('account.passphrase.lead')}>
       <CallResult state={wraps}>

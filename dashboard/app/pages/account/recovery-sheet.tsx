@@ -11,6 +11,7 @@ import {
 } from '../../design/index.ts';
 import { lastPerson } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
+import { homeOrigin } from '../../state/guest.ts';
 import './recovery-sheet.css';
 
 /** The recovery code, to be printed or written down. Its texts are in the `public` catalogue. */
@@ -53,7 +54,7 @@ export function RecoverySheet(props: {
               ))}
             </p>
             <p>
-              {t('public.sheet.where')} <Literal>{`${location.origin}/recover`}</Literal>
+              {t('public.sheet.where')} <Literal>{`${homeOrigin()}/recover`}</Literal>
             </p>
             <p class="soft small">
               {t('public.sheet.number')} <Literal isCode>{props.person}</Literal>

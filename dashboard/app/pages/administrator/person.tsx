@@ -18,6 +18,7 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { homeOrigin } from '../../state/guest.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { Registration } from '../desk/registration.tsx';
 import { AssignmentsTable } from './assignments-table.tsx';
@@ -196,7 +197,7 @@ function DecisionHistory({ history }: { history: readonly HistoryEntry[] }) {
  */
 function RecoveryLink({ id }: { id: string }) {
   const [isOpen, setOpen] = useState(false);
-  const link = `${location.origin}/recover/clinic#${id}`;
+  const link = `${homeOrigin()}/recover/clinic#${id}`;
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{t('administrator.lost.title')}</summary>

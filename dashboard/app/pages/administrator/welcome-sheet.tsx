@@ -6,6 +6,7 @@ import { networkStatus } from '../../state/network.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { homeOrigin } from '../../state/guest.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { roleText } from './status-tag.tsx';
 import { ActorName } from './actor-name.tsx';
@@ -40,7 +41,7 @@ export function Page({ parameters }: PageProps) {
 
 function WelcomeSheet({ detail }: { detail: OutputOf<'administrator.getPerson'> }) {
   const { role, home, id } = detail;
-  const address = location.origin;
+  const address = homeOrigin();
   const network = networkStatus.value?.network;
   return (
     <section class="slip" aria-label={t('administrator.slip.title')}>

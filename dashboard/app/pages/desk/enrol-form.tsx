@@ -14,6 +14,7 @@ import {
 } from '../../design/index.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { guestHome } from '../../state/guest.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useIsUnchanged } from '../../state/use-check.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -173,6 +174,7 @@ function PurposeField({
 
 function DuplicateWarning({ found, onAccept }: { found: DuplicateFindings; onAccept: () => void }) {
   const { matches, unchecked, failure, limit, identifiers } = found;
+  const home = guestHome();
   const isMatch = matches.length > 0;
   return (
     <FocusOnMount>
@@ -181,7 +183,9 @@ function DuplicateWarning({ found, onAccept }: { found: DuplicateFindings; onAcc
         {unchecked.length > 0 ? <p>{t('doctor.find.unchecked', { names: listText(unchecked) })}</p> : null}
         {found.isYearOnly ? <p>{t('desk.unchecked.year')}</p> : null}
         {limit === null ? null : <LimitText limit={limit} />}
-        {failure === null || limit !== null ? null : <p>{t(`desk.unchecked.${failure}`)}</p>}
+        {failure === null || limit !== null ? null : (
+          <p>{home?.isActive ? t('stand-in.desk', { home: home.name }) : t(`desk.unchecked.${failure}`)}</p>
+        )}
         {identifiers.length === 0 ? (
           <p>{t(isMatch ? 'desk.match.namesake' : 'desk.unchecked.text')}</p>
         ) : null}

@@ -2,6 +2,7 @@ import './printable-card.css';
 import { Button, Literal, QrCode } from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
+import { homeOrigin } from '../../state/guest.ts';
 
 /** A patient's card with its instructions. While it is shown, printing leaves out the rest of the page. */
 export function PrintableCard(props: {
@@ -49,7 +50,7 @@ export function PrintableCard(props: {
           <li>{t('card.keep')}</li>
           {isForStay ? <li>{t('card.stay')}</li> : null}
           <li>{t(isForStay ? 'card.lost.stay' : 'card.lost', { home })}</li>
-          {isUnclaimed ? <li>{t('card.claim', { address: `${location.origin}/claim` })}</li> : null}
+          {isUnclaimed ? <li>{t('card.claim', { address: `${homeOrigin()}/claim` })}</li> : null}
         </ul>
       </div>
       <div class="actions">

@@ -47,7 +47,12 @@ export function ProviderSignIn({ unlockError, onPasskey }: ProviderSignInProps) 
   const outageRule =
     outageHours === 0
       ? t('openid.down.closed')
-      : t(needsSecondFactor ? 'openid.down.second-factor' : 'openid.down.text', { count: outageHours });
+      : t(
+          needsSecondFactor && !provider.waivesSecondFactor
+            ? 'openid.down.second-factor'
+            : 'openid.down.text',
+          { count: outageHours },
+        );
   return (
     <div class="stack">
       {isDown ? (

@@ -17,6 +17,7 @@ import { openIdStatus } from '../../state/openid.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { RecoveryCodeResult } from '../../worker/account/key-replacement.ts';
 import { t } from '../../i18n/translate.ts';
+import { guestHome } from '../../state/guest.ts';
 import { FirstPassphrase } from '../account/passphrase.tsx';
 import { openReplaceKeysPage } from '../account/pending-replacement.ts';
 import { redirectAfterSignIn } from './after-sign-in.ts';
@@ -27,6 +28,17 @@ type CodeResult = Exclude<RecoveryCodeResult, { kind: 'replace' }>;
 /** Signs in with the recovery code alone, then sets a new passphrase, or new keys for a patient. */
 export function Page() {
   const [result, setResult] = useState<CodeResult>();
+  // A stand-in takes no passphrase from a guest.
+  if (result?.kind === 'in' && guestHome() !== undefined)
+    return (
+      <FocusOnMount>
+        <PageLayout title={t('public.recover.inside')} lead={t('stand-in.code.kept')}>
+          <div class="actions">
+            <Button onClick={() => redirectAfterSignIn(result)}>{t('design.continue')}</Button>
+          </div>
+        </PageLayout>
+      </FocusOnMount>
+    );
   if (result?.kind === 'in') {
     const needsPasskey = openIdStatus.value.secondFactor === 'required' && result.person.role !== 'patient';
     return (

@@ -20,7 +20,10 @@ export const linkedAccountName = (): string | null => new URLSearchParams(curren
 export function SampleAccounts({ only, isBusy, onChoose }: SampleAccountsProps) {
   const node = networkStatus.value;
   const [accounts, setAccounts] = useState<readonly SampleAccount[]>([]);
-  const isHere = ({ institution }: SampleAccount): boolean => institution === node?.name;
+  const isHere = ({ institution, role }: SampleAccount): boolean =>
+    institution === node?.name ||
+    (role === 'doctor' &&
+      node?.standsInFor?.some(({ name, isActive }) => isActive && name === institution) === true);
   useEffect(() => {
     if (node?.devnet !== true) return;
     fetch(SAMPLE_ACCOUNTS_PATH)

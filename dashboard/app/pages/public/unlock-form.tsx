@@ -12,6 +12,7 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { loadFastCryptoIfCheap } from '../../state/fast-crypto.ts';
+import { standInNotices } from '../../state/stand-in.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
@@ -40,6 +41,7 @@ export function UnlockForm(props: UnlockFormProps) {
   const [waiting, setWaiting] = useState<number | 'unknown'>(0);
   const passkey = usePasskey();
   const unlock = useAction('account.unlock');
+  const standIn = standInNotices.value;
   const done = (next: UnlockFormResult | undefined): void => {
     setPassphrase('');
     if (next?.kind === 'in') setCode(undefined);
@@ -73,6 +75,7 @@ export function UnlockForm(props: UnlockFormProps) {
   useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => setWaiting('unknown')), []);
   return (
     <Form onSubmit={submit} problems={problems}>
+      {standIn && <standIn.SignInNotice />}
       <SampleAccounts
         only={props.account}
         isBusy={unlock.isRunning}
@@ -105,7 +108,7 @@ export function UnlockForm(props: UnlockFormProps) {
         lengthMax={256}
       />
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
-      <ErrorMessage error={unlock.error ?? passkey.error} />
+      <ErrorMessage error={standIn?.explainRefusal(unlock.error) ?? unlock.error ?? passkey.error} />
       {code === undefined ? null : (
         <TextField
           name="recovery-code"

@@ -11,6 +11,7 @@ import {
 } from '#client/sdk';
 import { loadInstitutions } from '../institutions.ts';
 import type { SignedIn, WorkerContext } from '../rpc/context.ts';
+import { fetchedScript } from '../rpc/lazy-call.ts';
 import type { SessionPerson } from '../rpc/protocol.ts';
 import { loadVault } from '../browser-store/verified-heights.ts';
 import { loadLocalCodes } from './local-codes.ts';
@@ -19,6 +20,8 @@ import { copyCorrectionLater } from './copy-correction.ts';
 import { browserKeyringCache, clearKeyringCache, holdsKeys } from '../cache/keyring-cache.ts';
 import { browserOfflineStore } from '../browser-store/offline-store.ts';
 import { fullName } from '../directory.ts';
+
+const GUEST_ROLES: ReadonlySet<string> = new Set(['doctor', 'staff', 'administrator']);
 
 /** The result of unlocking: signed in, or an account that the institution has closed. */
 export type UnlockResult =
@@ -89,6 +92,7 @@ export async function activateAccount(
     known.account ?? accountName(client, chart, signal),
     worksOnlyAtDesk(client, chart, signal),
   ]);
+  const isGuest = GUEST_ROLES.has(chart.role) && toHex(chart.home) !== toHex(client.nodeId);
   const person: SessionPerson = {
     id: toHex(chart.id),
     role: chart.role,
@@ -96,6 +100,7 @@ export async function activateAccount(
     name: name ?? known.name ?? account ?? '',
     account,
     ...(isReceptionist && { isReceptionist }),
+    ...(isGuest && { guest: (await fetchedScript(import('./guest.ts'))).describeGuest(client, chart.home) }),
   };
   signal.throwIfAborted();
   context.account.enter({ client, person });

@@ -14,6 +14,12 @@ export interface SealedRow {
   label?: Uint8Array;
 }
 
+/** The start of the fragment in which a stand-in's page hands back unfinished work. */
+export const WORK_FRAGMENT = '#work=';
+
+/** The slot of a second draft of one form, which came back from a stand-in. It opens when the first is gone. */
+export const spareSlot = (slot: string): string => `${slot}/spare`;
+
 export interface StoredHeightRow {
   /** Chain id, hex. */
   chain: string;

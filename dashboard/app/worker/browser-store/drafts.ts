@@ -1,7 +1,7 @@
 import { CryptoError, draftKeys, draftSlot, toHex, utf8, type DraftKeys, type PersonKeys } from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
-import { NoStorageError, SEALED_STORES, type SealedRow } from './database.ts';
-import { openRow, ownedRows, putRow, removeRow, rowsOf, sealRow } from './sealed-rows.ts';
+import { NoStorageError, SEALED_STORES, spareSlot, type SealedRow } from './database.ts';
+import { getRow, openRow, ownedRows, putRow, removeRow, rowsOf, sealRow } from './sealed-rows.ts';
 
 /** A form's values, by field name. */
 export type DraftValues = Readonly<Record<string, string>>;
@@ -55,6 +55,13 @@ async function evictDrafts(keys: DraftKeys): Promise<void> {
   for (const { slot } of old) await removeRow('drafts', slot);
 }
 
+async function promoteSpare(slot: string): Promise<void> {
+  const spare = await getRow('drafts', spareSlot(slot));
+  if (spare === undefined || (await getRow('drafts', slot)) !== undefined) return;
+  await putRow('drafts', { ...spare, slot });
+  await removeRow('drafts', spare.slot);
+}
+
 function valuesOf(value: unknown): DraftValues {
   const entries = Object.entries(value ?? {}).filter(([, text]) => typeof text === 'string');
   return Object.fromEntries(entries) as DraftValues;
@@ -83,6 +90,7 @@ export const draftCalls = {
     const keys = keysOf(context);
     try {
       await evictDrafts(keys);
+      await promoteSpare(toHex(draftSlot(keys, form)));
       const draft = await openRow('drafts', keys, form);
       return draft === undefined ? null : { values: valuesOf(draft.value), savedAtMs: draft.savedAtMs };
     } catch (error) {

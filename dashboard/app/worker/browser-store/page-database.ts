@@ -10,7 +10,7 @@ const NAME = 'phr-mesh';
 /** The database version. Version 2 added keyrings, version 3 read marks, and version 4 reports. */
 const VERSION = 4;
 
-const run = indexedDbRequests<StoreName>(NAME, VERSION, (database) => {
+export const pageRequest = indexedDbRequests<StoreName>(NAME, VERSION, (database) => {
   for (const name of SEALED_STORES)
     if (!database.objectStoreNames.contains(name))
       database.createObjectStore(name, { keyPath: 'slot' }).createIndex('owner', 'owner');
@@ -25,7 +25,7 @@ const isForbidden = (error: unknown): boolean =>
 
 /** Never rejects, and answers even if the database does not. */
 export const answerStoreQuestion = ({ id, request }: StoreQuestion): Promise<StoreAnswer> =>
-  run(...request).then(
+  pageRequest(...request).then(
     (result) => ({ kind: 'stored', id, result }),
     (error: unknown) => ({ kind: 'stored', id, failure: isForbidden(error) ? 'forbidden' : 'failed' }),
   );

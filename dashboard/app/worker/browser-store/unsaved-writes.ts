@@ -28,13 +28,14 @@ export interface UnsavedWrite {
 
 /** "unsaved" in hex. */
 const TAG = '756e7361766564';
+export const UNSAVED_WRITES = { kind: 'unsaved write', tag: TAG };
 
 /** The last user's table. Deleting needs no keys, so a write that succeeds after a lock leaves no reminder. */
 let lastTable: SealedTable<UnsavedWrite> | undefined;
 
 /** The table outlives the session, so it must not hold the client, whose charts are decrypted. */
 function tableOf({ chainId, keys }: PhrClient): SealedTable<UnsavedWrite> {
-  const init = { store: browserOfflineStore, kind: 'unsaved write', tag: TAG };
+  const init = { store: browserOfflineStore, ...UNSAVED_WRITES };
   return (lastTable = new SealedTable({ chainId, keys }, init));
 }
 

@@ -28,6 +28,15 @@ export interface SessionPerson {
   account?: string | undefined;
   /** Whether the user was a receptionist in all of their teams at sign-in. */
   isReceptionist?: true;
+  /** Set for staff who have signed in at another institution's node. */
+  guest?: Guest;
+}
+
+/** A guest's institution, and the keys of her rows in this browser's database. All are hex, and none decrypts anything. */
+export interface Guest {
+  home: string;
+  draftOwner: string;
+  prefixes: string[];
 }
 
 /** The progress of a long task: `done` of `total` units of `what`. */

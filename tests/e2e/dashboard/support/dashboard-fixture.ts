@@ -12,7 +12,12 @@ import { signalNode, startDevnetNode, stopNodes } from '../../../../scripts/devn
 import { planDevnet, type DevnetPlan, type NodePlan } from '../../../../scripts/devnet/plan.ts';
 import { poll } from '../../../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../../../scripts/devnet/ports.ts';
-import { devnetGenesis, genesisFile, prepareDevnet } from '../../../../scripts/devnet/prepare.ts';
+import {
+  configureStandIn,
+  devnetGenesis,
+  genesisFile,
+  prepareDevnet,
+} from '../../../../scripts/devnet/prepare.ts';
 import { seededPersonKeys } from '../../../../scripts/devnet/seeded-keys.ts';
 import { inspectNodes, waitReady } from '../../../../scripts/devnet/processes/readiness.ts';
 import { readDevnetState, requireDevnetState } from '../../../../scripts/devnet/state-file.ts';
@@ -27,16 +32,16 @@ async function startNetwork(
   seed: string,
   fromPort: number,
   rules?: number,
-  { recordTraffic = false } = {},
+  { recordTraffic = false, hasStandIn = false } = {},
 ): Promise<void> {
   await ensureBuilt();
   const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
-  if (rules !== undefined) {
-    await prepareDevnet(dataDir, plan);
-    writeFileSync(genesisFile(dataDir), await devnetGenesis(plan, rules));
-  }
+  const isPrepared = rules !== undefined || hasStandIn;
+  if (isPrepared) await prepareDevnet(dataDir, plan);
+  if (rules !== undefined) writeFileSync(genesisFile(dataDir), await devnetGenesis(plan, rules));
+  if (hasStandIn) configureStandIn(dataDir, plan);
   await startDevnet(dataDir, plan, {
-    fresh: rules === undefined,
+    fresh: !isPrepared,
     recordTraffic,
     io: { out: () => undefined, signal: new AbortController().signal },
   });
@@ -67,10 +72,10 @@ export class DashboardFixture {
     seed: string,
     fromPort: number,
     rules?: number,
-    { recordTraffic = false } = {},
+    options: { recordTraffic?: boolean; hasStandIn?: boolean } = {},
   ): Promise<DashboardFixture> {
     const dataDir = join(mkdtempSync(join(tmpdir(), 'phr-dashboard-e2e-')), 'devnet');
-    await startNetwork(dataDir, seed, fromPort, rules, { recordTraffic });
+    await startNetwork(dataDir, seed, fromPort, rules, options);
     return new DashboardFixture(dataDir, await createNativeBackend(), await launchChromium());
   }
 

@@ -78,6 +78,17 @@ describe('the service worker', () => {
     expect(await (await respondToFetch(asked(ASSET), ORIGIN, cache, { ask, pause }))?.text()).toBe('code');
   });
 
+  it('serves the cached page if the node hangs, and otherwise keeps waiting', async () => {
+    const [cache, visit] = [new Cache(), asked('/', { mode: 'navigate' })];
+    const { promise, resolve } = Promise.withResolvers<Response>();
+    const hung = { ask: () => promise, pause };
+    const first = respondToFetch(visit, ORIGIN, new Cache(), hung);
+    cache.held.set('/', answered('kept'));
+    expect(await (await respondToFetch(visit, ORIGIN, cache, hung))?.text()).toBe('kept');
+    resolve(answered('late'));
+    expect(await (await first)?.text()).toBe('late');
+  });
+
   it('caches no error response and nothing from another origin', async () => {
     const cache = new Cache();
     for (const response of [answered('no', 404), answered('no', 500), answered('', 200, 'opaqueredirect')]) {

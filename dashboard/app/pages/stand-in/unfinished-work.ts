@@ -1,0 +1,119 @@
+/**
+ * Moves guests' drafts, outbox entries and unsent audit lines from a stand-in's origin to that of their own institution.
+ * A browser's storage belongs to one origin, and their passphrases stop working here when their node is back, so this
+ * needs no keys: the rows travel sealed, in a link's fragment, which no server receives.
+ */
+import { DAY_MS } from '#base';
+import type { StoreStep } from '#client/sdk';
+import { spareSlot, WORK_FRAGMENT, type SealedRow } from '../../worker/browser-store/database.ts';
+import { pageRequest } from '../../worker/browser-store/page-database.ts';
+import type { Guest } from '../../worker/rpc/protocol.ts';
+
+/** The storage keys, at the stand-in, of this browser's guests and of the parcels that it has sent. */
+const GUESTS = 'phr-guests';
+const SENT = 'phr-parcels-sent';
+/** The storage key, at home, of the ids of the parcels that have arrived. */
+const RECEIVED = 'phr-parcels-received';
+/** A link may never arrive, so a parcel goes with every later one for as long as a draft is kept. */
+const RESEND_MS = 14 * DAY_MS;
+/** Firefox refuses an address of more than a million characters. */
+const FRAGMENT_LENGTH_MAX = 900_000;
+const RECEIVED_MAX = 200;
+const DURABLE = { durability: 'strict' } as const;
+
+interface Parcel {
+  id: string;
+  home: string;
+  atMs: number;
+  drafts: (Omit<SealedRow, 'box' | 'label'> & { box: string })[];
+  reports: { name: string; box: string }[];
+}
+
+export function rememberGuest(guest: Guest): void {
+  const others = stored<Guest>(GUESTS).filter(({ draftOwner }) => draftOwner !== guest.draftOwner);
+  localStorage.setItem(GUESTS, JSON.stringify([...others, guest]));
+}
+
+/** Whether somebody of this institution has worked in this browser, and may have left something. */
+export const hasHadGuests = (home: string): boolean =>
+  [...stored<Guest>(GUESTS), ...sentParcels()].some((one) => one.home === home);
+
+/**
+ * Takes the work of an institution's guests out of this origin's database.
+ * @returns the fragment to open at that institution; empty if there is no work
+ * @throws Error if the storage fails, or the work is too large. Nothing is lost then.
+ */
+export async function packWork(home: string): Promise<string> {
+  const guests = stored<Guest>(GUESTS);
+  const parcel = await readParcel(home, guests);
+  const parcels = [...sentParcels(), ...(parcel.drafts.length + parcel.reports.length > 0 ? [parcel] : [])];
+  const own = parcels.filter((one) => one.home === home);
+  const fragment = own.length === 0 ? '' : WORK_FRAGMENT + encodeURIComponent(JSON.stringify(own));
+  if (fragment.length > FRAGMENT_LENGTH_MAX) throw new RangeError('too much work for one link');
+  localStorage.setItem(SENT, JSON.stringify(parcels));
+  // A copy that stayed here could be sent a second time in the next outage.
+  await pageRequest('drafts', deletions(parcel.drafts.map(({ slot }) => slot)));
+  await pageRequest('reports', deletions(parcel.reports.map(({ name }) => name)));
+  localStorage.setItem(GUESTS, JSON.stringify(guests.filter((guest) => guest.home !== home)));
+  return fragment;
+}
+
+/**
+ * Stores the work in a fragment from `packWork`. Each parcel is stored once, however often its link is opened.
+ * @returns whether anything was new
+ * @throws Error if the fragment is damaged, or the storage fails
+ */
+export async function unpackWork(fragment: string): Promise<boolean> {
+  if (fragment.length > FRAGMENT_LENGTH_MAX) throw new RangeError('too much work for one link');
+  const parcels = JSON.parse(decodeURIComponent(fragment.slice(WORK_FRAGMENT.length))) as Parcel[];
+  const fresh = parcels.filter(({ id }) => !stored<string>(RECEIVED).includes(id));
+  for (const { id, drafts, reports } of fresh) {
+    for (const { slot, owner, savedAtMs, box } of drafts)
+      await keepDraft({ slot, owner, savedAtMs: Math.min(savedAtMs, Date.now()), box: fromText(box) });
+    for (const { name, box } of reports)
+      if ((await pageRequest('reports', [{ kind: 'get', key: name }])) === undefined)
+        await pageRequest('reports', [{ kind: 'put', row: { name, box: fromText(box) } }], DURABLE);
+    localStorage.setItem(RECEIVED, JSON.stringify([...stored<string>(RECEIVED), id].slice(-RECEIVED_MAX)));
+  }
+  return fresh.length > 0;
+}
+
+async function readParcel(home: string, guests: readonly Guest[]): Promise<Parcel> {
+  const parcel: Parcel = { id: crypto.randomUUID(), home, atMs: Date.now(), drafts: [], reports: [] };
+  for (const { draftOwner, prefixes } of guests.filter((guest) => guest.home === home)) {
+    const owned = { kind: 'range', index: 'owner', first: draftOwner, last: draftOwner } as const;
+    for (const row of await pageRequest<SealedRow[]>('drafts', [owned]))
+      parcel.drafts.push({ ...row, box: toText(row.box) });
+    for (const prefix of prefixes) {
+      const named = { kind: 'range', first: prefix, last: `${prefix}g` } as const;
+      for (const { name, box } of await pageRequest<{ name: string; box: Uint8Array }[]>('reports', [named]))
+        parcel.reports.push({ name, box: toText(box) });
+    }
+  }
+  return parcel;
+}
+
+/** She may have left the same form unfinished at both addresses. The newer draft opens first, and then the other. */
+async function keepDraft(arrived: SealedRow): Promise<void> {
+  const { slot } = arrived;
+  const kept = await pageRequest<SealedRow | undefined>('drafts', [{ kind: 'get', key: slot }]);
+  const rows = kept === undefined || kept.savedAtMs === arrived.savedAtMs ? [arrived] : [arrived, kept];
+  const steps = rows
+    .toSorted((a, b) => b.savedAtMs - a.savedAtMs)
+    .map((row, index): StoreStep => ({ kind: 'put', row: { ...row, slot: index ? spareSlot(slot) : slot } }));
+  await pageRequest('drafts', steps, DURABLE);
+}
+
+/** Deletes the parcels that have expired, and returns the rest. */
+function sentParcels(): Parcel[] {
+  const all = stored<Parcel>(SENT);
+  const kept = all.filter(({ atMs }) => Date.now() - atMs < RESEND_MS);
+  if (kept.length < all.length) localStorage.setItem(SENT, JSON.stringify(kept));
+  return kept;
+}
+
+const stored = <Item>(key: string): Item[] => JSON.parse(localStorage.getItem(key) ?? '[]') as Item[];
+const deletions = (keys: readonly string[]): StoreStep[] => keys.map((key) => ({ kind: 'delete', key }));
+const toText = (bytes: Uint8Array): string =>
+  btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+const fromText = (text: string): Uint8Array => Uint8Array.from(atob(text), (char) => char.charCodeAt(0));

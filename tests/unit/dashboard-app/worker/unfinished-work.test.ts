@@ -1,0 +1,105 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { DAY_MS } from '#base';
+import { derivePersonKeys, nobleBackend, sha256, toHex, utf8 } from '#crypto';
+import { OUTBOX_TAG, SealedTable } from '#client/sdk';
+import {
+  hasHadGuests,
+  packWork,
+  rememberGuest,
+  unpackWork,
+} from '../../../../dashboard/app/pages/stand-in/unfinished-work.ts';
+import { describeGuest } from '../../../../dashboard/app/worker/account/guest.ts';
+import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
+import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
+import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
+
+const NORTH = sha256(utf8('north'));
+const [ada, local] = ['ada', 'local'].map((name) => ({
+  chainId: sha256(utf8('chain')),
+  keys: derivePersonKeys(nobleBackend, sha256(utf8(name))),
+}));
+let origins, database;
+
+/** Switches to the storage of an origin. */
+function at(name: 'north' | 'east'): void {
+  const { rows, items } = (origins[name] ??= { rows: new Map(), items: new Map() });
+  database?.[Symbol.dispose]();
+  database = useBrowserStorage(rows);
+  vi.stubGlobal('localStorage', { getItem: (key) => items.get(key) ?? null, setItem: items.set.bind(items) });
+}
+
+const draft = (client, name, more = {}) =>
+  draftCalls[name]({ signedIn: () => ({ client }) }, { form: 'note', ...more });
+const type = (client, text: string) => draft(client, 'draft.save', { values: { text } });
+const typed = async (client) => (await draft(client, 'draft.load'))?.values.text;
+const outboxOf = (client) =>
+  new SealedTable(client, { store: browserOfflineStore, kind: 'outbox row', tag: OUTBOX_TAG });
+const workOf = async (client) => [await typed(client), ...(await outboxOf(client).list()).values()];
+
+beforeEach(async () => {
+  vi.useFakeTimers({ toFake: ['Date'] });
+  origins = {};
+  at('east');
+  rememberGuest(describeGuest(ada, NORTH));
+  for (const client of [ada, local]) {
+    await type(client, 'typed at east');
+    await outboxOf(client).put('01', 'queued');
+  }
+});
+afterEach(() => {
+  database[Symbol.dispose]();
+  database = undefined;
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+});
+
+it("moves a guest's work, sealed, and leaves that of the stand-in's own staff", async () => {
+  const fragment = await packWork(toHex(NORTH));
+  expect(atob(JSON.parse(decodeURIComponent(fragment.slice(6)))[0].drafts[0].box)).not.toContain('typed');
+  expect([await workOf(ada), await workOf(local)]).toEqual([[undefined], ['typed at east', 'queued']]);
+  at('north');
+  expect(await unpackWork(fragment)).toBe(true);
+  expect([await workOf(ada), await workOf(local)]).toEqual([['typed at east', 'queued'], [undefined]]);
+});
+
+it('sends the work again after a link that never arrived, and stores it once', async () => {
+  const lost = await packWork(toHex(NORTH));
+  const again = await packWork(toHex(NORTH));
+  at('north');
+  await unpackWork(again);
+  expect(await typed(ada)).toBe('typed at east');
+  await draft(ada, 'draft.drop');
+  expect([await unpackWork(lost), await typed(ada)]).toEqual([false, undefined]);
+  at('east');
+  vi.advanceTimersByTime(14 * DAY_MS);
+  expect([hasHadGuests(toHex(NORTH)), origins.east.items.get('phr-parcels-sent')]).toEqual([false, '[]']);
+});
+
+it.each([
+  [-1_000, ['typed at east', 'typed at north']],
+  [1_000, ['typed at north', 'typed at east']],
+])('keeps both drafts of one form, the newer first (%i ms)', async (laterMs, expected) => {
+  const fragment = await packWork(toHex(NORTH));
+  at('north');
+  vi.setSystemTime(Date.now() + laterMs);
+  await type(ada, 'typed at north');
+  vi.advanceTimersByTime(DAY_MS);
+  await unpackWork(fragment);
+  for (const text of [...expected, undefined]) {
+    expect(await typed(ada)).toBe(text);
+    await draft(ada, 'draft.drop');
+  }
+});
+
+it('keeps everything if the work is too large for a link', async () => {
+  for (const id of ['02', '03', '04', '05']) await outboxOf(ada).put(id, 'x'.repeat(200_000));
+  await expect(packWork(toHex(NORTH))).rejects.toThrow('too much work');
+  expect(await workOf(ada)).toHaveLength(6);
+});
+
+it.each(['#work=', '#work=%', '#work={}', '#work=[{"id":"a"}]'])(
+  'refuses the damaged link %s',
+  async (fragment) => {
+    await expect(unpackWork(fragment)).rejects.toThrow(Error);
+  },
+);
