@@ -18,8 +18,8 @@ export async function openWindow(
     locale: 'en-GB',
     serviceWorkers: 'block',
   });
+  context.setDefaultTimeout(SETTLED_TIMEOUT_MS);
   const page = await context.newPage();
-  page.setDefaultTimeout(SETTLED_TIMEOUT_MS);
   await page.goto('/');
   if (!isSignedIn) return page;
   await page.getByLabel('Account name').fill(account.name);

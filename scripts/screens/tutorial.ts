@@ -27,8 +27,10 @@ interface TutorialDriver {
 
 export async function followTutorial(driver: TutorialDriver): Promise<void> {
   await sendReading(driver);
-  await share(await viewEncryptedCopy(driver), driver);
-  await findAndTreat(await stopNode(driver), driver);
+  const atEast = await stopOwnNode(await viewEncryptedCopy(driver), driver);
+  await share(atEast, driver);
+  await read(await signIn(atEast, 'Bob Whitfield'), driver);
+  await findAndTreat(atEast, driver);
   await exportStudy(driver);
   await review(driver);
 }
@@ -43,6 +45,7 @@ async function sendReading({ open, run }: TutorialDriver): Promise<void> {
   if (!TUTORIAL.includes(`prints \`${output}\``)) throw new Error(`The gateway answered ${output}`);
   await ove.getByRole('status').filter({ hasText: 'Last reading' }).waitFor();
   await signOut(ove);
+  await ove.context().close();
 }
 
 async function viewEncryptedCopy({ open, capture }: TutorialDriver): Promise<Page> {
@@ -53,6 +56,26 @@ async function viewEncryptedCopy({ open, capture }: TutorialDriver): Promise<Pag
     await alice.getByRole('main').getByText(text).first().waitFor();
   await capture(alice, 'encrypted');
   return alice;
+}
+
+/** @returns Alice's tab at the stand-in */
+async function stopOwnNode(alice: Page, { run, capture }: TutorialDriver): Promise<Page> {
+  await select(alice, 'Home');
+  await openUrgentPatient(alice);
+  await alice.getByRole('tabpanel').getByText('apixaban').first().waitFor();
+  await run(commandWith('fault kill'));
+  const opening = alice.context().waitForEvent('page');
+  await alice.getByRole('link', { name: 'Open east’s site' }).click();
+  const guest = await opening;
+  await alice.close();
+  await guest.getByText('Staff of north can sign in here').waitFor();
+  await guest.getByRole('button', { name: 'Alice Berg' }).click();
+  await guest.getByText('You’re working at east').waitFor();
+  await guest.getByRole('tabpanel').getByText('apixaban').first().waitFor();
+  await select(guest, 'Network');
+  await guest.getByText('3 of 4 institutions voting').waitFor();
+  await capture(guest, 'network');
+  return guest;
 }
 
 async function share(alice: Page, { capture }: TutorialDriver): Promise<void> {
@@ -71,25 +94,16 @@ async function share(alice: Page, { capture }: TutorialDriver): Promise<void> {
   await signOut(alice);
 }
 
-async function stopNode({ open, run, capture }: TutorialDriver): Promise<Page> {
-  const bob = await signIn(await open(), 'Bob Whitfield');
+async function read(bob: Page, { capture }: TutorialDriver): Promise<void> {
   await openUrgentPatient(bob);
   await bob.getByRole('tabpanel').getByText('apixaban').waitFor();
   await bob.locator('summary', { hasText: 'opened through' }).waitFor();
-  await select(bob, 'Network');
-  await bob.getByText('4 of 4 institutions voting').waitFor();
-  await run(commandWith('fault kill'));
-  await bob.getByText('3 of 4 institutions voting').waitFor();
-  await capture(bob, 'network');
-  await select(bob, 'Home');
-  await openUrgentPatient(bob);
   await select(bob, 'View all trends');
   await bob.locator('.plot-canvas').first().waitFor();
   await select(bob, 'Access receipts');
   const receipts = bob.locator('.notice', { hasText: 'Access receipts' });
-  await receipts.getByRole('listitem').last().getByText('east, north, south').waitFor();
+  await receipts.getByRole('listitem').last().getByText('east, south, west').waitFor();
   await capture(bob, 'receipts', receipts);
-  return bob;
 }
 
 async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promise<void> {
@@ -114,6 +128,9 @@ async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promis
   await bob.getByText('No urgent values').waitFor();
   await signOut(bob);
   await run(commandWith('fault restart'));
+  await bob.getByRole('button', { name: 'Return to north' }).click();
+  await bob.waitForURL(/north\.localhost/);
+  await bob.context().close();
 }
 
 async function exportStudy({ open, capture }: TutorialDriver): Promise<void> {
@@ -174,5 +191,4 @@ async function signIn(page: Page, person: string): Promise<Page> {
 async function signOut(page: Page): Promise<void> {
   await select(page, 'Sign out');
   await page.getByLabel('Account name').waitFor();
-  await page.context().close();
 }
