@@ -19,17 +19,23 @@ export function explainRefusal(error: CallError | undefined): CallError | undefi
 }
 
 class Refusal extends CallError {
+  readonly #error: CallError;
   readonly #cause: Cause;
   readonly #names: { home: string };
 
-  constructor({ code, facts }: CallError, cause: Cause, homes: readonly GuestHome[]) {
-    super({ code, facts });
+  constructor(error: CallError, cause: Cause, homes: readonly GuestHome[]) {
+    super({ code: error.code, facts: error.facts });
+    this.#error = error;
     this.#cause = cause;
     this.#names = { home: listText(homes.map(({ name }) => name)) };
   }
 
   override get what(): string {
-    return this.#cause === 'returned' ? super.what : t(`stand-in.refused.${this.#cause}`, this.#names);
+    return this.#cause === 'returned' ? this.#error.what : t(`stand-in.refused.${this.#cause}`, this.#names);
+  }
+
+  override get safe(): string {
+    return this.#error.safe;
   }
 
   override get action(): string {
