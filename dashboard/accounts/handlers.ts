@@ -73,14 +73,15 @@ export const accountHandlers = (deps: AccountHandlerDeps) => ({
 function wrapHandlers(deps: AccountHandlerDeps) {
   const { services, wraps, guests, guestLists, clock } = deps;
   return {
-    'GET /wraps': ({ actor }) =>
+    'GET /wraps': ({ actor, client }) =>
       replyJson({
         wraps: wraps.list(accountOf(actor).id).map(({ lookup, kind, label, createdAtMs }) => ({
           lookup: toHex(lookup),
           kind,
           label: toBase64Url(label),
           createdAtMs,
-          ...(guests.isTemporary(lookup) && { isTemporary: true }),
+          // Only for the node's own pages, because programs of release 0.1.0 would reject the field.
+          ...(client === 'page' && guests.isTemporary(lookup) && { isTemporary: true }),
         })),
       }),
     'POST /wraps': async (call) => {

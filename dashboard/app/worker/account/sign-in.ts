@@ -92,7 +92,8 @@ export async function activateAccount(
     known.account ?? accountName(client, chart, signal),
     worksOnlyAtDesk(client, chart, signal),
   ]);
-  const isGuest = GUEST_ROLES.has(chart.role) && toHex(chart.home) !== toHex(client.nodeId);
+  const isGuest =
+    GUEST_ROLES.has(chart.role) && chart.status !== 'pending' && toHex(chart.home) !== toHex(client.nodeId);
   const person: SessionPerson = {
     id: toHex(chart.id),
     role: chart.role,

@@ -60,6 +60,8 @@ it.each(Object.entries(FIRST_RELEASE))('%s has only the fields of release 0.1.0'
     'POST /transactions': ' state.certificate state.header state.proof',
     'POST /receipts': ' offer',
     'POST /unlock': ' isFormer',
+    // Sent only to the node's own pages.
+    'GET /wraps': ' wraps.isTemporary',
     'POST /identity/evaluations': ' refusals.limit.max refusals.limit.name refusals.limit.untilMs',
   };
   const expected = fields + (onRequest[key] ?? '');
