@@ -37,7 +37,7 @@ export async function followTutorial(driver: TutorialDriver): Promise<void> {
 
 async function sendReading({ open, run }: TutorialDriver): Promise<void> {
   const ove = await signIn(await open(), 'Ove Lindqvist');
-  await select(ove, 'Record', 'Devices');
+  await select(ove, 'Devices');
   await ove.getByRole('radio', { name: 'HC Webhook' }).check();
   await select(ove, 'Agree and connect');
   const address = await ove.locator('.copy-code code').innerText();

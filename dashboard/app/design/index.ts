@@ -24,8 +24,6 @@ export { FocusOnMount } from './focus-on-mount.tsx';
 export { OutdatedMark, outdatedOf, OutdatedResult } from './outdated.tsx';
 export { PageLayout, Panel } from './page.tsx';
 export { AllergyGaps, noAllergiesText, PatientBanner, WithheldWarning } from './patient-banner.tsx';
-export { Plot } from './plot/plot.tsx';
-export type { PlotSeries } from './plot/plot-series.ts';
 export { CommitNotice, GapNotice, LeftOutNotice, ProofStatus } from './proof-status.tsx';
 export { QrCode } from './qr-code.tsx';
 export { ResultFlags, UncheckedNote } from './result-flags.tsx';

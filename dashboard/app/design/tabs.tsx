@@ -6,6 +6,8 @@ import { TabShown } from './tab-shown.ts';
 interface Tab {
   id: string;
   label: string;
+  /** Replaces the label on a phone. */
+  shortLabel?: string | undefined;
   content: () => ComponentChildren;
 }
 
@@ -96,9 +98,11 @@ export function TabList(props: {
           aria-selected={tab.id === chosen}
           aria-controls={chosen && `panel-${tab.id}`}
           tabIndex={tab.id === (chosen ?? tabs[0]?.id) ? 0 : -1}
+          aria-label={tab.shortLabel && tab.label}
+          data-short={tab.shortLabel}
           onClick={() => onChoose(tab.id)}
         >
-          {tab.label}
+          <span>{tab.label}</span>
         </button>
       ))}
     </div>

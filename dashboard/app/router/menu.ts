@@ -40,10 +40,8 @@ const patientSections = (base: string): MenuSection[] => [
     icon: 'record',
     pages: [
       page(`${base}/records`, base === '/patient' ? 'patient.records.title' : 'ward.patient.records.title'),
-      page(`${base}/devices`, 'patient.devices.title'),
-      page(`${base}/download`, 'patient.download.title'),
     ],
-    owns: [`${base}/series`, `${base}/sealed`],
+    owns: [`${base}/series`, `${base}/sealed`, `${base}/devices`, `${base}/download`],
   },
   single(`${base}/messages`, 'shell.menu.messages', 'message'),
   {

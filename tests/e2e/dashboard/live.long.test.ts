@@ -90,10 +90,13 @@ it('an idle chart only repeats its check, and changes reach the chart and both h
   await bob.outbox.create({ patient, note });
   const instructions = home.locator('.news-instructions').getByRole('listitem');
   await instructions.filter({ hasText: note.text }).waitFor();
-  expect(await instructions.first().innerText()).toMatch(/^Stopped: Apixaban/);
+  expect(await home.locator('.news-medicines li').innerText()).toMatch(/^Stopped: Apixaban.*Bob/s);
+  await doctor
+    .getByText(/changed by .*Bob/)
+    .first()
+    .waitFor();
   for (const page of [doctor, home]) {
-    for (const text of [/acknowledged by .*Bob/, /changed by .*Bob/, note.text])
-      await page.getByText(text).first().waitFor();
+    for (const text of [/acknowledged by .*Bob/, note.text]) await page.getByText(text).first().waitFor();
     expect.soft(await axeViolations(page)).toEqual([]);
     await press(page, uiText('news.seen'));
     await page.getByText(uiText('news.none')).waitFor();

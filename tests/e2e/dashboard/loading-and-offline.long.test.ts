@@ -309,7 +309,7 @@ describe('a node with an outdated ledger', () => {
   it('rejects the node on a later visit, with a clear message', async () => {
     const { page, context } = await all.fixture.window();
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
-    await page.getByText(uiText('patient.home.lead')).waitFor();
+    await page.getByRole('heading', { level: 1, name: uiText('patient.home.hello.unnamed') }).waitFor();
     await eventually(() => countRows(page, 'heights')).toBe(1);
     // Pretend that this browser has seen a later height, so that the node appears to show an older copy.
     await page.evaluate(

@@ -66,7 +66,10 @@ describe('the patient’s home', () => {
           }).observe(document.body, { subtree: true, childList: true });
         }),
     );
-    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
+    await page
+      .locator('.menu')
+      .getByRole('link', { name: uiText('shell.menu.record') })
+      .click();
     expect(await noted).toBe(true);
     const menu = page.getByRole('navigation');
     await menu.getByRole('link', { name: uiText('shell.menu.record'), exact: true }).click();

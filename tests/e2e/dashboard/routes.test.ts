@@ -43,6 +43,8 @@ const DATA = new RegExp(
     ]),
     ...Object.values(STUDIES).flatMap(({ title, summary }) => [title, summary]),
     'Respiratory Ward',
+    'Watch',
+    'Blood pressure cuff',
     'north',
     'east',
     'south',

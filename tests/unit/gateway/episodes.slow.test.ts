@@ -8,6 +8,7 @@ import type { Gateway } from '#client/gateway';
 import type { PhrClient, WorkItem } from '#client/sdk';
 import { alertCalls } from '../../../dashboard/app/worker/alerts/calls.ts';
 import { openResultsToReview } from '../../../dashboard/app/worker/alerts/results-to-review.ts';
+import { listDeviceReadings } from '../../../dashboard/app/worker/patient/devices.ts';
 import { releasedClientOf } from '../../support/released-programs.ts';
 import { WAIT_MS } from '../../tier.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
@@ -123,6 +124,28 @@ async function colleague(months?: string[]): Promise<PhrClient> {
 }
 
 describe('the urgent list', () => {
+  it('draws the hours before an episode, with a break where the readings stopped', async () => {
+    pass(13 * HOUR_MS);
+    await upload(PULSE, [[60, 70]]);
+    pass(HOUR_MS);
+    await upload(PULSE, [[5, 162]]);
+    const [item] = await work('urgent-value');
+    const { fromMs, toMs, runs } = item!.episodes[0]!.course!;
+    expect([toMs - fromMs, toMs]).toEqual([115 * MINUTE_MS, now()]);
+    expect(runs.map((run) => [...new Set(run.map(([, , high]) => high))])).toEqual([[70], [162]]);
+  });
+
+  it('names each device after its source, with its last reading', async () => {
+    pass(13 * HOUR_MS);
+    await upload(PULSE, [
+      [30, 70],
+      [5, 74],
+    ]);
+    await tick(true);
+    const devices = await listDeviceReadings(fakeWorkerContext(fixture.maria));
+    expect(devices).toMatchObject([{ sources: ['watch'], last: { timeMs: now(), reading: { value: 74 } } }]);
+  });
+
   it('leads with the last two hours at 158, and names the morning run that acknowledging closes too', async () => {
     pass(13 * HOUR_MS);
     await upload(PULSE, [

@@ -3,6 +3,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import {
   at,
+  courseOf,
   DIASTOLIC,
   EPISODE_GAP_MS,
   EPISODE_LEAD_MS,
@@ -32,6 +33,8 @@ import { readNearby, type AlertSpan, type NearbyReadings } from './nearby-readin
  * a wider one is tried only if an episode reaches the edge.
  */
 const MARGINS_MS = [3 * HOUR_MS, DAY_MS, 7 * DAY_MS];
+/** How much of the readings before and after an episode its course shows. */
+const COURSE_MARGIN_MS = 3 * HOUR_MS;
 /** After a failure, the readings are looked for again after this long. */
 const RETRY_MS = 5 * MINUTE_MS;
 
@@ -79,12 +82,14 @@ export async function traceAlerts(
   const own = new Map(series.map((value) => [value, new SourceReadings([recordOf(value)])]));
   const spans = series.flatMap((value) => spanOf(value, own.get(value)) ?? []);
   let traced: Traced[][] = [];
+  let opened: readonly StoredRecord[] = [];
   for (const marginMs of MARGINS_MS) {
     const [nearby, known] = await Promise.all([
       spans.length === 0 ? undefined : readNearby(reader, spans, marginMs).catch(onFailure),
       limits,
     ]);
     hasFailed ||= nearby?.hasFailed === true;
+    opened = nearby?.records ?? [];
     traced = rows.map((row) => traceRow(row, { nearby, limits: known, own, nowMs: reader.nowMs }));
     if (!nearby?.mayWiden || !traced.flat().some(({ isCut }) => isCut)) break;
   }
@@ -97,14 +102,28 @@ export async function traceAlerts(
     .flatMap(({ episode }) =>
       episode.state === 'continuing' ? episode.latest.timeMs + EPISODE_GAP_MS + 1 : [],
     );
-  return {
-    alerts: rows.flatMap((row, i) =>
-      [...Map.groupBy(row, (value) => !urgent.has(idOf(value)))].flatMap(
-        ([isSettled, values]) => alertOf(values, traced[i] ?? [], isSettled) ?? [],
-      ),
+  const alerts = rows.flatMap((row, i) =>
+    [...Map.groupBy(row, (value) => !urgent.has(idOf(value)))].flatMap(
+      ([isSettled, values]) => alertOf(values, traced[i] ?? [], isSettled) ?? [],
     ),
+  );
+  const readings = new SourceReadings(opened);
+  return {
+    alerts: alerts.map((alert) => withCourse(alert, readings)),
     nextMs: Math.min(hasFailed ? reader.nowMs + RETRY_MS : Infinity, ...silences),
   };
+}
+
+/** Only a gateway's alert gets a course. Of other values only the urgent ones are open, and a line would skip the rest. */
+function withCourse(alert: Alert, readings: SourceReadings): Alert {
+  const [lead, ...earlier] = alert.episodes;
+  const [finding] = alert.findings;
+  if (lead?.repeatMs === undefined || finding === undefined) return alert;
+  const isNear = ({ timeMs }: Reading): boolean =>
+    timeMs >= lead.startMs - COURSE_MARGIN_MS && timeMs <= lead.endMs + COURSE_MARGIN_MS;
+  const codes = isPressure(finding) ? [SYSTOLIC.code, DIASTOLIC.code] : [finding.code];
+  const course = courseOf(codes.map((code) => readings.of(code).filter(isNear)));
+  return course ? { ...alert, episodes: [{ ...lead, course }, ...earlier] } : alert;
 }
 
 /** A cuff's readings form one row for each side, whichever of their two values is beyond its limit. */

@@ -11,6 +11,7 @@ import {
   type MeasureFinding,
   type Resource,
   type UrgentResult,
+  type Course,
 } from '#client/clinical';
 import { isReplaced } from '../../records/store/versions.ts';
 import type { Connection } from '../../network/connection.ts';
@@ -61,6 +62,8 @@ export interface AlertEpisode {
   readonly latest: AlertEpisode['worst'];
   /** The longest time until a gateway alerts again, if the episode continues. */
   readonly repeatMs?: number;
+  /** The readings around an alert's newest episode, if a gateway sent them. @internal */
+  readonly course?: Course;
 }
 
 /** One alert: the urgent values of one measure on one side of its limits. */

@@ -18,7 +18,7 @@ export function plotResolution({ timesMs }: Pick<PlotSeries, 'timesMs'>): PlotRe
 }
 
 /** Aggregates a long series into bands: the median, minimum and maximum of each day or week. */
-export function aggregateIntoBands(series: PlotSeries): PlotSeries {
+export function aggregateIntoBands(series: PlotSeries): PlotSeries & { gapMs?: number } {
   const resolution = plotResolution(series);
   if (resolution === 'each') return series;
   const buckets: { atMs: number; from: number; to: number }[] = [];
@@ -32,13 +32,15 @@ export function aggregateIntoBands(series: PlotSeries): PlotSeries {
   const [fromMs, toMs] = sharedSpan([series]);
   return {
     ...series,
+    // A day or a week without readings is a gap.
+    gapMs: Math.max(series.gapMsMin ?? 0, (resolution === 'day' ? 1.5 : 10.5) * DAY_MS),
     timesMs: buckets.map(({ atMs }) => Math.min(toMs, Math.max(fromMs, atMs))),
     lines: series.lines.map((line) => bandOf(line, buckets)),
   };
 }
 
 function bandOf(whole: PlotLine, buckets: readonly { from: number; to: number }[]): PlotLine {
-  const { isEntered: _, bounds: __, levels: ___, ...line } = whole;
+  const { isEntered: _, bounds: __, levels: ___, links: ____, ...line } = whole;
   const sorted = buckets.map(({ from, to }) =>
     Array.from(line.values.slice(from, to))
       .filter((value) => !Number.isNaN(value))
@@ -74,11 +76,12 @@ export function zoomSeries(series: PlotSeries, [fromMs, toMs]: Span): PlotSeries
     ...series,
     spanMs: [fromMs, toMs],
     timesMs: timesMs.slice(from, to),
-    lines: lines.map(({ isEntered, bounds, levels, ...line }) => ({
+    lines: lines.map(({ isEntered, bounds, levels, links, ...line }) => ({
       ...line,
       values: line.values.slice(from, to),
       ...(isEntered === undefined ? {} : { isEntered: isEntered.slice(from, to) }),
       ...(levels === undefined ? {} : { levels: levels.slice(from, to) }),
+      ...(links === undefined ? {} : { links: links.slice(from, to) }),
       ...(bounds === undefined ? {} : { bounds: bounds.slice(from, to) }),
     })),
   };

@@ -5,8 +5,15 @@ import { clockText, dateText } from '../../i18n/format.ts';
 import { bidiIsolate } from '../../i18n/translate.ts';
 import { minMax } from './min-max.ts';
 import { aggregateIntoBands } from './plot-bands.ts';
-import { drawMarks } from './plot-marks.ts';
-import { measuredText, withGaps, type PlotLine, type PlotSeries, type Span } from './plot-series.ts';
+import { drawEvents, drawMarks, valueAtCursor } from './plot-marks.ts';
+import {
+  measuredText,
+  nearestValue,
+  withGaps,
+  type PlotLine,
+  type PlotSeries,
+  type Span,
+} from './plot-series.ts';
 
 const DAY_S = 86_400;
 const AXIS_HEIGHT = 26;
@@ -20,13 +27,17 @@ export interface PlotCanvasProps {
   hasTimeLabels: boolean;
   /** Called when the user drags across part of the plot. */
   onZoom: (spanMs: Span) => void;
-  /** The time under the pointer; undefined when the pointer leaves. */
-  onPoint: (timeMs: number | undefined) => void;
+  /** The times of the numbered events. */
+  eventsMs: readonly number[];
+  /** The index of the value under the pointer, or else of the nearest in time; undefined when the pointer leaves. */
+  onPoint: (i: number | undefined) => void;
+  /** Called with the address of a value that the user selects. */
+  onFollow: ((link: string) => void) | undefined;
 }
 
 /** The canvas, which is loaded when the first plot is shown. */
 export function PlotCanvas(props: PlotCanvasProps) {
-  const { series, spanMs, height, hasTimeLabels } = props;
+  const { series, spanMs, height, hasTimeLabels, eventsMs, onFollow } = props;
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const element = box.current;
@@ -34,6 +45,11 @@ export function PlotCanvas(props: PlotCanvasProps) {
     const drawn = aggregateIntoBands(series);
     const { times, columns } = withGaps(drawn);
     const plot = new UPlot(uplotOptions(element, props, drawn), [times, ...columns], element);
+    // uPlot swallows the click that ends a drag.
+    plot.over.addEventListener('click', () => {
+      const link = series.lines[0]?.links?.[valueAtCursor(plot, series) ?? -1];
+      if (link) onFollow?.(link);
+    });
     const observer = new ResizeObserver(() => {
       // Only react to width changes: drawing changes the box's height, and the first callback reports the
       // current size.
@@ -49,14 +65,14 @@ export function PlotCanvas(props: PlotCanvasProps) {
       scheme.removeEventListener('change', redraw);
       plot.destroy();
     };
-  }, [series, spanMs, height, hasTimeLabels]);
+  }, [series, spanMs, height, hasTimeLabels, eventsMs.join()]);
   return <div ref={box} class="plot-canvas" aria-hidden="true" dir="ltr" translate={false} />;
 }
 
 type Color = (name: string) => string;
 
 function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotSeries): UPlot.Options {
-  const { series, spanMs, height, hasTimeLabels, onZoom, onPoint } = props;
+  const { series, spanMs, height, hasTimeLabels, eventsMs, onZoom, onPoint } = props;
   const color: Color = (name) => getComputedStyle(element).getPropertyValue(name);
   const axis = {
     stroke: () => color('--plot-text'),
@@ -69,7 +85,7 @@ function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotS
     width: Math.max(1, element.clientWidth),
     height: height + (hasTimeLabels ? AXIS_HEIGHT : 0),
     // Use the same margins in every plot, so that the time axes line up.
-    padding: [8, 20, hasTimeLabels ? 0 : 8, 0],
+    padding: [eventsMs.length === 0 ? 8 : 14, 20, hasTimeLabels ? 0 : 8, 0],
     series: [{}, ...columnStyles(line, color)],
     bands: line.lows === undefined ? [] : [{ series: [2, 1], fill: () => color('--plot-spread') }],
     scales: {
@@ -95,11 +111,18 @@ function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotS
     },
     hooks: {
       drawClear: [(plot) => drawReference(plot, line.reference, color('--plot-band'))],
-      draw: [(plot) => drawMarks(plot, series, color)],
+      draw: [(plot) => drawEvents(plot, eventsMs, color), (plot) => drawMarks(plot, series, color)],
       setCursor: [
         (plot) => {
           const { left = -1 } = plot.cursor;
-          onPoint(left < 0 ? undefined : plot.posToVal(left, 'x') * 1000);
+          const { values = [], links } = series.lines[0] ?? {};
+          const pointed = valueAtCursor(plot, series);
+          plot.over.classList.toggle('is-link', pointed !== undefined && links !== undefined);
+          onPoint(
+            left < 0
+              ? undefined
+              : (pointed ?? nearestValue(series.timesMs, values, plot.posToVal(left, 'x') * 1000)),
+          );
         },
       ],
       setSelect: [

@@ -1,4 +1,4 @@
-/** Marks abnormal values. Levels differ in shape and size, so colour is never the only indicator. */
+/** Marks abnormal values and events. Levels differ in shape and size, so colour is never the only indicator. */
 import type UPlot from 'uplot';
 import { LEVEL_URGENT, type PlotSeries } from './plot-series.ts';
 
@@ -69,6 +69,54 @@ export function drawMarks(
     if (bound !== 0) ctx.fillText(bound < 0 ? '<' : '>', x - 12, y);
   }
   ctx.restore();
+}
+
+/** Draws a dashed line for each event, numbered from 1. A number is left out where it would cover the one before it. */
+export function drawEvents(plot: UPlot, timesMs: readonly number[], color: (name: string) => string): void {
+  const { ctx, bbox } = plot;
+  const ratio = ctx.canvas.width / plot.width;
+  ctx.save();
+  ctx.scale(ratio, ratio);
+  ctx.setLineDash([3, 3]);
+  Object.assign(ctx, {
+    font: 'bold 11px system-ui, sans-serif',
+    textAlign: 'center',
+    textBaseline: 'top',
+    lineWidth: 1,
+    strokeStyle: color('--plot-text'),
+    fillStyle: color('--plot-text'),
+  });
+  let numberedX = -Infinity;
+  for (const [i, timeMs] of timesMs.entries()) {
+    const x = plot.valToPos(timeMs / 1000, 'x', true) / ratio;
+    ctx.beginPath();
+    ctx.moveTo(x, MARK_WIDTH - 3);
+    ctx.lineTo(x, (bbox.top + bbox.height) / ratio);
+    ctx.stroke();
+    if (x - numberedX < MARK_WIDTH) continue;
+    ctx.fillText(String(i + 1), x, 1);
+    numberedX = x;
+  }
+  ctx.restore();
+}
+
+/** The index of the value under the pointer, if there is one. */
+export function valueAtCursor(plot: UPlot, { timesMs, lines: [line] }: PlotSeries): number | undefined {
+  const { left = -1, top = -1 } = plot.cursor;
+  if (left < 0 || line === undefined) return undefined;
+  const fromMs = plot.posToVal(left - MARK_WIDTH, 'x') * 1000;
+  const toMs = plot.posToVal(left + MARK_WIDTH, 'x') * 1000;
+  let nearest: number | undefined;
+  let least = MARK_WIDTH;
+  for (const [i, timeMs] of timesMs.entries()) {
+    if (timeMs < fromMs || timeMs > toMs) continue;
+    const y = plot.valToPos(line.values[i] ?? Number.NaN, 'y');
+    const distance = Math.hypot(plot.valToPos(timeMs / 1000, 'x') - left, y - top);
+    if (!(distance <= least)) continue;
+    nearest = i;
+    least = distance;
+  }
+  return nearest;
 }
 
 interface Polygon {

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { DAY_MS } from '#base';
+import { gapThresholdMs } from '#client/clinical';
 import { dateText, minuteText, numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 
@@ -23,6 +24,8 @@ export interface PlotLine {
   bounds?: Int8Array | readonly number[];
   /** 1 where a value is out of range, and `LEVEL_URGENT` where it is urgent. */
   levels?: Uint8Array | readonly number[];
+  /** The address of each value's entry. */
+  links?: readonly string[];
   /** The reference range; an open side is infinite. */
   reference?: { low: number; high: number };
 }
@@ -39,13 +42,16 @@ export interface PlotSeries {
   spanMs?: Span;
   /** Show only dates, because some values have no time of day. */
   isByDay?: boolean;
-  /**
-   * Times further apart than this form a gap, over which no line is drawn. Defaults to four times the typical
-   * interval.
-   */
-  gapMs?: number;
+  /** No line is drawn over a gap, which is longer than both this and four times the typical interval. */
+  gapMsMin?: number;
   /** Describes the whole period below the last line, and is hidden while the plot is zoomed. */
   summary?: ComponentChildren;
+}
+
+/** Something that may explain a change in the values, such as a new dose. It is drawn as a numbered line. */
+export interface PlotEvent {
+  timeMs: number;
+  description: ComponentChildren;
 }
 
 /** Formats a time of the plot. A date without a time of day is represented as midnight UTC. */
@@ -64,11 +70,11 @@ export const plotColumns = ({ values, lows, highs, isEntered }: PlotLine): Numbe
 ];
 
 /** Returns all columns with an empty row inserted in every gap. Times are in seconds, as uPlot expects. */
-export function withGaps({ timesMs, lines, gapMs }: PlotSeries): {
+export function withGaps({ timesMs, lines, gapMsMin = 0, gapMs }: PlotSeries & { gapMs?: number }): {
   times: number[];
   columns: (number | null)[][];
 } {
-  const widest = gapMs ?? usualDistanceMs(timesMs) * 4;
+  const widest = gapMs ?? Math.max(gapMsMin, gapThresholdMs(timesMs));
   const given = lines.flatMap(plotColumns);
   const times: number[] = [];
   const columns: (number | null)[][] = given.map(() => []);
@@ -86,15 +92,6 @@ export function withGaps({ timesMs, lines, gapMs }: PlotSeries): {
     }
   }
   return { times, columns };
-}
-
-/** The median interval between values, estimated from a few samples. */
-function usualDistanceMs(timesMs: ArrayLike<number>): number {
-  if (timesMs.length < 3) return Number.POSITIVE_INFINITY;
-  const stride = Math.max(1, Math.floor(timesMs.length / 501));
-  const distances: number[] = [];
-  for (let i = 1; i < timesMs.length; i += stride) distances.push((timesMs[i] ?? 0) - (timesMs[i - 1] ?? 0));
-  return distances.toSorted((a, b) => a - b)[Math.floor(distances.length / 2)] ?? Number.POSITIVE_INFINITY;
 }
 
 /** Minimum length of the time axis, so that a single value is shown on an axis of one day. */

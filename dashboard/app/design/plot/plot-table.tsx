@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { t } from '../../i18n/translate.ts';
 import { LevelTag } from '../level-tag.tsx';
 import { Literal, Time } from '../literal.tsx';
@@ -27,12 +28,15 @@ export function PlotTable({ series }: { series: PlotSeries }) {
         {
           label: t('record.plot.time'),
           isHead: true,
-          cell: ({ atMs }) =>
-            series.isByDay === true ? (
-              <Literal>{plotTimeText(series, atMs)}</Literal>
-            ) : (
-              <Time atMs={atMs} withSeconds />
-            ),
+          cell: ({ atMs, i }) => (
+            <EntryLink to={lines.map(({ links }) => links?.[i]).find(Boolean)}>
+              {series.isByDay === true ? (
+                <Literal>{plotTimeText(series, atMs)}</Literal>
+              ) : (
+                <Time atMs={atMs} withSeconds />
+              )}
+            </EntryLink>
+          ),
           sort: ({ atMs }) => atMs,
         },
         ...lines.map((line) => ({
@@ -52,6 +56,9 @@ export function PlotTable({ series }: { series: PlotSeries }) {
     />
   );
 }
+
+export const EntryLink = ({ to, children }: { to: string | undefined; children: ComponentChildren }) =>
+  to ? <a href={to}>{children}</a> : <>{children}</>;
 
 /** One value of a line, with its level. */
 export function PlotValue({

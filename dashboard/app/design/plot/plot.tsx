@@ -1,6 +1,8 @@
 import './plot.css';
+import { DAY_MS } from '#base';
 import { Fragment, type ComponentType } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { dateText, minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
 import { Literal } from '../literal.tsx';
@@ -15,23 +17,35 @@ import {
   plotTimeText,
   rangeText,
   sharedSpan,
+  type PlotEvent,
   type PlotLine,
   type PlotSeries,
   type Span,
 } from './plot-series.ts';
-import { PlotTable, PlotValue } from './plot-table.tsx';
+import { EntryLink, PlotTable, PlotValue } from './plot-table.tsx';
 
 type Canvas = ComponentType<PlotCanvasProps>;
 
 /** Plot heights in pixels when one or two plots are shown. Three or more use `HEIGHT_MIN`. */
 const HEIGHTS = [240, 150];
 const HEIGHT_MIN = 88;
+/** A shorter period is stated with its times of day. */
+const DATED_SPAN_MS_MIN = 3 * DAY_MS;
+
+interface PlotProps {
+  series: readonly PlotSeries[];
+  /** Oldest first. Those outside the time axis are left out. */
+  events?: readonly PlotEvent[];
+  /** The time of the value that is named while the pointer is elsewhere; by default the newest. */
+  focusMs?: number | undefined;
+  onFollow?: (link: string) => void;
+}
 
 /**
  * Plots quantities on a shared time axis, with an alternative table view. Dragging across one plot zooms all
  * of them.
  */
-export function Plot({ series }: { series: readonly PlotSeries[] }) {
+export function Plot({ series, events = [], focusMs, onFollow }: PlotProps) {
   const [isTable, setTable] = useState(false);
   const [drawing, setDrawing] = useState<{ Canvas: Canvas } | 'failed'>();
   const [zoom, setZoom] = useState<Span>();
@@ -60,9 +74,16 @@ export function Plot({ series }: { series: readonly PlotSeries[] }) {
     [series, zoom],
   );
   const height = HEIGHTS[rows.length - 1] ?? HEIGHT_MIN;
+  const [fromMs, toMs] = isTable ? sharedSpan(series) : spanMs;
+  const marked = events.filter(({ timeMs }) => timeMs >= fromMs && timeMs <= toMs);
+  const endText =
+    toMs - fromMs < DATED_SPAN_MS_MIN && series.every(({ isByDay }) => !isByDay) ? minuteText : dateText;
   return (
     <div class="plot">
       <div class="plot-bar">
+        <span class="plot-period">
+          {t('record.plot.period', { first: endText(fromMs), last: endText(toMs) })}
+        </span>
         {isTable ? null : <Legend series={rows.map(({ one }) => one)} />}
         <div class="actions no-print">
           {zoom === undefined || isTable ? null : (
@@ -96,25 +117,38 @@ export function Plot({ series }: { series: readonly PlotSeries[] }) {
               spanMs={spanMs}
               height={height}
               hasTimeLabels={isLast}
+              eventsMs={marked.map(({ timeMs }) => timeMs)}
+              focusMs={focusMs}
               onZoom={setZoom}
+              onFollow={onFollow}
             />
             {isLast && zoom === undefined ? one.summary : null}
           </Fragment>
         ))
       )}
+      {marked.length === 0 ? null : (
+        <ol class="plot-events" aria-label={t('record.plot.events')}>
+          {marked.map(({ timeMs, description }) => (
+            <li key={timeMs}>{description}</li>
+          ))}
+        </ol>
+      )}
     </div>
   );
 }
 
-/** One quantity's plot, with its name and the value under the pointer (by default the newest value). */
+/** One quantity's plot, with its name and the value under the pointer, whose time leads to its entry. */
 function PlotRow({
   Canvas,
   line,
+  focusMs = Infinity,
   ...canvas
-}: Omit<PlotCanvasProps, 'onPoint'> & { Canvas: Canvas; line: PlotLine }) {
+}: Omit<PlotCanvasProps, 'onPoint'> & Pick<PlotProps, 'focusMs'> & { Canvas: Canvas; line: PlotLine }) {
   const { series } = canvas;
-  const [pointedMs, setPointedMs] = useState<number>();
-  const i = nearestValue(series.timesMs, line.values, pointedMs ?? Infinity);
+  const [pointed, setPointed] = useState<{ series: PlotSeries; i: number | undefined }>();
+  const i =
+    (pointed?.series === series ? pointed.i : undefined) ??
+    nearestValue(series.timesMs, line.values, focusMs);
   const description = useMemo(() => describe(series, line), [series, line]);
   return (
     <figure class="plot-row">
@@ -129,7 +163,9 @@ function PlotRow({
           {i === undefined ? (
             t('record.series.empty')
           ) : (
-            <Literal>{plotTimeText(series, series.timesMs[i] ?? 0)}</Literal>
+            <EntryLink to={line.links?.[i]}>
+              <Literal>{plotTimeText(series, series.timesMs[i] ?? 0)}</Literal>
+            </EntryLink>
           )}
         </span>
         {line.reference === undefined ? null : (
@@ -139,7 +175,7 @@ function PlotRow({
         )}
         <span class="hidden">{description}</span>
       </figcaption>
-      <Canvas {...canvas} onPoint={setPointedMs} />
+      <Canvas {...canvas} onPoint={(at) => setPointed({ series, i: at })} />
     </figure>
   );
 }

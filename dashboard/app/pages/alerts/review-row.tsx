@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { Button, LevelTag, Link, List, ListRow, Literal, Notice, Tag } from '../../design/index.ts';
+import { Sparkline } from '../../design/plot/sparkline.tsx';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
@@ -95,7 +96,12 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
                 key={alert.id + alertValueText(alert)}
                 title={<Literal>{alertValueText(alert)}</Literal>}
                 to={`${chartPath({ patient, grant: alert.grant })}/records/${alert.id}`}
-                detail={<EpisodeLines episodes={alert.episodes} />}
+                detail={
+                  <>
+                    <Sparkline course={alert.episodes[0]?.course} />
+                    <EpisodeLines episodes={alert.episodes} />
+                  </>
+                }
               >
                 <Tag>{t('urgent.review.brief')}</Tag>
               </ListRow>

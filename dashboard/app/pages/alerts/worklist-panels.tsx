@@ -2,6 +2,7 @@ import { calendarDay } from '#base';
 import './alerts.css';
 import type { ComponentChildren } from 'preact';
 import { LevelTag, Link, List, ListRow, Literal, Loading, Notice, Panel, Tag } from '../../design/index.ts';
+import { Sparkline } from '../../design/plot/sparkline.tsx';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { dateText, recentTimeText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -149,6 +150,7 @@ function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentCh
       detail={
         episodes.length > 0 ? (
           <>
+            <Sparkline course={episodes[0]?.course} />
             <EpisodeLines episodes={episodes} />
             <RepeatNote alert={alert} />
           </>

@@ -28,5 +28,7 @@ export function arrangeNews(rows: readonly NewsRow[], isForPatient: boolean): Ar
   return { instructions, others: [...hers, ...rest.slice(0, count)], folded: rest.slice(count) };
 }
 
+export const isChangedMedicine = (row: NewsRow): boolean => row.kind === 'medicine' && isByClinician(row);
+
 const isByClinician = ({ author, action }: NewsRow): boolean =>
   isClinicianKind(author.kind) && action !== 'imported';

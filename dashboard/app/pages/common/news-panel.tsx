@@ -22,7 +22,7 @@ import { call } from '../../worker/rpc/call.ts';
 import { MedicineDose, MedicineName } from '../record/medicine-line.tsx';
 import { CallResult } from './call-result.tsx';
 import { patientNameText } from './name-text.ts';
-import { arrangeNews } from './news-order.ts';
+import { arrangeNews, isChangedMedicine } from './news-order.ts';
 import { withOwnUnit } from '../record/measurements/other-units.ts';
 
 const RETRY_MS = 30_000;
@@ -35,34 +35,29 @@ interface NewsPanelProps {
   baseOf: (patient: string) => string;
   /** The ward's name, for a guardian's own home page. */
   name?: string;
-  /** Shown below the changes. */
-  advice?: ComponentChildren;
+  /** Leaves out what `ChangedMedicines` shows higher up on the page. */
+  areMedicinesAbove?: boolean;
   /** Further actions, at the end of the panel. */
   children?: ComponentChildren;
 }
 
 /** "Changed since you last looked". Changes stay until the reader marks them, because showing is not reading. */
-export function NewsPanel({ state, baseOf, name, advice, children }: NewsPanelProps) {
+export function NewsPanel({ state, baseOf, name, areMedicinesAbove = false, children }: NewsPanelProps) {
   const view = state.kind === 'ready' ? state.value : undefined;
   useEffect(() => {
     if (!view?.charts.some(({ gap }) => gap === 'failed')) return undefined;
     const timer = window.setTimeout(state.reload, RETRY_MS);
     return () => window.clearTimeout(timer);
   }, [view]);
+  const isRest = areMedicinesAbove && view !== undefined && medicinesIn(view).length > 0;
+  if (isRest && hasOnlyMedicines(view)) return null;
+  const title = t(isRest ? 'news.others' : 'news.title');
   const markSeen = view?.charts.some(({ gap }) => gap !== 'failed') ? (
-    <Button
-      kind="secondary"
-      onClick={() => void call('news.markSeen', view).then(state.reload, state.reload)}
-    >
-      {t('news.seen')}
-    </Button>
+    <MarkSeen view={view} onDone={state.reload} />
   ) : undefined;
   return (
     <OutdatedResult.Provider value={outdatedOf(state)}>
-      <Panel
-        title={name === undefined ? t('news.title') : t('ward.titled', { name, title: t('news.title') })}
-        icon="view"
-      >
+      <Panel title={name === undefined ? title : t('ward.titled', { name, title })} icon="view">
         <div class="stack">
           <CallResult state={state}>
             {({ charts, remaining, sinceMs }) => (
@@ -77,14 +72,17 @@ export function NewsPanel({ state, baseOf, name, advice, children }: NewsPanelPr
                 {charts.map((chart) => (
                   <ChartChanges
                     key={chart.patient}
-                    chart={chart}
+                    chart={
+                      isRest
+                        ? { ...chart, items: chart.items.filter((item) => !isChangedMedicine(item)) }
+                        : chart
+                    }
                     base={chart.grant ? `/doctor/shared/${chart.grant}` : baseOf(chart.patient)}
                   />
                 ))}
               </>
             )}
           </CallResult>
-          {advice}
           {markSeen || children ? (
             <div class="actions">
               {markSeen}
@@ -96,6 +94,63 @@ export function NewsPanel({ state, baseOf, name, advice, children }: NewsPanelPr
     </OutdatedResult.Provider>
   );
 }
+
+/** The medicines that clinicians have changed, in one line each. A patient's home page has them above her readings. */
+export function ChangedMedicines({ state, base }: { state: CallState<NewsView>; base: string }) {
+  if (state.kind !== 'ready') return null;
+  const items = medicinesIn(state.value);
+  return items.length === 0 ? null : (
+    <OutdatedResult.Provider value={outdatedOf(state)}>
+      <div class="news-medicines">
+        <Panel
+          title={t('news.medicines')}
+          icon="medication"
+          actions={
+            hasOnlyMedicines(state.value) ? <MarkSeen view={state.value} onDone={state.reload} /> : null
+          }
+        >
+          <List>
+            {items.map(({ id, medicine, phrase, author, timeMs }, i) => (
+              <ListRow
+                key={`${id} ${i}`}
+                to={`${base}/records/${id}`}
+                title={
+                  <>
+                    <Literal>{formatPhrase(medicine?.head ?? phrase[0])}</Literal>
+                    {medicine?.isTaken && medicine.dose !== '' ? (
+                      <>
+                        : <Literal>{formatPhrase(medicine.dose)}</Literal>
+                      </>
+                    ) : null}{' '}
+                    <span class="medicine-warning">{formatPhrase(medicine?.warning ?? '')}</span>{' '}
+                    <span class="list-detail">
+                      {formatPhrase(authorNamePhrase(author))} · <Time atMs={timeMs} />
+                    </span>
+                  </>
+                }
+              />
+            ))}
+          </List>
+        </Panel>
+      </div>
+    </OutdatedResult.Provider>
+  );
+}
+
+const medicinesIn = ({ charts }: NewsView): NewsRow[] =>
+  charts.flatMap(({ items }) => items.filter(isChangedMedicine));
+
+/** "Mark as seen" marks everything, so it stands with the medicines only if there is nothing else to read. */
+const hasOnlyMedicines = ({ charts }: NewsView): boolean =>
+  charts.every(
+    ({ items, omitted, gap }) => items.every(isChangedMedicine) && omitted === 0 && gap === undefined,
+  );
+
+const MarkSeen = ({ view, onDone }: { view: NewsView; onDone: () => void }) => (
+  <Button kind="secondary" onClick={() => void call('news.markSeen', view).then(onDone, onDone)}>
+    {t('news.seen')}
+  </Button>
+);
 
 function ChartChanges({
   chart: { patient, person, items, omitted, gap },

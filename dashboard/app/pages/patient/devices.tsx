@@ -9,12 +9,19 @@ import {
   Notice,
   PageLayout,
   Panel,
+  ResultFlags,
   Tag,
+  Time,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DeviceRow } from '../../worker/patient/devices.ts';
-import { categoryNames } from '../../i18n/clinical-names.ts';
+import type { DeviceReading } from '../../worker/patient/device-readings.ts';
+import { useReportedView } from '../../state/use-reported-view.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { inOwnUnit } from '../record/measurements/other-units.ts';
+import { deviceName } from './device-name.ts';
+import { categoryNames, measurementName } from '../../i18n/clinical-names.ts';
 import { dateText, minuteText, numberText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
@@ -36,6 +43,8 @@ export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;
   const state = useCall('patient.listDevices', { patient });
+  const readings = useCall('patient.listDeviceReadings', { patient });
+  useReportedView(chart.chartRef, readings);
   const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
   const isDoctor = chart.reader === 'doctor';
   const gateway = useCall('patient.getAppStatus', { patient });
@@ -56,18 +65,9 @@ export function Page({ parameters }: PageProps) {
     <PageLayout
       title={t('patient.devices.title')}
       lead={textFor(patient, 'patient.devices.lead')}
-      {...(isDoctor && { back: backToChart(chart) })}
+      back={backToChart(chart)}
     >
       <CommitNotice height={height} />
-      {isOffered.current ? (
-        <ConnectApp
-          key={`app ${patient}`}
-          patient={patient}
-          devices={state.kind === 'ready' ? state.value : []}
-          apps={apps ?? []}
-          onConnected={reload}
-        />
-      ) : null}
       {patient !== '' && state.kind === 'failed' && state.error.code === 'no-access' ? (
         <Notice text={t('patient.devices.not-allowed')} />
       ) : (
@@ -77,6 +77,7 @@ export function Page({ parameters }: PageProps) {
               {isOffered.current && apps === null ? (
                 <Notice tone="wait" text={t('apps.unreachable')} />
               ) : null}
+              {readings.kind === 'failed' ? <Notice tone="wait" text={t('patient.devices.unread')} /> : null}
               {devices.length === 0 ? (
                 <EmptyState title={t('patient.devices.empty')} text={t('patient.devices.empty.text')} />
               ) : (
@@ -87,6 +88,12 @@ export function Page({ parameters }: PageProps) {
                       patient={patient}
                       device={device}
                       app={apps?.find((one) => one.device === device.id)}
+                      reading={
+                        readings.kind === 'ready'
+                          ? readings.value.find((one) => one.device === device.id)
+                          : undefined
+                      }
+                      base={chart.base}
                       onExtended={state.reload}
                       onRevoke={() => ask(device.id)}
                     />
@@ -97,6 +104,15 @@ export function Page({ parameters }: PageProps) {
           )}
         </CallResult>
       )}
+      {isOffered.current ? (
+        <ConnectApp
+          key={`app ${patient}`}
+          patient={patient}
+          devices={state.kind === 'ready' ? state.value : []}
+          apps={apps ?? []}
+          onConnected={reload}
+        />
+      ) : null}
       {state.kind === 'failed' || gateway.kind === 'loading' ? null : (
         <EnrolDevice key={patient} patient={patient} onDone={state.reload} />
       )}
@@ -120,11 +136,13 @@ interface DeviceProps {
   patient: string;
   device: DeviceRow;
   app: AppStatus | undefined;
+  reading: DeviceReading | undefined;
+  base: string;
   onExtended: () => void;
   onRevoke: () => void;
 }
 
-function Device({ patient, device, app, onExtended, onRevoke }: DeviceProps) {
+function Device({ patient, device, app, reading, base, onExtended, onRevoke }: DeviceProps) {
   const { id, categories, months, registeredMs } = device;
   const extend = useAction('patient.extendDevice');
   const isActive = device.status === 'active';
@@ -134,8 +152,10 @@ function Device({ patient, device, app, onExtended, onRevoke }: DeviceProps) {
   return (
     <li>
       <span class="line-title">
-        {t(app ? `apps.name.${app.app}` : 'patient.devices.one')}{' '}
-        <Literal isCode>{`${id.slice(0, 4)} ${id.slice(4, 8)}`}</Literal>
+        <Literal>{deviceName(id, app ? [app.app] : reading?.sources)}</Literal>
+      </span>
+      <span class="line-facts">
+        <LastReading reading={reading} app={isActive ? app : undefined} base={base} />
       </span>
       <span class="line-facts">
         <Tag tone={status === 'active' ? 'good' : 'plain'}>
@@ -180,11 +200,35 @@ function Device({ patient, device, app, onExtended, onRevoke }: DeviceProps) {
   );
 }
 
+/** An app's gateway may know of a reading that has not reached the record yet. */
+function LastReading({ reading, app, base }: Pick<DeviceProps, 'reading' | 'app' | 'base'>) {
+  const last = reading?.last;
+  if (app && (last === undefined || (app.lastReadingMs ?? 0) > last.timeMs))
+    return <>{lastReadingText(app)}</>;
+  if (reading === undefined) return null;
+  if (last === undefined)
+    return (
+      <>
+        {reading.sentMs === null
+          ? t('apps.last.none')
+          : t('patient.devices.sent', { time: minuteText(reading.sentMs) })}
+      </>
+    );
+  return (
+    <span>
+      {t('patient.devices.last')}{' '}
+      <a href={`${base}/records/${last.record}`}>
+        {measurementName(last.code)} <Literal>{formatPhrase(inOwnUnit(last))}</Literal>
+      </a>{' '}
+      <ResultFlags flags={last.flags} /> · <Time atMs={last.timeMs} />
+    </span>
+  );
+}
+
 function AppFacts({ app }: { app: AppStatus }) {
   const refusal = REFUSALS.find((code) => code === app.refusal);
   return (
     <>
-      <span>{lastReadingText(app)}</span>
       {app.skipped === 0 ? null : <span>{t('apps.skipped', { number: numberText(app.skipped) })}</span>}
       {app.thinned === undefined ? null : (
         <span>

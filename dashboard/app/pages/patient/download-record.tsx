@@ -2,6 +2,7 @@ import { Button, PageLayout, Panel } from '../../design/index.ts';
 import { useState } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
 import type { PageProps } from '../../router/route.ts';
+import { backToChart, chartLocation } from '../record/chart-location.ts';
 import { Download } from './prepare-download.tsx';
 import { PrintableSummary } from './printable-summary.tsx';
 import { textFor } from './ward-text.ts';
@@ -13,7 +14,10 @@ export function Page({ parameters }: PageProps) {
   const [months, setMonths] = useState<readonly string[]>();
   if (months) return <PeriodPage {...{ patient, months }} onClose={() => setMonths(undefined)} />;
   return (
-    <PageLayout title={t(isShown ? 'patient.summary' : 'patient.download.title')}>
+    <PageLayout
+      title={t(isShown ? 'patient.summary' : 'patient.download.title')}
+      back={backToChart(chartLocation(parameters))}
+    >
       {isShown ? (
         <PrintableSummary patient={patient} onClose={() => setShown(false)} />
       ) : (

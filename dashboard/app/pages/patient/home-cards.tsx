@@ -3,8 +3,16 @@ import '../record/record.css';
 import './home.css';
 import { Fragment, type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ResultFlag } from '#client/clinical';
-import { GapNotice, Icon, Link, List, ListRow, Literal, Loading, Panel } from '../../design/index.ts';
+import {
+  GapNotice,
+  Icon,
+  LeftOutNotice,
+  List,
+  ListRow,
+  Literal,
+  Loading,
+  Panel,
+} from '../../design/index.ts';
 import { patientBase } from '../../router/profile-paths.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
 import { useReportedView } from '../../state/use-reported-view.ts';
@@ -20,18 +28,20 @@ import { personNameText } from '../common/name-text.ts';
 import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
 import { KeyInformationSections } from '../record/key-information.tsx';
 import { CardUses } from '../team/card-uses.tsx';
-import { NewsPanel } from '../common/news-panel.tsx';
+import { ChangedMedicines, NewsPanel } from '../common/news-panel.tsx';
 import { KeyHelp } from '../record/key-helpers.tsx';
-import { useLatest } from '../record/measurements/use-latest.ts';
+import { LatestCoverage } from '../record/measurements/latest-coverage.tsx';
+import { useLatest, type Latest } from '../record/measurements/use-latest.ts';
+import { Vitals } from '../record/measurements/vitals.tsx';
 import { ClosureNotice, ClosureStatus } from './closure-notice.tsx';
-import { HomeMeasurements } from './home-measurements.tsx';
+import { HomeTopics } from './home-topics.tsx';
 import { ProfileTasks } from './profile-tasks.tsx';
 
 export interface CardsProps {
   ward: string;
   view: PatientHome;
   alerts: CallState<PatientAlerts>;
-  /** Shown right after the changes. */
+  /** Shown right after the readings. */
   children: ComponentChildren;
 }
 
@@ -69,21 +79,28 @@ function Cards({
   };
   const cards =
     latest.kind === 'failed' && isLockedOut(latest) ? { ...latest, reload: reloadRecord } : keyInformation;
-  const advice = alerts.kind === 'ready' ? <SeenAdvice patient={ward} alerts={alerts.value.alerts} /> : null;
   const hasChanges = news.kind === 'ready' && news.value.charts.some(({ items }) => items.length > 0);
-  // The changes come first, and must not push the cards away under a finger.
+  // Changed medicines come first, and must not push the cards away under a finger.
   if (news.kind === 'loading') return <Loading step={undefined} />;
   return (
     <>
-      {cards.kind === 'failed' && !hasChanges ? (
-        advice
-      ) : (
-        <NewsPanel state={news} baseOf={() => base} advice={advice}>
-          <Link to={`${base}/accesses`}>{t('news.accesses')}</Link>
-        </NewsPanel>
+      {alerts.kind === 'ready' ? (
+        <div class="home-advice">
+          <SeenAdvice patient={ward} alerts={alerts.value.alerts} />
+        </div>
+      ) : null}
+      <ChangedMedicines state={news} base={base} />
+      {cards.kind === 'failed' && latest.kind !== 'ready' ? null : (
+        <Readings latest={measurements} base={base} />
       )}
-      {ward === '' ? <Dependants /> : null}
       {children}
+      <div class="grid">
+        <HomeTopics ward={ward} results={latest.kind === 'ready' ? latest.value.results : []} />
+        {cards.kind === 'failed' && !hasChanges ? null : (
+          <NewsPanel state={news} baseOf={() => base} areMedicinesAbove />
+        )}
+      </div>
+      {ward === '' ? <Dependants /> : null}
       {ward === '' ? <CardUses /> : null}
       <GapNotice proof={facts?.proof ?? null} keyHelp={<KeyHelp patient={ward} />} />
       {ward === '' && !hasClosureNotice ? (
@@ -106,20 +123,27 @@ function Cards({
                 />
               )}
             </div>
-            <FoldedOnPhone
-              title={
-                latest.kind === 'ready'
-                  ? valuesTitle([...latest.value.vitals, ...latest.value.results])
-                  : undefined
-              }
-            >
-              <HomeMeasurements base={base} latest={measurements} />
-            </FoldedOnPhone>
           </div>
         )}
       </CallResult>
       <AlertPanels state={alerts} patient={ward} only="rest" />
     </>
+  );
+}
+
+function Readings({ latest, base }: { latest: Latest; base: string }) {
+  return (
+    <div class="stack home-readings">
+      <CallResult state={latest.state}>
+        {(view) => (
+          <>
+            <LeftOutNotice proof={view.proof} />
+            <Vitals view={view} base={base} mayAdd />
+            {latest.wider?.kind === 'failed' ? <LatestCoverage latest={latest} view={view} /> : null}
+          </>
+        )}
+      </CallResult>
+    </div>
   );
 }
 
@@ -145,23 +169,15 @@ function Lists({
   );
 }
 
-function valuesTitle(values: readonly { flags: readonly ResultFlag[] }[]): string {
-  const title = t('patient.home.values');
-  const number = values.filter(({ flags }) => flags.length > 0).length;
-  return number === 0 ? title : t('patient.home.values.flagged', { title, number });
-}
-
-/** Cards that a narrow screen shows only on request, unless they have no `title`. Wide screens and print always show them. */
-function FoldedOnPhone({ title, children }: { title: string | undefined; children: ComponentChildren }) {
+/** Cards that a narrow screen shows only on request. Wide screens and print always show them. */
+function FoldedOnPhone({ title, children }: { title: string; children: ComponentChildren }) {
   const [isOpen, setOpen] = useState(false);
   return (
     <div class="home-fold">
-      {title === undefined ? null : (
-        <button type="button" class="panel" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-          {title}
-          <Icon name="next" />
-        </button>
-      )}
+      <button type="button" class="panel" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        {title}
+        <Icon name="next" />
+      </button>
       {children}
     </div>
   );

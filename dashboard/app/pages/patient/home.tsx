@@ -55,18 +55,8 @@ function Home({ ward, title, children }: { ward: string; title: string; children
   const home = useCall('patient.getPatientHome', { patient: ward });
   const alerts = useCall('chart.getPatientAlerts', { patient: ward });
   const base = patientBase(ward);
-  const actions = (
-    <>
-      <Link to={`${base}/records?form=reading`} kind="secondary" icon="add">
-        {t('entry.reading.title')}
-      </Link>
-      <Link to={`${base}/records`} kind="primary">
-        {t('patient.home.records')}
-      </Link>
-    </>
-  );
   return (
-    <PageLayout title={title} lead={textFor(ward, 'patient.home.lead')} isWide actions={actions}>
+    <PageLayout title={title} isWide>
       <AlertPanels state={alerts} patient={ward} only="open" />
       {children}
       <CallResult state={home}>

@@ -1,8 +1,7 @@
-import { Link, PageLayout } from '../../design/index.ts';
+import { Link, MenuButton, PageLayout } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { t } from '../../i18n/translate.ts';
 import { AddMenu } from '../entry/add-menu.tsx';
-import { PrintButton } from '../record/receipts.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation, showsBanner } from '../record/chart-location.ts';
 import { LateEntriesNotice } from '../sharing/late-entries.tsx';
@@ -23,7 +22,16 @@ export function Page({ parameters }: PageProps) {
       <Link to={`${chart.base}/sharing/new`} kind="secondary" icon="share">
         {t('doctor.patient.delegate')}
       </Link>
-      <PrintButton />
+      <MenuButton
+        kind="secondary"
+        items={[
+          { label: t('patient.devices.title'), icon: 'device', to: `${chart.base}/devices` },
+          { label: t('patient.download.title'), icon: 'download', to: `${chart.base}/download` },
+          { label: t('patient.records.print'), icon: 'print', onSelect: () => window.print() },
+        ]}
+      >
+        {t('record.more')}
+      </MenuButton>
       <AddMenu chart={chart} />
     </>
   );

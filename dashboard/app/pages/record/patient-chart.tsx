@@ -146,12 +146,16 @@ function newestBanner(
 }
 
 /** The chart's tabs, in order. */
-function tabNames({ categories, isSummary, tabs = [] }: PatientChartProps): { id: string; label: string }[] {
-  const kind = (id: string) =>
-    isSummary || categories?.includes(id) === false ? [] : [{ id, label: categoryName(id) }];
+function tabNames({
+  categories,
+  isSummary,
+  tabs = [],
+}: PatientChartProps): Parameters<typeof TabList>[0]['tabs'] {
+  const kind = (id: string, shortLabel?: string) =>
+    isSummary || categories?.includes(id) === false ? [] : [{ id, label: categoryName(id), shortLabel }];
   return [
-    { id: 'holds', label: t('record.holds') },
-    ...kind('laboratory'),
+    { id: 'holds', label: t('record.holds'), shortLabel: t('record.holds.short') },
+    ...kind('laboratory', t('record.results.short')),
     { id: 'timeline', label: t('record.timeline') },
     ...kind('document'),
     ...tabs,
@@ -315,6 +319,7 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
     .filter((one) => !isOnlyCounts(one))
     .filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1 || !showsBanner(chart));
   const isShared = reader === 'colleague';
+  const isForClinician = reader === 'doctor' || isShared;
   const note = useCall('record.recordView', { ...chartRef, record: lastNote ?? '' }, lastNote !== undefined);
   const view = latest.state.kind === 'ready' ? latest.state.value : undefined;
   const isUnshared = (list: 'vitals' | 'results'): boolean =>
@@ -340,7 +345,9 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
       <ResultLetters letters={keyInformation.resultLetters} base={base} />
       <LatestCoverage latest={latest} view={view} isFoldedElsewhere />
       <div class="overview-panels">
-        {view.observations && <ObservationTable {...view.observations} latest={view.vitals} base={base} />}
+        {view.observations && isForClinician && (
+          <ObservationTable {...view.observations} latest={view.vitals} base={base} />
+        )}
         {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}
         {isShared ? null : (
           <OutdatedResult.Provider value={outdatedOf(appointments)}>
@@ -352,7 +359,7 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
     </OutdatedResult.Provider>
   );
   return (
-    <div class={reader === 'doctor' || isShared ? 'stack is-for-clinician' : 'stack'}>
+    <div class={isForClinician ? 'stack is-for-clinician' : 'stack'}>
       <ChartKeyInformation
         {...{ chart, vitals, results }}
         view={keyInformation}

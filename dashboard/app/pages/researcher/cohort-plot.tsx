@@ -1,6 +1,7 @@
 import { useMemo, useState } from 'preact/hooks';
-import { Plot, SelectField, type PlotSeries } from '../../design/index.ts';
-import { withUnit } from '../../design/plot/plot-series.ts';
+import { SelectField } from '../../design/index.ts';
+import { Plot } from '../../design/plot/plot.tsx';
+import { withUnit, type PlotSeries } from '../../design/plot/plot-series.ts';
 import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import type { OutputOf } from '../../worker/calls.ts';

@@ -114,6 +114,7 @@ export const patientCalls = {
   'patient.endEmergencyAsPatient': emergency.endEmergencyAsPatient,
   'patient.listDevices': lazyCall(devices, (module) => module.listDevices),
   'patient.createDeviceInvitation': lazyCall(devices, (module) => module.createDeviceInvitation),
+  'patient.listDeviceReadings': lazyCall(devices, (module) => module.listDeviceReadings),
   'patient.completeDeviceEnrolment': lazyCall(devices, (module) => module.completeDeviceEnrolment),
   'patient.getAppStatus': lazyCall(devices, (module) => module.getAppStatus),
   'patient.connectApp': lazyCall(devices, (module) => module.connectApp),

@@ -16,6 +16,7 @@ import { blockTimeAt } from '../block-times.ts';
 import { ownChartAccess, patientChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { parseHexId } from '../directory.ts';
 import type { WriteTarget } from '../record/resolve-access.ts';
+import { readDevices, type DeviceReading } from './device-readings.ts';
 
 export interface DeviceRow {
   id: string;
@@ -70,6 +71,11 @@ export async function listDevices(context: WorkerContext, whose?: WriteTarget): 
     };
   });
 }
+
+export const listDeviceReadings = async (
+  context: WorkerContext,
+  whose?: WriteTarget,
+): Promise<DeviceReading[]> => await readDevices(await requireDeviceAccess(context, whose));
 
 /** Creates a code to pass to the device by hand or camera. It is valid for half an hour. */
 export async function createDeviceInvitation(

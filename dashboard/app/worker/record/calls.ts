@@ -25,6 +25,10 @@ const getTrend = lazyCall(
   () => import('./measurements/trend.ts'),
   (module) => module.getTrend,
 );
+const getReadingCourse = lazyCall(
+  () => import('./measurements/reading-course.ts'),
+  (module) => module.getReadingCourse,
+);
 const unreadable = () => import('./unreadable-entries.ts');
 const views = () => import('./record-view.ts');
 
@@ -66,6 +70,15 @@ export const recordCalls = {
   'record.encryptedView': reading(lazyCall(views, (module) => module.encryptedView)),
   /** The earlier results of the tests in one record. */
   'record.getTrend': reading((chart, input: { record: string }) => getTrend(allowingGaps(chart), input)),
+  'record.getReadingCourse': reading((chart, input: Parameters<typeof getReadingCourse>[1]) =>
+    getReadingCourse(allowingGaps(chart), input),
+  ),
+  'record.getPlottedMedicines': reading(
+    lazyCall(
+      () => import('./measurements/plotted-medicines.ts'),
+      (module) => module.getPlottedMedicines,
+    ),
+  ),
   'record.getResultTable': reading((chart, input: { isWhole: boolean }) =>
     getResultTable(allowingGaps(chart), input),
   ),

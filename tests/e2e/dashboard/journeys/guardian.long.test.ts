@@ -145,7 +145,8 @@ describe('a guardian', () => {
     await navigateAndWait(hers, '/patient');
     await navigateAndWait(hers, '/patient/profiles');
     await activate(wards.getByRole('link', { name: uiText('profile.open') }));
-    await activate(hers.getByRole('link', { name: uiText('patient.home.records') }));
+    await hers.waitForURL(/\/wards\//);
+    await activate(hers.locator('.menu').getByRole('link', { name: uiText('shell.menu.record') }));
     await hers.getByRole('heading', { level: 1, name: uiText('ward.patient.records.title') }).waitFor();
     await hers
       .getByRole('link', { name: /blood pressure/i })

@@ -115,7 +115,7 @@ describe('a lost phone', () => {
     await press(page, uiText('public.recover.action'));
     code = await replaceKeysInBrowser(page, 'maria', NEW_PASSPHRASE);
     await press(page, uiText('design.continue'));
-    await activate(page.getByRole('link', { name: uiText('patient.home.records') }));
+    await activate(page.locator('.menu').getByRole('link', { name: uiText('shell.menu.record') }));
     await page.getByRole('link', { name: /Blood pressure\s*128\/82/ }).waitFor();
     await page.context().close();
   });
@@ -181,7 +181,7 @@ describe('a lost phone', () => {
     await press(page, uiText('account.passphrase.action'));
     await page.getByText(uiText('account.passphrase.changed')).waitFor();
     await press(page, uiText('design.continue'));
-    await page.getByText(uiText('patient.home.lead')).waitFor();
+    await page.getByRole('heading', { level: 1, name: uiText('patient.home.hello.unnamed') }).waitFor();
     // The patient can sign again, but cannot open what was encrypted to the lost keys. The page says whom to
     // ask.
     const failure = page.locator('main .failure').first();
@@ -231,7 +231,11 @@ describe('a lost phone', () => {
 
     await of(owner).getByText(uiText('sealed.open')).waitFor();
     await activate(of(owner).getByRole('link', { name: uiText('sealed.home') }));
-    await activate(of(owner).getByRole('link', { name: uiText('patient.home.records') }));
+    await activate(
+      of(owner)
+        .locator('.menu')
+        .getByRole('link', { name: uiText('shell.menu.record') }),
+    );
     await of(owner)
       .getByRole('link', { name: /Blood pressure\s*128\/82/ })
       .waitFor();

@@ -7,12 +7,12 @@ import {
   CopyCode,
   Form,
   FormWizard,
-  Plot,
   QrCode,
   Table,
   Tabs,
   TextField,
 } from '../../../../dashboard/app/design/index.ts';
+import { Plot } from '../../../../dashboard/app/design/plot/plot.tsx';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { openReplaceKeysPage } from '../../../../dashboard/app/pages/account/pending-replacement.ts';
 import { Page as ReplaceKeys } from '../../../../dashboard/app/pages/account/replace-keys.tsx';

@@ -156,9 +156,17 @@ it('a share is extended only to a later day', async () => {
   expect(onDone).toHaveBeenCalledOnce();
 });
 
-it('the trends can be printed, with the dates of their period', async () => {
+it('the trends can be printed with their period, mark a new dose and lead to each entry', async () => {
   const spanMs = [Date.parse('2024-03-01T12:00'), Date.parse('2024-03-15T12:00')];
-  const line = { code: '8867-4', usual: null, values: [70], isEntered: null, bounds: [0], levels: [0] };
+  const line = {
+    code: '8867-4',
+    usual: null,
+    values: [70],
+    isEntered: null,
+    bounds: [0],
+    levels: [0],
+    records: { ids: ['ab'], indexes: [0] },
+  };
   worker.answer('record.loadSeriesPlots', {
     banner: {
       name: '',
@@ -176,6 +184,8 @@ it('the trends can be printed, with the dates of their period', async () => {
     ],
     proof: {},
   });
+  const change = { kind: 'changed', name: 'Metoprolol', dose: 'Two daily', record: 'cd', timeMs: spanMs[1] };
+  worker.answer('record.getPlottedMedicines', { marks: [change], isPartial: false, sections: [], gap: null });
   vi.stubGlobal('print', vi.fn());
   onTestFinished(() => void vi.unstubAllGlobals());
   await signIn();
@@ -183,4 +193,11 @@ it('the trends can be printed, with the dates of their period', async () => {
   await press(button('Print'));
   expect(window.print).toHaveBeenCalledOnce();
   expect(textOf()).toMatch(/From 0?1.Mar.2024 to 15.Mar.2024/);
+  await press('Show as table');
+  const target = (selector: string) => document.querySelector(`${selector} a`)?.getAttribute('href');
+  expect([target('.plot tbody'), target('.plot-events')]).toEqual([
+    '/patient/records/ab',
+    '/patient/records/cd',
+  ]);
+  expect(textOf()).toContain('Dose changed: Metoprolol, Two daily');
 });

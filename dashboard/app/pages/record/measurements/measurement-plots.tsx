@@ -1,41 +1,83 @@
+import { DAY_MS } from '#base';
 import { GLUCOSE, hasReferenceRange, unitText, vitalSignOf, type VitalSign } from '#client/clinical';
 import { useMemo } from 'preact/hooks';
-import { Chips, Notice, Panel, Plot, type PlotSeries } from '../../../design/index.ts';
+import { Chips, Notice, Panel } from '../../../design/index.ts';
+import { Plot } from '../../../design/plot/plot.tsx';
+import { sharedSpan, type PlotSeries } from '../../../design/plot/plot-series.ts';
+import { navigate } from '../../../router/location.ts';
+import { useCall } from '../../../state/use-call.ts';
 import type { SeriesView } from '../../../worker/record/measurements/series.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { currentLocale, listText } from '../../../i18n/locale.ts';
 import { language, t } from '../../../i18n/translate.ts';
+import type { ChartLocation } from '../chart-location.ts';
+import { KeyInformationSections } from '../key-information.tsx';
+import { medicineEventsOf } from './medicine-marks.tsx';
 import { displayScale, unitChoices } from './display-scale.ts';
 import { isInOtherUnit } from './other-units.ts';
 import { SummaryLine } from './summary-line.tsx';
 import { ownUnits } from '../../../state/own-units.ts';
 import { rememberUnits } from '../../../state/remember-units.ts';
 
-/** Vital signs or laboratory tests, stacked on one time axis. */
-export function MeasurementPlots({ found }: { found: readonly SeriesView[] }) {
-  const series = useMemo(() => found.map(toPlotSeries), [found, language.value, ownUnits.value]);
+/** Tests are repeated irregularly, so their line breaks only where a yearly one was missed. */
+const TEST_GAP_MS_MIN = 1.5 * 366 * DAY_MS;
+
+interface MeasurementPlotsProps {
+  found: readonly SeriesView[];
+  chart: ChartLocation;
+  /** The time of the value that the page is about. */
+  focusMs?: number | undefined;
+  /** Opens the earlier versions of medicines, so that every change of dose is marked. */
+  withVersions?: boolean;
+}
+
+/** Vital signs or laboratory tests, stacked on one time axis with the changes of medicines. The current ones follow. */
+export function MeasurementPlots(props: MeasurementPlotsProps) {
+  return props.found.length === 0 ? null : <Plots {...props} />;
+}
+
+function Plots({ found, chart: { chartRef, base }, focusMs, withVersions = false }: MeasurementPlotsProps) {
+  const series = useMemo(
+    () => found.map((plot) => toPlotSeries(plot, base)),
+    [found, base, language.value, ownUnits.value],
+  );
+  const [firstMs] = sharedSpan(series);
+  // A whole day keeps the call's input the same while the period moves with the clock.
+  const fromMs = new Date(firstMs).setHours(0, 0, 0, 0);
+  const state = useCall('record.getPlottedMedicines', { ...chartRef, fromMs, withVersions });
+  const medicines = state.kind === 'ready' ? state.value : undefined;
   const doubted = found.reduce((sum, one) => sum + one.doubted, 0);
   const mixed = series.filter((_, i) => found[i]?.hasOtherPatient).map(({ label }) => label);
   const signs = found
     .flatMap(({ code }) => vitalSignOf(code) ?? [])
     .filter((sign) => unitChoices(sign).length > 1);
-  if (found.length === 0) return null;
   return (
-    <Panel>
-      {mixed.length === 0 ? null : (
-        <Notice tone="wait" title={t('record.series.other-patient')} text={listText(mixed)} />
-      )}
-      {signs.length === 0 ? null : (
-        <div class="actions">
-          {signs.map((sign) => (
-            <UnitChips key={sign.code} sign={sign} />
-          ))}
-        </div>
-      )}
-      <Plot series={series} />
-      {doubted === 0 ? null : <p class="soft small">{t('record.series.doubted', { count: doubted })}</p>}
-    </Panel>
+    <>
+      <Panel>
+        {mixed.length === 0 ? null : (
+          <Notice tone="wait" title={t('record.series.other-patient')} text={listText(mixed)} />
+        )}
+        {signs.length === 0 ? null : (
+          <div class="actions">
+            {signs.map((sign) => (
+              <UnitChips key={sign.code} sign={sign} />
+            ))}
+          </div>
+        )}
+        <Plot
+          series={series}
+          events={medicineEventsOf(medicines?.marks ?? [], firstMs, base)}
+          focusMs={focusMs}
+          onFollow={navigate}
+        />
+        {state.kind === 'failed' || medicines?.isPartial ? (
+          <p class="soft small">{t('record.marks.partial')}</p>
+        ) : null}
+        {doubted === 0 ? null : <p class="soft small">{t('record.series.doubted', { count: doubted })}</p>}
+      </Panel>
+      {medicines && <KeyInformationSections sections={medicines.sections} gap={medicines.gap} base={base} />}
+    </>
   );
 }
 
@@ -65,7 +107,7 @@ function inChosenUnit(plot: SeriesView): SeriesView {
   return { ...plot, unit, lines };
 }
 
-function toPlotSeries(plot: SeriesView): PlotSeries {
+function toPlotSeries(plot: SeriesView, base: string): PlotSeries {
   const { code, name, unit, spanMs, timesMs, lines } = inChosenUnit(plot);
   const label = name === null ? measurementName(code) : formatPhrase(name);
   return {
@@ -74,17 +116,22 @@ function toPlotSeries(plot: SeriesView): PlotSeries {
     unit: currentLocale().unit(unit),
     label,
     summary: <SummaryLine plot={plot} />,
-    // Laboratory results are sporadic, so the line is drawn across gaps.
-    ...(name === null ? {} : { gapMs: Infinity, isByDay: true }),
+    ...(name === null ? {} : { gapMsMin: TEST_GAP_MS_MIN, isByDay: true }),
     lines: lines.map((line) => ({
       label: name === null ? measurementName(line.code) : label,
       values: line.values,
       bounds: line.bounds,
       levels: line.levels,
+      links: linksOf(line.records, base),
       ...(line.isEntered === null ? {} : { isEntered: line.isEntered }),
       ...(line.usual === null || !hasReferenceRange(line.code)
         ? {}
         : { reference: { low: line.usual[0], high: line.usual[1] } }),
     })),
   };
+}
+
+function linksOf({ ids, indexes }: SeriesView['lines'][number]['records'], base: string): string[] {
+  const links = ids.map((id) => id && `${base}/records/${id}`);
+  return Array.from(indexes, (i) => links[i] ?? '');
 }

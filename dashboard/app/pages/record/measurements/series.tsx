@@ -6,7 +6,6 @@ import { useCall } from '../../../state/use-call.ts';
 import { useReportedView } from '../../../state/use-reported-view.ts';
 import { useWatchedChart } from '../../../state/use-watched-chart.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
-import { dateText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { SeriesPage } from '../../../worker/record/measurements/series.ts';
 import { MeasurementPlots } from './measurement-plots.tsx';
@@ -97,16 +96,8 @@ function Results({
           ) : null}
         </EmptyState>
       )}
-      {found.length > 0 ? <PrintedPeriod found={found} /> : null}
-      <MeasurementPlots found={found} />
+      <MeasurementPlots found={found} chart={chart} withVersions />
       <ProofStatus {...proof} />
     </>
   );
-}
-
-/** Stands in for the period's buttons on paper. */
-function PrintedPeriod({ found }: Pick<SeriesPage, 'found'>) {
-  const ends = found.flatMap(({ spanMs }) => spanMs);
-  const dates = { first: dateText(Math.min(...ends)), last: dateText(Math.max(...ends)) };
-  return <p class="print-only">{t('record.series.printed', dates)}</p>;
 }

@@ -1,4 +1,5 @@
-import { Link, Literal, Panel, Table } from '../../../design/index.ts';
+import { useState } from 'preact/hooks';
+import { Button, Link, Literal, Panel, Table } from '../../../design/index.ts';
 import { useCall } from '../../../state/use-call.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
@@ -10,14 +11,20 @@ import { UncheckedList } from './unchecked-list.tsx';
 import type { ChartLocation } from '../chart-location.ts';
 import { PrintButton } from '../receipts.tsx';
 
-/** Plots the history of each test in a record. Tests with only one result are omitted. */
-export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocation; record: string }) {
+interface TrendProps {
+  chart: ChartLocation;
+  record: string;
+}
+
+/** Plots the course of each test or vital sign in an entry. One with a single value is omitted. */
+export function Trend({ chart, record }: TrendProps) {
+  const { chartRef, base } = chart;
   const state = useCall('record.getTrend', { ...chartRef, record });
   return (
     <CallResult state={state}>
       {({ sign, found, hasOtherRanges, histories, isComplete }) => (
         <>
-          <MeasurementPlots found={found} />
+          <MeasurementPlots found={found} chart={chart} />
           {hasOtherRanges && found.length > 0 ? <p class="soft small">{t('record.results.band')}</p> : null}
           {histories.map((history, i) => (
             <History key={i} history={history} base={base} />
@@ -29,10 +36,36 @@ export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocat
             </div>
           )}
           {sign === '' ? null : (
-            <p>
-              <Link to={`${base}/series/${sign}`}>{t('record.results.sign')}</Link>
-            </p>
+            <>
+              {found.length === 0 ? <SignCourse key={record} chart={chart} record={record} /> : null}
+              <p class="no-print">
+                <Link to={`${base}/series/${sign}`}>{t('record.results.sign')}</Link>
+              </p>
+            </>
           )}
+        </>
+      )}
+    </CallResult>
+  );
+}
+
+/** A vital sign among the readings before and after it. */
+function SignCourse({ chart, record }: TrendProps) {
+  const [isRequested, setRequested] = useState(false);
+  const state = useCall('record.getReadingCourse', { ...chart.chartRef, record, isRequested });
+  return (
+    <CallResult state={state}>
+      {({ found, focusMs, isOnRequest, isComplete }) => (
+        <>
+          <MeasurementPlots {...{ found, chart, focusMs }} withVersions />
+          {isComplete ? null : <p>{t('record.list.incomplete')}</p>}
+          {isOnRequest ? (
+            <div class="actions no-print">
+              <Button kind="secondary" icon="trend" onClick={() => setRequested(true)}>
+                {t('record.course.open')}
+              </Button>
+            </div>
+          ) : null}
         </>
       )}
     </CallResult>

@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
 import { HEIGHT } from '#client/clinical';
 import { Icon, Link, Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
+import { Sparkline } from '../../../design/plot/sparkline.tsx';
 import type { LatestView } from '../../../worker/record/measurements/latest.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
@@ -17,7 +18,7 @@ import { UncheckedList } from './unchecked-list.tsx';
 import { ValueDetails } from './value-details.tsx';
 import { inOwnUnit } from './other-units.ts';
 
-/** The strip of latest vital signs, each of which leads to its trend. */
+/** The strip of latest vital signs, each with its course and a link to its trend. */
 export function Vitals(props: {
   view: LatestView;
   /** The path of the series pages. */
@@ -74,6 +75,7 @@ function Vital({ vital, all, base }: { vital: VitalView; all: readonly VitalView
         <UncheckedNote reason={vital.unchecked} />
       </span>
       <ValueDetails of={vital.details} />
+      <Sparkline course={vital.course} />
       <span class="soft">
         <ReadingTime reading={vital} isDayOnly={isOld(vital)} />{' '}
         {origin === 'sensed' ? (

@@ -20,6 +20,7 @@ import {
 } from '#client/sdk';
 import { cachedRecordView } from '../../cache/record-view-cache.ts';
 import type { WorkerContext } from '../../rpc/context.ts';
+import { fetchedScript } from '../../rpc/lazy-call.ts';
 import { chartOf, type ChartAccess } from '../chart-access.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import { openDocumentReports } from '../document-reports.ts';
@@ -107,11 +108,11 @@ async function latestOf(
     (!streams ||
       timeMs >= streams.gaplessFromMs ||
       !readings.some(({ recordId }) => streams.ids.has(recordId)));
+  const series = seriesOf(records.map(toSeriesRecord), displayContext);
+  const vitals = withBodyMassIndex(latestVitals(series, isGapless), displayContext.birthDate);
+  const { withCourses } = await fetchedScript(import('./strip-courses.ts'));
   const view = {
-    vitals: withBodyMassIndex(
-      latestVitals(seriesOf(records.map(toSeriesRecord), displayContext), isGapless),
-      displayContext.birthDate,
-    ),
+    vitals: withCourses(vitals, series, isGapless),
     results: labResultViews(records, displayContext, isGapless),
     observations: await observationsOf(chart, reading, months, displayContext),
     periods: {

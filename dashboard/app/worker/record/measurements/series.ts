@@ -38,6 +38,8 @@ export interface SeriesView {
     bounds: Int8Array;
     /** 1 where a value is out of range, 2 where it is urgent. */
     levels: Uint8Array;
+    /** The hex ids of the values' records, and for each value its index among them. */
+    records: { ids: string[]; indexes: Uint32Array };
   }[];
   /** One for each line, on a vital sign's own page. */
   summaries?: (SeriesSummary | undefined)[];
@@ -115,10 +117,18 @@ function plotOf(group: readonly Series[], { fromMs, toMs }: { fromMs?: number; t
         levelOf(row[i]?.flags.includes('implausible') === false ? row[i].outside : []),
       ),
       isEntered: Uint8Array.from(rows, (row) => (row[i]?.origin === 'entered' ? 1 : 0)),
+      records: indexed(rows.map((row) => row[i]?.recordId ?? '')),
     })),
     doubted: rows.filter((row) => row.some((reading) => (reading?.flags.length ?? 0) > 0)).length,
     hasOtherPatient: rows.some((row) => row.some((reading) => reading?.mayBeOtherPatient)),
   };
+}
+
+/** A wearable's record holds hundreds of values, so each id crosses to the page only once. */
+function indexed(all: readonly string[]): SeriesView['lines'][number]['records'] {
+  const ids = [...new Set(all)];
+  const places = new Map(ids.map((id, i) => [id, i]));
+  return { ids, indexes: Uint32Array.from(all, (id) => places.get(id) ?? 0) };
 }
 
 const sideOf = (bound: SeriesReading['bound']): number => (bound === undefined ? 0 : bound === '<' ? -1 : 1);
@@ -149,6 +159,7 @@ export function labResultPlot(
         isEntered: null,
         bounds: Int8Array.from(numbers, ({ bound }) => sideOf(bound)),
         levels: Uint8Array.from(numbers, ({ flags }) => levelOf(flags)),
+        records: indexed(numbers.map(({ recordId }) => recordId)),
       },
     ],
     doubted: 0,

@@ -10,6 +10,7 @@ import {
   readingDetails,
   seriesOf,
   seriesWithCode,
+  type Course,
   type LatestValue,
   type Phrase,
   type ResultFlag,
@@ -48,6 +49,8 @@ export interface VitalView extends ReadingView {
   /** The number of later readings that were rejected as doubtful. */
   doubted: number;
   previous?: ReadingView;
+  /** The readings that lead up to it, from records that are open anyway. */
+  course?: Course | undefined;
   /** For a weight: the body mass index, and the height from which it was calculated. */
   bmi?: { value: number; height: ReadingView };
 }

@@ -1,0 +1,39 @@
+import { Fragment } from 'preact';
+import { Literal } from '../../../design/index.ts';
+import type { PlotEvent } from '../../../design/plot/plot-series.ts';
+import { formatPhrase } from '../../../i18n/format-phrase.ts';
+import { dateText } from '../../../i18n/format.ts';
+import { listText } from '../../../i18n/locale.ts';
+import { t } from '../../../i18n/translate.ts';
+import type { MedicineMark } from '../../../worker/record/measurements/plotted-medicines.ts';
+
+/**
+ * One event for each day on which medicines changed, with links to their entries.
+ * @param firstMs the start of the time axis. A change earlier on that day is drawn there.
+ */
+export const medicineEventsOf = (
+  marks: readonly MedicineMark[],
+  firstMs: number,
+  base: string,
+): PlotEvent[] =>
+  Array.from(
+    Map.groupBy(marks, ({ timeMs }) => dateText(timeMs)),
+    ([day, same]) => ({
+      timeMs: Math.max(firstMs, same[0]?.timeMs ?? 0),
+      description: (
+        <>
+          <Literal>{day}</Literal>
+          {same.map(({ kind, name, dose, record }, i) => (
+            <Fragment key={i}>
+              {' · '}
+              <a href={`${base}/records/${record}`}>
+                {t(`record.marks.${kind}`, {
+                  medicine: listText([name, dose].map((part) => formatPhrase(part)).filter(Boolean)),
+                })}
+              </a>
+            </Fragment>
+          ))}
+        </>
+      ),
+    }),
+  );

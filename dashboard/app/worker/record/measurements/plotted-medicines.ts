@@ -1,0 +1,111 @@
+/** The medicines that accompany a plot: the current list, and the days on which one started, changed or stopped. */
+import { DAY_MS } from '#base';
+import { toHex } from '#crypto';
+import { changeOf, medicineEvents, type MedicineEvent } from '#client/clinical';
+import {
+  buildDisplayContext,
+  isReplaced,
+  parseRecordResource,
+  tolerateFailure,
+  type OpenedRecord,
+} from '#client/sdk';
+import type { ChartAccess } from '../chart-access.ts';
+import { openedRecordCache, recordById } from '../find-and-open.ts';
+import { loadKeyInformation, patientIdentity, type KeyInformationView } from '../key-information.ts';
+
+/** How far back the versions of one entry are followed. */
+const VERSIONS_MAX = 16;
+/** A checkpoint lists a finished course for this long. */
+const FINISHED_LISTED_MS = 92 * DAY_MS;
+
+export interface MedicineMark extends MedicineEvent {
+  /** A date without a time begins at the reader's midnight. */
+  timeMs: number;
+  /** The hex id of the entry's current version. */
+  record: string;
+}
+
+export interface PlottedMedicines {
+  /** Oldest first. */
+  marks: MedicineMark[];
+  /** Whether a change since `fromMs` may lack its mark. */
+  isPartial: boolean;
+  sections: KeyInformationView['sections'];
+  gap: KeyInformationView['banner']['gap'];
+}
+
+/**
+ * A version holds only its own change, so earlier doses need earlier versions. They are opened only with `withVersions`,
+ * and never under a share. Everything else is open for the banner anyway.
+ */
+export async function getPlottedMedicines(
+  chart: ChartAccess,
+  { fromMs, withVersions }: { fromMs: number; withVersions: boolean },
+): Promise<PlottedMedicines> {
+  const view = await loadKeyInformation(chart);
+  const records = [...openedRecordCache(chart).values()];
+  const context = buildDisplayContext(records, await patientIdentity(chart, records), { calendar: 'reader' });
+  const sections = view.sections.filter(
+    ({ section }) => section.startsWith('drugs') && section !== 'drugs-ended',
+  );
+  const entries = await Promise.all(
+    records.map(async (record) => {
+      const id = toHex(record.hit.recordId);
+      const resource = parseRecordResource(record);
+      const isCurrent = resource && !isReplaced(record.hit) && !context.isSuperseded(resource);
+      const events = isCurrent ? medicineEvents(resource, context) : [];
+      const [first] = events;
+      if (first === undefined) return { marks: [], isWhole: true };
+      const { doses, isWhole } = await earlierDoses(chart, record, fromMs, withVersions && !chart.share);
+      const all = [
+        ...doses.map((dose) => ({ ...dose, kind: 'changed' as const, name: first.name })),
+        ...events,
+      ];
+      return { marks: all.map((one) => ({ ...one, record: id, timeMs: startMs(one.date) })), isWhole };
+    }),
+  );
+  const marks = entries.flatMap((one) => one.marks).filter(({ timeMs }) => timeMs >= fromMs);
+  const distinct = new Map(
+    marks.map((one) => [JSON.stringify([one.timeMs, one.kind, one.name, one.dose]), one]),
+  );
+  return {
+    marks: [...distinct.values()].toSorted((a, b) => a.timeMs - b.timeMs),
+    isPartial:
+      view.proof === null ||
+      view.proof.gap !== undefined ||
+      sections.some(({ isPartial }) => isPartial) ||
+      entries.some(({ isWhole }) => !isWhole) ||
+      (view.checkpoint !== undefined && fromMs < Date.now() - FINISHED_LISTED_MS),
+    sections,
+    gap: view.banner.gap,
+  };
+}
+
+const startMs = (date: string): number => Date.parse(date.includes('T') ? date : `${date}T00:00`);
+
+/** The changes of dose that later changes have replaced. An edit ends the search, because it corrects what came before. */
+async function earlierDoses(
+  chart: ChartAccess,
+  current: OpenedRecord,
+  fromMs: number,
+  mayOpen: boolean,
+): Promise<{ doses: { date: string; dose: string }[]; isWhole: boolean }> {
+  const doses: { date: string; dose: string }[] = [];
+  let version = current;
+  for (let count = 0; count < VERSIONS_MAX; count += 1) {
+    const { previous, timeMs } = version.hit;
+    if (previous === null || timeMs < fromMs || changeIn(version) === undefined)
+      return { doses, isWhole: true };
+    const id = toHex(previous);
+    const earlier =
+      openedRecordCache(chart).get(id) ??
+      (mayOpen ? await recordById(chart, id).catch(tolerateFailure(chart.options)) : undefined);
+    if (earlier === undefined) break;
+    const { action, date = '', dose = '' } = changeIn(earlier) ?? {};
+    if (action === 'dose') doses.unshift({ date, dose });
+    version = earlier;
+  }
+  return { doses, isWhole: false };
+}
+
+const changeIn = (record: OpenedRecord) => changeOf(parseRecordResource(record) ?? {});
