@@ -102,6 +102,10 @@ function* authored(
   | Authored<'Observation'>
 > {
   const subject = { reference: subjectOf(person) };
+  const { newMedicine } = profile;
+  // A diagnosis falls in the first half of its year, and so precedes a medicine of the same year.
+  const dayIn = (year: number, code: string, firstMonth = 1): string =>
+    dayOf(Date.UTC(year, firstMonth - 1, seededDraws(`${person.account}/${code}`).between(3, 180)));
   for (const [code, display, year] of profile.conditions) {
     yield {
       resourceType: 'Condition',
@@ -110,7 +114,7 @@ function* authored(
       verificationStatus: status('condition-ver-status', 'confirmed'),
       code: { coding: [{ system: SNOMED, code, display }], text: display },
       subject,
-      onsetDateTime: `${year}-02-01`,
+      onsetDateTime: dayIn(year, code),
     };
   }
   for (const [code, display, text, year] of profile.medications) {
@@ -120,7 +124,12 @@ function* authored(
       status: 'active',
       medicationCodeableConcept: { coding: [{ system: RXNORM, code, display }], text: display },
       subject,
-      effectivePeriod: { start: `${year}-03-01` },
+      effectivePeriod: {
+        start:
+          code === newMedicine?.code
+            ? dayOf(init.endMs - newMedicine.daysAgo * DAY_MS)
+            : dayIn(year, code, 7),
+      },
       dosage: [{ text }],
     };
   }
@@ -139,6 +148,8 @@ function* authored(
   }
   yield* visitsOf(person, profile, init);
 }
+
+const dayOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10);
 
 const status = (system: string, code: string) => ({
   coding: [{ system: `http://terminology.hl7.org/CodeSystem/${system}`, code }],

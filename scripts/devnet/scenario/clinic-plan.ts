@@ -14,6 +14,14 @@ export interface PlannedAssignment {
   state: 'proposed' | 'active' | 'ended';
 }
 
+export interface PlannedDevice {
+  patient: string;
+  device: string;
+  kind: 'watch' | 'cuff';
+  /** For a device that has stopped sending: the number of days without readings. */
+  silentDays?: number;
+}
+
 export interface PlannedGrant {
   name: string;
   patient: string;
@@ -96,7 +104,7 @@ export interface ClinicPlan {
   people: readonly ClinicPerson[];
   administrators: readonly ClinicPerson[];
   assignments: PlannedAssignment[];
-  wearables: { patient: string; device: string }[];
+  wearables: readonly PlannedDevice[];
   documents: { patient: string; doctor: string; kind: 'letter' | 'ecg' }[];
   messages: PlannedMessages[];
   optedIn: string[];
@@ -148,10 +156,7 @@ export function planClinic(plan: DevnetPlan, nowMs: number): ClinicPlan {
     people: CLINIC_PEOPLE,
     administrators: clinicAdministrators(plan.nodes),
     assignments: ASSIGNMENTS.map(([patient, doctor, state]) => ({ patient, doctor, state })),
-    wearables: ['ove-lindqvist', 'grace-okafor', 'tomasz-nowak', 'carlos-ferreira'].map((patient) => ({
-      patient,
-      device: `${patient}-wearable`,
-    })),
+    wearables: WEARABLES,
     documents: [
       { patient: 'ove-lindqvist', doctor: 'alice-berg', kind: 'letter' },
       { patient: 'ove-lindqvist', doctor: 'alice-berg', kind: 'ecg' },
@@ -185,6 +190,15 @@ export function planClinic(plan: DevnetPlan, nowMs: number): ClinicPlan {
     ],
   };
 }
+
+const WEARABLES: readonly PlannedDevice[] = [
+  { patient: 'ove-lindqvist', device: 'ove-lindqvist-wearable', kind: 'watch' },
+  { patient: 'ove-lindqvist', device: 'ove-lindqvist-cuff', kind: 'cuff' },
+  { patient: 'grace-okafor', device: 'grace-okafor-wearable', kind: 'watch' },
+  { patient: 'tomasz-nowak', device: 'tomasz-nowak-wearable', kind: 'watch' },
+  { patient: 'tomasz-nowak', device: 'tomasz-nowak-cuff', kind: 'cuff' },
+  { patient: 'carlos-ferreira', device: 'carlos-ferreira-wearable', kind: 'watch', silentDays: 2 },
+];
 
 const ASSIGNMENTS: readonly (readonly [string, string, PlannedAssignment['state']])[] = [
   ['luna-mccullough', 'farid-rahman', 'active'],

@@ -12,6 +12,8 @@ export interface ChartProfile {
   conditions: readonly (readonly [string, string, number])[];
   /** RxNorm code, display, dosage, year of start. */
   medications: readonly (readonly [string, string, string, number])[];
+  /** One of these that was started only recently, and lowers the blood pressure. */
+  newMedicine?: { code: string; daysAgo: number };
   /** SNOMED CT code, display, criticality, manifestation; none known when empty. */
   allergies: readonly (readonly [string, string, 'low' | 'high', string])[];
   /** The typical laboratory values by name, around which this year's results vary. */
@@ -111,6 +113,7 @@ export const CHART_PROFILES: Readonly<Record<string, ChartProfile>> = {
       ['197319', 'allopurinol 100 MG Oral Tablet', 'Two tablets after breakfast', 2017],
       ['198051', 'omeprazole 20 MG Delayed Release Oral Capsule', 'One capsule before breakfast', 2013],
     ],
+    newMedicine: { code: '197361', daysAgo: 16 },
     allergies: [['227037002', 'Fish', 'high', 'Urticaria']],
     laboratory: { haemoglobin: 16.2, hba1c: 6.9, creatinine: 1, potassium: 4.2, cholesterol: 92 },
   },

@@ -6,7 +6,12 @@ import { openAccounts } from './accounts.ts';
 import { ScenarioCast } from './cast.ts';
 import { generateChart } from './clinic-chart.ts';
 import { clinicDisplayName, clinicProfile, type ClinicPerson } from './clinic-people.ts';
-import { WEARABLE_DAYS, type ClinicPlan, type PlannedGuardianship } from './clinic-plan.ts';
+import {
+  WEARABLE_DAYS,
+  type ClinicPlan,
+  type PlannedDevice,
+  type PlannedGuardianship,
+} from './clinic-plan.ts';
 import { generateDocuments } from './clinic-documents.ts';
 import { dischargeSummary } from './clinic-letter.ts';
 import { CHART_PROFILES } from './clinic-profiles.ts';
@@ -15,7 +20,7 @@ import { playEmergencies } from './play-emergencies.ts';
 import { playMessages } from './play-messages.ts';
 import { playGrants, playRequests } from './play-sharing.ts';
 import { playStudies } from './play-studies.ts';
-import { wearableMonth } from './clinic-wearables.ts';
+import { cuffMonth, wearableMonth } from './clinic-wearables.ts';
 import { playTeams } from './play-teams.ts';
 import { approvalsNeeded } from '#consensus/ledger';
 
@@ -218,31 +223,44 @@ async function playCharts({ cast, plan, report, signal }: ScenarioContext): Prom
   );
 }
 
-async function playWearables({ cast, plan, report, signal }: ScenarioContext, days: number): Promise<void> {
-  const startMs = plan.endMs - days * DAY_MS;
-  const counts = await Promise.all(
-    plan.wearables.map(async ({ patient: account, device: name }) => {
-      const home = plan.people.find((person) => person.account === account)?.home ?? '';
-      const device = await cast.begin(name, home);
-      const patient = cast.id(account);
-      const client = cast.client(account);
-      const answer = deviceAnswer(client.backend, { chainId: client.chainId, patient }, device.keys);
-      const months = [...new Set([...plan.months, ...deviceMonths(plan.endMs, DEVICE_MONTHS_AHEAD)])];
-      const enrolled = { ...answer, categories: ['vital-signs'], months };
-      await client.care.enrolDevice(enrolled, { signal });
-      const records = wearableMonth({ ...plan, startMs, device: name, patient, writer: device.keys.id });
-      await Promise.all([
-        device.client().records.upload({ patient, records }, { signal }),
-        // These watches never send again, which would put each of them on a worklist.
-        cast
-          .client(doctorOf(plan, account))
-          .alerts.setLimits(patient, { limits: {}, silenceHours: 0 }, { signal }),
-      ]);
-      return records.length;
+/** Each patient's devices are enrolled in sequence, because each enrolment rewrites her keys. */
+async function playWearables(context: ScenarioContext, days: number): Promise<void> {
+  const { cast, plan, report, signal } = context;
+  let objects = 0;
+  await Promise.all(
+    [...Map.groupBy(plan.wearables, ({ patient }) => patient)].map(async ([account, devices]) => {
+      for (const device of devices) {
+        const count = await playDevice(context, device, days);
+        objects += count;
+      }
+      if (devices.some(({ silentDays }) => silentDays !== undefined)) return;
+      // These devices never send again, which would soon put each of them on a worklist.
+      await cast
+        .client(doctorOf(plan, account))
+        .alerts.setLimits(cast.id(account), { limits: {}, silenceHours: 0 }, { signal });
     }),
   );
-  const objects = counts.reduce((sum, count) => sum + count, 0);
-  report(`${days} days of readings from ${plan.wearables.length} wearables, in ${objects} records`);
+  report(`${days} days of readings from ${plan.wearables.length} devices, in ${objects} records`);
+}
+
+/** @returns the number of records that the device wrote */
+async function playDevice(
+  { cast, plan, signal }: ScenarioContext,
+  { patient: account, device: name, kind, silentDays = 0 }: PlannedDevice,
+  days: number,
+): Promise<number> {
+  const home = plan.people.find((person) => person.account === account)?.home ?? '';
+  const device = await cast.begin(name, home);
+  const patient = cast.id(account);
+  const client = cast.client(account);
+  const answer = deviceAnswer(client.backend, { chainId: client.chainId, patient }, device.keys);
+  const months = [...new Set([...plan.months, ...deviceMonths(plan.endMs, DEVICE_MONTHS_AHEAD)])];
+  await client.care.enrolDevice({ ...answer, categories: ['vital-signs'], months }, { signal });
+  const span = { startMs: plan.endMs - days * DAY_MS, endMs: plan.endMs - silentDays * DAY_MS };
+  const init = { ...span, seed: plan.seed, device: name, patient, writer: device.keys.id };
+  const records = kind === 'cuff' ? cuffMonth(account, init) : wearableMonth(init);
+  await device.client().records.upload({ patient, records }, { signal });
+  return records.length;
 }
 
 async function playDocuments({ cast, plan, report, signal }: ScenarioContext): Promise<void> {

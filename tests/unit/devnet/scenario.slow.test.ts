@@ -11,7 +11,7 @@ import { generateChart } from '../../../scripts/devnet/scenario/clinic-chart.ts'
 import { generateDocuments } from '../../../scripts/devnet/scenario/clinic-documents.ts';
 import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';
 import { planClinic, requireClinicHomes, STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
-import { wearableMonth } from '../../../scripts/devnet/scenario/clinic-wearables.ts';
+import { cuffMonth, wearableMonth } from '../../../scripts/devnet/scenario/clinic-wearables.ts';
 import { playScenario, scenarioNamed } from '../../../scripts/devnet/scenario/scenario.ts';
 import { isObject, objectsOf, textOf } from '../../../client/clinical/resource.ts';
 import { decodeSamples } from '#client/clinical';
@@ -181,10 +181,20 @@ describe('charts', () => {
 describe('wearables', () => {
   it('generates identical data for the same seed, with one resource per day and vital sign', () => {
     const records = monthOf('demo');
-    expect(records).toHaveLength(30 * 4);
+    expect(records).toHaveLength(30 * 3);
     expect(digestOf(monthOf('demo'))).toBe(digestOf(records));
     expect(digestOf(monthOf('other'))).not.toBe(digestOf(records));
-    expect(new Set(records.map(({ nonce }) => Buffer.from(nonce ?? []).toString('hex'))).size).toBe(120);
+    expect(new Set(records.map(({ nonce }) => Buffer.from(nonce ?? []).toString('hex'))).size).toBe(90);
+  });
+
+  it('takes blood pressures with a cuff, and lowers them after a new medicine', () => {
+    const ids = { patient: new Uint8Array(32).fill(7), writer: new Uint8Array(32).fill(8) };
+    const systolic = cuffMonth('tomasz-nowak', { ...plan, ...ids, device: 'cuff' }).map(
+      ({ resource }) => JSON.parse(new TextDecoder().decode(resource)).component[0].valueQuantity.value,
+    );
+    expect(systolic).toHaveLength(30);
+    expect(Math.min(...systolic.slice(0, 14))).toBeGreaterThan(Math.max(...systolic.slice(-10)));
+    expect(monthOf('demo').flatMap(({ keywords }) => keywords)).not.toContain('loinc:8480-6');
   });
 
   it('leaves a gap for charging the watch, and keeps every reading within its day', () => {
