@@ -48,6 +48,7 @@ vi.mock('../../../../dashboard/app/design/plot/plot-canvas.tsx', async (original
 const uplot = vi.hoisted(() =>
   vi.fn(
     class {
+      over = new EventTarget();
       destroy = vi.fn();
     },
   ),
