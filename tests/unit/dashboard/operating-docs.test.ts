@@ -34,6 +34,8 @@ describe('the operator’s manual', () => {
     const [, events = ''] =
       /const EVENTS =([\s\S]*?);/.exec(read('dashboard/security/security-log.ts')) ?? [];
     for (const [, name = ''] of events.matchAll(/([a-z-]+)'?:/g)) written.add(name);
+    const [, visits = ''] = /event: z\.enum\((.*)\)/.exec(read('node/network/stand-in-messages.ts')) ?? [];
+    for (const [, name = ''] of visits.matchAll(/'([a-z-]+)'/g)) written.add(name);
     const section = text.slice(text.indexOf('## Log'));
     const named = section
       .split('\n')
