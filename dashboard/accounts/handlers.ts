@@ -121,7 +121,7 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       const lookup = fromHex(call.body.lookup);
       await guests.review(lookup);
       // Read before the decision, which may wait for the provider, so that it covers the box that is sent.
-      const { box, isKnown } = wraps.find(lookup);
+      const { box, isKnown } = yieldsToGuestList(deps, lookup) ? wraps.decoyFor(lookup) : wraps.find(lookup);
       const guestWrap = isKnown ? undefined : services.standIn.find(lookup);
       if (guestWrap && admitGuest(deps, guestWrap, call))
         return replyJson({ box: toBase64Url(guestWrap.wrap.box) });
@@ -194,6 +194,16 @@ function admitGuest(deps: AccountHandlerDeps, found: GuestWrap, call: HandlerReq
   const event = factor === 'waived' ? 'second-factor-waived' : 'unlocked';
   services.standIn.record(home, { event, person: owner.id, ip: loggableIp(call.ip) });
   return true;
+}
+
+/**
+ * Whether this is a passphrase that a linked guest left here earlier. Her institution's list must decide instead. This one
+ * would escape `staff.standInNetworks`, or be refused before her client tries the one that has the waiver.
+ */
+function yieldsToGuestList({ services, wraps }: AccountHandlerDeps, lookup: Uint8Array): boolean {
+  const credential = wraps.describe(lookup);
+  const owner = credential?.kind === 'passphrase' ? services.account(credential.person) : undefined;
+  return typeof owner?.login === 'string' && services.standIn.isStandingInFor(owner.home);
 }
 
 /**

@@ -226,7 +226,11 @@ export class WrapStore {
   find(lookup: Uint8Array): { box: Uint8Array; isKnown: boolean } {
     const row =
       this.#select('doors', 'lookup = ?', lookup)[0] ?? this.#select('wraps', 'lookup = ?', lookup)[0];
-    if (row !== undefined) return { box: blob(row['box']), isKnown: true };
+    return row === undefined ? this.decoyFor(lookup) : { box: blob(row['box']), isKnown: true };
+  }
+
+  /** What `find` returns if this id is unknown. */
+  decoyFor(lookup: Uint8Array): { box: Uint8Array; isKnown: false } {
     const bytes = kdf(DOMAIN.account, this.#decoyKey, [utf8('decoy'), lookup], 136);
     const nonce = bytes.subarray(0, DECOY.nonce);
     const commitment = bytes.subarray(DECOY.nonce, DECOY.nonce + DECOY.commitment);

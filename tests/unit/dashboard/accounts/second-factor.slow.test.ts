@@ -570,6 +570,26 @@ describe('at the stand-in', () => {
     expect(await guestOutcome(name)).toBe(outcome);
   });
 
+  it.each([
+    ['does not block the waiver', true, 'inside', OPENS],
+    ['does not escape the listed networks', false, 'outside', REFUSED],
+  ] as const)(
+    'a passphrase that she left there before she was linked %s',
+    async (_, here, place, outcome) => {
+      await arrange(here, PLACES[place]);
+      const account = services.account(keysOf('linked').id)!;
+      const { login } = account;
+      members.away.clear();
+      account.login = null;
+      await (
+        await atEast('linked', 'keystore')
+      ).account.addPassphrase({ name: 'linked', passphrase: PASSPHRASE });
+      Object.assign(account, { login });
+      members.away.add('north');
+      expect(await guestOutcome('linked')).toBe(outcome);
+    },
+  );
+
   it('the waiver ends when she is unlinked', async () => {
     await arrange(true, HERE);
     services.account(keysOf('linked').id)!.login = null;
