@@ -1,6 +1,7 @@
 import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
 import {
   hasGuestRole,
+  isCutOffFromQuorum,
   ServiceError,
   type GuestWrap,
   type LedgerAccount,
@@ -178,9 +179,9 @@ async function admitOwner(
 function admitGuest(deps: AccountHandlerDeps, found: GuestWrap, call: HandlerRequest<unknown>): boolean {
   const { services, clock } = deps;
   const { home, guest, wrap } = found;
-  // A node that is behind, or cut off from all members, may have missed a suspension.
+  // A node that is behind, or cut off from a quorum, may have missed a suspension.
   if (services.lag().ledger !== 'none') throw catchingUp();
-  if (services.status().reachable < 2) throw new ServiceError('no-quorum');
+  if (isCutOffFromQuorum(services.status())) throw new ServiceError('no-quorum');
   const owner = services.account(guest.person);
   if (owner === undefined || !hasGuestRole(owner) || !equalBytes(owner.home, home)) return false;
   if (wrap.kind === 'recovery-code') return true;

@@ -3,7 +3,7 @@
  * stores and finds. `dashboard/accounts/second-factor.ts` decides who gets a wrapped root.
  */
 import { MINUTE_MS } from '#base';
-import { concatBytes, decode, encode, equalBytes, sha256, toHex, uint32, uint64 } from '#crypto';
+import { concatBytes, decode, encode, equalBytes, fromHex, sha256, toHex, uint32, uint64 } from '#crypto';
 import type { NodeStatus } from '#node/api';
 import { StorageError, type LedgerStore } from '#storage';
 import type { Clock } from '../runtime/clock.ts';
@@ -240,6 +240,11 @@ export function isAway({ height, validators }: Heights, member: Uint8Array): boo
   return (
     !seen.connected || seen.silence === 'unresponsive' || height - (seen.height ?? height) > REBUILDING_BLOCKS
   );
+}
+
+/** Whether the members that are away are enough to commit blocks, of which this node would not hear. */
+export function isCutOffFromQuorum(status: Heights & Pick<NodeStatus, 'quorum'>): boolean {
+  return status.validators.filter(({ id }) => isAway(status, fromHex(id))).length >= status.quorum;
 }
 
 function indexList(home: Uint8Array, bytes: Uint8Array): HeldList {

@@ -1,10 +1,11 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { MINUTE_MS } from '#base';
+import { quorum } from '#consensus';
 import { encode, sha256, toHex, utf8 } from '#crypto';
 import { parseConfig } from '#node/config';
 import { diagnoseOwnStandIn } from '../../../../cli/commands/doctor/stand-in.ts';
 import { STAND_IN_PROTOCOL } from '../../../../node/network/stand-in-messages.ts';
-import { isAway } from '../../../../node/network/stand-in.ts';
+import { isAway, isCutOffFromQuorum } from '../../../../node/network/stand-in.ts';
 import { StandInMembers } from './stand-in-members.ts';
 
 const idOf = (text: string) => sha256(utf8(text));
@@ -77,6 +78,27 @@ describe('a stand-in', () => {
     const member = { id: toHex(ADA), name: 'north', self: false, connected: true, height: 5_000, ...seen };
     expect(isAway({ height: 5_000, validators: [member] }, ADA)).toBe(expected);
   });
+
+  it.each([
+    [4, 2, { connected: false }, false],
+    [4, 3, { connected: false }, true],
+    [4, 3, { silence: 'unresponsive' }, true],
+    [7, 4, { connected: false }, false],
+    [7, 5, { connected: false }, true],
+  ] as const)(
+    'among %i members, of which %i are %o, may miss a suspension: %s',
+    (size, away, seen, expected) => {
+      const validators = Array.from({ length: size }, (_, i) => ({
+        id: toHex(idOf(`${i}`)),
+        name: `${i}`,
+        self: i === size - 1,
+        connected: true,
+        height: 1,
+        ...(i < away && seen),
+      }));
+      expect(isCutOffFromQuorum({ height: 1, quorum: quorum(size), validators })).toBe(expected);
+    },
+  );
 
   it('is sent no wrap without its consent, and a list only once', async () => {
     startEast([]);
