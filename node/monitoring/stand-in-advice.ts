@@ -22,6 +22,10 @@ const FAULTS = {
   ],
   'not-stored': ['could not store the list of your staff', 'Ask its operator to check the disk.'],
   'pages-down': ['does not serve its pages', 'Ask its operator to run "phr doctor".'],
+  'no-public-address': [
+    'serves its pages only on its own machine',
+    'Ask its operator to set api.publicOrigin, and to restart the node.',
+  ],
   'addresses-unknown': [
     'cannot tell where a request comes from, so staff.standInNetworks admits nobody',
     'Ask its operator to make the proxy write X-Forwarded-For, to set api.behindProxy, and to restart the node.',

@@ -194,6 +194,8 @@ export class StandInFeed {
     if (!reply.consents) return 'no-consent';
     if (!hasList(reply)) return 'not-stored';
     if (reply.pages === undefined) return 'pages-down';
+    // Any other origin is under `localhost`, which is of use only if this node's own staff work that way too.
+    if (list.url.startsWith('https:') && !reply.pages.url.startsWith('https:')) return 'no-public-address';
     return list.networks?.length && !reply.pages.knowsAddresses ? 'addresses-unknown' : undefined;
   }
 

@@ -213,6 +213,10 @@ describe('phr doctor', () => {
     ['failed: east is refused: it is not the name', () => void (members.list[2]!.name = 'east')],
     ['failed: south runs a release that cannot stand in', () => startNorth('south')],
     ['failed: east does not serve its pages', () => east.standIn.serve(undefined)],
+    [
+      'failed: east serves its pages only on its own machine',
+      () => startEast(['north'], { url: 'http://east.localhost:7411' }),
+    ],
     ['warning: east does not answer', () => void members.away.add('east')],
     [
       'failed: east cannot tell where a request comes from',
