@@ -46,13 +46,20 @@ export function changedAdministratorKeys(
   admissions: readonly Uint8Array[],
 ): Uint8Array[] {
   return institutions
-    .flatMap((id) => [
-      ...(foundingAdministrators(genesis, get, id, admissions) ?? []),
-      ...readAdministratorChanges(get, id).added,
-    ])
-    .map(personIdOf)
+    .flatMap((id) => administratorIds(genesis, get, id, admissions))
     .filter((id) => readFormerKeys(get, id).length > 0)
     .map(stateKeys.person);
+}
+
+/** An institution's founding administrators and those added since, in any state. Some of them never registered. */
+export function administratorIds(
+  genesis: Genesis,
+  get: Get,
+  institution: Uint8Array,
+  admissions: readonly Uint8Array[],
+): Uint8Array[] {
+  const founders = foundingAdministrators(genesis, get, institution, admissions) ?? [];
+  return [...founders, ...readAdministratorChanges(get, institution).added].map(personIdOf);
 }
 
 /**
