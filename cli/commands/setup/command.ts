@@ -17,6 +17,7 @@ import { createKeys } from '../keys.ts';
 import { manualDirectory } from '../../installed-paths.ts';
 import { promptForBackupDirectory, promptForSetup, type SetupAnswers } from './prompts.ts';
 import { PROMETHEUS_CONFIG } from './prometheus.ts';
+import { setUpArchive } from './archive.ts';
 import { setUpServer } from './server.ts';
 import { NGINX_SITE, serviceFiles, writeServiceFiles, type ServiceOptions } from './service-files.ts';
 import {
@@ -56,7 +57,8 @@ overwrites nothing and ends with the next steps. Without a terminal, you must gi
 administrators. With --config, it only writes the service files that an existing node lacks.
 
 With --fhir or --gateway, it sets up that server instead: it adds a backup, a metrics port and other missing defaults to the
-server's options file, and writes a unit and a Prometheus target beside it.
+server's options file, and writes a unit and a Prometheus target beside it. With --archive, it writes a timer that
+collects an archive every hour.
 
 Founding a network takes four institutions, or two for a pilot, each with two administrators. We advise a third.`,
   options: {
@@ -83,16 +85,23 @@ Founding a network takes four institutions, or two for a pilot, each with two ad
     '--config <file>': 'the configuration of an existing node',
     '--fhir <file>': 'the options file of "phr fhir", in a folder of its own',
     '--gateway <file>': 'the options file of "phr gateway serve", in a folder of its own',
+    '--archive <file>': 'the options file of "phr archive collect", in a folder of its own',
     '--user <name>':
-      'user of the service (default: you, or phr if you are root; phr-fhir or phr-gateway for a server)',
+      'user of the service (default: you, or phr if you are root; otherwise phr-fhir, phr-gateway or phr-archive)',
   },
   async run({ options, io }) {
     const plan = setupPlan(options);
-    const kind = (['fhir', 'gateway'] as const).find((name) => name in options.values);
+    const kind = (['fhir', 'gateway', 'archive'] as const).find((name) => name in options.values);
     if (kind !== undefined) {
-      const other = Object.keys(options.values).find((name) => ![kind, 'backup', 'user'].includes(name));
+      const other = Object.keys(options.values).find(
+        (name) => ![kind, kind !== 'archive' && 'backup', 'user'].includes(name),
+      );
       if (other !== undefined) throw new UsageError(`--${other} cannot be used with --${kind}`);
-      io.out(numbered(await setUpServer({ options, io }, kind)));
+      io.out(
+        numbered(
+          kind === 'archive' ? setUpArchive({ options, io }) : await setUpServer({ options, io }, kind),
+        ),
+      );
       return EXIT.ok;
     }
     const configFile = options.path('config');

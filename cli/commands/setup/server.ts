@@ -1,5 +1,5 @@
 /** `phr setup --fhir` and `--gateway`: turns a server's options file into a monitored service with a backup. */
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { UsageError, type CommandContext } from '../../command.ts';
 import { isWithin } from '../../files/disks.ts';
@@ -21,10 +21,11 @@ import { readServer } from '../../servers/read-server.ts';
 import { readFhirOptions } from '../fhir/command.ts';
 import { listenerOptions } from '../gateway-run.ts';
 import { API_PORT_DEFAULT } from '../init.ts';
+import { isInNodeFolder, isNodeUser } from './isolation.ts';
 import { PROMETHEUS_CONFIG, prometheusTargets, targetsFileName } from './prometheus.ts';
 import { promptForBackupDirectory } from './prompts.ts';
 import { currentProgram, writeServiceFiles } from './service-files.ts';
-import { NODE_UNIT, PRIVILEGED_PORT_MAX, serverUnit, UNITS_DIRECTORY } from './systemd-units.ts';
+import { PRIVILEGED_PORT_MAX, serverUnit, UNITS_DIRECTORY } from './systemd-units.ts';
 import { renewalStep } from './unit-installation.ts';
 
 const DEFAULTS = {
@@ -88,10 +89,7 @@ export async function setUpServer({ options, io }: CommandContext, kind: ServerK
 
 /** A server holds keys to records, so the node's user must not be able to read or replace its files. */
 function requireIsolation(server: Server, user: string): void {
-  const installed = join(UNITS_DIRECTORY, NODE_UNIT);
-  const isReadable = existsSync(installed) && (statSync(installed).mode & 0o004) !== 0;
-  const nodeUser = isReadable ? /^User=(.+)$/m.exec(readFileSync(installed, 'utf8'))?.[1] : undefined;
-  if (['root', 'phr', nodeUser].includes(user))
+  if (user === 'root' || isNodeUser(user))
     throw new UsageError(`the server needs a user of its own, such as phr-${server.kind}`);
   const directory = dirname(server.options.requiredPath('options'));
   const secrets = [
@@ -108,9 +106,6 @@ function requireIsolation(server: Server, user: string): void {
       throw new UsageError(`other users can open ${path}: run "chmod go= ${shellWord(path)}"`);
   }
 }
-
-const isInNodeFolder = (path: string): boolean =>
-  existsSync(join(path, 'node.key')) || (dirname(path) !== path && isInNodeFolder(dirname(path)));
 
 /** Finds the mistakes that would stop the service and that show without a node. */
 function requireUnattendedStart(server: Server, io: CommandContext['io']): void {

@@ -39,6 +39,7 @@ export const PRIVILEGED_PORT_MAX = 1023;
 export const UNITS_DIRECTORY = '/etc/systemd/system';
 export const NODE_UNIT = 'phr-node.service';
 export const BACKUP_UNIT = 'phr-backup.service';
+export const ARCHIVE_UNIT = 'phr-archive';
 /** The timers of release 0.4.0, whose work the backup service now does. */
 export const FORMER_TIMERS = ['phr-backup-rotate.timer', 'phr-backup-verify.timer'];
 /** Raise this when installed units must be renewed. `phr doctor` reports those with a lower number, or none. */
@@ -120,6 +121,38 @@ RestartSec=10
 [Install]
 WantedBy=multi-user.target
 `;
+}
+
+/** Collects an archive every hour. A missing version ends a run with 3, so that the unit shows as failed. */
+export function archiveUnits(
+  service: Service & Pick<ServerService, 'optionsFile' | 'stateDirectory'> & { readonly folder: string },
+): Record<string, string> {
+  return {
+    [`${ARCHIVE_UNIT}.service`]: `${heading('archive')}
+Wants=network-online.target
+After=network-online.target remote-fs.target ${NODE_UNIT}
+RequiresMountsFor=${quoted(service.folder)}
+
+[Service]
+Type=oneshot
+ExecStart=${commandLine([...service.program, 'archive', 'collect', '--options', service.optionsFile])}
+Environment=${quoted(`PHR_STATE_DIR=${service.stateDirectory}`)}
+${sandbox(service)}
+${capabilities(false)}
+LimitCORE=0
+Nice=10
+`,
+    [`${ARCHIVE_UNIT}.timer`]: `${heading('archive, every hour')}
+
+[Timer]
+OnCalendar=hourly
+RandomizedDelaySec=5min
+Persistent=yes
+
+[Install]
+WantedBy=timers.target
+`,
+  };
 }
 
 const heading = (subject: string): string => `[Unit]

@@ -62,6 +62,16 @@ export const titleFromPath = (path: string): string => fileTitle(baseName(path))
 export const mediaTypeFromPath = (path: string): string =>
   MEDIA_TYPES[/\.[^.]+$/.exec(baseName(path))?.[0].toLowerCase() ?? ''] ?? 'application/octet-stream';
 
+/** The usual extension for a media type. An unknown type gets `.bin`, which no system runs. */
+export function extensionOf(mediaType: string): string {
+  const type = mediaType.replace(/;.*/s, '').trim().toLowerCase();
+  const known = Object.keys(MEDIA_TYPES).findLast((extension) => MEDIA_TYPES[extension] === type);
+  return (
+    known ??
+    (/[/+](xml|json)$/.exec(type)?.[0].replace(/^./, '.') || (type.endsWith('+er7') ? '.hl7' : '.bin'))
+  );
+}
+
 /** The date part of a time, as `YYYY-MM-DD`. Undefined if the date is invalid or in the future. */
 export function calendarDay(time: string | undefined): string | undefined {
   const day = /^((?:19|20)\d\d)-?(\d\d)-?(\d\d)/

@@ -162,7 +162,7 @@ export function parseRecordResource(record: RecordContent): Resource | undefined
   const { mediaType, resource, origin } = record;
   const known = parsed.get(resource);
   if (known !== undefined) return known ?? undefined;
-  const json = mediaType.includes('json') ? parse(resource) : undefined;
+  const json = mediaType.includes('json') ? parseStoredResource(resource) : undefined;
   const found = json && withAuthorship(withOrigin(json, origin), recordAuthorship(record));
   parsed.set(resource, found ?? null);
   return found;
@@ -172,7 +172,8 @@ export function parseRecordResource(record: RecordContent): Resource | undefined
 export const isMalformed = (record: RecordContent): boolean =>
   record.mediaType === 'application/fhir+json' && parseRecordResource(record) === undefined;
 
-function parse(bytes: Uint8Array): Resource | undefined {
+/** A record's bytes as FHIR R4, or undefined if they hold no resource. */
+export function parseStoredResource(bytes: Uint8Array): Resource | undefined {
   if (isNestedTooDeeply(bytes)) return undefined;
   try {
     const value = parseJsonKeepingDecimals(new TextDecoder('utf-8', { fatal: true }).decode(bytes));

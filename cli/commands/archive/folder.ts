@@ -1,0 +1,369 @@
+/**
+ * An archive's folder. A version is saved in two steps: its file is synced, and then the catalogue commits. Only after
+ * both may the node delete its copy. Everything else is derived, and is written again for as long as the catalogue calls a
+ * patient stale, so a crash at any step costs only time.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { extensionOf, versionKeyOf, withOrigin, type Origin } from '#client/clinical';
+import { FILE_MANIFEST_TYPE, FILE_PART_TYPE, parseStoredResource } from '#client/sdk';
+import { hashFile } from '#storage';
+import { UsageError } from '../../command.ts';
+import type { ProgressContext } from '../../terminal/progress.ts';
+import { Catalogue, type GapRow, type PatientRow, type VersionRow } from './catalogue.ts';
+import { gapList, patientList, patientPage, README } from './pages.ts';
+import { patientBundle, patientResource } from './patient-bundle.ts';
+import { FHIR_JSON, PatientDirectory } from './patient-directory.ts';
+import { CATALOGUE_FILE, digestOf, prepareFolder, PrivateFiles } from './private-files.ts';
+import { showVersion, successionsOf } from './version-text.ts';
+
+export type ExpectedVersion = Omit<GapRow, 'acknowledgement'>;
+
+export interface CollectedVersion extends ExpectedVersion, Pick<VersionRow, 'sequence' | 'previous'> {
+  readonly identity: Partial<Omit<PatientRow, 'id'>>;
+  /** Undefined if the writer says that the record is not for this archive. */
+  readonly content:
+    | {
+        readonly mediaType: string;
+        readonly resource: Uint8Array;
+        readonly keywords: readonly { readonly keyword: string }[];
+        readonly origin?: Origin;
+      }
+    | undefined;
+}
+
+/** What the chain says later about a record, or about a patient's account. */
+export interface ChainEvent {
+  readonly patient: string;
+  readonly subject: string;
+  readonly kind: 'erased' | 'corrected';
+  readonly timeMs: number;
+  readonly height: number;
+}
+
+export interface ComparedRange {
+  readonly expected: readonly ExpectedVersion[];
+  readonly events: readonly ChainEvent[];
+  /** Where the next comparison starts. */
+  readonly cursor: string;
+  /** Set after a restart of the network: the blocks above this height may be gone. */
+  readonly abandonedAfter?: number | undefined;
+}
+
+/** JSON that begins with a byte order mark cannot stand inside a Bundle. */
+const BYTE_ORDER_MARK_START = 0xef;
+
+export class ArchiveFolder implements Disposable {
+  readonly #catalogue: Catalogue;
+  readonly #files: PrivateFiles;
+
+  /**
+   * @param archive the hex id of the archive's team. Without it, the folder must exist.
+   * @throws UsageError if the folder is unsafe, in use, or another archive's
+   */
+  constructor(folder: string, archive?: string) {
+    const file = join(folder, CATALOGUE_FILE);
+    if (archive === undefined && !existsSync(file))
+      throw new UsageError(`${folder} is not an archive's folder, or belongs to another user`);
+    prepareFolder(folder);
+    this.#catalogue = new Catalogue(file);
+    this.#files = new PrivateFiles(folder);
+    const own = this.archive;
+    if (own === undefined && archive !== undefined) this.#catalogue.set('archive', archive);
+    else if (own !== (archive ?? own)) {
+      this.#catalogue.close();
+      throw new UsageError(`${folder} is the folder of the archive ${own}: give each archive its own`);
+    }
+  }
+
+  get archive(): string | undefined {
+    return this.#catalogue.setting('archive');
+  }
+
+  get cursor(): string | undefined {
+    return this.#catalogue.setting('cursor');
+  }
+
+  /** Notes a stretch of the chain, together with the place at which to go on. */
+  compare({ expected, events, cursor, abandonedAfter }: ComparedRange): void {
+    const catalogue = this.#catalogue;
+    catalogue.transaction(() => {
+      if (abandonedAfter !== undefined) {
+        catalogue.run('DELETE FROM gaps WHERE height > ? AND acknowledgement IS NULL', abandonedAfter);
+        catalogue.run('DELETE FROM events WHERE height > ?', abandonedAfter);
+        catalogue.run('UPDATE versions SET height = 0 WHERE height > ?', abandonedAfter);
+        catalogue.run('INSERT OR IGNORE INTO stale SELECT id FROM patients');
+      }
+      for (const version of expected) this.#expect(version);
+      for (const event of events) this.#note(event);
+      catalogue.set('cursor', cursor);
+    });
+  }
+
+  /** Notes that the folder was compared with the whole chain, and has all that waited for it. */
+  markChecked(timeMs: number, teams: readonly string[]): void {
+    this.#catalogue.transaction(() => {
+      this.#catalogue.set('checkedMs', String(timeMs));
+      // A team that has come back is reported if it leaves again.
+      for (const team of teams)
+        this.#catalogue.run('DELETE FROM settings WHERE name = ?', `released ${team}`);
+    });
+  }
+
+  /** Every version is durably in the folder when this returns, also one that nobody expected. Returns how many were new. */
+  save(versions: readonly CollectedVersion[]): number {
+    const catalogue = this.#catalogue;
+    return catalogue.transaction(() => {
+      let added = 0;
+      for (const version of versions) {
+        const { record, patient, content } = version;
+        if (content === undefined) catalogue.run('INSERT OR IGNORE INTO excused VALUES (?)', record);
+        else if (this.#saveOne(version, content)) added += 1;
+        // A lost file stays missing, whatever a later copy without content says.
+        const isLost =
+          catalogue.one('SELECT 1 FROM versions WHERE record = ? AND isLost', record) !== undefined;
+        if (!isLost && catalogue.run('DELETE FROM gaps WHERE record = ?', record) > 0)
+          catalogue.markStale(patient);
+      }
+      this.#files.sync();
+      return added;
+    });
+  }
+
+  /** Brings the pages, bundles, uploads and lists up to date. */
+  async publish({ signal, show }: ProgressContext = {}): Promise<void> {
+    const catalogue = this.#catalogue;
+    for (const { id } of catalogue.each<PatientRow>('SELECT id FROM patients'))
+      if (!existsSync(this.#files.pathOf(this.#directoryOf(id).pathOf('index.html'))))
+        catalogue.markStale(id);
+    catalogue.run('DELETE FROM stale WHERE patient NOT IN (SELECT id FROM patients)');
+    const next = () => catalogue.one<{ patient: string }>('SELECT patient FROM stale LIMIT 1')?.patient;
+    for (let [id, done] = [next(), 0]; id !== undefined; [id, done] = [next(), done + 1]) {
+      show?.(() => `Writing pages: ${done} patients`);
+      await this.#publishPatient(this.#directoryOf(id), signal);
+    }
+    this.#files.write('README.txt', [README]);
+    this.#files.write('missing.csv', gapList(catalogue));
+    this.#files.write('index.html', patientList(catalogue, Number(catalogue.setting('checkedMs'))));
+    this.#files.sync();
+  }
+
+  /** Reads every version's file. Lost or changed ones become gaps, restored ones count again, and all pages are renewed. */
+  async verify({ signal, show }: ProgressContext = {}): Promise<void> {
+    const catalogue = this.#catalogue;
+    let done = 0;
+    for (const { id } of catalogue.all<PatientRow>('SELECT id FROM patients')) {
+      const directory = this.#directoryOf(id);
+      // The parts of an upload share one file.
+      let last = { path: '', digest: '' };
+      catalogue.markStale(id);
+      for (const rows of catalogue.batchesOf(id)) {
+        const intact = new Set<VersionRow>();
+        for (const row of rows) {
+          const path = this.#files.pathOf(directory.pathOf(row.path));
+          if (path !== last.path)
+            last = { path, digest: existsSync(path) ? (await hashFile(path, { signal })).sha256 : '' };
+          if (last.digest === row.fileDigest) intact.add(row);
+        }
+        catalogue.transaction(() => {
+          for (const row of rows)
+            if (intact.has(row)) {
+              catalogue.run('UPDATE versions SET isLost = 0, shown = NULL WHERE id = ?', row.id);
+              if (row.isLost) catalogue.run('DELETE FROM gaps WHERE record = ?', row.record);
+            } else directory.markLost(row);
+        });
+        done += rows.length;
+        show?.(() => `Checking files: ${done} versions`);
+      }
+    }
+  }
+
+  /** The number of gaps. */
+  count(): { missing: number; acknowledged: number } {
+    const sql =
+      'SELECT count(*) - count(acknowledgement) missing, count(acknowledgement) acknowledged FROM gaps';
+    return { missing: 0, acknowledged: 0, ...this.#catalogue.one<object>(sql) };
+  }
+
+  /**
+   * Accepts open gaps as lasting. They stay listed, with the statement, and a copy that arrives later still fills them.
+   * The catalogue also forgets their text if the patient's directory was deleted.
+   * @returns how many it accepted
+   */
+  acknowledge(
+    which: { patient?: string | undefined; record?: string | undefined; beforeMs?: number | undefined },
+    statement: string,
+  ): number {
+    const catalogue = this.#catalogue;
+    const { patient = null, record = null, beforeMs = Number.MAX_SAFE_INTEGER } = which;
+    const chosen = `acknowledgement IS NULL AND patient = coalesce(?, patient) AND record = coalesce(?, record) AND timeMs < ?`;
+    const values = [patient, record, beforeMs];
+    return catalogue.transaction(() => {
+      const patients = catalogue.all<GapRow>(`SELECT DISTINCT patient FROM gaps WHERE ${chosen}`, ...values);
+      for (const { patient: id } of patients) {
+        catalogue.markStale(id);
+        if (this.#directoryOf(id).exists) continue;
+        const forgotten = `patient = ? AND isLost AND record IN (SELECT record FROM gaps WHERE patient = ? AND ${chosen})`;
+        catalogue.run(`DELETE FROM versions WHERE ${forgotten}`, id, id, ...values);
+        catalogue.run(
+          'DELETE FROM patients WHERE id = ?1 AND NOT EXISTS (SELECT 1 FROM versions WHERE patient = ?1)',
+          id,
+        );
+      }
+      return catalogue.run(`UPDATE gaps SET acknowledgement = ? WHERE ${chosen}`, statement, ...values);
+    });
+  }
+
+  /** Accepts that a team no longer has this archive. */
+  release(team: string, statement: string): void {
+    this.#catalogue.set(`released ${team}`, statement);
+  }
+
+  hasReleased(team: string): boolean {
+    return this.#catalogue.setting(`released ${team}`) !== undefined;
+  }
+
+  [Symbol.dispose](): void {
+    this.#catalogue.close();
+  }
+
+  #directoryOf(patient: string): PatientDirectory {
+    return new PatientDirectory(patient, this.#catalogue, this.#files);
+  }
+
+  #expect({ record, patient, author, authorName, timeMs, height }: ExpectedVersion): void {
+    const catalogue = this.#catalogue;
+    // After a restart of the network, a record's id can return at another time, and with other content.
+    const saved = catalogue.one<VersionRow>(
+      'SELECT * FROM versions WHERE record = ? AND timeMs = ?',
+      record,
+      timeMs,
+    );
+    const isSettled = saved?.isLost === 0 || catalogue.one('SELECT 1 FROM excused WHERE record = ?', record);
+    const gap = [record, patient, author, authorName, timeMs, height];
+    const changes =
+      (saved?.height === 0
+        ? catalogue.run('UPDATE versions SET height = ? WHERE id = ?', height, saved.id)
+        : 0) +
+      (isSettled ? 0 : catalogue.run('INSERT OR IGNORE INTO gaps VALUES (?, ?, ?, ?, ?, ?, NULL)', ...gap));
+    if (changes > 0) catalogue.markStale(patient);
+  }
+
+  /** Every erasure is kept, since its record may still arrive. Corrections are many, so only those of known records are. */
+  #note({ patient, subject, kind, timeMs, height }: ChainEvent): void {
+    const catalogue = this.#catalogue;
+    const known = 'SELECT 1 FROM versions WHERE record = ?1 UNION ALL SELECT 1 FROM gaps WHERE record = ?1';
+    if (kind === 'corrected' && catalogue.one(known, subject) === undefined) return;
+    if (catalogue.run('INSERT OR IGNORE INTO events VALUES (?, ?, ?, ?)', subject, kind, timeMs, height) > 0)
+      catalogue.markStale(patient);
+  }
+
+  /** Returns false if the folder has this version already, and intact. */
+  #saveOne(version: CollectedVersion, content: NonNullable<CollectedVersion['content']>): boolean {
+    const catalogue = this.#catalogue;
+    const { record, patient, timeMs, height, identity } = version;
+    const directory = this.#directoryOf(patient);
+    const digest = digestOf(content.resource);
+    const same = catalogue.all<VersionRow>('SELECT * FROM versions WHERE record = ?', record);
+    const known = same.find((row) => row.digest === digest);
+    if (known && this.#isIntact(directory, known)) {
+      // A restarted network can anchor the same record again, at another time.
+      const anchored = 'UPDATE versions SET height = ?, timeMs = ? WHERE id = ? AND height = 0';
+      if (height > 0 && catalogue.run(anchored, height, timeMs, known.id) > 0) catalogue.markStale(patient);
+      return false;
+    }
+    const id = known?.id ?? (same.length === 0 ? record : `${record}-${digest.slice(0, 16)}`);
+    const { mediaType, key, path } = filingOf(id, content);
+    this.#files.write(directory.pathOf(path), [content.resource]);
+    catalogue.run(
+      'INSERT OR REPLACE INTO versions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, NULL, NULL)',
+      ...[
+        id,
+        record,
+        patient,
+        version.author,
+        version.authorName,
+        timeMs,
+        height,
+        version.sequence,
+        version.previous,
+      ],
+      ...[mediaType, content.origin ? JSON.stringify(content.origin) : null, key],
+      ...[content.origin?.fullUrl ?? null, digest, path, digest],
+    );
+    const { name = '', born = '', number = '' } = identity;
+    catalogue.run(
+      `INSERT INTO patients VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT DO UPDATE
+        SET name = ?2, born = ?3, number = coalesce(nullif(?4, ''), number), namedMs = ?5
+        WHERE ?2 != '' AND (name = '' OR namedMs <= ?5)`,
+      ...[patient, name, born, number, timeMs],
+    );
+    catalogue.markStale(patient);
+    return true;
+  }
+
+  /** A joined part is not read again, since its file may have gigabytes. */
+  #isIntact(directory: PatientDirectory, row: VersionRow): boolean {
+    if (row.digest === row.fileDigest) return directory.read(row) !== undefined;
+    return !row.isLost && existsSync(this.#files.pathOf(directory.pathOf(row.path)));
+  }
+
+  async #publishPatient(directory: PatientDirectory, signal: AbortSignal | undefined): Promise<void> {
+    const catalogue = this.#catalogue;
+    const patient = catalogue.one<PatientRow>('SELECT * FROM patients WHERE id = ?', directory.id);
+    if (patient && !directory.exists) {
+      // Somebody has removed her directory, perhaps on purpose, so nothing is written back into it.
+      for (const rows of catalogue.batchesOf(patient.id, 'NOT isLost'))
+        catalogue.transaction(() => rows.forEach((row) => directory.markLost(row)));
+    } else if (patient) {
+      const known = patientResource(patient);
+      directory.joinUploads();
+      for (const rows of catalogue.batchesOf(patient.id, 'shown IS NULL AND NOT isLost')) {
+        catalogue.transaction(() => {
+          for (const row of rows) {
+            const shown = JSON.stringify(showVersion(directory, row, known));
+            catalogue.run('UPDATE versions SET shown = ? WHERE id = ?', shown, row.id);
+            for (const [older, newer] of successionsOf(directory, row))
+              catalogue.run(
+                'UPDATE versions SET successor = ? WHERE id = ? AND successor IS NULL',
+                newer,
+                older,
+              );
+          }
+          this.#files.sync();
+        });
+        await setImmediate();
+        signal?.throwIfAborted();
+      }
+      await this.#files.writeStream(directory.pathOf('fhir.json'), patientBundle(directory, known));
+      this.#files.write(directory.pathOf('index.html'), patientPage(directory, patient));
+      this.#files.sync();
+    }
+    catalogue.run('DELETE FROM stale WHERE patient = ?', directory.id);
+  }
+}
+
+/** Where a version goes, and the key under which others find it. Text that only claims to be FHIR is kept as bytes. */
+function filingOf(
+  id: string,
+  { mediaType, resource: bytes, keywords, origin }: NonNullable<CollectedVersion['content']>,
+): Pick<VersionRow, 'mediaType' | 'key' | 'path'> {
+  if (mediaType === FILE_PART_TYPE) return { mediaType, key: null, path: `parts/${id}` };
+  if (mediaType === FILE_MANIFEST_TYPE) {
+    const [key = null] = keywords.flatMap(
+      ({ keyword }) => /^file-manifest:([0-9a-f]{64})$/.exec(keyword)?.[1] ?? [],
+    );
+    return { mediaType, key, path: `versions/${id}.cbor` };
+  }
+  const resource =
+    mediaType.includes('json') && bytes[0] !== BYTE_ORDER_MARK_START ? parseStoredResource(bytes) : undefined;
+  if (resource)
+    return {
+      mediaType: FHIR_JSON,
+      key: versionKeyOf(withOrigin(resource, origin)) ?? null,
+      path: `versions/${id}.json`,
+    };
+  const type = mediaType.includes('json') ? 'text/plain' : mediaType;
+  return { mediaType: type, key: null, path: `versions/${id}${extensionOf(type)}` };
+}

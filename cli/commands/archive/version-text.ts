@@ -1,0 +1,190 @@
+/**
+ * Words one version for the printable page. Each is rendered once, with only the entries that it refers to, and always
+ * in full: a dose that was corrected later must stay legible.
+ */
+import {
+  attachedLetter,
+  attachedText,
+  attachmentsIn,
+  compositionLetter,
+  createRecordContext,
+  displayResource,
+  ENGLISH_DISPLAY_MESSAGES,
+  escapeMarkup,
+  extensionOf,
+  findVersions,
+  headPhrase,
+  isObject,
+  notedValuePhrase,
+  objectsOf,
+  parseReference,
+  referencesIn,
+  renderPhrase,
+  textOf,
+  timePhrase,
+  unshownElements,
+  authorshipOf,
+  type JsonObject,
+  type Letter,
+  type Phrase,
+  type RecordContext,
+  type Resource,
+} from '#client/clinical';
+import { FILE_MANIFEST_TYPE, FILE_PART_TYPE, fileInUrl } from '#client/sdk';
+import type { VersionRow } from './catalogue.ts';
+import type { PatientDirectory } from './patient-directory.ts';
+
+export interface ShownVersion {
+  /** Empty for a record that only carries part of an upload. */
+  readonly html: string;
+  /** The ids of the uploads that it refers to, which may arrive later. */
+  readonly uploads: readonly string[];
+}
+
+const REFERENCES_MAX = 64;
+const NAMESAKES_MAX = 16;
+const BUNDLE_DEPTH_MAX = 2;
+/** Longer texts are only linked, or one of them would fill hundreds of sheets. */
+const INLINE_CHARACTERS_MAX = 200_000;
+
+/** Users' text, isolated so that its direction marks cannot reorder what surrounds it. */
+export const literal = (text: string): string =>
+  `<bdi>${escapeMarkup(text.replaceAll(/[\u202A-\u202E\u2066-\u2069]/g, ''))}</bdi>`;
+
+export const fileLink = (path: string): string =>
+  `<p class="file">File: <a href="${path}" download>${path}</a></p>`;
+
+/** Also writes the files that the version has inline, under their own types. */
+export function showVersion(directory: PatientDirectory, row: VersionRow, known: Resource): ShownVersion {
+  if (row.mediaType === FILE_PART_TYPE || row.mediaType === FILE_MANIFEST_TYPE)
+    return { html: '', uploads: [] };
+  const resource = directory.resourceOf(row);
+  if (resource === undefined) return { html: otherContent(directory, row), uploads: [] };
+  const contained = resourcesIn(resource);
+  const attachments = contained.flatMap((one) => (one.resourceType === 'Binary' ? one : attachmentsIn(one)));
+  const links = attachments.flatMap(({ contentType, data }, i) => {
+    if (typeof data !== 'string') return [];
+    const path = `files/${row.id}${i === 0 ? '' : `-${i}`}${extensionOf(textOf(contentType) ?? '')}`;
+    directory.files.write(directory.pathOf(path), [Buffer.from(data, 'base64')]);
+    return fileLink(path);
+  });
+  const targets = targetsOf(directory, row, resource);
+  const uploads = attachments.flatMap(({ url }) => fileInUrl(textOf(url) ?? '') ?? []);
+  try {
+    const context = createRecordContext([...targets, ...contained], { known, nowMs: row.timeMs });
+    const texts = contained.map((one) => resourceHtml(one, context));
+    return { html: [...texts, ...attachments.map(attachmentHtml), ...links].join(''), uploads };
+  } catch {
+    // One entry that the display rules cannot read must not keep the rest of the archive from being written.
+    return { html: `<p>This entry cannot be shown here.</p>${fileLink(row.path)}${links.join('')}`, uploads };
+  }
+}
+
+/** Pairs of an older and a newer version: by the ledger's link, or by an id that a source has sent again. */
+export function successionsOf(
+  directory: PatientDirectory,
+  row: VersionRow,
+): [older: string, newer: string][] {
+  const { catalogue, id: patient } = directory;
+  const find = (condition: string, value: string | null): VersionRow[] =>
+    catalogue.all<VersionRow>(`SELECT * FROM versions WHERE ${condition} AND +patient = ?`, value, patient);
+  const linked = [
+    ...find('record = ?', row.previous).map(({ id }): [string, string] => [id, row.id]),
+    ...find('previous = ?', row.record).map(({ id }): [string, string] => [row.id, id]),
+  ];
+  const namesakes = newestBy(directory, 'key', row.key, Number.MAX_SAFE_INTEGER).toReversed();
+  if (namesakes.length < 2) return linked;
+  const resources = namesakes.map((one) => directory.resourceOf(one));
+  const { successors } = findVersions(resources.filter((one) => one !== undefined));
+  const repeated = namesakes.flatMap(({ id }, i): [string, string][] => {
+    const successor = successors.get(resources[i]);
+    const newer = successor && namesakes[resources.indexOf(successor)];
+    return newer ? [[id, newer.id]] : [];
+  });
+  return [...linked, ...repeated];
+}
+
+const newestBy = (
+  { catalogue, id }: PatientDirectory,
+  column: 'key' | 'fullUrl',
+  value: string | null,
+  untilMs: number,
+): VersionRow[] =>
+  catalogue.all<VersionRow>(
+    `SELECT * FROM versions WHERE patient = ? AND ${column} = ? AND timeMs <= ?
+      ORDER BY timeMs DESC, sequence DESC LIMIT ${NAMESAKES_MAX}`,
+    id,
+    value,
+    untilMs,
+  );
+
+/** The entries that a version refers to, as they were when it was written, or else as they came later. */
+function targetsOf(directory: PatientDirectory, row: VersionRow, resource: Resource): Resource[] {
+  const references = [...new Set(referencesIn(resource))].slice(0, REFERENCES_MAX);
+  const rows = references.flatMap((reference) => {
+    const { key, type } = parseReference(reference);
+    const [column, value] = type === undefined ? (['fullUrl', reference] as const) : (['key', key] as const);
+    const earlier = newestBy(directory, column, value, row.timeMs);
+    return earlier.length > 0 ? earlier : newestBy(directory, column, value, Number.MAX_SAFE_INTEGER);
+  });
+  const others = new Map(
+    rows.filter(({ key }) => key === null || key !== row.key).map((one) => [one.id, one]),
+  );
+  others.delete(row.id);
+  return [...others.values()].toReversed().flatMap((one) => directory.resourceOf(one) ?? []);
+}
+
+const resourcesIn = (resource: Resource, depth = 0): Resource[] =>
+  resource.resourceType === 'Bundle' && depth < BUNDLE_DEPTH_MAX
+    ? objectsOf(resource['entry']).flatMap(({ resource: one }) =>
+        isObject(one) && typeof one['resourceType'] === 'string'
+          ? resourcesIn(one as Resource, depth + 1)
+          : [],
+      )
+    : [resource];
+
+const wordsOf = (phrase: Phrase): string => renderPhrase(phrase, ENGLISH_DISPLAY_MESSAGES);
+
+function resourceHtml(resource: Resource, context: RecordContext): string {
+  if (resource.resourceType === 'Binary') return '';
+  const display = displayResource(resource, context);
+  const [value, time] = [wordsOf(notedValuePhrase(display)), wordsOf(timePhrase(display.time))];
+  const letter = resource.resourceType === 'Composition' ? compositionLetter(resource) : undefined;
+  const rest = unshownElements(resource, resource, context).map(
+    ({ label, text }) => `${literal(label)}: ${literal(text)}`,
+  );
+  return [
+    `<p><b>${literal(wordsOf(headPhrase(display)))}</b>`,
+    time === '' ? '' : `, ${literal(time)}`,
+    authorshipOf(resource)?.isImported ? ' (imported)' : '',
+    '</p>',
+    value === '' ? '' : textHtml(value),
+    letter ? letterHtml(letter) : '',
+    rest.length === 0 ? '' : `<p class="more">${rest.join(' · ')}</p>`,
+  ].join('');
+}
+
+function attachmentHtml(attachment: JsonObject): string {
+  const letter = attachedLetter(attachment);
+  if (letter) return letterHtml(letter);
+  const text = attachedText(attachment['contentType'], attachment['data']);
+  return text === '' ? '' : textHtml(text);
+}
+
+const letterHtml = ({ rows }: Letter): string =>
+  textHtml(rows.map(({ cells }) => cells.join(' | ')).join('\n'));
+
+const textHtml = (text: string): string =>
+  text.length > INLINE_CHARACTERS_MAX
+    ? '<p>This text is too long to print here. Open its file.</p>'
+    : `<p class="text" dir="auto">${escapeMarkup(text)}</p>`;
+
+/** A record that is not FHIR. An empty one only marks an erasure for later imports. */
+function otherContent(directory: PatientDirectory, row: VersionRow): string {
+  const bytes = directory.read(row);
+  if (bytes?.length === 0) return '';
+  const isShort = bytes !== undefined && bytes.length <= INLINE_CHARACTERS_MAX;
+  const data = isShort ? Buffer.from(bytes).toString('base64') : undefined;
+  const heading = `<p><b>Document (${literal(row.mediaType)})</b></p>`;
+  return `${heading}${attachmentHtml({ contentType: row.mediaType, data })}${fileLink(row.path)}`;
+}
