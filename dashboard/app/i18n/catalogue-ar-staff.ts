@@ -1,4 +1,5 @@
 import administrator from './ar/staff/administrator.json' with { type: 'json' };
+import archive from './ar/staff/archive.json' with { type: 'json' };
 import auditor from './ar/staff/auditor.json' with { type: 'json' };
 import desk from './ar/staff/desk.json' with { type: 'json' };
 import doctor from './ar/staff/doctor.json' with { type: 'json' };
@@ -11,6 +12,7 @@ import urgent from './ar/staff/urgent.json' with { type: 'json' };
 /** The Arabic translation of `catalogue-en-staff.ts`. It loads with the other Arabic texts. */
 export const staffTextsAr = {
   ...administrator,
+  ...archive,
   ...auditor,
   ...desk,
   ...doctor,

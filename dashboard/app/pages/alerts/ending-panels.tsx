@@ -8,6 +8,7 @@ import { chartPath, refreshWorklist, worklist } from '../../state/worklist.ts';
 import type { EndingCare } from '../../worker/alerts/worklist.ts';
 import type { OwnTeamRow } from '../../worker/team/teams.ts';
 import { ConfirmButton } from '../team/confirm-button.tsx';
+import { OwnEntries } from '../team/own-entries.tsx';
 import { chooseTeam } from '../team/own-team.tsx';
 import { DevicesLink, nameOf } from './worklist-panels.tsx';
 
@@ -21,6 +22,9 @@ export function EndingCarePanels({ teams }: { teams: readonly OwnTeamRow[] }) {
         <div class="worklist" key={group}>
           <Panel title={t(`urgent.${group}.title`)} icon="warning">
             <p>{t(`urgent.${group}.lead`)}</p>
+            {group === 'ending' ? (
+              <OwnEntries teams={groups[group].map(({ renewal }) => renewal?.team ?? '')} />
+            ) : null}
             <List>
               {groups[group].map((row) => (
                 <EndingRow key={row.id} row={row} team={teams.find(({ id }) => id === row.renewal?.team)} />

@@ -5,10 +5,12 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
+import { ArchiveCell, DoctorsWithoutArchive } from './archive.tsx';
 
 /** Lists the teams of the administrator's institution. */
 export function Page() {
   const state = useCall('team.listInstitutionTeams', undefined);
+  const archives = useCall('team.listArchives', undefined);
   const actions =
     state.kind === 'ready' && state.value.isAvailable ? (
       <Link to="/administrator/teams/new" kind="primary" icon="add">
@@ -56,11 +58,17 @@ export function Page() {
                     </span>
                   ),
                 },
+                {
+                  label: t('archive.title'),
+                  cell: ({ id }) =>
+                    archives.kind === 'ready' ? <ArchiveCell team={id} archives={archives.value} /> : null,
+                },
               ]}
             />
           )
         }
       </CallResult>
+      <CallResult state={archives}>{(view) => <DoctorsWithoutArchive {...view} />}</CallResult>
     </PageLayout>
   );
 }

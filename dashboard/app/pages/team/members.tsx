@@ -5,6 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { PersonName, shortId } from '../common/person-name.tsx';
+import { TeamArchive } from './archive.tsx';
 import { ConfirmButton } from './confirm-button.tsx';
 import { JobButton } from './job-button.tsx';
 import { KeyNotices } from './key-notices.tsx';
@@ -35,6 +36,7 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
         <>
           <KeyNotices renewal={view.renewal} earlierKeyHolders={view.earlierKeyHolders} />
           <JobsNotice view={view} />
+          <TeamArchive team={team} />
           <MemberTable team={team} view={view} onDone={onDone} />
           {view.renewal !== null ? null : <AddMember team={team} view={view} onDone={onDone} />}
           {view.canFillRoster ? <MissingNames team={team} /> : null}

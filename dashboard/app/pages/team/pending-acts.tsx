@@ -123,6 +123,11 @@ export function PendingActs({ isAlone = false }) {
           }}
         >
           <SummaryList rows={detailsOf(asked)} />
+          {'proposed' in asked &&
+          asked.proposed.archive &&
+          asked.proposed.archive.id !== asked.present?.archive?.id ? (
+            <p>{t('archive.approval')}</p>
+          ) : null}
           <p>
             {t(
               asked.kind === 'card' && asked.by.role === 'administrator'
@@ -198,6 +203,9 @@ function teamRows({ proposed, present }: TeamChange): SummaryRow[] {
     ),
     row(t('team.successor'), ({ successor }) =>
       successor ? `${teamText(successor)} (${shortId(successor.id)})` : t('keys.none'),
+    ),
+    row(t('archive.title'), ({ archive }) =>
+      archive ? `${archive.name} (${shortId(archive.id)})` : t('archive.none'),
     ),
   ];
 }

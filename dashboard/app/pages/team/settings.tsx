@@ -24,6 +24,7 @@ import type { TeamSettings } from '../../worker/team/settings.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { shortId } from '../common/person-name.tsx';
+import { ArchiveField } from './archive.tsx';
 import { Members } from './members.tsx';
 import { TeamField } from './team-fields.tsx';
 import { useOfferedPeople } from '../common/person-finder.tsx';
@@ -144,6 +145,9 @@ function SettingsForm({
       {finder('leads', ({ id }) => set({ leads: [...new Set([...leads, id])] }))}
       {settings.team === '' ? null : (
         <Successor {...view} values={values} onChange={(successor) => set({ successor })} />
+      )}
+      {settings.team === '' ? null : (
+        <ArchiveField team={settings.team} value={values.archive} onChange={(archive) => set({ archive })} />
       )}
       <ActionStatus of={propose} working={t('design.commit.waiting')} />
       <SubmitRow label={t('team.form.action')} isBusy={propose.isRunning} />

@@ -1,5 +1,6 @@
 import { parseHexId } from '../directory.ts';
 import { callerOf, departure, transaction, type WorkerContext } from '../rpc/context.ts';
+import { agreeToArchive, areArchived, getArchive, listArchives } from './archives.ts';
 import { admit, getCare, refer } from './care.ts';
 import { arrangeCover, endAllCover, endCover, getCoverOverview, listCover, restoreCover } from './cover.ts';
 import { getLatestObservations } from './latest-observations.ts';
@@ -55,6 +56,10 @@ export const teamCalls = {
   'team.listInstitutionTeams': listInstitutionTeams,
   'team.getTeamSettings': getTeamSettings,
   'team.proposeTeam': proposeTeam,
+  'team.getArchive': getArchive,
+  'team.agreeToArchive': agreeToArchive,
+  'team.areArchived': areArchived,
+  'team.listArchives': listArchives,
   'team.listPendingActs': listPendingActs,
   'team.approveAct': approveAct,
 };

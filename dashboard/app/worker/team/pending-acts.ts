@@ -190,11 +190,14 @@ async function describeAct(context: WorkerContext, act: ListedAct) {
 /** A team's proposed settings, with its current settings if it already exists. */
 async function describeTeamChange(context: WorkerContext, home: Uint8Array, body: Bodies['team.set']) {
   const { client, options } = callerOf(context);
+  const nameOf = async (team: Uint8Array | null) =>
+    team && (await lookUpTeams(client, [team], options))(team);
   const describe = async ({ profile, scope, leads, successor }: Bodies['team.set']) => ({
     name: await client.teams.nameOf({ profile }, options),
     scope,
     leads: leads.map(await lookUpPeople(client, leads, options)),
-    successor: successor && (await lookUpTeams(client, [successor], options))(successor),
+    successor: await nameOf(successor),
+    archive: await nameOf(await client.archives.namedIn({ profile }, options)),
   });
   const [team] = await client.teams.find([teamIdOf(client.chainId, home, body.nonce)], options);
   return {

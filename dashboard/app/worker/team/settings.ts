@@ -15,6 +15,8 @@ export interface TeamSettings {
   scope: Scope;
   leads: string[];
   successor: string;
+  /** Empty for none. Without it, the team keeps its archive. */
+  archive?: string;
 }
 
 export async function listInstitutionTeams(context: WorkerContext) {
@@ -67,7 +69,7 @@ export async function getTeamSettings(context: WorkerContext, input: { team: str
 }
 
 export const proposeTeam = transaction(
-  ({ client, options }, { team, name, scope, leads, successor }: TeamSettings) =>
+  ({ client, options }, { team, name, scope, leads, successor, archive }: TeamSettings) =>
     client.teams.propose(
       {
         ...(team === '' ? {} : { team: parseHexId(team) }),
@@ -75,6 +77,7 @@ export const proposeTeam = transaction(
         scope,
         leads: leads.map(parseHexId),
         successor: successor === '' ? null : parseHexId(successor),
+        ...(archive !== undefined && { archive: archive === '' ? null : parseHexId(archive) }),
       },
       options,
     ),

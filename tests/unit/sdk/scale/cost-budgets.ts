@@ -232,6 +232,8 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['then', 'team.getCoverOverview', NONE, 20, 110],
   ['then', 'desk.getPatientDetails', HERS, 20, 110],
   ['then', 'team.getMembers', TEAM, 20, 110],
+  ['then', 'team.getArchive', TEAM, 20, 110],
+  ['then', 'team.areArchived', { teams: [''] }, 20, 110],
   ['then', 'team.countMissingNames', TEAM, 20, 110],
   ['then', 'team.renewKeys', NONE, 20, 70],
   ['then', 'doctor.addNote', { ...HERS, title: 'Round', text: 'Slept well.' }, 30, 150],
@@ -239,6 +241,7 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['administrator 0 0', 'team.listPendingActs', NONE, 30, 110],
   ['then', 'team.listInstitutionTeams', NONE, 20, 70],
   ['then', 'team.getTeamSettings', TEAM, 20, 110],
+  ['then', 'team.listArchives', NONE, 20, 110],
   ['olga', 'team.getCardStatus', OWN, 20, 70],
   ['then', 'desk.getClaimStep', NONE, 10, 70],
   ['then', 'team.getNewCardUses', OWN, 20, 110],
@@ -300,7 +303,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'reads the members, as patient.share does': 'share.getKeyParts',
   'reads one request, or shares as patient.share does': 'study.*',
   'makes the calls of researcher.listStudies, sendStudyRequest and exportStudy': 'study',
-  'reads the whole chain, which is what it is for': 'auditor.replayAndReport',
+  'reads the whole chain, which is what it is for': 'auditor.replayAndReport archive',
   'writes as one of WRITES does, or one entry by its id': `
     alerts.acknowledge alerts.setEmails alerts.setLimits outbox phone.set login.linkLogin login.unlink
     entry.addChartEntry entry.changeEntry entry.answerCorrection entry.confirmMedication entry.keepCopy entry.correctReading
@@ -320,7 +323,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     administrator.endSessions auditor.applyEmergencyAction replace-keys recover`,
   'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `
     team.addMember team.removeMember team.refer team.writeReferral team.acceptReferral team.endCover
-    team.declineReferral team.dismissReferral team.restoreCover
+    team.agreeToArchive team.declineReferral team.dismissReferral team.restoreCover
     team.proposeTeam team.approveAct team.barTeam team.blockCard desk.enrol desk.issueCard desk.blockCard
     desk.barTeam desk.setEmergency desk.admitArrival desk.wakeDormantTeam desk.endEmergency
     desk.setChartName desk.closeRecord desk.disconnectDevices desk.requestClaim desk.consent desk.claimKeys`,

@@ -1,0 +1,65 @@
+/** Which teams keep a copy of what they write, and a lead's consent to it. */
+import { toHex } from '#crypto';
+import type { ArchiveStatus } from '#client/sdk';
+import { lookUpPeople, ownPerson, parseHexId } from '../directory.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
+import { describeTeams, teamIdsAt } from './team-choices.ts';
+import { byName, isLeadOf, lookUpTeams } from './teams.ts';
+
+const DOCTORS_NAMED_MAX = 50;
+
+const isInForce = ({ archive, isAgreed }: ArchiveStatus): boolean => archive !== null && isAgreed;
+
+/** A team's archive, and one that waits for a lead's consent. */
+export async function getArchive(context: WorkerContext, input: { team: string }) {
+  const { client, options } = callerOf(context);
+  const id = parseHexId(input.team);
+  const [status, [team]] = await Promise.all([
+    client.archives.status(id, options),
+    client.teams.find([id], options),
+  ]);
+  const archive = isInForce(status) ? status.archive : null;
+  const asked = status.proposed ?? (status.isAgreed ? null : status.archive);
+  const teamOf = await lookUpTeams(client, [archive ?? [], asked ?? []].flat(), options);
+  return {
+    archive: archive && teamOf(archive),
+    asked: asked && teamOf(asked),
+    isLead: team !== undefined && isLeadOf(client, team),
+  };
+}
+
+export async function agreeToArchive(context: WorkerContext, input: { team: string; archive: string }) {
+  const { client, options } = callerOf(context);
+  await client.archives.agree(parseHexId(input.team), parseHexId(input.archive), options);
+  return true;
+}
+
+/** Whether each of these teams has an archive. An empty id stands for all the user's own teams. */
+export async function areArchived(context: WorkerContext, { teams }: { teams: string[] }): Promise<boolean> {
+  const { client, options } = callerOf(context);
+  const own = teams.includes('') ? (await client.teams.mine(options)).map(({ id }) => id) : undefined;
+  const ids = [...teams.filter((team) => team !== '').map(parseHexId), ...(own ?? [])];
+  const statuses = await Promise.all(ids.map((id) => client.archives.status(id, options)));
+  return own?.length !== 0 && statuses.every(isInForce);
+}
+
+/** For an administrator: each team's archive, and the doctors who have none. */
+export async function listArchives(context: WorkerContext) {
+  const { client, options } = callerOf(context);
+  const { home } = await ownPerson(client, options);
+  const [described, { teams, doctors }] = await Promise.all([
+    describeTeams({ client, options }, (get) => teamIdsAt(get, home)),
+    client.archives.overview(home, options),
+  ]);
+  const named = doctors.slice(0, DOCTORS_NAMED_MAX);
+  const who = await lookUpPeople(client, named, options);
+  return {
+    teams: described.map(({ team, row }) => {
+      const status = teams.find((one) => toHex(one.team) === row.id);
+      const archive = status?.archive ? toHex(status.archive) : '';
+      return { ...row, hasKey: team.keyNumber > 0, archive, isAgreed: status?.isAgreed === true };
+    }),
+    doctors: named.map(who).toSorted(byName),
+    moreDoctors: doctors.length - named.length,
+  };
+}
