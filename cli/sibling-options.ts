@@ -10,6 +10,7 @@ const SIGN_IN =
 
 /** The subcommands that only list or check, and so have no act to limit. */
 const READ_ONLY: ReadonlySet<string> = new Set([
+  'phr archive list',
   'phr audit compare',
   'phr audit verify',
   'phr backup verify',
