@@ -114,7 +114,6 @@ export class Catalogue {
     return Number(this.#prepared(sql).run(...values).changes);
   }
 
-  // oxlint-disable-next-line no-unnecessary-type-parameters -- only the query knows its row
   one<Row>(sql: string, ...values: SQLInputValue[]): Row | undefined {
     return this.#prepared(sql).get(...values) as Row | undefined;
   }

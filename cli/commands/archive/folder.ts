@@ -269,35 +269,30 @@ export class ArchiveFolder implements Disposable {
     const known = same.find((row) => row.digest === digest);
     if (known && this.#isIntact(directory, known)) {
       // A restarted network can anchor the same record again, at another time.
-      const anchored = 'UPDATE versions SET height = ?, timeMs = ? WHERE id = ? AND height = 0';
-      if (height > 0 && catalogue.run(anchored, height, timeMs, known.id) > 0) catalogue.markStale(patient);
+      const update = 'UPDATE versions SET height = ?, timeMs = ? WHERE id = ? AND height = 0';
+      if (height > 0 && catalogue.run(update, height, timeMs, known.id) > 0) catalogue.markStale(patient);
       return false;
     }
     const id = known?.id ?? (same.length === 0 ? record : `${record}-${digest.slice(0, 16)}`);
     const { mediaType, key, path } = filingOf(id, content);
     this.#files.write(directory.pathOf(path), [content.resource]);
-    catalogue.run(
-      'INSERT OR REPLACE INTO versions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, NULL, NULL)',
-      ...[
-        id,
-        record,
-        patient,
-        version.author,
-        version.authorName,
-        timeMs,
-        height,
-        version.sequence,
-        version.previous,
-      ],
-      ...[mediaType, content.origin ? JSON.stringify(content.origin) : null, key],
-      ...[content.origin?.fullUrl ?? null, digest, path, digest],
-    );
+    const { author, authorName, sequence, previous } = version;
+    const origin = content.origin ? JSON.stringify(content.origin) : null;
+    const anchored = [id, record, patient, author, authorName, timeMs, height, sequence, previous];
+    const stored = [mediaType, origin, key, content.origin?.fullUrl ?? null, digest, path, digest];
+    const insert =
+      'INSERT OR REPLACE INTO versions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, NULL, NULL)';
+    catalogue.run(insert, ...anchored, ...stored);
     const { name = '', born = '', number = '' } = identity;
     catalogue.run(
       `INSERT INTO patients VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT DO UPDATE
         SET name = ?2, born = ?3, number = coalesce(nullif(?4, ''), number), namedMs = ?5
         WHERE ?2 != '' AND (name = '' OR namedMs <= ?5)`,
-      ...[patient, name, born, number, timeMs],
+      patient,
+      name,
+      born,
+      number,
+      timeMs,
     );
     catalogue.markStale(patient);
     return true;

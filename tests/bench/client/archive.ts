@@ -54,7 +54,10 @@ async function measure(versions = 20_000, patients = 100, port = 0): Promise<voi
   await nameArchive(network, practice, practice, gp);
   const ids: Uint8Array[] = [];
   for (let i = 0; i < patients; i += 1)
-    ids.push((await gp.cards.enrol({ profile: { ...ERNA, family: `Berg ${i}` }, team: practice })).patient);
+    ids.push(
+      (await gp.cards.enrol({ profile: { ...ERNA, family: `Berg ${i}` }, team: practice, emergency: false }))
+        .patient,
+    );
   let written = 0;
   const write = async (patient: Uint8Array, length: number): Promise<void> => {
     const records = Array.from({ length }, () =>
@@ -74,7 +77,7 @@ async function measure(versions = 20_000, patients = 100, port = 0): Promise<voi
     await write(ids[Math.floor((i * BATCH * patients) / versions)], BATCH);
 
   const traffic = { requests: 0, bytes: 0 };
-  const server = createServer(async (request, response) => {
+  const serve = async (request, response): Promise<void> => {
     const { method, url, headers } = request;
     const sent = await buffer(request);
     const body = headers['content-type']?.includes('json') ? String(sent) : new Uint8Array(sent);
@@ -87,7 +90,8 @@ async function measure(versions = 20_000, patients = 100, port = 0): Promise<voi
     traffic.requests += 1;
     traffic.bytes += bytes.length;
     response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(bytes);
-  }).listen(port, '127.0.0.1');
+  };
+  const server = createServer((request, response) => void serve(request, response)).listen(port, '127.0.0.1');
   server.keepAliveTimeout = 600_000;
   await once(server, 'listening');
   const scratch = mkdtempSync(join(tmpdir(), 'phr-bench-archive-'));

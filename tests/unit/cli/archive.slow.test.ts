@@ -49,7 +49,7 @@ it('takes two administrators and a lead, and approves no other change on the way
   for (const _ of [1, 2]) expect(await run(second, 'name', team, team)).toContain('A second administrator');
   expect(await run(first, 'name', team, team)).toMatch(/is named.*A lead of the team must agree/s);
   expect(await collect()).toMatchObject({ added: 0, awaitingConsent: [team] });
-  await expect(run(partner, 'agree', team, team)).rejects.toThrow();
+  await expect(run(partner, 'agree', team, team)).rejects.toMatchObject({ reason: 'not-a-lead' });
   expect(await run(gp, 'agree', team, team)).toContain('now gets a copy');
   expect(await run(first, 'list')).toMatch(/archive: Elm Street Practice\n$/);
 });

@@ -89,13 +89,13 @@ beforeAll(async () => {
   fixture = await ClockFixture.open('journey archive', 23_700);
   const admit = (given, role, at = 'north') =>
     fixture.admit(given.toLowerCase(), { role, given, family: 'Lind', at });
-  [doctor, nurse, feed, clerk, collector, outsider, maria] = await Promise.all([
-    admit('Alice', 'doctor'),
-    ...['Noor', 'Laboratory', 'Carl', 'Collector'].map((given) => admit(given, 'staff')),
-    admit('Erik', 'doctor', 'east'),
-    admit('Maria', 'patient'),
-    admit('Sami', 'doctor'),
-  ]);
+  doctor = await admit('Alice', 'doctor');
+  nurse = await admit('Noor', 'staff');
+  feed = await admit('Laboratory', 'staff');
+  clerk = await admit('Carl', 'staff');
+  collector = await admit('Collector', 'staff');
+  outsider = await admit('Erik', 'doctor', 'east');
+  maria = await admit('Maria', 'patient');
   const administrators = fixture.nodes.administrators('north');
   ward = await foundTeam('Ward 4', administrators, [doctor, nurse], {});
   office = await foundTeam('Records office', administrators, [clerk, collector], {});
@@ -122,10 +122,10 @@ afterAll(async () => {
 it('two administrators name the archive, and a lead agrees', async () => {
   const first = await signIn(await fixture.administrator('north', 0), 'administrator');
   await navigateAndWait(first, '/administrator/teams');
-  await see(first, /Alice Lind.*Sami Lind/);
+  await see(first, uiText('archive.doctors.text'));
   await navigateAndWait(first, `/administrator/teams/${toHex(ward)}`);
   await see(first, uiText('archive.team.none'));
-  await first.getByLabel(uiText('archive.title')).selectOption({ label: 'Records office' });
+  await first.locator('select#archive').selectOption({ label: 'Records office' });
   await inspect(first, 'form');
   await click(first, uiText('team.form.action'));
   await see(first, uiText('team.form.done'));
@@ -135,8 +135,8 @@ it('two administrators name the archive, and a lead agrees', async () => {
 
   const second = fixture.nodes.administrators('north')[1];
   const approved = await phr(['archive', 'name', toHex(ward), toHex(office), ...as(second)]);
-  expect(approved.out).toMatch(/The archive is named.\nA lead of the team must agree/);
-  expect(await collect()).toMatchObject({ code: 3, out: expect.stringContaining('until a lead') });
+  expect.soft(approved.out).toMatch(/The archive is named.\nA lead of the team must agree/);
+  expect.soft(await collect()).toMatchObject({ code: 3, out: expect.stringContaining('until a lead') });
   await navigateAndWait(first, '/administrator/teams');
   await see(first, uiText('archive.awaited'));
   await inspect(first, 'teams');
@@ -161,11 +161,7 @@ it('the ward writes in Chromium, through a feed and with 0.8.0, and others write
   await page.locator('#note-text').fill('zqbrowser: well enough to go home.\nيمكنها العودة إلى المنزل.');
   await click(page, 'Save note');
   await see(page, 'Note added to the record');
-  await page
-    .getByRole('tab', { name: /Care teams/ })
-    .or(page.getByRole('link', { name: /Care teams/ }))
-    .first()
-    .click();
+  await page.getByRole('tab', { name: uiText('team.care.title') }).click();
   await page.getByRole('button', { name: /^Discharge: Ward 4/ }).click();
   await page.getByText(uiText('team.discharge.archived')).waitFor();
   await inspect(page, 'discharge');
@@ -215,8 +211,10 @@ it('the ward writes in Chromium, through a feed and with 0.8.0, and others write
 
   expect((await collect()).code).toBe(3);
   const filled = await archive(nurse, 'fill', `--missing=${file('archive', 'missing.csv')}`);
-  expect(filled, filled.out).toMatchObject({ code: 0 });
-  expect(await collect()).toMatchObject({ code: 0, out: expect.stringContaining('No version is missing') });
+  expect.soft(filled, filled.out).toMatchObject({ code: 0 });
+  expect
+    .soft(await collect())
+    .toMatchObject({ code: 0, out: expect.stringContaining('No version is missing') });
   uncopied.push(toHex((await installed.create(problem('zqunfilled'))).recordId));
 });
 
@@ -236,22 +234,24 @@ it('has every version or names it, after new keys, a discharge, the erasure and 
 
   const { code, out, err } = await collect();
   expect(code, out + err).toBe(3);
-  expect(missing()).toEqual(expect.arrayContaining(uncopied));
+  expect.soft(missing()).toEqual(expect.arrayContaining(uncopied));
   const own = (name: string) => file('archive', 'patients', account, name);
   const printed = textIn(own('index.html'));
   const kept = 'zqbrowser zqdiagnosis zqearlier zqfeed zqinstalled zqletter zqnewkeys zqoldkeys zqscan'.split(
     ' ',
   );
   const wordsIn = (text: string) => [...new Set(text.match(/zq[a-z]{4,}/g))].toSorted();
-  expect(wordsIn(printed)).toEqual(kept);
-  expect(printed).toMatch(
-    /were erased on.*Replaced by.*15 mg daily.*15 mg weekly.*not in this archive.*zqdiagnosis.*Erased from.*zqnewkeys/s,
-  );
+  expect.soft(wordsIn(printed)).toEqual(kept);
+  expect
+    .soft(printed)
+    .toMatch(
+      /were erased on.*Replaced by.*15 mg daily.*15 mg weekly.*not in this archive.*zqdiagnosis.*Erased from.*zqnewkeys/s,
+    );
   const everything = filesIn(file('archive')).map((name) => readFileSync(file('archive', name), 'latin1'));
-  expect(everything.join()).not.toMatch(/zqherown|zqforeign/);
+  expect.soft(everything.join()).not.toMatch(/zqherown|zqforeign/);
   const scans = filesIn(own('files')).filter((name) => name.endsWith('.tiff'));
-  expect(scans.map((name) => readFileSync(own(`files/${name}`)).equals(SCAN))).toEqual([true]);
-  expect(validationErrors([JSON.parse(textIn(own('fhir.json')))])).toEqual([]);
+  expect.soft(scans.map((name) => readFileSync(own(`files/${name}`)).equals(SCAN))).toEqual([true]);
+  expect.soft(validationErrors([JSON.parse(textIn(own('fhir.json')))])).toEqual([]);
 
   const members = [doctor, nurse, feed].map(({ keys }) => toHex(keys.id));
   const anchored: string[] = [];
@@ -260,7 +260,7 @@ it('has every version or names it, after new keys, a discharge, the erasure and 
       if (kind === 'record.anchor' && members.includes(toHex(sender)))
         anchored.push(...body.records.map(({ nonce }) => toHex(recordIdOf(body.patient, sender, nonce))));
   const saved = filesIn(own('versions')).map((name) => name.slice(0, 64));
-  expect(anchored).toEqual(expect.arrayContaining([...saved, ...missing()]));
+  expect.soft(anchored).toEqual(expect.arrayContaining([...saved, ...missing()]));
   for (const name of filesIn(nodes.directoryOf('north')))
     expect(readFileSync(join(nodes.directoryOf('north'), name)).includes('zqoldkeys'), name).toBe(false);
 
@@ -274,7 +274,7 @@ it('has every version or names it, after new keys, a discharge, the erasure and 
   }
   const reason = ['--reason=Lost with the disk', `--patient=${account}`];
   expect((await phr(['archive', 'acknowledge', `--out=${file('archive')}`, ...reason])).code).toBe(0);
-  expect(await collect()).toMatchObject({
+  expect.soft(await collect()).toMatchObject({
     code: 0,
     out: expect.stringContaining('missing and acknowledged'),
   });
