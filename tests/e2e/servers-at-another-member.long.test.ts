@@ -16,6 +16,7 @@ import {
 } from '../support/servers.ts';
 import { WAIT_MS } from '../tier.ts';
 import { phr } from '../unit/cli/run-phr.ts';
+import { until } from '../until.ts';
 import { FourNodes, LONG_RETRY, type NodeName } from './support/four-nodes.ts';
 
 const WAIT = { timeout: WAIT_MS, interval: 1_000 };
@@ -49,7 +50,7 @@ beforeAll(async () => {
   await nodes.stop('north');
   amend(nodeFiles(nodes.dataDir, 'north').config, { gatewayAccount: toHex(gateway.keys.id) });
   await nodes.start('north');
-  await expect.poll(() => nodes.status('north')?.condition, WAIT).toBe('working');
+  await until(() => expect(nodes.status('north')?.condition).toBe('working'), 500);
 }, 8 * WAIT_MS);
 afterAll(() => nodes?.close(false));
 

@@ -31,7 +31,6 @@ export function Page() {
   if (now.kind !== 'signed-in') return null;
   const { person } = now;
   const list = wraps.kind === 'ready' ? wraps.value : [];
-  const keeper = guestHome()?.name;
   const count = (kind: string): number => list.filter((wrap) => wrap.kind === kind && !wrap.isStale).length;
   return (
     <PageLayout title={t('account.title')} lead={t('account.lead')} isWide>
@@ -91,14 +90,10 @@ export function Page() {
             <CallResult state={wraps}>
               {() => (
                 <ul class="numbered">
-                  <li>
-                    {keeper === undefined
-                      ? t('account.ways.passphrase', { count: count('passphrase') })
-                      : t('stand-in.passphrase', { home: keeper })}
-                    {wraps.kind === 'ready' && wraps.value.some((wrap) => wrap.isTemporary) ? (
-                      <p class="soft">{t('account.passphrase.temporary')}</p>
-                    ) : null}
-                  </li>
+                  <Passphrases
+                    count={count('passphrase')}
+                    isTemporary={list.some((wrap) => wrap.isTemporary)}
+                  />
                   <li>
                     {count('passkey') === 0
                       ? t('account.ways.passkeys.none')
@@ -136,5 +131,15 @@ export function AccountStatusTag({ state }: { state: string }) {
     <Tag tone={known === 'active' ? 'good' : known === 'pending' ? 'wait' : 'halt'}>
       {known === undefined ? t('design.unknown') : t(`account.state.${known}`)}
     </Tag>
+  );
+}
+
+function Passphrases({ count, isTemporary }: { count: number; isTemporary: boolean }) {
+  const home = guestHome()?.name;
+  return (
+    <li>
+      {home === undefined ? t('account.ways.passphrase', { count }) : t('stand-in.passphrase', { home })}
+      {isTemporary ? <p class="soft">{t('account.passphrase.temporary')}</p> : null}
+    </li>
   );
 }

@@ -38,7 +38,6 @@ export function UnlockForm(props: UnlockFormProps) {
   const [code, setCode] = useState<string>();
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [result, setResult] = useState<UnlockFormResult>();
-  const [waiting, setWaiting] = useState<number | 'unknown'>(0);
   const passkey = usePasskey();
   const unlock = useAction('account.unlock');
   const standIn = standInNotices.value;
@@ -72,7 +71,6 @@ export function UnlockForm(props: UnlockFormProps) {
   // The worker loads while the person types, after the form has been painted.
   useEffect(() => void call('account.prepareSignIn', undefined).catch(() => undefined), []);
   useEffect(loadFastCryptoIfCheap, []);
-  useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => setWaiting('unknown')), []);
   return (
     <Form onSubmit={submit} problems={problems}>
       {standIn && <standIn.SignInNotice />}
@@ -127,13 +125,21 @@ export function UnlockForm(props: UnlockFormProps) {
           </Button>
         ) : null}
       </SubmitRow>
-      {waiting === 0 ? null : (
-        <Notice
-          tone="wait"
-          text={waiting === 'unknown' ? t('outbox.unread') : t('outbox.signed-out', { count: waiting })}
-        />
-      )}
+      <WaitingWork />
     </Form>
+  );
+}
+
+/** Says that this browser has unsent entries, which need their writers to sign in. */
+function WaitingWork() {
+  const [waiting, setWaiting] = useState<number | 'unknown'>(0);
+  useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => setWaiting('unknown')), []);
+  if (waiting === 0) return null;
+  return (
+    <Notice
+      tone="wait"
+      text={waiting === 'unknown' ? t('outbox.unread') : t('outbox.signed-out', { count: waiting })}
+    />
   );
 }
 

@@ -36,7 +36,8 @@ export function StandInBanner() {
   const home = guestHome();
   useEffect(() => guest && home && rememberGuest(guest), [guest, home?.member]);
   const standIn = neededStandIn();
-  const hasSignInForm = session.value.kind === 'signed-out' || session.value.kind === 'locked';
+  const { kind } = session.value;
+  const hasSignInForm = kind === 'locked' || (kind === 'signed-out' && currentPath.value === '/');
   return (
     <>
       {openingFragment.value.startsWith(WORK_FRAGMENT) ? <ArrivedWork /> : null}

@@ -5,6 +5,7 @@ import { toHex } from '#crypto';
 import { emptyProfile, type PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import { signalNode } from '../../../../scripts/devnet/processes/lifecycle.ts';
+import { until } from '../../../until.ts';
 import { DashboardFixture } from '../support/dashboard-fixture.ts';
 import { click, fillIdentity, inspect, see, shownCard } from '../support/desk-steps.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, signInToHome } from '../support/journey-steps.ts';
@@ -111,7 +112,7 @@ beforeAll(async () => {
     },
     { patient: ilse },
   );
-  await expect.poll(async () => (await ada.status()).standIn?.ready).toBe(1);
+  await until(async () => expect((await ada.status()).standIn?.ready).toBe(1), 500);
   home = await openWindow(fixture, 'north');
   await signInToHome(home, 'ada', 'doctor');
   await home.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
@@ -135,8 +136,9 @@ describe('while north is dead', () => {
 
   it('a new tab shows the cached page with the same address', async () => {
     await home.reload();
+    await home.getByText(new URL(fixture.node('east').dashboardUrl).host).waitFor();
+    await home.goto('/');
     await shown(home, 'stand-in.go.text');
-    await see(home, new URL(fixture.node('east').dashboardUrl).host);
     await inspect(home, 'dead-new-tab');
     await home.close();
   });
@@ -250,6 +252,11 @@ describe('when north is back', () => {
     await inspect(guest, 'guest-back');
     await guest.context().clearCookies();
     await guest.reload();
+    await guest
+      .locator('main')
+      .locator('a, button')
+      .getByText(uiText('shell.sign-in'), { exact: true })
+      .click();
     await guest.context().unrouteAll();
     await signIn(guest);
     await shown(guest, 'stand-in.refused.returned.action');
