@@ -62,7 +62,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     'patient-arabic': { path: '/doctor/patients/{ove-lindqvist}', isArabic: true },
     trends: '/doctor/patients/{ove-lindqvist}/series/all',
     limits: '/doctor/patients/{ove-lindqvist}?form=limits',
-    'new-share': '/doctor/delegations/new?patient={ove-lindqvist}',
+    'new-share': '/doctor/patients/{ove-lindqvist}/shares/new',
     messages: '/doctor/messages',
     requests: '/doctor/requests',
     'new-request': '/doctor/requests/new',

@@ -11,7 +11,9 @@ import { DischargeButton } from '../team/discharge-button.tsx';
 import { Registration } from './registration.tsx';
 
 /** The receptionist's view of a chart URL. It shows the patient's registration and opens no record. */
-export function Page({ parameters: { patient = '' } }: PageProps) {
+export function Page({ parameters: { patient = '' }, children }: PageProps) {
+  // A page inside the chart says itself why she cannot open it.
+  if (children) return <>{children}</>;
   return (
     <PageLayout
       title={t('desk.registration')}

@@ -6,17 +6,17 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { Registration } from '../desk/registration.tsx';
 import { AddMenu } from '../entry/add-menu.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
-import { chartLocation, formPath, framedPage } from '../record/chart-location.ts';
+import { chartLocation, formPath } from '../record/chart-location.ts';
 import { isStaff } from '../../state/session.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { LateEntriesNotice } from '../sharing/late-entries.tsx';
 import { CareTeams, ClosureNotice } from '../team/care-teams.tsx';
-import { EntryToReview, TasksLink, UrgentValues } from './pending-work.tsx';
+import { framedPage, TasksLink, UrgentValues } from './pending-work.tsx';
 
 /** The frame around every page about a patient in the user's care. */
 export function Page(props: PageProps) {
   const chart = chartLocation(props.parameters);
-  const page = framedPage(props);
+  const page = framedPage(chart, props);
   const { patient } = chart.chartRef;
   // Load the identity separately, so that it appears at once however long the record is. The chart reports
   // any error.
@@ -94,7 +94,6 @@ export function Page(props: PageProps) {
             {isSummary ? <Notice tone="wait" {...titleAndText('team.summary')} /> : null}
             {care.kind === 'ready' ? <ClosureNotice care={care.value} /> : null}
             {may('share') && !page ? <LateEntriesNotice chart={chart} /> : null}
-            <EntryToReview chart={chart} entry={props.parameters['id']} />
           </>
         }
         tabs={[

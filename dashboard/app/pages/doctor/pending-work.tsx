@@ -1,10 +1,11 @@
 /** What the worklist holds for one patient, as her chart's frame offers it. Nothing here opens an entry. */
 import './pending-work.css';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { Button, Icon, Link, Notice, Tag } from '../../design/index.ts';
+import { Button, Icon, Link, Tag } from '../../design/index.ts';
 import { recentTimeText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import type { PageProps } from '../../router/route.ts';
 import { WORKLIST_PATH } from '../../state/tasks.ts';
 import {
   alertGroups,
@@ -17,6 +18,7 @@ import { AcknowledgeButton } from '../alerts/acknowledge-button.tsx';
 import { alertValueText } from '../alerts/alert-value.tsx';
 import { EpisodeLines } from '../alerts/episode-lines.tsx';
 import type { ChartLocation } from '../record/chart-location.ts';
+import type { PatientChartProps } from '../record/patient-chart.tsx';
 
 /** More would push the chart off a phone's first screen. */
 const GROUPS_SHOWN_AT_FIRST = 2;
@@ -61,6 +63,7 @@ export function UrgentValues({ chart, entry = '' }: FrameProps) {
             key={group[0].alert.id + alertValueText(group[0].alert)}
             group={group}
             base={chart.base}
+            entry={entry}
           />
         ))}
         {folded === 0 ? null : (
@@ -77,8 +80,9 @@ export function UrgentValues({ chart, entry = '' }: FrameProps) {
 }
 
 /** Acknowledging closes every value and episode of a group, so it names them all. */
-function UrgentGroup({ group, base }: { group: AlertGroup; base: string }) {
+function UrgentGroup({ group, base, entry }: { group: AlertGroup; base: string; entry: string }) {
   const [first] = group;
+  const here = group.length === 1 && first.alert.id === entry ? [t('urgent.banner.this')] : [];
   return (
     <div class="urgent-group">
       <div>
@@ -91,7 +95,7 @@ function UrgentGroup({ group, base }: { group: AlertGroup; base: string }) {
         chart={first.chart}
         records={[...new Set(group.flatMap(({ alert }) => alert.records))]}
         text={t(group.length === 1 ? 'urgent.acknowledge' : 'urgent.acknowledge.all')}
-        about={listText(group.map(({ alert }) => alertValueText(alert)))}
+        about={listText([...here, ...group.map(({ alert }) => alertValueText(alert))])}
         subject={{ kind: 'value', timeMs: first.alert.timeMs }}
       />
     </div>
@@ -141,21 +145,33 @@ export function TasksLink({ chart }: FrameProps) {
   );
 }
 
-/** Offers to mark the shown result as reviewed. */
-export function EntryToReview({ chart, entry = '' }: FrameProps) {
+/** The page inside a frame, as `PatientChart` takes it. A result that awaits review offers to be marked. */
+export function framedPage(
+  chart: ChartLocation,
+  { parameters, children }: PageProps,
+): PatientChartProps['page'] {
+  const content = (
+    <>
+      <EntryToReview chart={chart} entry={parameters['id']} />
+      {children}
+    </>
+  );
+  return children ? { content, hasBanner: 'id' in parameters || 'code' in parameters } : undefined;
+}
+
+function EntryToReview({ chart, entry = '' }: FrameProps) {
   const work = workFor(chart.chartRef.patient).charts.find(({ review }) => review?.records.includes(entry));
   return work?.review ? (
     <div class="entry-to-review no-print">
-      <Notice tone="wait" text={t('urgent.review.this')}>
-        <AcknowledgeButton
-          key={entry}
-          chart={work}
-          records={[entry]}
-          text={t('urgent.review.done')}
-          about={t('urgent.banner.this')}
-          subject={{ kind: 'results', timeMs: work.review.newestMs }}
-        />
-      </Notice>
+      <p>{t('urgent.review.this')}</p>
+      <AcknowledgeButton
+        key={entry}
+        chart={work}
+        records={[entry]}
+        text={t('urgent.review.done')}
+        about={t('urgent.banner.this')}
+        subject={{ kind: 'results', timeMs: work.review.newestMs }}
+      />
     </div>
   ) : null;
 }

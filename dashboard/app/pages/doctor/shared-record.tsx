@@ -13,12 +13,12 @@ import { CallResult } from '../common/call-result.tsx';
 import { exactMonthsText } from '../sharing/share-period.ts';
 import { UnsharedSections } from '../sharing/unshared-sections.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
-import { chartLocation, framedPage } from '../record/chart-location.ts';
+import { chartLocation } from '../record/chart-location.ts';
 import { issuerText, PrintButton, proxiesOf, Receipts, useOpenings } from '../record/receipts.tsx';
 import { ShareEndedNotice } from '../record/access-guard.tsx';
 import { WholeHistory } from '../record/measurements/latest-coverage.tsx';
 import { AddMenu } from '../entry/add-menu.tsx';
-import { EntryToReview, TasksLink, UrgentValues } from './pending-work.tsx';
+import { framedPage, TasksLink, UrgentValues } from './pending-work.tsx';
 
 const PROXIES_NAMED_MAX = 10;
 
@@ -57,7 +57,6 @@ function Share({ share, frame }: { share: SharedChartView; frame: PageProps }) {
   // An opening may rest on any of several shares, and a long list would not fit. The receipts then name the proxies.
   const areProxiesNamed = others.length === 0 && proxies.length <= PROXIES_NAMED_MAX;
   const firstWhole = [share, ...others].find(({ isWholeHistory }) => isWholeHistory);
-  const entry = frame.parameters['id'];
   const askForMore = <Link to={`${chart.base}/request`}>{t('doctor.request.more')}</Link>;
   const terms = (
     <div class="share-terms">
@@ -80,17 +79,12 @@ function Share({ share, frame }: { share: SharedChartView; frame: PageProps }) {
     <WholeHistory.Provider
       value={[share, ...others].flatMap((one) => (one.isWholeHistory ? one.categories : []))}
     >
-      <UrgentValues {...{ chart, entry }} />
+      <UrgentValues chart={chart} entry={frame.parameters['id']} />
       <PatientChart
         chart={chart}
         categories={categories}
-        page={framedPage(frame)}
-        notices={
-          <>
-            {terms}
-            <EntryToReview {...{ chart, entry }} />
-          </>
-        }
+        page={framedPage(chart, frame)}
+        notices={terms}
         actions={
           <>
             <TasksLink chart={chart} />

@@ -49,9 +49,5 @@ export const chartPath = ({ base }: Pick<ChartLocation, 'base'>): string =>
 export const formPath = (base: string, kind: ChartFormKind, record?: string): string =>
   `${chartPath({ base })}?form=${kind}${record === undefined ? '' : `&record=${record}`}`;
 
-/** The page that a frame was given, as `PatientChart` takes it. An entry and a trend read the banner themselves. */
-export const framedPage = ({ parameters, children }: PageProps) =>
-  children ? { content: children, hasBanner: 'id' in parameters || 'code' in parameters } : undefined;
-
 /** The `back` link of a page below the chart. */
 export const backToChart = (chart: ChartLocation) => ({ to: chartPath(chart), label: t('entry.back') });

@@ -43,7 +43,7 @@ import {
   withoutUnreadable,
 } from './unreadable-entries.tsx';
 
-interface PatientChartProps {
+export interface PatientChartProps {
   chart: ChartLocation;
   /** The categories that the user may open, if that is not all of them. */
   categories?: readonly string[];

@@ -125,6 +125,7 @@ export function ShareForm(props: ShareFormProps) {
           <ShareScopeFields values={values} set={set} nowMs={nowMs} errors={errors} isOpen={isStudy} />
           <DateField
             {...bind('until')}
+            name="share-until"
             onInput={(until) => set({ until, chosenUntil: until })}
             label={t('sharing.new.until')}
             min={calendarDay(nowMs, 1)}
@@ -268,7 +269,7 @@ function validate(values: ShareValues, nowMs: number): FieldError[] {
     ...fieldErrorIf(categories.length === 0, 'categories', t('sharing.new.what.wrong')),
     ...fieldErrorIf(from > to, 'from', t('sharing.new.months.wrong')),
     ...fieldErrorIf(countShareCompartments(values) > COMPARTMENTS_MAX, 'from', t('sharing.new.what.many')),
-    ...fieldErrorIf(!isUntilValid, 'until', t('sharing.new.until.wrong')),
+    ...fieldErrorIf(!isUntilValid, 'share-until', t('sharing.new.until.wrong')),
   ];
 }
 

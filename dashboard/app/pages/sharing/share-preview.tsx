@@ -4,9 +4,9 @@ import type { PageProps } from '../../router/route.ts';
 import { lastPreview } from '../../state/share-preview.ts';
 import { useCall } from '../../state/use-call.ts';
 import { RecordAccessGuard } from '../record/access-guard.tsx';
-import { chartLocation, PLANNED_SHARE, type ChartLocation } from '../record/chart-location.ts';
+import { chartLocation, PLANNED_SHARE } from '../record/chart-location.ts';
 import { Page as SeriesPage } from '../record/measurements/series.tsx';
-import { PatientChart } from '../record/patient-chart.tsx';
+import { PatientChart, type PatientChartProps } from '../record/patient-chart.tsx';
 import { Page as RecordPage } from '../record/record-detail.tsx';
 import { UnsharedSections } from './unshared-sections.tsx';
 
@@ -32,35 +32,36 @@ export function Page({ parameters }: PageProps) {
         </EmptyState>
       </PageLayout>
     );
+  const Inner = id ? RecordPage : code ? SeriesPage : undefined;
   const planned = kind === PLANNED_SHARE ? lastPreview.planned : undefined;
   return (
     <div class="stack">
       <Notice tone="wait" title={t(planned ? 'sharing.preview.planned' : 'sharing.preview.running')}>
         <Link to={planned?.formPath ?? list}>{t('sharing.preview.back')}</Link>
       </Notice>
-      {id ? (
-        <RecordPage parameters={parameters} />
-      ) : code ? (
-        <SeriesPage parameters={parameters} />
-      ) : (
-        <SharedChart chart={chart} />
-      )}
+      <SharedChart
+        chart={chart}
+        page={Inner && { content: <Inner parameters={parameters} />, hasBanner: true }}
+      />
     </div>
   );
 }
 
-function SharedChart({ chart }: { chart: ChartLocation }) {
+function SharedChart({ chart, page }: Pick<PatientChartProps, 'chart' | 'page'>) {
   const state = useCall('record.listSharedCategories', chart.chartRef);
   return (
     <div class="page is-wide">
-      <h1 tabIndex={-1} class="hidden">
-        {t('sharing.preview')}
-      </h1>
+      {page && state.kind === 'ready' ? null : (
+        <h1 tabIndex={-1} class="hidden">
+          {t('sharing.preview')}
+        </h1>
+      )}
       <RecordAccessGuard state={state} chart={chart}>
         {(categories) => (
           <PatientChart
             chart={chart}
             categories={categories}
+            page={page}
             notices={<UnsharedSections categories={categories} />}
           />
         )}

@@ -86,7 +86,7 @@ it("the GP connects the patient's wearable, lets a colleague treat her and signs
   await click(page, uiText('patient.devices.invite'));
   await page.locator('#answer').fill(await pairGateway(await page.locator('.copy-code code').innerText()));
   await page
-    .locator('form')
+    .locator('main form')
     .getByRole('button', { name: uiText('patient.devices.add') })
     .click();
   await page.getByRole('button', { name: uiText('patient.devices.revoke') }).waitFor();

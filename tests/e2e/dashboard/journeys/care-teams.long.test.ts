@@ -122,7 +122,7 @@ it("lets the patient's doctor record an allergy and the patient's consent to ale
   await see(gpPage, uiText('news.none'));
   await inspect(gpPage, 'practice-home');
   await navigateAndWait(gpPage, '/doctor/patients');
-  await gpPage.getByRole('searchbox').fill('ogel');
+  await gpPage.getByRole('main').getByRole('searchbox').fill('ogel');
   await see(gpPage, 'Vogel, Erna');
   await inspect(gpPage, 'my-patients-search');
   chart = await admit(gpPage, card);
@@ -151,12 +151,12 @@ it('shows the night nurse the allergy and the letter, but nothing that is for do
   await see(nursePage, 'Penicillin');
   await nursePage.locator('tbody [data-level=urgent]').waitFor();
   await inspect(nursePage, 'ward');
-  await nursePage.getByRole('searchbox').fill('vog');
+  await nursePage.getByRole('main').getByRole('searchbox').fill('vog');
   await nursePage.getByRole('link', { name: 'VOGEL, Erna' }).waitFor();
-  await nursePage.getByRole('searchbox').fill('sandvik');
+  await nursePage.getByRole('main').getByRole('searchbox').fill('sandvik');
   await see(nursePage, uiText('doctor.patients.unfound'));
   await inspect(nursePage, 'stranger');
-  await nursePage.getByRole('searchbox').fill('');
+  await nursePage.getByRole('main').getByRole('searchbox').fill('');
   await nursePage.getByRole('link', { name: 'VOGEL, Erna' }).click();
   await see(nursePage, 'Palpitations since Monday.');
   expect(await nursePage.locator('a[href*="delegations"], a[href$="/drug"]').count()).toBe(0);

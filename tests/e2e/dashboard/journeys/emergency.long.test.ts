@@ -61,7 +61,7 @@ describe('an emergency at night, with one node down', () => {
     await navigateAndWait(page, '/doctor/requests/new');
     await press(page, uiText('doctor.find.open'));
     await fillIdentity(page);
-    await press(page.getByRole('search'), uiText('doctor.find.action'));
+    await press(page.getByRole('main').getByRole('search'), uiText('doctor.find.action'));
     await page.getByText(uiText('doctor.find.incomplete.text')).waitFor();
     expect(await page.getByText(uiText('doctor.find.none')).count()).toBe(0);
     await inspect(page, 'incomplete-search');

@@ -114,7 +114,10 @@ it("arranges cover for all of the doctor's patients in at most six clicks, and e
       sessionStorage.setItem('clicks', `${sessionStorage.getItem('clicks') ?? ''}.`),
     ),
   );
-  await page.locator('nav a[href="/doctor/patients"]').first().click();
+  await page
+    .locator('.menu')
+    .getByRole('link', { name: uiText('shell.menu.sharing') })
+    .click();
   await page.getByRole('link', { name: uiText('doctor.cover.title'), exact: true }).click();
   await page.locator('#cover').selectOption(toHex(surgeon.keys.id));
   await inspect(page, 'name-cover');

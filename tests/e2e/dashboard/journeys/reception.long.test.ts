@@ -100,7 +100,7 @@ it('lets the receptionist enrol, admit and find patients', async () => {
   await see(desk, 'Vogel, Erna');
   expect(await listed()).toHaveLength(3);
   await inspect(desk, 'reception-list');
-  await desk.getByRole('searchbox').fill('sandv');
+  await desk.getByRole('main').getByRole('searchbox').fill('sandv');
   await expect.poll(listed).toEqual([expect.stringContaining('SANDVIK')]);
   expect((await gp.searchResources({ patient: visitor.patient })).resources).toHaveLength(1);
 });

@@ -134,7 +134,7 @@ describe('from registration to revocation', () => {
     // The request names the patient and the recipient, and a second opinion is preselected.
     await asked.locator('.share-form').waitFor();
     const form = await asked.locator('.share-form').innerText();
-    expect(form).toContain('KELLER, Maria');
+    await asked.locator('.patient-banner').getByText('KELLER, Maria').waitFor();
     expect(form).toContain('Bob Whitfield');
     await press(asked, uiText('sharing.new.submit'));
     await asked.getByText(uiText('doctor.delegate.done')).waitFor();

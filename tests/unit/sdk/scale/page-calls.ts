@@ -106,7 +106,7 @@ export interface ShareChoice {
 const shareInputOf = ({ preset, delegate }: ShareChoice) =>
   toShareInput({ ...presetScope(preset, Date.now()), delegate, message: '' }, undefined, Date.now());
 
-/** The calls that pages/doctor/delegate.tsx and its form make. */
+/** The calls that pages/doctor/delegate.tsx and its form make, in the frame of an open chart. */
 export async function showShareForm(call: WorkerCall, choice: ShareChoice): Promise<void> {
   const {
     categories,
