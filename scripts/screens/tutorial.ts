@@ -123,9 +123,9 @@ async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promis
   await bob.getByLabel('Reason').fill('Fast pulse');
   await select(bob, 'Save new dose');
   await bob.getByText('Dose changed', { exact: true }).waitFor();
-  await select(bob, 'Home');
-  await bob.getByRole('button', { name: /^Acknowledge.*Heart rate 162/ }).click();
-  await bob.getByText('No urgent values').waitFor();
+  const acknowledge = bob.getByRole('button', { name: /^Acknowledge.*Heart rate 162/ });
+  await acknowledge.click();
+  await acknowledge.waitFor({ state: 'detached' });
   await signOut(bob);
   await run(commandWith('fault restart'));
   await bob.getByRole('button', { name: 'Return to north' }).click();

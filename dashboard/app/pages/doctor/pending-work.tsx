@@ -9,6 +9,7 @@ import type { PageProps } from '../../router/route.ts';
 import { WORKLIST_PATH } from '../../state/tasks.ts';
 import {
   alertGroups,
+  chartPath,
   framedPatient,
   worklist,
   type AlertGroup,
@@ -59,12 +60,7 @@ export function UrgentValues({ chart, entry = '' }: FrameProps) {
       <Icon name="urgent" />
       <div>
         {groups.slice(0, isAll ? undefined : GROUPS_SHOWN_AT_FIRST).map((group) => (
-          <UrgentGroup
-            key={group[0].alert.id + alertValueText(group[0].alert)}
-            group={group}
-            base={chart.base}
-            entry={entry}
-          />
+          <UrgentGroup key={group[0].alert.id + alertValueText(group[0].alert)} group={group} entry={entry} />
         ))}
         {folded === 0 ? null : (
           <Button kind="quiet" onClick={() => setAll(true)}>
@@ -80,14 +76,14 @@ export function UrgentValues({ chart, entry = '' }: FrameProps) {
 }
 
 /** Acknowledging closes every value and episode of a group, so it names them all. */
-function UrgentGroup({ group, base, entry }: { group: AlertGroup; base: string; entry: string }) {
+function UrgentGroup({ group, entry }: { group: AlertGroup; entry: string }) {
   const [first] = group;
   const here = group.length === 1 && first.alert.id === entry ? [t('urgent.banner.this')] : [];
   return (
     <div class="urgent-group">
       <div>
         {group.map((one, i) => (
-          <UrgentValue key={i} {...one} base={base} />
+          <UrgentValue key={i} {...one} />
         ))}
       </div>
       <AcknowledgeButton
@@ -102,7 +98,7 @@ function UrgentGroup({ group, base, entry }: { group: AlertGroup; base: string; 
   );
 }
 
-function UrgentValue({ chart, alert, base }: ChartAlert & { base: string }) {
+function UrgentValue({ chart, alert }: ChartAlert) {
   const { id, records, timeMs, firstMs, lastMs, episodes, isCorrected } = alert;
   const value = alertValueText(alert);
   // A score has a record for each value, so its records are not a number of alerts.
@@ -114,13 +110,7 @@ function UrgentValue({ chart, alert, base }: ChartAlert & { base: string }) {
   const text = t('urgent.banner.values', { values: value });
   return (
     <p>
-      <strong>
-        {isScore || (chart.grant !== null && !base.endsWith(chart.grant)) ? (
-          text
-        ) : (
-          <a href={`${base}/records/${id}`}>{text}</a>
-        )}
-      </strong>{' '}
+      <strong>{isScore ? text : <a href={`${chartPath(chart)}/records/${id}`}>{text}</a>}</strong>{' '}
       {episodes.length > 0 ? (
         <EpisodeLines episodes={episodes} />
       ) : (

@@ -92,7 +92,7 @@ function keepFormInFrame(url: URL, base: string): void {
     // A form that covers the chart would cover the link's page too. It closes, and its draft stays.
     if (document.querySelector('.workspace.is-beside') === null) return;
     for (const [name, value] of here) if (FORM_PARAMETERS.includes(name)) query.set(name, value);
-  } else if (!query.has('record') && location.pathname !== base) {
+  } else if (!query.has('record') && url.pathname === base && location.pathname !== base) {
     // A form that changes an entry opens beside the chart instead, which will show the result.
     url.pathname = location.pathname;
     for (const [name, value] of here) if (!FORM_PARAMETERS.includes(name)) query.set(name, value);

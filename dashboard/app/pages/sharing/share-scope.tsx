@@ -1,7 +1,14 @@
 /** The scope of a share: the fields that adjust it, and the summary that states it. */
 import { Fragment } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { CheckboxesField, Literal, RadiosField, SelectField, type FieldError } from '../../design/index.ts';
+import {
+  Button,
+  CheckboxesField,
+  Literal,
+  RadiosField,
+  SelectField,
+  type FieldError,
+} from '../../design/index.ts';
 import { purposeName, sharedCategoryName } from '../../i18n/clinical-names.ts';
 import { monthText, partialDateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -57,6 +64,12 @@ export function ShareScopeFields(props: {
             disabled: values.mayTreat && TREATING_CATEGORIES.includes(value),
           }))}
         />
+        <Button
+          kind="quiet"
+          onClick={() => set(withCategories(values, values.mayTreat ? TREATING_CATEGORIES : []))}
+        >
+          {t('sharing.new.what.clear')}
+        </Button>
         {values.mayTreat ? null : (
           <>
             <SelectField
