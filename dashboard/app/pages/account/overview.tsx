@@ -27,9 +27,10 @@ const SECTIONS = [
 /** The account's details and links to its credentials. */
 export function Page() {
   const now = session.value;
-  const { wraps, name } = useCredentials();
+  const { wraps, name: label } = useCredentials();
   if (now.kind !== 'signed-in') return null;
   const { person } = now;
+  const name = label || (person.guest && person.account) || '';
   const list = wraps.kind === 'ready' ? wraps.value : [];
   const count = (kind: string): number => list.filter((wrap) => wrap.kind === kind && !wrap.isStale).length;
   return (

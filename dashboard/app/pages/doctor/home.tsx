@@ -17,6 +17,7 @@ import { ReferralsPanel } from '../team/referrals-panel.tsx';
 import { MissingKeys } from './missing-keys.tsx';
 import { TaskPanels } from './task-panels.tsx';
 import { call } from '../../worker/rpc/call.ts';
+import { guestHome } from '../../state/guest.ts';
 import { isReceptionist, isStaff } from '../../state/session.ts';
 import { isWorklistStale, refreshWorklist, worklist } from '../../state/worklist.ts';
 
@@ -63,7 +64,7 @@ function StaffWorklist() {
       <ReferralsPanel />
       <ClinicalPanels teams={teams} />
       <AppointmentsPanel />
-      <EmailHint />
+      {guestHome() === undefined ? <EmailHint /> : null}
       {count === 0 ? null : (
         <Notice tone="wait">
           <Link to="/doctor/team">{t('team.job.task', { count })}</Link>
@@ -101,7 +102,7 @@ function DoctorWorklist() {
         </div>
         <AppointmentsPanel />
       </div>
-      <EmailHint />
+      {guestHome() === undefined ? <EmailHint /> : null}
     </PageLayout>
   );
 }
