@@ -159,7 +159,9 @@ it('shows the night nurse the allergy and the letter, but nothing that is for do
   await nursePage.getByRole('main').getByRole('searchbox').fill('');
   await nursePage.getByRole('link', { name: 'VOGEL, Erna' }).click();
   await see(nursePage, 'Palpitations since Monday.');
-  expect(await nursePage.locator('a[href*="delegations"], a[href$="/drug"]').count()).toBe(0);
+  expect(
+    await nursePage.locator('a[href*="delegations"], a[href*="/shares"], a[href$="/drug"]').count(),
+  ).toBe(0);
   await writeNote(nursePage, 'Night round');
   await navigateAndWait(nursePage, `${chart}?form=referral`);
   await see(nursePage, uiText('entry.unavailable'));

@@ -188,7 +188,11 @@ describe.each(PATIENTS.slice(0, byTier(1, Infinity)))('a patient with $has', ({ 
   const readers = [['alice', 'doctor'], ...(name === 'maria' ? [['maria', 'patient']] : [])];
   it.each(readers)('%s reads what Bob did on her home page', async (reader, role) => {
     const page = await signIn(reader, 'north', role);
-    const news = panelOf(page, 'news.title');
+    // A patient has her changed medicines in a panel of their own.
+    const news =
+      role === 'patient'
+        ? panelOf(page, 'news.medicines').or(panelOf(page, 'news.others'))
+        : panelOf(page, 'news.title');
     for (const text of [NEW_DOSE, ADVICE, '192'])
       await news.getByRole('listitem').filter({ hasText: 'Bob Whitfield' }).getByText(text).waitFor();
     await inspect(page, `away-${name}-home-of-${reader}`);
