@@ -217,7 +217,7 @@ function LastReading({ reading, app, base }: Pick<DeviceProps, 'reading' | 'app'
   return (
     <span>
       {t('patient.devices.last')}{' '}
-      <a href={`${base}/records/${last.record}`}>
+      <a class="last-reading" href={`${base}/records/${last.record}`}>
         {measurementName(last.code)} <Literal>{formatPhrase(inOwnUnit(last))}</Literal>
       </a>{' '}
       <ResultFlags flags={last.flags} /> · <Time atMs={last.timeMs} />
