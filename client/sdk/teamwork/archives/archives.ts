@@ -93,7 +93,7 @@ export interface FillOptions extends CallOptions {
 
 export interface Filled {
   readonly sent: number;
-  /** The records that could not be opened, or that may have been written for another team. */
+  /** The records that were erased or could not be opened, or that may have been written for another team. */
   readonly left: number;
 }
 
@@ -116,7 +116,7 @@ export class Archives {
     options: CallOptions = {},
   ): Promise<Uint8Array | null> {
     return (
-      (await (await loadNaming()).readNaming(this.#parts().connection, profile, options))?.archive ?? null
+      (await (await loadNaming()).requireNaming(this.#parts().connection, profile, options))?.archive ?? null
     );
   }
 

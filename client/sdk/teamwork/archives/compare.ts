@@ -1,8 +1,7 @@
 /** Reads from the chain which records an archive should have. Loaded on demand. */
 import { equalBytes, fromHex, recordIdOf, toHex } from '#crypto';
 import { STATE, type AnchorBody, type DecodedTransaction, type Team } from '#consensus/ledger';
-import { ClientError, decodeNaming } from '#node/api';
-import { fetchIfStored } from '../../keys/keyring/stored-block.ts';
+import { ClientError } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { decodeAnyCertified } from '../../network/ledger/certified-blocks.ts';
 import { readListedEntries } from '../../network/ledger/counted-list.ts';
@@ -11,7 +10,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import type { Comparison, ComparisonStep } from './archives.ts';
 import { skipRefiled } from './derived.ts';
-import { isAgreed, readNaming, requireTeam } from './naming.ts';
+import { findNaming, isAgreed, requireTeam } from './naming.ts';
 import type { ArchiveParts } from './send-copies.ts';
 import { followTeams, type HistoryContext, type TeamHistory } from './team-history.ts';
 
@@ -44,7 +43,11 @@ export async function compare(
   // The head is read first, so that the teams are known as of a block that is no older.
   const { height: last } = await connection.state.read([STATE.team.key(id)], options);
   const teams = await readListedEntries(connection, STATE.team, 'teams-at', archive.home, options);
-  const { agreed, awaitingConsent } = await findNamingTeams(connection, id, teams, options);
+  const { agreed, awaitingConsent } = await findNamingTeams(
+    connection,
+    { archive: id, teams, before: stored?.whole ?? [] },
+    options,
+  );
   const restarts = (await connection.state.restarts(options)).filter(
     ({ term }) => term > (stored?.term ?? 0),
   );
@@ -150,14 +153,15 @@ function parseCursor(text: string, archive: Uint8Array): Cursor {
   return cursor as Cursor;
 }
 
+/** @param before the hex ids of the teams that had the archive. One whose profile is unavailable is taken to have it still. */
 async function findNamingTeams(
   connection: Connection,
-  archive: Uint8Array,
-  teams: readonly Team[],
+  { archive, teams, before }: { archive: Uint8Array; teams: readonly Team[]; before: readonly string[] },
   options: CallOptions,
 ): Promise<{ agreed: Uint8Array[]; awaitingConsent: Uint8Array[] }> {
   const consents = await mapConcurrently(teams, async (team) => {
-    const naming = await readNaming(connection, team.profile, options);
+    const naming = await findNaming(connection, team.profile, options);
+    if (naming === 'unknown') return before.includes(toHex(team.id)) || undefined;
     return naming && equalBytes(naming.archive, archive)
       ? await isAgreed(connection, team, naming, options)
       : undefined;
@@ -181,10 +185,7 @@ function historyContext(connection: Connection, { id, home }: Team, options: Cal
       administrators.set(toHex(person), isOwn);
       return isOwn;
     },
-    async namingIn(profile) {
-      const block = await fetchIfStored(connection, profile, options);
-      return block instanceof Uint8Array ? decodeNaming(block) : 'unknown';
-    },
+    namingIn: (profile) => findNaming(connection, profile, options),
   };
 }
 

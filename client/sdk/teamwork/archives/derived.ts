@@ -57,7 +57,8 @@ export interface StoredFacts extends Pick<OpenedRecord, 'hit'> {
   readonly files: readonly string[];
 }
 
-export function factsOf(record: OpenedRecord): StoredFacts {
+/** @param previous the version before it that was not merely refiled */
+export function factsOf(record: OpenedRecord, previous: Uint8Array | null): StoredFacts {
   const { hit, origin, claim } = record;
   const keywords = record.keywords.map(({ keyword }) => keyword);
   // A correction of a merged copy keeps its origin, but is its writer's own.
@@ -68,9 +69,8 @@ export function factsOf(record: OpenedRecord): StoredFacts {
     isDerived:
       isMerged ||
       keywords.some((keyword) => DERIVED_KEYWORDS.has(keyword)) ||
-      hit.refiled !== undefined ||
       isRefiled({ ...hit, id: hit.recordId }) ||
-      repeatsAnotherAuthor(keywords, hit.previous),
+      repeatsAnotherAuthor(keywords, previous),
     isSetAsideNote: keywords.includes(SET_ASIDE_KEYWORD),
     partOf: keywords.find((keyword) => FILE_KEYWORD.test(keyword))?.split(':')[1],
     files: listAttachedFiles([record]).map(({ file }) => file),

@@ -1,11 +1,13 @@
 /** Sends an archive the stored records of one patient that it may have missed. Loaded on demand. */
-import { equalBytes, toHex, type OpeningKey } from '#crypto';
+import { CryptoError, equalBytes, toHex, type OpeningKey } from '#crypto';
 import {
   findMember,
   findReceptionist,
   readCare,
   readTeam,
+  STATE,
   type CarePeriod,
+  type RecordEntry,
   type Team,
 } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
@@ -22,8 +24,20 @@ import { chunks, uniqueBy, uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
+import { mapConcurrently } from '../../network/transport/concurrency.ts';
+import { FILE_PART_BYTES } from '../../records/files/manifest.ts';
+import type { LogRecord } from '../../records/search/lane-log.ts';
+import { patientLogCacheFor } from '../../records/search/record-log.ts';
+import {
+  compartmentText,
+  periodsAround,
+  searchCompartmentsFor,
+  searchSeedsFor,
+} from '../../records/search/search-compartments.ts';
+import { toSearchHit } from '../../records/search/search-hit.ts';
 import type { Hit } from '../../records/search/search.ts';
-import { FILE_PART_KEYWORD, LISTING_KEYWORD } from '../../records/search/tag-match.ts';
+import { locateRecord } from '../../records/store/named-record.ts';
+import { LISTING_KEYWORD } from '../../records/search/tag-match.ts';
 import {
   fetchVerifiedHeaders,
   openContent,
@@ -35,7 +49,7 @@ import { isUnavailable } from '../../keys/keyring/stored-block.ts';
 import { readPatientName } from '../teams/patient-name.ts';
 import type { Filled, FillOptions } from './archives.ts';
 import { sendCopy, type CopiedRecord } from './copy-box.ts';
-import { derivedAmong, factsOf, type StoredFacts } from './derived.ts';
+import { derivedAmong, factsOf, skipRefiled, type StoredFacts } from './derived.ts';
 import { hasArchive, requireTeam } from './naming.ts';
 import type { ArchiveParts } from './send-copies.ts';
 
@@ -61,32 +75,27 @@ export async function fill(
   const recipient = await requireRecipient(connection, archive, keeps, options);
   const { periods } = await followState(connection.state, (get) => readCare(get, patient), options);
   const wanted = only && new Set(only.map((id) => toHex(id)));
-  const isWanted = ({ recordId }: Hit): boolean => wanted?.has(toHex(recordId)) ?? true;
   const copies: (CopiedRecord & { readonly bytes: number })[] = [];
   let candidates = 0;
-  const all = await findAll(parts, patient, options);
-  for (const hits of Map.groupBy(all, ({ writer }) => toHex(writer)).values()) {
-    const writer = hits.find(isWanted)?.writer;
-    const teams = writer ? await readMemberships(connection, writer, keeps, options) : [];
+  const { lanes, locate } = await listRecords(parts, patient, options);
+  for (const { writer, records } of lanes) {
+    const asked = records.filter(({ id }) => wanted?.has(toHex(id)) ?? true);
+    const teams = asked.length > 0 ? await readMemberships(connection, writer, keeps, options) : [];
     const owed = new Set(
-      hits.filter((hit) => isWanted(hit) && teams.some((one) => one.hasArchive && wasIn(one, hit) !== false)),
+      asked
+        .filter((record) => teams.some((one) => one.hasArchive && wasIn(one, record) !== false))
+        .map(({ id }) => toHex(id)),
     );
     if (owed.size === 0) continue;
     candidates += owed.size;
-    const opened = await openAll(parts, hits, options);
+    const opened = await openAll(parts, await locate(records), owed, options);
     const judge = derivedAmong(opened);
     for (const one of opened) {
-      const { hit, secret, bytes } = one;
-      const isDerived = owed.has(hit) ? judge(one) : undefined;
-      if (isDerived === undefined || (!isDerived && !isWrittenForArchive(hit, teams, periods))) continue;
-      const told = isDerived ? { secret: null, bytes: 0 } : { secret, bytes };
-      copies.push({
-        id: hit.recordId,
-        header: hit.header,
-        sequence: hit.sequence,
-        previous: hit.previous,
-        ...told,
-      });
+      const { recordId: id, header, sequence, previous } = one.hit;
+      const isDerived = owed.has(toHex(id)) ? judge(one) : undefined;
+      if (isDerived) copies.push({ id, header, sequence, previous, secret: null, bytes: 0 });
+      else if (isDerived === false && isWrittenForArchive(one.hit, teams, periods))
+        copies.push({ id, header, sequence, previous, secret: one.secret, bytes: one.bytes });
     }
   }
   const disclosed = copies.flatMap(({ id, secret }) => (secret ? id : []));
@@ -132,14 +141,59 @@ async function requireRecipient(
   throw errorFor('not-permitted', { what: 'only a member of a team that has this archive can fill it' });
 }
 
-/** Every version of every entry, and the unlisted records. */
-async function findAll({ client }: ArchiveParts, patient: Uint8Array, options: CallOptions): Promise<Hit[]> {
-  const hits: Hit[] = [];
-  for (const keywords of [LISTING_KEYWORD, FILE_PART_KEYWORD]) {
-    const query = { patient, categories: CATEGORIES, keywords, withRefiled: true, isByPeople: true };
-    for (const hit of (await client.records.search(query, options)).hits) hits.push(hit);
-  }
-  return uniqueBy(hits, ({ recordId }) => toHex(recordId));
+/**
+ * Lists every record by its writer. No search finds all the unlisted ones, such as the parts of files, so `locate` tries
+ * their headers against the compartments of the listed records, and then against those of their own month.
+ */
+async function listRecords(
+  { client, connection, keyrings }: ArchiveParts,
+  patient: Uint8Array,
+  options: CallOptions,
+) {
+  const query = {
+    patient,
+    categories: CATEGORIES,
+    keywords: LISTING_KEYWORD,
+    withRefiled: true,
+    isByPeople: true,
+  };
+  const { hits } = await client.records.search(query, options);
+  const listed = new Map(hits.map(({ recordId, compartment }) => [toHex(recordId), compartment]));
+  const seeds = searchSeedsFor(keyrings.remembered(patient), CATEGORIES, keyrings.kitSerial(patient));
+  const used = uniqueBy([...listed.values()], compartmentText).flatMap(({ category, generation, period }) =>
+    searchCompartmentsFor(
+      seeds.filter((seed) => seed.category === category && seed.generation === generation),
+      [period],
+    ),
+  );
+  const lanes = await patientLogCacheFor(connection).read(patient, options, (log) =>
+    log.shortLanes
+      .filter(({ isDevice }) => !isDevice)
+      .map(({ writer, records }) => ({ writer, records: Object.values(records) })),
+  );
+  const locateOne = async (entry: RecordEntry): Promise<Hit | undefined> => {
+    const name = listed.get(toHex(entry.id));
+    if (name !== undefined) return toSearchHit(entry, name);
+    const near = searchCompartmentsFor(seeds, periodsAround(entry.timeMs, entry.timeMs));
+    return await locateRecord(connection, entry, [...used, ...near], options).catch(skipUnopenable);
+  };
+  const locate = async (records: readonly LogRecord[]): Promise<Hit[]> => {
+    const entries = await connection.state.entries(
+      STATE.record,
+      records.map(({ id }) => id),
+      options,
+    );
+    const present = entries.filter(({ erasedHeight }) => erasedHeight === null);
+    return (await mapConcurrently(present, locateOne)).filter((hit) => hit !== undefined);
+  };
+  return { lanes, locate };
+}
+
+function skipUnopenable(error: unknown): undefined {
+  const isDamaged =
+    error instanceof CryptoError || (error instanceof ClientError && error.code === 'record-invalid');
+  if (!isDamaged && !isUnavailable(error)) throw error;
+  return undefined;
 }
 
 async function readMemberships(
@@ -167,7 +221,10 @@ async function readMemberships(
 }
 
 /** Whether the writer was in the team when she wrote the record. Undefined if the ledger's state no longer tells. */
-function wasIn({ sinceHeight, timesJoined }: Membership, { height }: Hit): boolean | undefined {
+function wasIn(
+  { sinceHeight, timesJoined }: Membership,
+  { height }: Pick<Hit, 'height'>,
+): boolean | undefined {
   if (sinceHeight === undefined) return undefined;
   if (sinceHeight <= height) return true;
   return timesJoined > 1 ? undefined : false;
@@ -191,35 +248,39 @@ function isWrittenForArchive(
   );
 }
 
-/** Opens one record at a time, and keeps no content. Damaged and unavailable records are left out. */
+/**
+ * Opens one record at a time, and keeps no content. Damaged and unavailable records are left out.
+ * @param owed the hex ids of the records to send. The others only show which of these are derived.
+ */
 async function openAll(
   { connection, keyrings }: ArchiveParts,
   hits: readonly Hit[],
+  owed: ReadonlySet<string>,
   given: CallOptions,
 ): Promise<Opened[]> {
-  const { backend } = connection;
+  const { backend, state } = connection;
   const options = skippingUnavailable(skippingUnreadable(unlogged(given)));
   const keyOf = (hit: Hit): OpeningKey | undefined => {
     const compartment = keyrings.compartment(hit.patient, hit.compartment);
     return compartment && { kind: 'owner', compartment };
   };
   const opened: Opened[] = [];
-  for (const some of chunks(hits, 4 * COPY_RECORDS_MAX))
-    for (const { hit, header, opened: slot, blocks } of await fetchVerifiedHeaders(
-      connection,
-      some,
+  for (const some of chunks(hits, 4 * COPY_RECORDS_MAX)) {
+    const originals = await followState(
+      state,
+      (get) => new Map(some.map((hit) => [hit, hit.previous && skipRefiled(get, hit.previous)])),
       options,
-      keyOf,
-    )) {
-      if (slot === undefined) continue;
-      try {
-        const content = await openContent({ backend, blocks }, header, slot, options);
-        opened.push({ ...factsOf({ ...content, hit }), secret: slot.sigma, bytes: header.bodyLength });
-      } catch (error) {
-        if (!isUnavailable(error) && !(error instanceof ClientError && error.code === 'record-invalid'))
-          throw error;
-      }
+    );
+    const headers = await fetchVerifiedHeaders(connection, some, options, keyOf);
+    for (const { hit, header, opened: slot, blocks } of headers) {
+      const bytes = header.bodyLength;
+      // The whole parts of a file say nothing about other records.
+      if (slot === undefined || (bytes > FILE_PART_BYTES && !owed.has(toHex(hit.recordId)))) continue;
+      const content = await openContent({ backend, blocks }, header, slot, options).catch(skipUnopenable);
+      const facts = content && factsOf({ ...content, hit }, originals.get(hit) ?? null);
+      if (facts) opened.push({ ...facts, secret: slot.sigma, bytes });
     }
+  }
   return opened;
 }
 

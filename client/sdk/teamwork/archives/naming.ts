@@ -11,7 +11,7 @@ import {
   readRecipient,
   type ArchiveNaming,
 } from '#node/api';
-import { fetchIfStored, isUnavailable } from '../../keys/keyring/stored-block.ts';
+import { fetchIfStored } from '../../keys/keyring/stored-block.ts';
 import { uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import { readListedEntries } from '../../network/ledger/counted-list.ts';
@@ -25,8 +25,28 @@ import type { ArchiveParts } from './send-copies.ts';
 const SALT_BYTES = 16;
 const ATTEMPTS_MAX = 3;
 
+/** Resolves to `unknown` if no node has the profile. Nobody makes copies for that team meanwhile. */
+export async function findNaming(
+  connection: Connection,
+  profile: CID,
+  options: CallOptions,
+): Promise<ArchiveNaming | 'unknown' | undefined> {
+  const block = await fetchIfStored(connection, profile, options);
+  return block instanceof Uint8Array ? decodeNaming(block) : 'unknown';
+}
+
+/** The naming that is in effect, as far as copies are concerned. */
+async function readNaming(
+  connection: Connection,
+  profile: CID,
+  options: CallOptions,
+): Promise<ArchiveNaming | undefined> {
+  const naming = await findNaming(connection, profile, options);
+  return naming === 'unknown' ? undefined : naming;
+}
+
 /** @throws ClientError if the profile is unavailable, which must not pass for "no archive" */
-export const readNaming = async (
+export const requireNaming = async (
   { blocks }: Connection,
   profile: CID,
   options: CallOptions,
@@ -87,12 +107,7 @@ export async function nextSalt(
 ): Promise<Uint8Array> {
   const fresh = connection.backend.random(SALT_BYTES);
   if (archive === null) return fresh;
-  const present =
-    known &&
-    (await readNaming(connection, known.profile, options).catch((error: unknown) => {
-      if (archive === undefined || !isUnavailable(error)) throw error;
-      return undefined;
-    }));
+  const present = known && (await (archive ? readNaming : requireNaming)(connection, known.profile, options));
   if (present && equalBytes(present.archive, archive ?? present.archive))
     return concatBytes(present.salt, present.archive);
   if (archive === undefined) return fresh;
@@ -124,8 +139,7 @@ async function readProposed(
   const proposed = new Map(teams.map(({ id }): [string, ArchiveNaming[]] => [toHex(id), []]));
   for (const { kind, body } of await client.teams.pending(home, options)) {
     const namings = kind === 'team.set' && proposed.get(toHex(teamIdOf(client.chainId, home, body.nonce)));
-    const profile = namings && (await fetchIfStored(connection, body.profile, options));
-    const naming = profile instanceof Uint8Array && decodeNaming(profile);
+    const naming = namings && (await readNaming(connection, body.profile, options));
     if (namings && naming) namings.push(naming);
   }
   return proposed;

@@ -10,6 +10,23 @@ import { byTier, IS_LONG } from '../../../tier.ts';
 import { finding, MemoryArchive, nameArchive, openHospital, type Hospital } from '../support/archive.ts';
 import { approvePending, createTeam, DAY_MS, ERNA, wait } from '../support/region.ts';
 
+const LETTER = {
+  resourceType: 'Composition',
+  status: 'final',
+  type: { text: 'Letter' },
+  title: 'Letter',
+  date: '2026-11-01',
+  section: [
+    {
+      title: 'Allergies',
+      code: { coding: [{ system: 'http://loinc.org', code: '48765-2' }] },
+      text: {
+        status: 'generated',
+        div: '<div xmlns="http://www.w3.org/1999/xhtml">zqforeign anaphylaxis</div>',
+      },
+    },
+  ],
+};
 const WHOLE = { missing: 0, unopened: 0, waiting: 0 };
 
 let hospital: Hospital;
@@ -294,7 +311,9 @@ describe('derived records', () => {
     expect(await hospital.fresh(ward.lead).archives.fill(patient, filled.id)).toMatchObject({ left: 0 });
     await filled.collect(office.clerk);
     expect(
-      filled.missing.filter((one) => one.height > from && toHex(one.patient) === toHex(patient)),
+      filled.missing
+        .filter((one) => one.height > from && toHex(one.patient) === toHex(patient))
+        .map(({ height }) => height),
     ).toEqual([]);
     for (const archive of [office.archive, filled]) {
       expect(archive.textOf(patient)).toContain('ours');
@@ -316,6 +335,21 @@ describe('derived records', () => {
     );
     const { hits } = await ward.doctor.records.search({ patient, categories: ['allergy'], keywords: '*' });
     await ward.doctor.records.label(hits, ['study-a']);
+    await expectOnlyOurs(patient, from);
+  });
+
+  it.runIf(IS_LONG)('keeps out the extracts of another institution’s letter', async () => {
+    const { patient, write } = await hospital.admit(ward);
+    await hospital.gp.chart({ patient }).create(LETTER);
+    const from = network.height;
+    await write(ward.doctor, 'ours');
+    const delegate = (await hospital.join('doctor', 2)).keys.id;
+    const categories = ['allergy', 'medication', 'condition'];
+    await ward.doctor
+      .chart({ patient })
+      .share({ delegate, categories, expiresAtMs: network.timeMs + DAY_MS });
+    const { hits } = await ward.doctor.records.search({ patient, categories, keywords: 'type:extract' });
+    expect(hits.map(({ writer }) => writer)).toContainEqual(ward.doctor.keys.id);
     await expectOnlyOurs(patient, from);
   });
 
@@ -417,6 +451,20 @@ describe('collecting', () => {
       await expect(office.clerk.archives.compare(archive, cursor, async () => {})).rejects.toMatchObject({
         code: 'input-invalid',
       });
+  });
+
+  it('gets the parts of a file by a fill', async () => {
+    const { patient } = await hospital.admit(ward);
+    const file = new File(['zqscan '.repeat(200_000)], 'scan.bin', { type: 'application/octet-stream' });
+    await hospital.fresh(ward.doctor, 3).chart({ patient }).addDocument(file, { title: 'scan' });
+    expect(await office.collect()).toMatchObject({ missing: 3 });
+    const records = office.archive.missing.map(({ id }) => id);
+    expect(await ward.feed.archives.fill(patient, office.archive.id, { records })).toEqual({
+      sent: 3,
+      left: 0,
+    });
+    expect(await office.collect()).toMatchObject({ ...WHOLE, added: 3 });
+    expect(office.archive.textOf(patient)).toContain(await file.text());
   });
 
   it.runIf(IS_LONG)('gets a file of 20 MB that was erased before', async () => {
