@@ -3,7 +3,6 @@ import { Literal } from '../../../design/index.ts';
 import type { PlotEvent } from '../../../design/plot/plot-series.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { dateText } from '../../../i18n/format.ts';
-import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { MedicineMark } from '../../../worker/record/measurements/plotted-medicines.ts';
 
@@ -28,7 +27,7 @@ export const medicineEventsOf = (
               {' · '}
               <a href={`${base}/records/${record}`}>
                 {t(`record.marks.${kind}`, {
-                  medicine: listText([name, dose].map((part) => formatPhrase(part)).filter(Boolean)),
+                  medicine: medicineText(formatPhrase(name), formatPhrase(dose)),
                 })}
               </a>
             </Fragment>
@@ -37,3 +36,6 @@ export const medicineEventsOf = (
       ),
     }),
   );
+
+/** One run of text, because an Arabic list would reverse the parts of a Latin name that wraps. */
+const medicineText = (name: string, dose: string): string => (dose === '' ? name : `${name}, ${dose}`);
