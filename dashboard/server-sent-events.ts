@@ -304,14 +304,18 @@ const essenceOf = ({
   restart,
   fork,
   validators,
+  reachable,
+  standIn,
+  standsInFor,
 }: NodeStatus): string =>
   JSON.stringify([
     name,
-    condition === 'working' || [condition, timeMs],
+    condition === 'working' || [condition, timeMs, reachable <= 1],
     [indexing, joining].map((part) => part && Math.floor((100 * part.done) / Math.max(1, part.all))),
     restart?.term,
     fork?.height,
     validators.map((one) => one.name),
+    [standIn?.url, standIn?.fault, standsInFor],
   ]);
 
 /** `closed` follows a suspension or a key change, and tells the page to clear all of this user's data. */

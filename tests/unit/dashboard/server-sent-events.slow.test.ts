@@ -238,6 +238,18 @@ describe('an event stream', () => {
     expect(statuses.map(({ indexing }) => indexing?.done)).toEqual([undefined, 1, 500, undefined]);
   });
 
+  it("tells a quiet stream when a guest's own node goes, and when it is back", async () => {
+    const served = await serve();
+    const viewer = await view(served, {}, '?quiet');
+    const home = { member: '01'.repeat(32), name: 'north', url: 'https://north.example' };
+    for (const isActive of [true, false]) {
+      served.services.current = served.services.statusWith(4, { standsInFor: [{ ...home, isActive }] });
+      served.clock.advance(1_000);
+    }
+    const statuses = await statusesOf(served, viewer);
+    expect(statuses.map(({ standsInFor }) => standsInFor?.[0]?.isActive)).toEqual([undefined, true, false]);
+  });
+
   it('says that the node is not ready while saves keep failing', async () => {
     const served = await serve();
     served.services.submit = () => Promise.reject(new Error('broken'));
