@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { recordIdOf, toHex } from '#crypto';
 import { decodeAnyTransaction } from '#consensus/ledger';
-import { writeOwnerOnce } from '#client/sdk';
+import { newRecoveryCode, writeOwnerOnce } from '#client/sdk';
 import { loadConfig } from '#node/config';
 import { NODE_ENTRY } from '../../../../scripts/devnet/entry-points.ts';
 import { addStaff, foundTeam } from '../../../../scripts/devnet/found-team.ts';
@@ -221,7 +221,7 @@ it('the ward writes in Chromium, through a feed and with 0.8.0, and others write
 it('has every version or names it, after new keys, a discharge, the erasure and a restore', async () => {
   const { nodes } = fixture;
   await doctor.chart({ patient }).create(problem('zqoldkeys'));
-  doctor = nodes.client((await doctor.rotation.rotate(nodes.person('alice 2'))).keys, 'north');
+  doctor = (await doctor.rotation.replaceKeys({ recoveryCode: newRecoveryCode(nodes.backend) })).client;
   await maria.chart().erase(await doctor.chart({ patient }).create(problem('zqnewkeys')));
   await whileStopped(['create']);
   uncopied.push(toHex((await doctor.chart({ patient }).create(problem('zqunsaved'), LONG_RETRY)).recordId));
