@@ -46,7 +46,6 @@ export function Page({ parameters }: PageProps) {
   const readings = useCall('patient.listDeviceReadings', { patient });
   useReportedView(chart.chartRef, readings);
   const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
-  const isDoctor = chart.reader === 'doctor';
   const gateway = useCall('patient.getAppStatus', { patient });
   const apps = gateway.kind === 'ready' ? gateway.value.apps : null;
   // A failed poll must not remove an address that is shown only once.
