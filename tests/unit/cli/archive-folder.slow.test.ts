@@ -292,8 +292,10 @@ describe('the same folder results', () => {
       room -= 1;
       if (room < 0) throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
     });
-    const fail = ({ code }) => expect(code).toBe('ENOSPC');
-    for (; (await collect(path, waiting).catch(fail))?.missing === undefined; room = failures) failures += 1;
+    const fail = ({ code }) => {
+      expect(code).toBe('ENOSPC');
+    };
+    for (; (await collect(path, waiting).catch(fail)) === undefined; room = failures) failures += 1;
     expect(failures).toBeGreaterThan(10);
     expect(contentsOf(path)).toEqual(contentsOf(whole));
   });
