@@ -195,8 +195,9 @@ const METRICS: readonly MetricDefinition[] = [
   ],
   [
     'phr_stand_in_ready',
-    '0 while the member in standIn is not ready to stand in for this node',
-    (s) => s.standIn && flag(s.standIn.fault === undefined),
+    '0 while the member in standIn cannot stand in for any of the staff',
+    ({ standIn }) =>
+      standIn && flag(standIn.fault === undefined && (standIn.ready > 0 || standIn.staff === 0)),
   ],
   [
     'phr_certificate_start_seconds',

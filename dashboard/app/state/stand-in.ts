@@ -5,13 +5,9 @@ import type * as Notices from '../pages/stand-in/notices.tsx';
 import { WORK_FRAGMENT } from '../worker/browser-store/database.ts';
 import { connectionState, networkStatus } from './network.ts';
 import { lastPerson } from './session.ts';
-
-/** The storage key of this institution's stand-in, whose address is needed when this node cannot give it. */
-export const STAND_IN = 'phr-stand-in';
+import { openingFragment, STAND_IN } from './stand-in-memory.ts';
 
 export const standInNotices = signal<typeof Notices | undefined>(undefined);
-/** The fragment with which this page was opened. The router may drop it before the notices have loaded. */
-export const openingFragment = signal('');
 
 /** Remembers the stand-in, and loads the notices when there may be one to show. */
 export function watchStandIn(): void {

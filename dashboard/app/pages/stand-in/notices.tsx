@@ -9,7 +9,7 @@ import { endSession } from '../../state/end-session.ts';
 import { guestHome, type GuestHome } from '../../state/guest.ts';
 import { connectionState, networkStatus } from '../../state/network.ts';
 import { lastPerson, session } from '../../state/session.ts';
-import { openingFragment, STAND_IN } from '../../state/stand-in.ts';
+import { openingFragment, STAND_IN } from '../../state/stand-in-memory.ts';
 import { unsavedWrites } from '../../state/unsaved-writes.ts';
 import { WORK_FRAGMENT } from '../../worker/browser-store/database.ts';
 import { safeNextPath } from '../public/next-path.ts';

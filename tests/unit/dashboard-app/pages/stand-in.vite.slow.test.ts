@@ -4,7 +4,8 @@ import { UnlockForm } from '../../../../dashboard/app/pages/public/unlock-form.t
 import { StandInBanner } from '../../../../dashboard/app/pages/stand-in/notices.tsx';
 import { connectionState, networkStatus } from '../../../../dashboard/app/state/network.ts';
 import { session } from '../../../../dashboard/app/state/session.ts';
-import { STAND_IN, watchStandIn } from '../../../../dashboard/app/state/stand-in.ts';
+import { STAND_IN } from '../../../../dashboard/app/state/stand-in-memory.ts';
+import { watchStandIn } from '../../../../dashboard/app/state/stand-in.ts';
 import { fill, screen, settle, show, submit, worker } from './dom.ts';
 
 const EAST = { name: 'east', url: 'https://east.example' };
