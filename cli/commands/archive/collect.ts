@@ -148,6 +148,7 @@ const collected = (record: ArchivedRecord, described: ExpectedVersion): Collecte
   previous: record.previous && toHex(record.previous),
   identity: record.identity ?? {},
   content: record.content,
+  writtenFor: record.writtenFor?.map(toHex),
 });
 
 const eventsIn = ({ erasures, corrections }: ComparisonStep): ChainEvent[] => [

@@ -31,6 +31,8 @@ export interface CollectedVersion extends ExpectedVersion, Pick<VersionRow, 'seq
         readonly origin?: Origin;
       }
     | undefined;
+  /** The teams for which it was written instead. */
+  readonly writtenFor?: readonly string[] | undefined;
 }
 
 /** What the chain says later about a record, or about a patient's account. */
@@ -105,9 +107,11 @@ export class ArchiveFolder implements Disposable {
   markChecked(timeMs: number, teams: readonly string[]): void {
     this.#catalogue.transaction(() => {
       this.#catalogue.set('checkedMs', String(timeMs));
-      // A team that has come back is reported if it leaves again.
-      for (const team of teams)
+      for (const team of teams) {
+        // A team that has come back is reported if it leaves again.
         this.#catalogue.run('DELETE FROM settings WHERE name = ?', `released ${team}`);
+        this.#expectWrittenFor(team);
+      }
     });
   }
 
@@ -118,7 +122,7 @@ export class ArchiveFolder implements Disposable {
       let added = 0;
       for (const version of versions) {
         const { record, patient, content } = version;
-        if (content === undefined) catalogue.run('INSERT OR IGNORE INTO excused VALUES (?)', record);
+        if (content === undefined) this.#excuse(version);
         else if (this.#saveOne(version, content)) added += 1;
         // A lost file stays missing, whatever a later copy without content says.
         const isLost =
@@ -250,10 +254,29 @@ export class ArchiveFolder implements Disposable {
     if (changes > 0) catalogue.markStale(patient);
   }
 
+  #excuse({ record, patient, author, authorName, timeMs, height, writtenFor = [] }: CollectedVersion): void {
+    this.#catalogue.run('INSERT OR IGNORE INTO excused VALUES (?)', record);
+    for (const team of writtenFor) {
+      const row = [record, team, patient, author, authorName, timeMs, height];
+      this.#catalogue.run('INSERT OR IGNORE INTO for_others VALUES (?, ?, ?, ?, ?, ?, ?)', ...row);
+    }
+  }
+
+  /** What somebody in several teams wrote for this one is excused only until it has the archive too. */
+  #expectWrittenFor(team: string): void {
+    const catalogue = this.#catalogue;
+    for (const version of catalogue.each<ExpectedVersion>('SELECT * FROM for_others WHERE team = ?', team)) {
+      catalogue.run('DELETE FROM excused WHERE record = ?', version.record);
+      this.#expect(version);
+    }
+    catalogue.run('DELETE FROM for_others WHERE team = ?', team);
+  }
+
   /** Every erasure is kept, since its record may still arrive. Corrections are many, so only those of known records are. */
   #note({ patient, subject, kind, timeMs, height }: ChainEvent): void {
     const catalogue = this.#catalogue;
-    const known = 'SELECT 1 FROM versions WHERE record = ?1 UNION ALL SELECT 1 FROM gaps WHERE record = ?1';
+    const known = `SELECT 1 FROM versions WHERE record = ?1 UNION ALL SELECT 1 FROM gaps WHERE record = ?1
+      UNION ALL SELECT 1 FROM for_others WHERE record = ?1`;
     if (kind === 'corrected' && catalogue.one(known, subject) === undefined) return;
     if (catalogue.run('INSERT OR IGNORE INTO events VALUES (?, ?, ?, ?)', subject, kind, timeMs, height) > 0)
       catalogue.markStale(patient);

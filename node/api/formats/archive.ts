@@ -110,24 +110,27 @@ export function readRecipient(get: Get, archive: Uint8Array, home: Uint8Array): 
 
 /**
  * The archives of a writer's teams. Those of the teams that care for the patient get the records' secrets, or all of them
- * if none of her teams does. The others only hear that these records are not theirs.
+ * if none of her teams does. The others only hear which teams the records were written for.
  * @param archiveOf returns the archive that a team has named with a lead's consent
+ * @returns the archives. `writtenFor` is empty for those that get the secrets.
  */
 export function planCopies(
   get: Get,
   { writer, patient, timeMs }: { readonly writer: Uint8Array; readonly patient: Uint8Array; timeMs: number },
   archiveOf: (team: Team) => Uint8Array | undefined,
-): (CopyRecipient & { readonly getsSecrets: boolean })[] {
+): (CopyRecipient & { readonly writtenFor: readonly Uint8Array[] })[] {
   const teams = readPresentTeams(get, writer);
   const periods = teams.length > 1 ? runningPeriods(readCare(get, patient), timeMs) : [];
   const caring = teams.filter(({ id }) => periods.some(({ team }) => equalBytes(team, id)));
   const recipients = teams.flatMap((team) => {
     const archive = archiveOf(team);
     const recipient = archive && readRecipient(get, archive, team.home);
-    return recipient ? { ...recipient, getsSecrets: caring.length === 0 || caring.includes(team) } : [];
+    return recipient
+      ? { ...recipient, writtenFor: caring.includes(team) ? [] : caring.map(({ id }) => id) }
+      : [];
   });
   return [...Map.groupBy(recipients, ({ archive }) => toHex(archive)).values()].flatMap(
-    (same) => same.find(({ getsSecrets }) => getsSecrets) ?? same.slice(0, 1),
+    (same) => same.find(({ writtenFor }) => writtenFor.length === 0) ?? same.slice(0, 1),
   );
 }
 

@@ -5,11 +5,12 @@ import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
 import { Options } from '#cli';
 import { toHex } from '#crypto';
-import { ClientError } from '#client/sdk';
+import { ClientError, emptyProfile } from '#client/sdk';
 import { collectInto } from '../../../cli/commands/archive/collect.ts';
 import { ARCHIVE_ACTIONS } from '../../../cli/commands/archive/command.ts';
 import { ArchiveFolder } from '../../../cli/commands/archive/folder.ts';
-import { administratorsAt, openRegion } from '../sdk/support/region.ts';
+import { nameArchive } from '../sdk/support/archive.ts';
+import { administratorsAt, createTeam, openRegion } from '../sdk/support/region.ts';
 import { textIn } from './archive-files.ts';
 import { validationErrors } from './outside-reader.ts';
 
@@ -79,6 +80,20 @@ it('collects at the stand-in, and names its entries as missing while that is awa
     standInFault: null,
   });
   expect(fileOf('index.html')).toContain('zqaway');
+});
+
+it('misses what a member wrote for another team as soon as that team has the archive too', async () => {
+  const branch = await createTeam(network, 'Branch', 0, [gp, partner]);
+  const profile = { ...emptyProfile, family: 'Holm', given: 'Nils', birthDate: '1950-01-01' };
+  const enrolled = await gp.cards.enrol({ profile, team: branch, emergency: false });
+  await gp
+    .chart({ patient: enrolled.patient })
+    .create({ resourceType: 'Condition', code: { text: 'zqbranch' } });
+  expect(await collect()).toMatchObject({ added: 0, missing: 0 });
+  await nameArchive(network, branch, practice, gp);
+  for (const _ of [1, 2]) expect(await collect()).toMatchObject({ added: 0, missing: 2 });
+  await gp.archives.fill(enrolled.patient, practice);
+  expect(await collect()).toMatchObject({ added: 2, missing: 0 });
 });
 
 it('reports a team that no longer has the archive, until that is accepted', async () => {

@@ -39,8 +39,10 @@ export interface ArchivedRecord extends ExpectedRecord {
   readonly previous: Uint8Array | null;
   /** Absent if the writer did not know the patient's name. */
   readonly identity?: PatientName;
-  /** Absent if the record is derived, or was written for another team. The archive then does not miss it. */
+  /** Absent if the record is derived, or was written for other teams. The archive then does not miss it. */
   readonly content?: RecordContent;
+  /** Those other teams. The record is missing after all as soon as one of them is in `Comparison.teams`. */
+  readonly writtenFor?: readonly Uint8Array[];
   /** Set if the ledger lacks the record after a restart of the network. Its writer may have been told that it was saved. `height` is 0. */
   readonly isAbandoned?: true;
 }

@@ -167,7 +167,7 @@ function readVersion(get: Get, id: Uint8Array): RecordEntry | undefined {
 async function openRecords(
   connection: Connection,
   copy: WaitingCopy,
-  { patient, identity, records }: CopyContents,
+  { patient, identity, writtenFor = [], records }: CopyContents,
   anchors: Anchors,
   options: CallOptions,
 ): Promise<Outcome[]> {
@@ -177,7 +177,7 @@ async function openRecords(
     throwIfAborted(options);
     const found = locate(copy, patient, record, anchors);
     if (typeof found === 'string' || record.secret === null) {
-      outcomes.push(found);
+      outcomes.push(typeof found !== 'string' && record.isForOthers ? { ...found, writtenFor } : found);
       continue;
     }
     const content = await openCopied(

@@ -18,6 +18,7 @@ import {
   type CID,
   type SealKeyPair,
 } from '#crypto';
+import { CARE_PERIODS_MAX } from '#consensus/ledger';
 import { COPY_RECORDS_MAX, type CopyRecipient, type WaitingCopy } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -31,13 +32,16 @@ export interface CopiedRecord {
   readonly header: CID;
   readonly sequence: number;
   readonly previous: Uint8Array | null;
-  /** Null for a record that is derived or was written for another team. The archive then does not miss it. */
+  /** Null for a record that is derived or was written for other teams. */
   readonly secret: Uint8Array | null;
+  /** Set if it is the writer's own, and was written for the teams in `writtenFor`. */
+  readonly isForOthers?: boolean;
 }
 
 export interface CopyContents {
   readonly patient: Uint8Array;
   readonly identity: PatientName | undefined;
+  readonly writtenFor?: readonly Uint8Array[];
   readonly records: readonly CopiedRecord[];
 }
 
@@ -48,7 +52,7 @@ const contextOf = (chainId: Uint8Array, archive: Uint8Array): Uint8Array =>
 export async function sendCopy(
   { api, backend, chainId, keys }: Connection,
   { archive, keyNumber, seal }: CopyRecipient,
-  { patient, identity, records }: CopyContents,
+  { patient, identity, writtenFor = [], records }: CopyContents,
   options: CallOptions,
 ): Promise<void> {
   const headers = records.flatMap(({ header, secret }) => (secret ? String(header) : []));
@@ -56,12 +60,14 @@ export async function sendCopy(
   const plaintext = encodeUserData({
     patient,
     identity: named.map((text) => text.slice(0, TEXT_LENGTH_MAX).toWellFormed()),
-    records: records.map(({ id, header, sequence, previous, secret }) => ({
+    writtenFor: [...writtenFor],
+    records: records.map(({ id, header, sequence, previous, secret, isForOthers = false }) => ({
       id,
       header,
       sequence,
       previous,
       secret,
+      isForOthers,
     })),
   });
   const box = sealBox(backend, {
@@ -101,21 +107,33 @@ const idOrNull = (value: unknown): Uint8Array | null =>
   value === null ? null : expectBytes(value, ID_BYTES, 'id');
 
 function decodeContents(bytes: Uint8Array): CopyContents {
-  const contents = expectMap(decode(bytes, bytes.length), ['patient', 'identity', 'records'], 'copy');
+  const contents = expectMap(
+    decode(bytes, bytes.length),
+    ['patient', 'identity', 'writtenFor', 'records'],
+    'copy',
+  );
   const [name, born = '', number] = expectList(contents.identity, 0, 3, 'identity').map((text) =>
     expectText(text, TEXT_LENGTH_MAX, 'identity'),
   );
   return {
     patient: expectBytes(contents.patient, ID_BYTES, 'patient'),
     identity: name ? { name, born, ...(number && { number }) } : undefined,
+    writtenFor: expectList(contents.writtenFor, 0, CARE_PERIODS_MAX, 'teams').map((id) =>
+      expectBytes(id, ID_BYTES, 'team'),
+    ),
     records: expectList(contents.records, 1, COPY_RECORDS_MAX, 'records').map((value) => {
-      const record = expectMap(value, ['id', 'header', 'sequence', 'previous', 'secret'], 'record');
+      const record = expectMap(
+        value,
+        ['id', 'header', 'sequence', 'previous', 'secret', 'isForOthers'],
+        'record',
+      );
       return {
         id: expectBytes(record.id, ID_BYTES, 'id'),
         header: expectLink(record.header, 'header', 'dag-cbor'),
         sequence: expectInteger(record.sequence, 0, Number.MAX_SAFE_INTEGER, 'sequence'),
         previous: idOrNull(record.previous),
         secret: idOrNull(record.secret),
+        isForOthers: record.isForOthers === true,
       };
     }),
   };

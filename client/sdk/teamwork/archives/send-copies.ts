@@ -51,15 +51,19 @@ export async function sendCopies(
     (await openOwner(parts, patient, offer, options)) ??
     job.identity ??
     lastSeenIdentities(client).get(toHex(patient));
-  const sending = recipients.map((recipient) => {
-    const records = job.records.map(({ id, header, sequence, secret, record }) => ({
-      id,
-      header,
-      sequence,
-      previous: record.amends?.recordId ?? null,
-      secret: recipient.getsSecrets && !isDerived(record, options) ? secret : null,
-    }));
-    return sendCopy(connection, recipient, { patient, identity, records }, options);
+  const sending = recipients.map(({ writtenFor, ...recipient }) => {
+    const records = job.records.map(({ id, header, sequence, secret, record }) => {
+      const isOwn = !isDerived(record, options);
+      return {
+        id,
+        header,
+        sequence,
+        previous: record.amends?.recordId ?? null,
+        secret: isOwn && writtenFor.length === 0 ? secret : null,
+        isForOthers: isOwn && writtenFor.length > 0,
+      };
+    });
+    return sendCopy(connection, recipient, { patient, identity, writtenFor, records }, options);
   });
   await Promise.allSettled(sending);
 }

@@ -30,8 +30,11 @@ export class MemoryArchive {
   erasures: any[] = [];
   readonly corrections: unknown[] = [];
   cursor: string | undefined;
-  /** The ids of all records that a copy has named, with or without content. */
+  /** The ids of the records that a copy has brought, or has called derived. */
   readonly #heardOf = new Set();
+  /** The hex ids of the teams for which the other records were written, and of the teams that have this archive. */
+  readonly #writtenFor = new Map<string, string[]>();
+  #teams: string[] = [];
 
   constructor(id) {
     this.id = id;
@@ -46,10 +49,12 @@ export class MemoryArchive {
       this.corrections.push(...step.corrections);
       this.cursor = step.cursor;
     });
+    this.#teams = comparison.teams.map(toHex);
     const before = this.records.size;
     const save = async (records) => {
       for (const record of records) {
-        this.#heardOf.add(toHex(record.id));
+        if (record.writtenFor) this.#writtenFor.set(toHex(record.id), record.writtenFor.map(toHex));
+        else this.#heardOf.add(toHex(record.id));
         if (record.content) this.records.set(toHex(record.id), record);
       }
     };
@@ -63,7 +68,8 @@ export class MemoryArchive {
   }
 
   get missing() {
-    return [...this.expected].flatMap(([id, one]) => (this.#heardOf.has(id) ? [] : one));
+    const isForOthers = (id) => this.#writtenFor.get(id)?.every((team) => !this.#teams.includes(team));
+    return [...this.expected].flatMap(([id, one]) => (this.#heardOf.has(id) || isForOthers(id) ? [] : one));
   }
 
   of(patient) {
