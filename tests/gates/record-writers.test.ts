@@ -24,7 +24,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'records/files/documents.ts': 'own',
   'records/files/restore-file.ts': 'own',
   'records/files/upload.ts': 'own',
-  'records/patient/owner-resource.ts': 'own own',
+  'records/patient/owner-resource.ts': 'own+flagged own',
   'records/sharing/grant-issuer.ts': 'own',
   'records/store/idempotent-uploader.ts': 'own',
   'records/store/records.ts': 'own own own own flagged',

@@ -1,12 +1,15 @@
 /** Sends an archive the stored records of one patient that it may have missed. Loaded on demand. */
-import { CryptoError, equalBytes, toHex, type OpeningKey } from '#crypto';
+import { CryptoError, equalBytes, sha256, toHex, type OpeningKey } from '#crypto';
 import {
   findMember,
   findReceptionist,
   readCare,
+  readPerson,
   readTeam,
+  readTeamKey,
   STATE,
   type CarePeriod,
+  type Get,
   type RecordEntry,
   type Team,
 } from '#consensus/ledger';
@@ -26,7 +29,6 @@ import { followState } from '../../network/ledger/follow-state.ts';
 import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import { FILE_PART_BYTES } from '../../records/files/manifest.ts';
-import type { LogRecord } from '../../records/search/lane-log.ts';
 import { patientLogCacheFor } from '../../records/search/record-log.ts';
 import {
   compartmentText,
@@ -60,9 +62,11 @@ interface Membership {
   /** Undefined if she has left. */
   readonly sinceHeight: number | undefined;
   readonly timesJoined: number;
+  /** For a doctor who has left: the heights outside which she was not in it. */
+  readonly span: { readonly from: number; readonly until: number } | undefined;
 }
 
-type Opened = StoredFacts & { readonly secret: Uint8Array; readonly bytes: number };
+type Opened = StoredFacts & { readonly secret: Uint8Array; readonly bytes: number; readonly digest: string };
 
 /** See `Archives.fill`. */
 export async function fill(
@@ -88,11 +92,15 @@ export async function fill(
     );
     if (owed.size === 0) continue;
     candidates += owed.size;
-    const opened = await openAll(parts, await locate(records), owed, options);
+    const opened = await openAll(parts, await locate(records.map(({ id }) => id)), owed, options);
     const judge = derivedAmong(opened);
+    const repeats = await findRepeats(
+      opened.filter(({ hit, isDerived }) => !isDerived && owed.has(toHex(hit.recordId))),
+      async (ids) => await openAll(parts, await locate(ids), new Set(ids.map((id) => toHex(id))), options),
+    );
     for (const one of opened) {
       const { recordId: id, header, sequence, previous } = one.hit;
-      const isDerived = owed.has(toHex(id)) ? judge(one) : undefined;
+      const isDerived = owed.has(toHex(id)) ? repeats.has(one) || judge(one) : undefined;
       if (isDerived) copies.push({ id, header, sequence, previous, secret: null, bytes: 0 });
       else if (isDerived === false && isWrittenForArchive(one.hit, teams, periods))
         copies.push({ id, header, sequence, previous, secret: one.secret, bytes: one.bytes });
@@ -108,6 +116,19 @@ export async function fill(
     onProgress?.({ what: 'stored', done, total: copies.length });
   }
   return { sent: disclosed.length, left: (wanted?.size ?? candidates) - copies.length };
+}
+
+/** The versions that have their predecessors' bytes. Not every release has marked those that only add a label or a name. */
+async function findRepeats(
+  versions: readonly Opened[],
+  open: (ids: readonly Uint8Array[]) => Promise<Opened[]>,
+): Promise<Set<Opened>> {
+  const ids = versions.flatMap(({ hit }) => hit.previous ?? []);
+  const earlier = ids.length === 0 ? [] : await open(ids);
+  const digests = new Map(earlier.map(({ hit, digest }) => [toHex(hit.recordId), digest]));
+  return new Set(
+    versions.filter(({ hit, digest }) => hit.previous && digests.get(toHex(hit.previous)) === digest),
+  );
 }
 
 type TeamFilter = (team: Team) => Promise<boolean>;
@@ -177,12 +198,8 @@ async function listRecords(
     const near = searchCompartmentsFor(seeds, periodsAround(entry.timeMs, entry.timeMs));
     return await locateRecord(connection, entry, [...used, ...near], options).catch(skipUnopenable);
   };
-  const locate = async (records: readonly LogRecord[]): Promise<Hit[]> => {
-    const entries = await connection.state.entries(
-      STATE.record,
-      records.map(({ id }) => id),
-      options,
-    );
+  const locate = async (ids: readonly Uint8Array[]): Promise<Hit[]> => {
+    const entries = await connection.state.entries(STATE.record, ids, options);
     const present = entries.filter(({ erasedHeight }) => erasedHeight === null);
     return (await mapConcurrently(present, locateOne)).filter((hit) => hit !== undefined);
   };
@@ -208,23 +225,36 @@ async function readMemberships(
       const joined = readJoinedTeams(get, writer);
       return uniqueIds(joined)
         .flatMap((id) => readTeam(get, id) ?? [])
-        .map((team) => ({
-          team,
-          sinceHeight: (findMember(get, team.id, writer) ?? findReceptionist(get, team.id, writer))
-            ?.sinceHeight,
-          timesJoined: joined.filter((id) => equalBytes(id, team.id)).length,
-        }));
+        .map((team) => {
+          const member = findMember(get, team.id, writer) ?? findReceptionist(get, team.id, writer);
+          return {
+            team,
+            sinceHeight: member?.sinceHeight,
+            timesJoined: joined.filter((id) => equalBytes(id, team.id)).length,
+            span: member ? undefined : readSpan(get, team, writer),
+          };
+        });
     },
     options,
   );
   return await Promise.all(teams.map(async (one) => ({ ...one, hasArchive: await keeps(one.team) })));
 }
 
+/** A doctor has a box of each key of her time, and a departure needs a new key. A receptionist has no boxes. */
+function readSpan(get: Get, team: Team, person: Uint8Array): Membership['span'] {
+  if (readPerson(get, person)?.role !== 'doctor') return undefined;
+  const keys = Array.from({ length: team.keyNumber }, (_, i) => readTeamKey(get, team.id, i + 1));
+  const held = keys.map((key) => key?.boxes.some((box) => equalBytes(box.person, person)));
+  const first = keys[held.indexOf(true)];
+  return first && { from: first.height, until: keys[held.lastIndexOf(true) + 1]?.height ?? Infinity };
+}
+
 /** Whether the writer was in the team when she wrote the record. Undefined if the ledger's state no longer tells. */
 function wasIn(
-  { sinceHeight, timesJoined }: Membership,
+  { sinceHeight, timesJoined, span }: Membership,
   { height }: Pick<Hit, 'height'>,
 ): boolean | undefined {
+  if (span && (height < span.from || height > span.until)) return false;
   if (sinceHeight === undefined) return undefined;
   if (sinceHeight <= height) return true;
   return timesJoined > 1 ? undefined : false;
@@ -277,8 +307,9 @@ async function openAll(
       // The whole parts of a file say nothing about other records.
       if (slot === undefined || (bytes > FILE_PART_BYTES && !owed.has(toHex(hit.recordId)))) continue;
       const content = await openContent({ backend, blocks }, header, slot, options).catch(skipUnopenable);
-      const facts = content && factsOf({ ...content, hit }, originals.get(hit) ?? null);
-      if (facts) opened.push({ ...facts, secret: slot.sigma, bytes });
+      if (content === undefined) continue;
+      const facts = factsOf({ ...content, hit }, originals.get(hit) ?? null);
+      opened.push({ ...facts, secret: slot.sigma, bytes, digest: toHex(sha256(content.resource)) });
     }
   }
   return opened;

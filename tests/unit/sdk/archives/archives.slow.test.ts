@@ -4,7 +4,7 @@ import { fromBase64Url, toBase64Url, toHex, decode, encode } from '#crypto';
 import { stateKeys } from '#consensus/ledger';
 import { decodeNaming, encodeConsent } from '#node/api';
 import { COPY_QUOTA } from '#node/services';
-import { emptyProfile, newRecoveryCode } from '#client/sdk';
+import { emptyProfile, newRecoveryCode, writeOwnerOnce } from '#client/sdk';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { byTier, IS_LONG } from '../../../tier.ts';
 import { finding, MemoryArchive, nameArchive, openHospital, type Hospital } from '../support/archive.ts';
@@ -259,6 +259,24 @@ describe('a save', () => {
     expect(await office.collect()).toMatchObject({ added: 0, missing: 1 });
   });
 
+  it.runIf(IS_LONG)(
+    'is missed if the offer lacks the profile of the team for which it was written',
+    async () => {
+      const second = await hospital.openWard(office.archive);
+      const locum = await hospital.join('doctor');
+      for (const { lead, team } of [ward, second]) await lead.teams.addMembers(team, [locum.keys.id]);
+      const { patient, write } = await hospital.admit(second);
+      const withOneProfile = changeOffer((text) => {
+        const offer = decode(fromBase64Url(text), 1e6) as any;
+        return toBase64Url(encode({ ...offer, profiles: offer.profiles.slice(0, 1) }));
+      });
+      await write(intercepted(locum, '/receipts', withOneProfile), 'misled');
+      expect(await office.collect()).toMatchObject({ added: 0, missing: 1 });
+      await second.feed.archives.fill(patient, office.archive.id);
+      expect(await office.collect()).toMatchObject({ ...WHOLE, added: 1 });
+    },
+  );
+
   it('leaves a copy at the stand-in, and at no other node', async () => {
     const { patient, write } = await hospital.admit(ward);
     await write(hospital.fresh(ward.doctor, 2), 'elsewhere');
@@ -335,6 +353,30 @@ describe('derived records', () => {
     );
     const { hits } = await ward.doctor.records.search({ patient, categories: ['allergy'], keywords: '*' });
     await ward.doctor.records.label(hits, ['study-a']);
+    await expectOnlyOurs(patient, from);
+  });
+
+  it('keeps out a version that only repeats its predecessor, with or without a mark', async () => {
+    const { patient, write } = await hospital.admit(ward);
+    const from = network.height;
+    await write(ward.doctor, 'ours');
+    const elsewhere = hospital.fresh(ward.doctor, 2);
+    const { hits } = await elsewhere.records.search({ patient, categories: ['allergy'], keywords: '*' });
+    const { hit: amends, resource } = await elsewhere.records.open(hits[0]!);
+    const { category, period: month } = amends.compartment;
+    const unmarked = { resource, category, month, keywords: [], amends };
+    await elsewhere.records.upload({ patient, records: [unmarked] });
+    await ward.feed.archives.fill(patient, office.archive.id);
+    await expectOnlyOurs(patient, from);
+  });
+
+  it.runIf(IS_LONG)('keeps out the details that another institution’s desk took', async () => {
+    const profile = { ...emptyProfile, ...ERNA, contact: 'zqforeign' };
+    const { patient } = await hospital.gp.cards.enrol({ profile, team: hospital.practice, emergency: false });
+    await hospital.gp.carePeriods.open({ patient, team: ward.team });
+    const from = network.height;
+    await ward.doctor.chart({ patient }).create(finding('ours'));
+    await writeOwnerOnce(ward.doctor, patient);
     await expectOnlyOurs(patient, from);
   });
 
@@ -451,6 +493,20 @@ describe('collecting', () => {
       await expect(office.clerk.archives.compare(archive, cursor, async () => {})).rejects.toMatchObject({
         code: 'input-invalid',
       });
+  });
+
+  it('gets by a fill what a former member wrote in the team, and not what she wrote afterwards', async () => {
+    const { self, patient, write } = await hospital.admit(ward);
+    const locum = await hospital.join('doctor');
+    await ward.lead.teams.addMembers(ward.team, [locum.keys.id]);
+    await write(hospital.fresh(locum, 2), 'on the ward');
+    await ward.lead.teams.removeMember(ward.team, locum.keys.id);
+    await hospital.administrators[0][0].care.assign(patient, locum.keys.id);
+    await self.care.acceptAssignment(locum.keys.id);
+    await write(hospital.fresh(locum), 'on her own');
+    await hospital.fresh(ward.lead).archives.fill(patient, office.archive.id);
+    expect(await office.collect()).toMatchObject(WHOLE);
+    expect(office.archive.textOf(patient).match(/on (?:the ward|her own)/g)).toEqual(['on the ward']);
   });
 
   it('gets the parts of a file by a fill', async () => {
