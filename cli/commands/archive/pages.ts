@@ -5,7 +5,8 @@ import { PATIENTS, type PatientDirectory } from './patient-directory.ts';
 import { fileLink, literal, type ShownVersion } from './version-text.ts';
 
 export const README = `This folder holds what an institution's care teams wrote in PHR Mesh, a shared health record.
-It has nothing that patients or other institutions wrote, so it is not a patient's whole record.
+It lacks the entries of patients and other institutions, so it is not a patient's whole record.
+A version that corrects or stops such an entry repeats its text.
 You need no PHR Mesh program to read it. Nothing here is encrypted. All times are in UTC.
 
 index.html              the patients, with a link to each one's page
