@@ -84,6 +84,8 @@ CREATE TABLE IF NOT EXISTS for_others (
   record TEXT NOT NULL, team TEXT NOT NULL, patient TEXT NOT NULL, author TEXT NOT NULL, authorName TEXT NOT NULL,
   timeMs INTEGER NOT NULL, height INTEGER NOT NULL, PRIMARY KEY (record, team)) STRICT;
 CREATE INDEX IF NOT EXISTS by_team ON for_others (team);
+CREATE TABLE IF NOT EXISTS links (record TEXT PRIMARY KEY, previous TEXT NOT NULL, height INTEGER NOT NULL) STRICT;
+CREATE INDEX IF NOT EXISTS links_by_previous ON links (previous);
 CREATE TABLE IF NOT EXISTS events (
   subject TEXT NOT NULL, kind TEXT NOT NULL, timeMs INTEGER NOT NULL, height INTEGER NOT NULL,
   PRIMARY KEY (subject, kind)) STRICT, WITHOUT ROWID;`;

@@ -161,12 +161,13 @@ const eventsIn = ({ erasures, corrections }: ComparisonStep): ChainEvent[] => [
       subject: toHex(id),
     })),
   ),
-  ...corrections.map(({ patient, previous, height, timeMs }): ChainEvent => ({
+  ...corrections.map(({ id, patient, previous, height, timeMs }): ChainEvent => ({
     height,
     timeMs,
     kind: 'corrected',
     patient: toHex(patient),
     subject: toHex(previous),
+    by: toHex(id),
   })),
 ];
 

@@ -40,6 +40,8 @@ export interface ChainEvent {
   readonly patient: string;
   readonly subject: string;
   readonly kind: 'erased' | 'corrected';
+  /** The record that corrects it. */
+  readonly by?: string;
   readonly timeMs: number;
   readonly height: number;
 }
@@ -94,6 +96,7 @@ export class ArchiveFolder implements Disposable {
       if (abandonedAfter !== undefined) {
         catalogue.run('DELETE FROM gaps WHERE height > ? AND acknowledgement IS NULL', abandonedAfter);
         catalogue.run('DELETE FROM events WHERE height > ?', abandonedAfter);
+        catalogue.run('DELETE FROM links WHERE height > ?', abandonedAfter);
         catalogue.run('UPDATE versions SET height = 0 WHERE height > ?', abandonedAfter);
         catalogue.run('INSERT OR IGNORE INTO stale SELECT id FROM patients');
       }
@@ -273,11 +276,12 @@ export class ArchiveFolder implements Disposable {
   }
 
   /** Every erasure is kept, since its record may still arrive. Corrections are many, so only those of known records are. */
-  #note({ patient, subject, kind, timeMs, height }: ChainEvent): void {
+  #note({ patient, subject, kind, by, timeMs, height }: ChainEvent): void {
     const catalogue = this.#catalogue;
     const known = `SELECT 1 FROM versions WHERE record = ?1 UNION ALL SELECT 1 FROM gaps WHERE record = ?1
-      UNION ALL SELECT 1 FROM for_others WHERE record = ?1`;
+      UNION ALL SELECT 1 FROM for_others WHERE record = ?1 UNION ALL SELECT 1 FROM links WHERE record = ?1`;
     if (kind === 'corrected' && catalogue.one(known, subject) === undefined) return;
+    if (by !== undefined) catalogue.run('INSERT OR IGNORE INTO links VALUES (?, ?, ?)', by, subject, height);
     if (catalogue.run('INSERT OR IGNORE INTO events VALUES (?, ?, ?, ?)', subject, kind, timeMs, height) > 0)
       catalogue.markStale(patient);
   }
@@ -327,6 +331,21 @@ export class ArchiveFolder implements Disposable {
     return !row.isLost && existsSync(this.#files.pathOf(directory.pathOf(row.path)));
   }
 
+  /** A version is also replaced by a later one that follows somebody else's, or else both doses would be current. */
+  #linkAcrossOthers(patient: string): void {
+    const catalogue = this.#catalogue;
+    const corrected = `SELECT id, record FROM versions WHERE patient = ? AND successor IS NULL
+      AND EXISTS (SELECT 1 FROM links WHERE links.previous = versions.record)`;
+    const next = `WITH RECURSIVE later (record) AS (
+      SELECT record FROM links WHERE previous = ?
+      UNION SELECT links.record FROM later JOIN links ON links.previous = later.record)
+      SELECT id FROM later CROSS JOIN versions USING (record) ORDER BY timeMs, sequence LIMIT 1`;
+    for (const { id, record } of catalogue.all<Pick<VersionRow, 'id' | 'record'>>(corrected, patient)) {
+      const successor = catalogue.one<Pick<VersionRow, 'id'>>(next, record);
+      if (successor) catalogue.run('UPDATE versions SET successor = ? WHERE id = ?', successor.id, id);
+    }
+  }
+
   async #publishPatient(directory: PatientDirectory, signal: AbortSignal | undefined): Promise<void> {
     const catalogue = this.#catalogue;
     const patient = catalogue.one<PatientRow>('SELECT * FROM patients WHERE id = ?', directory.id);
@@ -354,6 +373,7 @@ export class ArchiveFolder implements Disposable {
         await setImmediate();
         signal?.throwIfAborted();
       }
+      catalogue.transaction(() => this.#linkAcrossOthers(patient.id));
       await this.#files.writeStream(directory.pathOf('fhir.json'), patientBundle(directory, known));
       this.#files.write(directory.pathOf('index.html'), patientPage(directory, patient));
       this.#files.sync();

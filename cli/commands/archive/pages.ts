@@ -102,7 +102,7 @@ function noticesOf(catalogue: Catalogue, row: VersionRow): string[] {
   const link = ({ id, timeMs }: VersionRow): string =>
     `<a href="#v${id}">version ${id.slice(0, 8)}</a> of ${timeText(timeMs)}`;
   const [earlier, later] = [find('record', row.previous), find('id', row.successor)];
-  const correctedMs = later ? undefined : catalogue.eventMs(row.record, 'corrected');
+  const correctedMs = later?.previous === row.record ? undefined : catalogue.eventMs(row.record, 'corrected');
   const erasedMs = catalogue.eventMs(row.record, 'erased');
   return [
     later && notice(`Replaced by ${link(later)}.`),

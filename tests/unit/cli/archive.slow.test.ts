@@ -14,7 +14,7 @@ import { administratorsAt, createTeam, openRegion } from '../sdk/support/region.
 import { textIn } from './archive-files.ts';
 import { validationErrors } from './outside-reader.ts';
 
-const { network, gp, partner, practice, patient } = await openRegion();
+const { network, gp, partner, consultant, practice, ward, patient } = await openRegion();
 const [first, second] = administratorsAt(network, 0);
 const path = mkdtempSync(join(tmpdir(), 'phr-archive-'));
 const folder = new ArchiveFolder(path, toHex(practice));
@@ -80,6 +80,20 @@ it('collects at the stand-in, and names its entries as missing while that is awa
     standInFault: null,
   });
   expect(fileOf('index.html')).toContain('zqaway');
+});
+
+it('bundles only the newest of its versions, also if another institution’s lies between them', async () => {
+  await gp.carePeriods.open({ patient, team: ward });
+  const version = (text: string) => ({ resourceType: 'Condition', id: 'c', subject, code: { text } });
+  let { recordId } = await gp.chart({ patient }).create(version('zvfirst'));
+  for (const [client, text] of [
+    [consultant, 'zvtheirs'],
+    [gp, 'zvlast'],
+  ])
+    ({ recordId } = await client.chart({ patient }).update(recordId, version(text)));
+  expect(await collect()).toMatchObject({ missing: 0 });
+  expect(fileOf('fhir.json').match(/zv\w+/g)).toEqual(['zvlast']);
+  expect(fileOf('index.html')).toMatch(/Replaced by.*Changed in the shared record.*zvfirst.*zvlast/s);
 });
 
 it('misses what a member wrote for another team as soon as that team has the archive too', async () => {
