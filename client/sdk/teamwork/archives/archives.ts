@@ -125,7 +125,7 @@ export class Archives {
   /**
    * Agrees, as a lead, to the archive that an administrator has proposed with `teams.propose`. Agree before the second
    * administrator approves a change of archive, so that no entry falls between the two.
-   * @throws ClientError `refused` (`not-a-lead`); `not-found` if nobody has proposed this archive
+   * @throws ClientError `no-access` (`not-a-lead`); `not-found` if nobody has proposed this archive
    */
   async agree(team: Uint8Array, archive: Uint8Array, options: CallOptions = {}): Promise<void> {
     await (await loadNaming()).agree(this.#parts(), { team, archive }, options);
