@@ -16,6 +16,11 @@ let [sodium, chloride, chart, shared] = ['', '', '', ''];
 const follow = (page: Page, name: string | RegExp) => page.getByRole('link', { name }).first().click();
 const note = () => hers.locator('#note-text');
 
+async function openNote(): Promise<void> {
+  await hers.getByRole('button', { name: uiText('clinical.add'), exact: true }).click();
+  await hers.getByRole('menuitem', { name: uiText('entry.menu.note') }).click();
+}
+
 async function register(role, given: string, family: string): Promise<PhrClient> {
   const client = await fixture.client(given);
   const profile = { ...emptyProfile, given, family, ...(role === 'patient' && { birthDate: '1951-03-14' }) };
@@ -106,8 +111,7 @@ it('the colleague asks for more, and the doctor answers without leaving the pati
 
 it('a note stays open through a result, Back and an acknowledgement, and is then saved', async () => {
   await hers.getByRole('tab', { name: uiText('record.holds') }).click();
-  await hers.getByRole('button', { name: uiText('clinical.add'), exact: true }).click();
-  await hers.getByRole('menuitem', { name: uiText('entry.menu.note') }).click();
+  await openNote();
   await note().fill('Sodium is normal.');
   await follow(hers, 'Sodium');
   await hers.getByRole('heading', { level: 1, name: 'Sodium' }).waitFor();
@@ -129,7 +133,7 @@ it('a note stays open through a result, Back and an acknowledgement, and is then
 });
 
 it('a form stays behind when she finds another patient, and Back has her words', async () => {
-  await navigateAndWait(hers, `${chart}?form=note`);
+  await openNote();
   await note().fill('About Ove');
   await hers.getByRole('searchbox', { name: uiText('shell.find') }).fill('vogel');
   await hers.keyboard.press('Enter');
