@@ -6,7 +6,7 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { Registration } from '../desk/registration.tsx';
 import { AddMenu } from '../entry/add-menu.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
-import { chartLocation, formPath } from '../record/chart-location.ts';
+import { chartLocation, formPath, type ChartLocation } from '../record/chart-location.ts';
 import { isStaff } from '../../state/session.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { LateEntriesNotice } from '../sharing/late-entries.tsx';
@@ -25,19 +25,6 @@ export function Page(props: PageProps) {
   const care = useCall('team.getCare', { patient });
   const isSummary = banner.kind === 'ready' && banner.value.isSummary;
   const isFullDoctor = !isStaff() && may('read');
-  const limits = {
-    label: t('urgent.limits.title'),
-    icon: 'urgent',
-    to: formPath(chart.base, 'limits'),
-  } as const;
-  const message = { label: t('record.message'), icon: 'message', to: `${chart.base}/messages` } as const;
-  const devices = { label: t('patient.devices.title'), icon: 'device', to: `${chart.base}/devices` } as const;
-  const shares = { label: t('doctor.shares.title'), icon: 'share', to: `${chart.base}/shares` } as const;
-  const requests = {
-    label: t('doctor.requests.title'),
-    icon: 'administrative',
-    to: `${chart.base}/requests`,
-  } as const;
   const reload = (): void => {
     banner.reload();
     care.reload();
@@ -53,18 +40,7 @@ export function Page(props: PageProps) {
           {t('doctor.patient.delegate')}
         </Link>
       )}
-      <MenuButton
-        kind="secondary"
-        items={[
-          ...(may('message') ? [message] : []),
-          ...(isFullDoctor ? [limits] : []),
-          ...(may('share') ? [shares, requests] : []),
-          ...(may('devices') ? [devices] : []),
-          { label: t('design.print'), icon: 'print', onSelect: () => window.print() },
-        ]}
-      >
-        {t('record.more')}
-      </MenuButton>
+      <MoreMenu chart={chart} may={may} />
       {!may('write') ? null : isSummary ? (
         <Link to={formPath(chart.base, 'note')} kind="primary" icon="note">
           {t('doctor.note.title')}
@@ -121,5 +97,35 @@ export function Page(props: PageProps) {
         loadingBanner={banner.kind === 'ready' ? banner.value : undefined}
       />
     </div>
+  );
+}
+
+function MoreMenu({ chart, may }: { chart: ChartLocation; may: (act: Act) => boolean }) {
+  const limits = {
+    label: t('urgent.limits.title'),
+    icon: 'urgent',
+    to: formPath(chart.base, 'limits'),
+  } as const;
+  const message = { label: t('record.message'), icon: 'message', to: `${chart.base}/messages` } as const;
+  const devices = { label: t('patient.devices.title'), icon: 'device', to: `${chart.base}/devices` } as const;
+  const shares = { label: t('doctor.shares.title'), icon: 'share', to: `${chart.base}/shares` } as const;
+  const requests = {
+    label: t('doctor.requests.title'),
+    icon: 'administrative',
+    to: `${chart.base}/requests`,
+  } as const;
+  return (
+    <MenuButton
+      kind="secondary"
+      items={[
+        ...(may('message') ? [message] : []),
+        ...(!isStaff() && may('read') ? [limits] : []),
+        ...(may('share') ? [shares, requests] : []),
+        ...(may('devices') ? [devices] : []),
+        { label: t('design.print'), icon: 'print', onSelect: () => window.print() },
+      ]}
+    >
+      {t('record.more')}
+    </MenuButton>
   );
 }

@@ -52,7 +52,7 @@ const intercepted = (client, path, answer) =>
     client.keys,
     (url, init) => {
       const send = () => network.fetchOf(1)(url, init);
-      return String(url).endsWith(path) ? answer(send, init) : send();
+      return new Request(url).url.endsWith(path) ? answer(send, init) : send();
     },
     1,
   );
@@ -220,7 +220,7 @@ describe('a save', () => {
       '/receipts',
       (send) => ((network.tampering.isStopped = true), send()),
     );
-    await expect(write(doctor, 'refused')).rejects.toThrow();
+    await expect(write(doctor, 'refused')).rejects.toBeInstanceOf(Error);
     network.tampering.isStopped = false;
     expect(await office.collect()).toMatchObject({ missing: 0, waiting: 1 });
     wait(network, 2 * DAY_MS);
@@ -243,7 +243,7 @@ describe('a save', () => {
 
     // Without the patient's care, it would seem that none of her teams cares.
     const withoutCare = changeOffer((text) => {
-      const offer = decode(fromBase64Url(text), 1e6) as any;
+      const offer = decode(fromBase64Url(text), 1e6);
       const keys = offer.keys.filter((key) => toHex(key) !== toHex(stateKeys.care(hers.patient)));
       return toBase64Url(encode({ ...offer, keys, proof: network.state.prove(keys) }));
     });
@@ -267,7 +267,7 @@ describe('a save', () => {
       for (const { lead, team } of [ward, second]) await lead.teams.addMembers(team, [locum.keys.id]);
       const { patient, write } = await hospital.admit(second);
       const withOneProfile = changeOffer((text) => {
-        const offer = decode(fromBase64Url(text), 1e6) as any;
+        const offer = decode(fromBase64Url(text), 1e6);
         return toBase64Url(encode({ ...offer, profiles: offer.profiles.slice(0, 1) }));
       });
       await write(intercepted(locum, '/receipts', withOneProfile), 'misled');

@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
-import { byTier } from '../../../tier.ts';
+import { firstRows } from '../../../tier.ts';
 import { finding, openHospital, type Hospital } from '../support/archive.ts';
 import { DAY_MS, wait } from '../support/region.ts';
 
@@ -90,7 +90,7 @@ const ENDINGS = {
   ],
 };
 
-it.each(Object.entries<any>(ENDINGS).slice(0, byTier(2, Infinity)))(
+it.each(firstRows(Object.entries(ENDINGS), 2))(
   'keeps every version that a team wrote, and nobody else’s, after %s',
   async (_name, [authors, begin, end]) => {
     const scene = { ...(await hospital.register()), ...(await hospital.openWard(office.archive)) };

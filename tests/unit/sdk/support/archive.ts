@@ -27,7 +27,7 @@ export class MemoryArchive {
   readonly id: Uint8Array;
   readonly records = new Map();
   readonly expected = new Map();
-  erasures: any[] = [];
+  erasures = [];
   readonly corrections: unknown[] = [];
   cursor: string | undefined;
   /** The ids of the records that a copy has brought, or has called derived. */
