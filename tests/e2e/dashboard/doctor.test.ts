@@ -216,6 +216,7 @@ describe('a doctor in charge', () => {
     await navigateInApp(page, `/doctor/patients/${patient}`);
     const current = page.locator('[data-section=drugs]');
     await current.getByText('stated by Alice Brunner (doctor)').waitFor();
+    await current.getByText('Eight a day').waitFor();
     expect(await current.innerText()).toMatch(
       /Oxycodone\s+One each morning[^]*patient’s correction[^]*Eight a day/,
     );
