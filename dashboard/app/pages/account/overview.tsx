@@ -95,11 +95,7 @@ export function Page() {
                     count={count('passphrase')}
                     isTemporary={list.some((wrap) => wrap.isTemporary)}
                   />
-                  <li>
-                    {count('passkey') === 0
-                      ? t('account.ways.passkeys.none')
-                      : t('account.ways.passkeys', { count: count('passkey') })}
-                  </li>
+                  <Passkeys count={count('passkey')} />
                   <li>{t('account.ways.code')}</li>
                 </ul>
               )}
@@ -141,6 +137,18 @@ function Passphrases({ count, isTemporary }: { count: number; isTemporary: boole
     <li>
       {home === undefined ? t('account.ways.passphrase', { count }) : t('stand-in.passphrase', { home })}
       {isTemporary ? <p class="soft">{t('account.passphrase.temporary')}</p> : null}
+    </li>
+  );
+}
+
+/** A stand-in does not know of the passkeys that a guest has at her own institution. */
+function Passkeys({ count }: { count: number }) {
+  const home = guestHome()?.name;
+  const none = home === undefined ? 'account.ways.passkeys.none' : 'stand-in.passkeys.none';
+  return (
+    <li>
+      {count === 0 ? t(none) : t('account.ways.passkeys', { count })}
+      {home === undefined ? null : <p class="soft">{t('stand-in.passkeys.home', { home })}</p>}
     </li>
   );
 }

@@ -15,6 +15,7 @@ import {
   TextField,
   Time,
 } from '../../design/index.ts';
+import { guestHome } from '../../state/guest.ts';
 import { openIdStatus } from '../../state/openid.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -80,7 +81,12 @@ export function Page() {
 
 function PasskeyTable({ passkeys, onRemove }: { passkeys: Wrap[]; onRemove: (wrap: Wrap) => void }) {
   if (passkeys.length === 0) {
-    return <EmptyState {...titleAndText('account.passkeys.none')} />;
+    const home = guestHome()?.name;
+    return home === undefined ? (
+      <EmptyState {...titleAndText('account.passkeys.none')} />
+    ) : (
+      <EmptyState title={t('stand-in.passkeys.none')} text={t('stand-in.passkeys.home', { home })} />
+    );
   }
   const labelOf = ({ label }: Wrap): string => (label === '' ? t('account.passkeys.unnamed') : label);
   return (
