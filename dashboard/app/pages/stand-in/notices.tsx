@@ -179,19 +179,25 @@ function ReturnButton({ home: { member, name, url } }: { home: GuestHome }) {
   );
 }
 
+const clearFragment = (): void =>
+  history.replaceState(history.state, '', location.pathname + location.search);
+
 /** Stores the work that came with the link from the stand-in. Any site can make such a link, so others need a yes. */
 function ArrivedWork() {
   const [state, setState] = useState<'unasked' | 'storing' | 'stored' | 'failed'>('unasked');
   const source = rememberedStandIn()?.url;
   const isFromStandIn = source !== undefined && document.referrer === new URL(source).href;
-  const close = (): void => void (openingFragment.value = '');
+  const close = (): void => {
+    clearFragment();
+    openingFragment.value = '';
+  };
   const store = async (): Promise<void> => {
     setState('storing');
     const isNew = await unpackWork(openingFragment.value).catch(() => undefined);
     setState(isNew === undefined ? 'failed' : 'stored');
     if (isNew === undefined) return;
-    history.replaceState(null, '', location.pathname + location.search);
-    if (!isNew) close();
+    if (isNew) clearFragment();
+    else close();
   };
   useEffect(() => void (isFromStandIn && store()), [isFromStandIn]);
   if (state === 'storing' || (state === 'unasked' && isFromStandIn)) return null;
@@ -200,15 +206,14 @@ function ArrivedWork() {
       <Icon name={state === 'stored' ? 'success' : 'warning'} />
       <div>
         <p>{t(`stand-in.arrived.${state}`)}</p>
-        {state === 'stored' ? (
-          <Button kind="quiet" onClick={close}>
-            {t('unsaved.dismiss')}
-          </Button>
-        ) : (
+        {state === 'stored' ? null : (
           <Button kind="secondary" onClick={() => void store()}>
             {t(state === 'failed' ? 'design.retry' : 'stand-in.arrived.keep')}
           </Button>
         )}
+        <Button kind="quiet" onClick={close}>
+          {t('unsaved.dismiss')}
+        </Button>
       </div>
     </div>
   );

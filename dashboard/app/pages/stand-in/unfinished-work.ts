@@ -19,6 +19,7 @@ const RESEND_MS = 14 * DAY_MS;
 /** Firefox refuses an address of more than a million characters. */
 const FRAGMENT_LENGTH_MAX = 900_000;
 const RECEIVED_MAX = 200;
+const STORAGE_KEY = /^[\da-f][\da-f-]{0,127}$/;
 const DURABLE = { durability: 'strict' } as const;
 
 interface Parcel {
@@ -66,6 +67,7 @@ export async function packWork(home: string): Promise<string> {
 export async function unpackWork(fragment: string): Promise<boolean> {
   if (fragment.length > FRAGMENT_LENGTH_MAX) throw new RangeError('too much work for one link');
   const parcels = JSON.parse(decodeURIComponent(fragment.slice(WORK_FRAGMENT.length))) as Parcel[];
+  if (parcels.length > RECEIVED_MAX || !parcels.every(isWellFormed)) throw new TypeError('damaged link');
   const fresh = parcels.filter(({ id }) => !stored<string>(RECEIVED).includes(id));
   for (const { id, drafts, reports } of fresh) {
     for (const { slot, owner, savedAtMs, box } of drafts)
@@ -93,16 +95,25 @@ async function readParcel(home: string, guests: readonly Guest[]): Promise<Parce
   return parcel;
 }
 
-/** She may have left the same form unfinished at both addresses. The newer draft opens first, and then the other. */
+/** She may have left the same form unfinished at both addresses. No draft is replaced: they open in turn, newest first. */
 async function keepDraft(arrived: SealedRow): Promise<void> {
   const { slot } = arrived;
   const kept = await pageRequest<SealedRow | undefined>('drafts', [{ kind: 'get', key: slot }]);
-  const rows = kept === undefined || kept.savedAtMs === arrived.savedAtMs ? [arrived] : [arrived, kept];
-  const steps = rows
-    .toSorted((a, b) => b.savedAtMs - a.savedAtMs)
-    .map((row, index): StoreStep => ({ kind: 'put', row: { ...row, slot: index ? spareSlot(slot) : slot } }));
-  await pageRequest('drafts', steps, DURABLE);
+  if (kept !== undefined) {
+    if (toText(kept.box) === toText(arrived.box)) return;
+    if (kept.savedAtMs > arrived.savedAtMs) return await keepDraft({ ...arrived, slot: spareSlot(slot) });
+    await keepDraft({ ...kept, slot: spareSlot(slot) });
+  }
+  await pageRequest('drafts', [{ kind: 'put', row: arrived }], DURABLE);
 }
+
+/** Any site can make a link, so it must not bring a row that never expires, or an id that fills the storage. */
+const isWellFormed = ({ id, drafts, reports }: Parcel): boolean =>
+  new Set(drafts.map(({ slot }) => slot)).size === drafts.length &&
+  drafts.every(({ savedAtMs }) => Number.isFinite(savedAtMs)) &&
+  [id, ...drafts.flatMap(({ slot, owner }) => [slot, owner]), ...reports.map(({ name }) => name)].every(
+    (key: unknown) => typeof key === 'string' && STORAGE_KEY.test(key),
+  );
 
 /** Deletes the parcels that have expired, and returns the rest. */
 function sentParcels(): Parcel[] {

@@ -57,9 +57,10 @@ async function evictDrafts(keys: DraftKeys): Promise<void> {
 
 async function promoteSpare(slot: string): Promise<void> {
   const spare = await getRow('drafts', spareSlot(slot));
-  if (spare === undefined || (await getRow('drafts', slot)) !== undefined) return;
+  if (!spare || (await getRow('drafts', slot))) return;
   await putRow('drafts', { ...spare, slot });
   await removeRow('drafts', spare.slot);
+  await promoteSpare(spare.slot);
 }
 
 function valuesOf(value: unknown): DraftValues {

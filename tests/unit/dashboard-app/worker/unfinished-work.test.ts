@@ -91,6 +91,52 @@ it.each([
   }
 });
 
+it('keeps every draft of one form after a second outage', async () => {
+  const first = await packWork(toHex(NORTH));
+  vi.advanceTimersByTime(2_000);
+  rememberGuest(describeGuest(ada, NORTH));
+  await type(ada, 'typed at east again');
+  const second = await packWork(toHex(NORTH));
+  at('north');
+  vi.setSystemTime(Date.now() - 1_000);
+  await type(ada, 'typed at north');
+  vi.advanceTimersByTime(DAY_MS);
+  for (const fragment of [first, second]) await unpackWork(fragment);
+  for (const text of ['typed at east again', 'typed at north', 'typed at east', undefined]) {
+    expect(await typed(ada)).toBe(text);
+    await draft(ada, 'draft.drop');
+  }
+});
+
+/** The guest's own link, after `change` has altered its parcel. */
+async function alteredLink(change): Promise<string> {
+  const [parcel] = JSON.parse(decodeURIComponent((await packWork(toHex(NORTH))).slice(6)));
+  change(parcel);
+  return `#work=${encodeURIComponent(JSON.stringify([parcel]))}`;
+}
+
+it('lets no link replace a draft or an outbox entry', async () => {
+  const link = await alteredLink(({ drafts, reports }) => (drafts[0].box = reports[0].box = 'AAAA'));
+  at('north');
+  await type(ada, 'typed at north');
+  await outboxOf(ada).put('01', 'queued at north');
+  await unpackWork(link);
+  await draft(ada, 'draft.drop');
+  expect(await workOf(ada)).toEqual(['typed at north', 'queued at north']);
+});
+
+it.each([
+  ['a long id', (parcel) => (parcel.id = 'a'.repeat(1_000))],
+  ['a draft without a time', ({ drafts }) => (drafts[0].savedAtMs = 'never')],
+  ['one draft twice', ({ drafts }) => drafts.push(drafts[0])],
+  ['a name that is not hex', ({ reports }) => (reports[0].name += '/')],
+])('stores nothing from a link with %s', async (_, change) => {
+  const link = await alteredLink(change);
+  at('north');
+  await expect(unpackWork(link)).rejects.toThrow('damaged link');
+  expect(await workOf(ada)).toEqual([undefined]);
+});
+
 it('keeps everything if the work is too large for a link', async () => {
   for (const id of ['02', '03', '04', '05']) await outboxOf(ada).put(id, 'x'.repeat(200_000));
   await expect(packWork(toHex(NORTH))).rejects.toThrow('too much work');
