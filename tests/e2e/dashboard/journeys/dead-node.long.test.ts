@@ -218,6 +218,7 @@ describe('while north is dead', () => {
 
   it('she cannot change her passphrase there, and is not asked for one after her recovery code', async () => {
     await navigateAndWait(guest, '/account');
+    await shown(guest, 'stand-in.passkeys.home');
     await inspect(guest, 'guest-account');
     await navigateAndWait(guest, '/account/passphrase');
     await shown(guest, 'stand-in.passphrase.text');
@@ -265,6 +266,7 @@ describe('when north is back', () => {
     await click(guest, uiText('stand-in.back.action', NAMES));
     await shown(guest, 'stand-in.arrived.stored');
     expect(guest.url()).toMatch(/^http:\/\/north\.localhost[^#]*$/);
+    await guest.locator('#account-name').waitFor();
     await inspect(guest, 'home-again');
     await signIn(guest);
     await expect.poll(() => guest.locator('#note-text').inputValue()).toBe(NOTES.draft);
@@ -282,6 +284,18 @@ describe('when north is back', () => {
     await expect.poll(() => guest.locator('#note-text').inputValue()).toBe(NOTES.typed);
     expect(await storedNotes()).toEqual({ queued: 1, typed: 0, saved: 1, stranded: 1, draft: 1 });
   });
+
+  it('she is asked about work that does not come from the stand-in, and can decline it', async () => {
+    const tab = await guest.context().newPage();
+    await tab.goto('/account#work=[]');
+    await shown(tab, 'stand-in.arrived.unasked');
+    await tab.locator('h1').waitFor();
+    await inspect(tab, 'other-link');
+    await click(tab, uiText('unsaved.dismiss'));
+    await tab.locator('.stand-in-banner').waitFor({ state: 'detached' });
+    expect(tab.url()).not.toContain('#');
+    await tab.close();
+  });
 });
 
 describe('while north hangs', () => {
@@ -289,10 +303,12 @@ describe('while north hangs', () => {
     await signalNode(fixture.dataDir, 'north', 'SIGSTOP');
     await guest.goto(`${fixture.node().dashboardUrl}${chart()}`);
     const tab = await openStandIn(guest);
-    await inspect(guest, 'hung');
-    await guest.close();
     await signIn(tab);
     await see(tab, 'Latex');
+    // The cached page tries for a minute to resume her session.
+    await guest.locator('h1').waitFor();
+    await inspect(guest, 'hung');
+    await guest.close();
     await signalNode(fixture.dataDir, 'north', 'SIGCONT');
     await click(tab, uiText('stand-in.back.action', NAMES));
     await tab.waitForURL(/north\.localhost/);
