@@ -98,7 +98,7 @@ async function read(bob: Page, { capture }: TutorialDriver): Promise<void> {
   await openUrgentPatient(bob);
   await bob.getByRole('tabpanel').getByText('apixaban').waitFor();
   await bob.locator('summary', { hasText: 'opened through' }).waitFor();
-  await select(bob, 'View all trends');
+  await select(bob, 'Trends');
   await bob.locator('.plot-canvas').first().waitFor();
   await select(bob, 'Access receipts');
   const receipts = bob.locator('.notice', { hasText: 'Access receipts' });

@@ -36,7 +36,9 @@ export function Vitals(props: {
       <span class="vitals-actions no-print">
         {all}
         {props.mayAdd === true ? (
-          <Link to={formPath(base, 'reading')}>{t('entry.reading.title')}</Link>
+          <Link to={formPath(base, 'reading')} label={t('entry.reading.title')}>
+            {t('clinical.add')}
+          </Link>
         ) : null}
       </span>
     </>
