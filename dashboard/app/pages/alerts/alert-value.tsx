@@ -3,7 +3,7 @@ import { minuteText, relativeTimeText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import type { AlertView } from '../../worker/alerts/alert-view.ts';
-import { resourceTitleText, resourceValueText } from '../record/resource-row.tsx';
+import { resourceTitleText, resourceValueText } from '../record/resource-text.ts';
 
 const TICK_MS = 15_000;
 

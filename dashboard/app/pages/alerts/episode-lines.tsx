@@ -3,7 +3,7 @@ import { Literal } from '../../design/index.ts';
 import { partialDateText, recentTimeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import type { EpisodeView } from '../../worker/alerts/alert-view.ts';
-import { resourceValueText } from '../record/resource-row.tsx';
+import { resourceValueText } from '../record/resource-text.ts';
 
 /** "25 min" or "2 h 4 min". */
 export function durationText(durationMs: number): string {

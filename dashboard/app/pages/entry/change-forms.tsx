@@ -16,7 +16,7 @@ import type { RecordView } from '../../worker/record/record-view.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import { dateOrToday, isNowOrPast, NowField, timeOrNow } from '../common/now-field.tsx';
-import { resourceTitleText, resourceValueText } from '../record/resource-row.tsx';
+import { resourceTitleText, resourceValueText } from '../record/resource-text.ts';
 import type { ChartFormProps } from './chart-forms.ts';
 import { writesAsClinician } from './writer.ts';
 import { SavedNotice } from './saved-notice.tsx';

@@ -5,7 +5,7 @@ import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
-import { resourceTitleText, resourceValueText } from './resource-row.tsx';
+import { resourceTitleText, resourceValueText } from './resource-text.ts';
 
 const VALUE_LENGTH_MAX = 80;
 const NAMED_MAX = 20;

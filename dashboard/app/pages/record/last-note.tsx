@@ -4,7 +4,8 @@ import type { RecordView } from '../../worker/record/record-view.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import type { ChartLocation } from './chart-location.ts';
-import { ResourceTags, resourceTitleText } from './resource-row.tsx';
+import { ResourceTags } from './resource-row.tsx';
+import { resourceTitleText } from './resource-text.ts';
 
 const EXCERPT_LENGTH = 400;
 

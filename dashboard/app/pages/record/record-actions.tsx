@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { isClinicianKind } from '#client/clinical';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import { ChangeLinks, CorrectionAnswers } from './entry-actions.tsx';
-import { resourceTitleText, resourceValueText } from './resource-row.tsx';
+import { resourceTitleText, resourceValueText } from './resource-text.ts';
 import { Button, CommitNotice, Link, Notice } from '../../design/index.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';

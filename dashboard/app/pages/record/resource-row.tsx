@@ -1,12 +1,10 @@
-import { hasColumns, notedPhrase } from '#client/clinical';
 import { Literal, ResultFlags, Tag, UncheckedNote } from '../../design/index.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { MedicineDose, MedicineName } from './medicine-line.tsx';
 import { InlineText } from './text-lines.tsx';
-import { inOwnUnit } from './measurements/other-units.ts';
+import { hasSeveralResults, resourceTitleText, resourceValueText } from './resource-text.ts';
 
 /** Maximum characters of a letter shown in a list. The letter's own page shows the full text. */
 const LINE_LENGTH_MAX = 200;
@@ -38,14 +36,6 @@ function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; isExcer
   return read.struck === null ? <InlineText text={text} /> : <s>{text}</s>;
 }
 
-/**
- * The resource's title. The `[Mass/volume]` in a LOINC name is dropped, since the value's unit says the same.
- */
-export const resourceTitleText = ({ head, type }: ResourceDisplayView): string =>
-  type === 'Observation'
-    ? formatPhrase(head).replace(/ \[(?:[^\]]+\/(?:volume|mass|time|area)|Presence)\](?= in )/i, '')
-    : formatPhrase(head);
-
 /** The resource's title, struck through if it is void. */
 export function ResourceTitle({ read }: { read: ResourceDisplayView }) {
   const { type, struck, medicine } = read;
@@ -76,15 +66,6 @@ export function ResourceTags({
   );
 }
 
-/**
- * Whether the resource is a report or a panel with several results. Its flags cover all of them, so they must not be
- * shown after the last one.
- */
-const hasSeveralResults = ({ type, value, parts }: ResourceDisplayView): boolean =>
-  type === 'Observation'
-    ? parts.length > (formatPhrase(value) === '' ? 1 : 0)
-    : type === 'DiagnosticReport' && parts.length > 1;
-
 /** The value and the tags of a row in a list. */
 export function TaggedValue({ read, isExcerpt = true }: { read: ResourceDisplayView; isExcerpt?: boolean }) {
   const text = <ResourceValue {...{ read, isExcerpt }} />;
@@ -98,16 +79,4 @@ export function TaggedValue({ read, isExcerpt = true }: { read: ResourceDisplayV
       {value} <ResourceTags read={read} />
     </>
   );
-}
-
-/** Formats the value and its components on one line. */
-export function resourceValueText(read: ResourceDisplayView): string {
-  const { parts } = read;
-  const isMarked = hasSeveralResults(read);
-  const named = parts.map((part) => {
-    const found = notedPhrase(isMarked ? part : { ...part, flags: [] });
-    const text = formatPhrase(found);
-    return listText([formatPhrase(part.name), hasColumns(text) ? `\n${text}` : text].filter(Boolean), ': ');
-  });
-  return listText([formatPhrase(inOwnUnit(read)), ...named].filter(Boolean), '; ');
 }

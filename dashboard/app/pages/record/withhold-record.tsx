@@ -13,7 +13,7 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { EntryLinks } from '../sharing/entry-links.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { OtherReadings } from './other-readings.tsx';
-import { resourceTitleText } from './resource-row.tsx';
+import { resourceTitleText } from './resource-text.ts';
 
 type Change = WithholdingPlan & { isWithheld: boolean };
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { timePhrase } from '../../../../client/clinical/display/line.ts';
 import { personOptions } from '../../../../dashboard/app/pages/common/name-text.ts';
-import { resourceTitleText } from '../../../../dashboard/app/pages/record/resource-row.tsx';
+import { resourceTitleText } from '../../../../dashboard/app/pages/record/resource-text.ts';
 import {
   exactMonthsText,
   recordedPeriodLines,
