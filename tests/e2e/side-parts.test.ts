@@ -31,7 +31,7 @@ import { nodeFiles, spawnNode, spawnPhr } from '../../scripts/devnet/processes/s
 import { seededPersonRoot } from '../../scripts/devnet/seeded-keys.ts';
 import { mockS3 } from '../support/bucket/mock-s3.ts';
 import { signInAtProvider } from '../support/openid.ts';
-import { firstRows, WAIT_MS } from '../tier.ts';
+import { WAIT_MS } from '../tier.ts';
 import { SmtpServer } from '../unit/dashboard/smtp-server.ts';
 import { tlsFiles } from '../unit/tls-files.ts';
 import { until, untilTrue } from '../until.ts';
@@ -152,39 +152,34 @@ it('a backup that starts before its node waits for the ledger without a word', a
   expect(readFileSync(nodeFiles(dataDir, 'backup').stderr, 'utf8')).toBe('');
 });
 
-it.each(
-  firstRows(
-    [
-      { name: 'the backup disk', path: 'disk', part: 'backup', metric: 'phr_backup_damaged', broken: 1 },
-      {
-        name: 'the certificate',
-        path: 'tls.key',
-        part: 'setting',
-        metric: 'phr_setting_unusable{setting="api.tls"}',
-        broken: 1,
-      },
-      {
-        name: 'mail',
-        path: 'mail-password',
-        part: 'mail',
-        metric: 'phr_mail_working',
-        broken: 0,
-        use: () => maria.mail.choose({ address: 'maria@example.org', topics: ['news'], language: 'en' }),
-      },
-      {
-        name: 'the identity provider',
-        path: 'openid-secret',
-        part: 'openid',
-        metric: 'phr_openid_working',
-        broken: 0,
-        use: async () =>
-          expect(await textAt(`${north.apiUrl}/api/v1/openid/authorization`)).toContain(provider.issuer),
-      },
-      { name: 'the bucket', path: 'bucket-secret', part: 'bucket', metric: 'phr_bucket_working', broken: 0 },
-    ],
-    4,
-  ),
-)(
+it.each([
+  { name: 'the backup disk', path: 'disk', part: 'backup', metric: 'phr_backup_damaged', broken: 1 },
+  {
+    name: 'the certificate',
+    path: 'tls.key',
+    part: 'setting',
+    metric: 'phr_setting_unusable{setting="api.tls"}',
+    broken: 1,
+  },
+  {
+    name: 'mail',
+    path: 'mail-password',
+    part: 'mail',
+    metric: 'phr_mail_working',
+    broken: 0,
+    use: () => maria.mail.choose({ address: 'maria@example.org', topics: ['news'], language: 'en' }),
+  },
+  {
+    name: 'the identity provider',
+    path: 'openid-secret',
+    part: 'openid',
+    metric: 'phr_openid_working',
+    broken: 0,
+    use: async () =>
+      expect(await textAt(`${north.apiUrl}/api/v1/openid/authorization`)).toContain(provider.issuer),
+  },
+  { name: 'the bucket', path: 'bucket-secret', part: 'bucket', metric: 'phr_bucket_working', broken: 0 },
+])(
   'with a fault of $name, a node starts, saves, raises the alert and recovers without a restart',
   async ({ path, part, metric, broken, use }) => {
     // Using a part also spares the wait for the node's own next check.

@@ -7,7 +7,7 @@ import { byTier } from '../../tier.ts';
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
-const seeds = (first: number): number[] => Array.from({ length: byTier(1, 60) }, (_, i) => first + i);
+const seeds = (first: number): number[] => Array.from({ length: byTier(2, 60) }, (_, i) => first + i);
 
 type Blocks = DriverCluster['nodes'][number]['ledger']['blocks'];
 

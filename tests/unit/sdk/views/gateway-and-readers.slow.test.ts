@@ -10,7 +10,6 @@ import { Gateway } from '#client/gateway';
 import { parseRecordResource } from '#client/sdk';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { until } from '../../../until.ts';
-import { firstRows } from '../../../tier.ts';
 import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
 import { loadReleasedGateway, MonitoredPatient, PRESSURE, valuesIn, WEIGHT } from './monitored-patient.ts';
 
@@ -273,23 +272,18 @@ describe('the gateway of release 0.5.0', () => {
     await home.expectViews([60, 62, 140, 177]);
   });
 
-  it.each(firstRows(['the SDK', 'FHIR'], 1))(
-    'has every record of a reading retracted through %s',
-    async (through) => {
-      await using home = await withCopies();
-      const { hit } = await home.recordOf(177);
-      expect(await home.fixture.alice.chart({ patient: home.patient }).readingCopies(hit)).toMatchObject({
-        entries: [{}],
-        otherReadings: 1,
-      });
-      if (through === 'the SDK') await retract(home, 177);
-      else
-        expect((await home.fhir.call('DELETE', `Observation/${toHex(hit.recordId)}`)).status).toBeLessThan(
-          300,
-        );
-      await home.expectViews([60, 140]);
-    },
-  );
+  it.each(['the SDK', 'FHIR'])('has every record of a reading retracted through %s', async (through) => {
+    await using home = await withCopies();
+    const { hit } = await home.recordOf(177);
+    expect(await home.fixture.alice.chart({ patient: home.patient }).readingCopies(hit)).toMatchObject({
+      entries: [{}],
+      otherReadings: 1,
+    });
+    if (through === 'the SDK') await retract(home, 177);
+    else
+      expect((await home.fhir.call('DELETE', `Observation/${toHex(hit.recordId)}`)).status).toBeLessThan(300);
+    await home.expectViews([60, 140]);
+  });
 
   it('loses the copy that a person holds of an erased reading, whatever its keywords', async () => {
     await using home = await withCopies();
