@@ -8,7 +8,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import { OWNER_RECORD } from '../patient/owner-resource.ts';
 import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import { contentNonceOf } from './content-nonce.ts';
-import type { QueuedRecord, UploadInit } from './seal-and-upload.ts';
+import type { QueuedRecord } from './seal-and-upload.ts';
 
 /** How long an anchor waits for its copies. They are still sent afterwards. */
 const COPY_WAIT_MS_MAX = 2_000;
@@ -22,7 +22,10 @@ export interface SealedForCopy {
   readonly record: QueuedRecord;
 }
 
-export interface CopyJob extends Pick<UploadInit, 'patient' | 'identity'> {
+export interface CopyJob {
+  readonly patient: Uint8Array;
+  /** The patient as a share names her. */
+  readonly identity?: { readonly name: string; readonly born: string } | undefined;
   /** The node's `CopyOffer`, in base64url. */
   readonly offer: string;
   readonly askedAtHeight: number;
