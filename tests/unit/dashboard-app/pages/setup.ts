@@ -8,3 +8,6 @@ vi.mock(
 );
 // Only a built script has an address that the page's policy accepts.
 vi.mock('../../../../dashboard/app/trusted-types.ts', () => ({ trustedScriptUrl: String }));
+// happy-dom would send a page's requests to whatever listens on port 3000 of this machine.
+if ('document' in globalThis)
+  globalThis.fetch = () => Promise.reject(new TypeError('No network in this test.'));
