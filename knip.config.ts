@@ -7,7 +7,7 @@ export default {
     'tests/fixtures/typed-client.ts',
     '{base,crypto,consensus,storage,dashboard,testing}/index.ts',
     'consensus/{pbft,ledger}/index.ts',
-    '{node,client}/*/index.ts',
+    '{node,client,servers}/*/index.ts',
     'cli/{index,main}.ts',
     'node/{main,config}.ts',
     'dashboard/app/{main.tsx,service-worker.ts,design/index.ts,worker/worker.ts}',

@@ -1,6 +1,6 @@
 /** The two commands that run a gateway: `run` for enrolments made by hand, and `serve` for an institution's apps. */
 import { MINUTE_MS } from '#base';
-import type { EnrolmentEvent, InstitutionGatewayInit } from '#client/gateway';
+import type { EnrolmentEvent, InstitutionGatewayInit } from '#servers/gateway';
 import { isLoopback, isSecureOrigin } from '#client/sdk';
 import { EXIT, jsonLine, UsageError, type CommandArgs, type ExitCode } from '../command.ts';
 import { connectPerson, parseNodeOrigin, type Retry } from '../connect.ts';
@@ -39,7 +39,7 @@ export async function gatewayStore(
 }
 
 /** Loaded on demand, so that other commands do not load an MQTT client. */
-export const loadGateway = () => import('#client/gateway');
+export const loadGateway = () => import('#servers/gateway');
 
 export async function runGateway(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
@@ -101,7 +101,7 @@ export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Prom
   ];
   const metrics =
     metricsAddress &&
-    new (await import('#client/fhir')).MetricsServer({ ...metricsAddress, kind: 'gateway', client, parts });
+    new (await import('#servers/fhir')).MetricsServer({ ...metricsAddress, kind: 'gateway', client, parts });
   const port = await institution.start();
   try {
     ServerBackup.start(backup, institution.gateway.file);

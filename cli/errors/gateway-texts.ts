@@ -1,4 +1,4 @@
-import type { GatewayErrorCode } from '#client/gateway';
+import type { GatewayErrorCode } from '#servers/gateway';
 import type { ErrorHelp } from '#node/api/error-help.ts';
 
 export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> = {

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert';
 import type { SQLInputValue } from 'node:sqlite';
-import type { SqliteFile } from '#client/hl7';
+import type { SqliteFile } from '#servers/hl7';
 
 const LOG = 'backup_changes';
 /** Bounds the log while the backup disk is away. A copy that is further behind must be made again. */

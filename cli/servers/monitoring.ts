@@ -1,7 +1,7 @@
 /** The metrics port of a FHIR server or a gateway. */
 import { isIP } from 'node:net';
-import type { Metric, Monitored } from '#client/fhir';
-import type { InstitutionGateway } from '#client/gateway';
+import type { Metric, Monitored } from '#servers/fhir';
+import type { InstitutionGateway } from '#servers/gateway';
 import type { ServedCertificate } from '#node/services/served-certificate.ts';
 import { UsageError } from '../command.ts';
 import type { Options } from '../options.ts';

@@ -3,7 +3,7 @@
  * and meanwhile serves only its metrics port.
  */
 import { sleep } from '#base';
-import type { MetricsServer } from '#client/fhir';
+import type { MetricsServer } from '#servers/fhir';
 import { hasReason, isTransientError } from '#client/sdk';
 import { errorCode } from '#node/runtime/logger.ts';
 import { EXIT, jsonLine, UsageError, type CommandArgs, type ExitCode } from '../command.ts';
@@ -47,7 +47,7 @@ async function waitForNode<T>(
         if (io.signal.aborted) break;
         if (obstacle === undefined) throw error;
         if (address !== undefined && metrics === undefined) {
-          metrics = new (await import('#client/fhir')).MetricsServer({ ...address, kind, parts: [] });
+          metrics = new (await import('#servers/fhir')).MetricsServer({ ...address, kind, parts: [] });
           metricsPort = await metrics.start();
         }
         const { reason, pauseMsMax } = obstacle;

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { DAY_MS, HOUR_MS, MINUTE_MS, sleep } from '#base';
-import type { SqliteFile } from '#client/hl7';
+import type { SqliteFile } from '#servers/hl7';
 import { errorCode } from '#node/runtime/logger.ts';
 import { lockDirectory } from '#storage';
 import { jsonLine, UsageError, type CliIo } from '../command.ts';

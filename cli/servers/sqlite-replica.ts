@@ -7,7 +7,7 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { rename, rm } from 'node:fs/promises';
 import { Worker } from 'node:worker_threads';
-import type { SqliteFile } from '#client/hl7';
+import type { SqliteFile } from '#servers/hl7';
 import { ChangeLog, exactRows, type Row, type Table } from './change-log.ts';
 
 const BATCH_ROWS_MAX = 500;

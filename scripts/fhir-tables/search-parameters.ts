@@ -1,5 +1,5 @@
 /**
- * Packs the SearchParameters of FHIR into the table that client/fhir/search/parameters.ts reads. Their FHIRPath
+ * Packs the SearchParameters of FHIR into the table that servers/fhir/search/parameters.ts reads. Their FHIRPath
  * expressions become plain element paths; composites and parameters that need more than a path are left out.
  */
 import { GENERATED_NOTICE, readDefinitions } from './definitions.ts';

@@ -5,5 +5,5 @@ import { structureTableSource, typeTableSource } from './structures.ts';
 export const FHIR_TABLES: Readonly<Record<string, () => string>> = {
   'client/clinical/fhir/structure-table.ts': structureTableSource,
   'client/clinical/fhir-versions/type-table.ts': typeTableSource,
-  'client/fhir/search/parameter-table.ts': parameterTableSource,
+  'servers/fhir/search/parameter-table.ts': parameterTableSource,
 };

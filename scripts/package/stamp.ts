@@ -12,7 +12,7 @@ export const LIB = join(ROOT, 'lib');
 /** `files` in package.json keeps this file out of the package. */
 const STAMP = 'inputs.sha256';
 const INPUTS = [
-  '{base,cli,client,consensus,crypto,dashboard,node,storage,testing}/**',
+  '{base,cli,client,consensus,crypto,dashboard,node,servers,storage,testing}/**',
   'scripts/{devnet,package}/**',
   'tests/fixtures/fhir/*',
   '{LICENSE,package.json,package-lock.json,tsconfig.json}',

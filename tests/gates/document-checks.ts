@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ROOT } from './planted-tree.ts';
 
 const SOURCE_FOLDER =
-  /^(?:base|crypto|consensus|storage|node|client|cli|dashboard|scripts|testing|tests|docs|\.ci)\//;
+  /^(?:base|crypto|consensus|storage|node|client|servers|cli|dashboard|scripts|testing|tests|docs|\.ci)\//;
 const ROOT_FILE = /^[\w.-]+\.(?:md|json|ts|cjs)$|^LICENSE$/;
 
 /** Returns the paths in inline code and link targets. A trailing `/` or `*` is removed. */

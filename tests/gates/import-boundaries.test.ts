@@ -13,7 +13,7 @@ import {
 } from './import-graph.ts';
 import { plantedFiles, ROOT } from './planted-tree.ts';
 
-const FOLDERS = ['base', 'crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard'];
+const FOLDERS = ['base', 'crypto', 'consensus', 'storage', 'node', 'client', 'servers', 'cli', 'dashboard'];
 const BROWSER_ENTRIES = [
   'base/index.ts',
   'crypto/index.ts',

@@ -2,7 +2,18 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { plantedFiles, PlantedTree, ROOT, runTool } from './planted-tree.ts';
 
-const FOLDERS = ['base', 'crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard', 'tests'];
+const FOLDERS = [
+  'base',
+  'crypto',
+  'consensus',
+  'storage',
+  'node',
+  'client',
+  'servers',
+  'cli',
+  'dashboard',
+  'tests',
+];
 const LINES_MAX = 800;
 const FUNCTION_LINES_MAX = 100;
 const COMPLEXITY_MAX = 40;

@@ -104,7 +104,7 @@ it('refuses an unsafe SQLite when the program is started without a launcher', ()
 // linter would need the ban repeated for each folder.
 it('sets no V8 flag in a running process', () => {
   const sources = globSync(
-    '{base,cli,client,consensus,crypto,dashboard,node,scripts,storage}/**/*.{ts,cjs}',
+    '{base,cli,client,consensus,crypto,dashboard,node,scripts,servers,storage}/**/*.{ts,cjs}',
     {
       cwd: ROOT,
     },

@@ -119,7 +119,7 @@ function remove(path: string): void {
 /** A server that was started without its options file holds no lock but that of its database. */
 async function requireStopped(file: string | undefined): Promise<void> {
   if (file === undefined || !existsSync(file)) return;
-  const { isFileInUse } = await import('#client/hl7');
+  const { isFileInUse } = await import('#servers/hl7');
   try {
     using database = new DatabaseSync(file);
     database.exec('PRAGMA schema_version');
@@ -144,7 +144,7 @@ async function stageDatabase({ server, directory }: Backup, staged: string): Pro
 }
 
 async function prepareDatabase({ kind }: Server, staged: string): Promise<void> {
-  const file = new (await import('#client/hl7')).SqliteFile(staged, '');
+  const file = new (await import('#servers/hl7')).SqliteFile(staged, '');
   try {
     resumeReplica(file);
   } finally {

@@ -1,6 +1,6 @@
 /** Reads the `--clients` and `--openid` files. */
 import { dirname, resolve } from 'node:path';
-import type { OAuthServerInit } from '#client/fhir';
+import type { OAuthServerInit } from '#servers/fhir';
 import { jsonLine, UsageError, type CommandArgs } from '../../command.ts';
 import { readFirstLine, readSmallJsonFile } from '../../files/small-file.ts';
 
@@ -11,7 +11,7 @@ export async function readAuthorization({
   options,
   io,
 }: CommandArgs): Promise<Pick<OAuthServerInit, 'clients' | 'openId'>> {
-  const { clientWarnings, parseOpenIdSettings, parseRegisteredClients } = await import('#client/fhir');
+  const { clientWarnings, parseOpenIdSettings, parseRegisteredClients } = await import('#servers/fhir');
   const [clientsFile, openIdFile] = [options.path('clients'), options.path('openid')];
   const clients = clientsFile === undefined ? [] : readJson(clientsFile, '--clients', parseRegisteredClients);
   for (const reason of clientWarnings(clients)) io.err(jsonLine({ event: 'client-setting-ignored', reason }));

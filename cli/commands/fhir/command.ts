@@ -3,7 +3,7 @@ import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CryptoError, toHex } from '#crypto';
 import { directoryStore } from '#client/node';
-import type { SharedStore } from '#client/fhir';
+import type { SharedStore } from '#servers/fhir';
 import type { PhrClient } from '#client/sdk';
 import { nodeVersion } from '#node/version.ts';
 import { EXIT, jsonLine, UsageError, type Command, type CommandArgs, type ExitCode } from '../../command.ts';
@@ -109,7 +109,7 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
   using backup = await ServerBackup.open({ kind: 'fhir', options }, io);
   const { token, isNew } = tokenOf(args);
   const { FhirServer, PersonAccount, FhirRouter, MetricsServer, isReceptionistLogin } =
-    await import('#client/fhir');
+    await import('#servers/fhir');
   const authorization = await readAuthorization(args);
   const onFailure = (error: unknown): void =>
     io.err(jsonLine({ event: 'failure', code: loggableErrorCode(error) }));
@@ -194,7 +194,7 @@ async function openSharedStore(
   const directory =
     named ?? (io.stateDir && join(io.stateDir, 'fhir', toHex(chainId).slice(0, 16), toHex(keys.id)));
   if (directory === undefined) return undefined;
-  const fhir = await import('#client/fhir');
+  const fhir = await import('#servers/fhir');
   try {
     return await fhir.SharedStore.open(
       (named === undefined ? lazyOfflineDirectory : directoryStore)(directory),
@@ -235,7 +235,7 @@ async function enrolledAccount({ options, io }: CommandArgs, numberSystems: read
   if (options.text('shared') !== undefined)
     throw new UsageError('--shared needs an account, so it cannot be used with --data');
   const [{ ENROLLED_SCOPES, EnrolledAccount }, { createGatewayClient, listEnrolments, openEnrolments }] =
-    await Promise.all([import('#client/fhir'), import('#client/gateway')]);
+    await Promise.all([import('#servers/fhir'), import('#servers/gateway')]);
   const directory = options.requiredPath('data');
   const codes = {
     localCodes: localCodesOption({ options, io }),

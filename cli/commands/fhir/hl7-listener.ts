@@ -5,8 +5,8 @@ import { decodeTextFileLeniently } from '#base';
 import { CryptoError } from '#crypto';
 import { resolveTimeZoneInput, type LocalCodes } from '#client/clinical';
 import type { Hl7Settings } from '#client/clinical/hl7';
-import type { FhirRepository, FhirRouter, Monitored, StaffPage } from '#client/fhir';
-import type { Inbox, Wards } from '#client/hl7';
+import type { FhirRepository, FhirRouter, Monitored, StaffPage } from '#servers/fhir';
+import type { Inbox, Wards } from '#servers/hl7';
 import { isSecureOrigin, type PhrClient } from '#client/sdk';
 import type { ServedCertificate } from '#node/services/served-certificate.ts';
 import { jsonLine, UsageError, type CliIo, type CommandArgs, type OptionSpec } from '../../command.ts';
@@ -218,7 +218,7 @@ export async function openHl7Listener(
   io: CliIo,
 ): Promise<Hl7Listener> {
   const { ArrivalLists, hasUnusedAuthority, Hl7Feed, Hl7Monitor, MllpServer, QueuePage, UrgentAlarm } =
-    await import('#client/hl7');
+    await import('#servers/hl7');
   // An account uses one client for all its patients.
   const client = backend.repository.account.clientFor('');
   const inbox = await openInbox(directory, client);
@@ -279,7 +279,7 @@ export async function openHl7Listener(
 }
 
 async function openInbox(directory: string, { keys }: PhrClient): Promise<Inbox> {
-  const hl7 = await import('#client/hl7');
+  const hl7 = await import('#servers/hl7');
   try {
     return new hl7.Inbox(directory, keys);
   } catch (error) {

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import type { HeldDetail, HeldList, HeldMessage } from '#client/hl7';
+import type { HeldDetail, HeldList, HeldMessage } from '#servers/hl7';
 import {
   EXIT,
   JSON_OPTION,
@@ -87,7 +87,7 @@ async function testPager(args: CommandArgs): Promise<ExitCode> {
   const webhook = parseWebhook(args.options.text('hl7-alert-url'));
   if (webhook === undefined)
     throw new UsageError('give the webhook with --hl7-alert-url or PHR_HL7_ALERT_URL');
-  const { callPager } = await import('#client/hl7');
+  const { callPager } = await import('#servers/hl7');
   const text = 'This is a test of the pager for urgent HL7 results. No action is needed.';
   if ((await callPager(webhook, text, args.io.signal)) === 'failed')
     throw new Error('the webhook did not accept the call: check its address and the pager service');

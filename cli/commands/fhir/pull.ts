@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { HOUR_MS } from '#base';
-import type { ClientKey, PullProblem, PullResult, RemoteServer, TokenSource } from '#client/fhir';
+import type { ClientKey, PullProblem, PullResult, RemoteServer, TokenSource } from '#servers/fhir';
 import { isSecureOrigin } from '#client/sdk';
 import { lockDirectory } from '#storage';
 import {
@@ -37,7 +37,7 @@ const keyCommand: Command = {
       const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-384' });
       writeNewPrivateFile(file, privateKey.export({ type: 'pkcs8', format: 'pem' }));
     }
-    const { publicKeySet } = await import('#client/fhir');
+    const { publicKeySet } = await import('#servers/fhir');
     args.io.out(jsonLine(publicKeySet(await readKey(file, args))));
     return EXIT.ok;
   },
@@ -101,7 +101,7 @@ async function pull(args: CommandArgs): Promise<ExitCode> {
   const hours = options.integer('hours', { min: 1, max: 500 }) ?? HOURS_DEFAULT;
   const deadline = AbortSignal.timeout(hours * HOUR_MS);
   const servers = await serversOf(args, AbortSignal.any([io.signal, deadline]));
-  const { pullExport, PullState } = await import('#client/fhir');
+  const { pullExport, PullState } = await import('#servers/fhir');
   const directory = options.requiredPath('state');
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   requireOwner(directory);
@@ -147,7 +147,7 @@ async function serversOf(
   const sourceToken = await tokenSourceOf(args, '', { scope: options.text('scope'), tokenUrl });
   const token = await tokenSourceOf(args, 'to-', { scope: 'system/*.cruds' });
   if (token === undefined) throw new UsageError('give --to-client-id or --to-token-file');
-  const fhir = await import('#client/fhir');
+  const fhir = await import('#servers/fhir');
   return {
     source: new fhir.RemoteServer({ base: from, token: sourceToken, origins, signal }),
     destination: new fhir.RemoteServer({ base: to, token, origins, signal }),
@@ -173,7 +173,7 @@ async function tokenSourceOf(
   if (clientId !== undefined) {
     if (file !== undefined)
       throw new UsageError(`give --${prefix}client-id or --${prefix}token-file, not both`);
-    const { backendServicesToken } = await import('#client/fhir');
+    const { backendServicesToken } = await import('#servers/fhir');
     return backendServicesToken({
       ...settings,
       clientId,
@@ -188,7 +188,7 @@ async function tokenSourceOf(
 }
 
 async function readKey(file: string, { options }: CommandArgs): Promise<ClientKey> {
-  const { parseClientKey } = await import('#client/fhir');
+  const { parseClientKey } = await import('#servers/fhir');
   const key = await parseClientKey(readSmallTextFile(file));
   if (key === undefined) throw new UsageError('the key file holds no unencrypted private RSA or P-384 key');
   return { ...key, kid: options.text('key-id') ?? key.kid };
@@ -200,7 +200,7 @@ async function report(
   problems: Iterable<PullProblem>,
   file: string,
 ): Promise<ExitCode> {
-  const { PULL_PROBLEMS } = await import('#client/fhir');
+  const { PULL_PROBLEMS } = await import('#servers/fhir');
   const counts = new Map<PullProblem['reason'], number>();
   const handle = openSync(file, 'w', 0o600);
   try {

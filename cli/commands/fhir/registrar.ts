@@ -6,7 +6,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, toHex } from '#crypto';
 import { createClient, emptyVault, type PhrClient } from '#client/sdk';
-import type { PatientRegistration, RegisteredPatient } from '#client/fhir';
+import type { PatientRegistration, RegisteredPatient } from '#servers/fhir';
 import { UsageError, type CommandArgs } from '../../command.ts';
 import { readGenesisFile } from '../../membership/genesis-file.ts';
 import { connectAs, parseNodeOrigin, type OfflineStores } from '../../connect.ts';
@@ -54,7 +54,7 @@ export async function openRegistrar(
       '--registrar takes an administrator, and the account must be a doctor of the same institution',
     );
   mkdirSync(codes, { recursive: true, mode: 0o700 });
-  const { PatientRegistration } = await import('#client/fhir');
+  const { PatientRegistration } = await import('#servers/fhir');
   const place = {
     baseUrl: parseNodeOrigin(options.requiredText('node')),
     genesis: readGenesisFile(options.requiredPath('genesis')),

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { CryptoError } from '#crypto';
-import type { TeamAccount } from '#client/fhir';
+import type { TeamAccount } from '#servers/fhir';
 import type { PhrClient } from '#client/sdk';
 import { jsonLine, UsageError, type CommandArgs } from '../../command.ts';
 
@@ -16,7 +16,7 @@ export async function openTeamAccount(
   io: CommandArgs['io'],
   onFailure: (error: unknown) => void,
 ): Promise<TeamAccount> {
-  const fhir = await import('#client/fhir');
+  const fhir = await import('#servers/fhir');
   if ((await client.teams.mine({ signal: io.signal })).every(({ job }) => job === 'receptionist'))
     io.err(
       'Warning: this account is in no care team. It has no patients until the lead of a team adds it with the job "program".\n',

@@ -1,6 +1,6 @@
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { DOMAIN, hash, utf8 } from '#crypto';
-import { streamUploadRecord } from '#client/gateway';
+import { streamUploadRecord } from '#servers/gateway';
 import type { UploadRecord } from '#client/sdk';
 import { BLOOD_PRESSURE_PANEL, HEART_RATE, simulateWearable } from '#client/clinical';
 import { CHART_PROFILES } from './clinic-profiles.ts';

@@ -47,7 +47,7 @@ async function collectOnce(): Promise<void> {
 }
 
 async function measure(versions = 20_000, patients = 100, port = 0): Promise<void> {
-  const { fhirUploadRecord } = await import('../../unit/fhir/router-fixture.ts');
+  const { fhirUploadRecord } = await import('../../unit/servers/fhir/router-fixture.ts');
   const { nameArchive } = await import('../../unit/sdk/support/archive.ts');
   const { ERNA, openRegion } = await import('../../unit/sdk/support/region.ts');
   const { network, gp, practice } = await openRegion();

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { decodeBlock } from '#consensus';
-import type { Gateway } from '#client/gateway';
-import { GatewayFixture } from '../../unit/gateway/gateway-fixture.ts';
+import type { Gateway } from '#servers/gateway';
+import { GatewayFixture } from '../../unit/servers/gateway/gateway-fixture.ts';
 
 /**
  * Measures the permanent ledger growth from one day of a wearable that sends a heart rate every second. It

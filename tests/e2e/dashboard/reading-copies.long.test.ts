@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS, MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
-import { streamUploadRecord } from '#client/gateway';
+import { streamUploadRecord } from '#servers/gateway';
 import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { click, inspect } from './support/desk-steps.ts';

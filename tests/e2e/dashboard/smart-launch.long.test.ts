@@ -17,7 +17,7 @@ import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../../scripts/devnet/prepare.ts';
 import { signalProcess, type ProcessId } from '../../../scripts/devnet/processes/process-table.ts';
 import { lastLogLines, spawnPhr } from '../../../scripts/devnet/processes/spawn.ts';
-import { SECRET, systemClient } from '../../unit/fhir/auth/smart-fixture.ts';
+import { SECRET, systemClient } from '../../unit/servers/fhir/auth/smart-fixture.ts';
 import { until } from '../../until.ts';
 import { ClockFixture } from './support/clock-fixture.ts';
 import { JOURNEY_PASSPHRASE } from './support/journey-steps.ts';

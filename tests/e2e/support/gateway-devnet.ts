@@ -7,7 +7,7 @@ import { derivePersonKeys, fromHex, recoveryCodeOf, ROOT_BYTES, wrapRoot, type B
 import { createNativeBackend } from '#crypto/native';
 import { createClient, type PhrClient } from '#client/sdk';
 import { fetchNodeStatus } from '#cli';
-import { openGatewayEnrolment, SourceSecrets } from '#client/gateway';
+import { openGatewayEnrolment, SourceSecrets } from '#servers/gateway';
 import { NODE_ENTRY } from '../../../scripts/devnet/entry-points.ts';
 import { stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { childEnvironment } from '../../../scripts/devnet/processes/spawn.ts';

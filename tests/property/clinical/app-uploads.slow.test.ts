@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { decode, encode, utf8 } from '#crypto';
 import { openRecords, RecordsError } from '#client/clinical';
-import { GatewayError } from '../../../client/gateway/gateway-error.ts';
-import { toAppBatch } from '../../../client/gateway/intake/app-readings.ts';
-import { decodeAppUpload } from '../../../client/gateway/intake/app-routes.ts';
-import { decodeIntakeEntry, encodeIntakeEntry } from '../../../client/gateway/queue/codec.ts';
-import { streamForReading, streamUploadRecord } from '../../../client/gateway/upload/stream.ts';
+import { GatewayError } from '../../../servers/gateway/gateway-error.ts';
+import { toAppBatch } from '../../../servers/gateway/intake/app-readings.ts';
+import { decodeAppUpload } from '../../../servers/gateway/intake/app-routes.ts';
+import { decodeIntakeEntry, encodeIntakeEntry } from '../../../servers/gateway/queue/codec.ts';
+import { streamForReading, streamUploadRecord } from '../../../servers/gateway/upload/stream.ts';
 import { fc } from '../../seeded.ts';
 import { appleMetric, autoExportBody, healthConnectBody, xdripEntry } from '../../support/phone-apps.ts';
 import { byTier } from '../../tier.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { deviceReadingsOf, findRepeatedReadings } from '#client/clinical';
-import { streamObservation, type StreamObject } from '../../../client/gateway/upload/stream.ts';
+import { streamObservation, type StreamObject } from '../../../servers/gateway/upload/stream.ts';
 import { fc } from '../../seeded.ts';
 
 const START_MS = Date.UTC(2026, 10, 22);

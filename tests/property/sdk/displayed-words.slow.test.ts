@@ -13,7 +13,7 @@ import { generateAppleHealthExport } from '../../unit/clinical/import/apple-heal
 import { pdfFile } from '../../unit/clinical/import/document-inputs.ts';
 import { workbook } from '../../unit/clinical/import/workbook-inputs.ts';
 import { fakeWorkerContext } from '../../unit/dashboard-app/worker/helpers.ts';
-import { message, msh, obr, obx, pid, segment } from '../../unit/hl7/messages.ts';
+import { message, msh, obr, obx, pid, segment } from '../../unit/servers/hl7/messages.ts';
 import { bundleOf } from '../../unit/sdk/sharing/late-scene.ts';
 
 const DATE = '2026-02-03T09:00:00Z';

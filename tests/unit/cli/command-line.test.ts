@@ -9,7 +9,7 @@ import { LEDGER_ERROR_CODES, REFUSAL_CODES } from '#consensus/ledger';
 import { CRYPTO_ERROR_CODES } from '#crypto';
 import { CLIENT_ERROR_CODES } from '#node/api';
 import { ClientError } from '#client/sdk';
-import { GATEWAY_ERROR_CODES } from '#client/gateway';
+import { GATEWAY_ERROR_CODES } from '#servers/gateway';
 import { NETWORK_ERROR_CODES } from '../../../node/network/network-error.ts';
 import { PROXY_REFUSAL_CODES } from '../../../node/proxy/proxy-refusal.ts';
 import { RECORDS_ERROR_CODES } from '#client/clinical';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { wrapRoot } from '#crypto';
 import { deviceMonths } from '#client/sdk';
-import { serveNode } from '../fhir/serve-node.ts';
+import { serveNode } from '../servers/fhir/serve-node.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { phr } from './run-phr.ts';

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { recoveryCodeOf, toHex } from '#crypto';
 import { countLeftBehind } from '../../../cli/commands/member/left-behind.ts';
-import { serveNode } from '../fhir/serve-node.ts';
+import { serveNode } from '../servers/fhir/serve-node.ts';
 import { admitNextNode, FakeResharing } from '../sdk/support/membership-changes.ts';
 import { createNetworkKey } from '../sdk/support/network-key.ts';
 import { administratorsAt, openRegion } from '../sdk/support/region.ts';

@@ -5,7 +5,7 @@ import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { runCli } from '#cli';
 import { HL7_SERVER_OPTIONS, writeServerFolder } from '../../support/servers.ts';
 import { WAIT_MS } from '../../tier.ts';
-import { serveNode } from '../fhir/serve-node.ts';
+import { serveNode } from '../servers/fhir/serve-node.ts';
 import { openRegion } from '../sdk/support/region.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 

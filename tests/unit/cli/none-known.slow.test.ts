@@ -15,7 +15,7 @@ import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import { readWardRows } from '../../../dashboard/app/worker/team/ward-banners.ts';
 import { firstRows, IS_LONG } from '../../tier.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
-import { createRouterCaller, createTestRouter } from '../fhir/router-fixture.ts';
+import { createRouterCaller, createTestRouter } from '../servers/fhir/router-fixture.ts';
 import { letter } from '../sdk/withholding/letters.ts';
 import { allergy, medicine, now, openScene } from '../sdk/withholding/scene.ts';
 
@@ -140,8 +140,8 @@ const CALLERS: Record<string, keyof typeof OUTPUTS | 'key information' | null> =
   'cli/commands/read.ts': null,
   'client/clinical/export/ips-collector.ts': 'phr export',
   'client/clinical/export/ips-composition.ts': 'the summary',
-  'client/fhir/auth/patient-lookup.ts': null,
-  'client/fhir/router.ts': null,
+  'servers/fhir/auth/patient-lookup.ts': null,
+  'servers/fhir/router.ts': null,
   'client/sdk/chart/actions.ts': null,
   'client/sdk/chart/export/gap-notices.ts': null,
   'client/sdk/chart/export/summary-sources.ts': 'a summary of allergies',

@@ -11,7 +11,7 @@ import { EXPORT_FORMATS, runExport } from '../../../cli/commands/export/run.ts';
 import { FileSpool } from '../../../cli/commands/export/spool.ts';
 import { releasedClientOf } from '../../support/released-programs.ts';
 import { until } from '../../until.ts';
-import { createRouterCaller, createTestRouter } from '../fhir/router-fixture.ts';
+import { createRouterCaller, createTestRouter } from '../servers/fhir/router-fixture.ts';
 import { letter } from '../sdk/withholding/letters.ts';
 import { allergy, everyWord, medicine, openScene, wordsIn } from '../sdk/withholding/scene.ts';
 import {

@@ -14,7 +14,7 @@ import {
 import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { recoveryCodeOf } from '#crypto';
-import { QueueDatabase } from '#client/gateway';
+import { QueueDatabase } from '#servers/gateway';
 import { KNOWN_DEVICE_BYTES, type PhrClient } from '#client/sdk';
 import { refusalResponse } from '#testing/fake-responses.ts';
 import type { CliIo } from '../../../cli/command.ts';
@@ -28,8 +28,8 @@ import {
   writeServerFolder,
 } from '../../support/servers.ts';
 import { WAIT_MS } from '../../tier.ts';
-import { serveNode } from '../fhir/serve-node.ts';
-import { readBack } from '../gateway/gateway-fixture.ts';
+import { serveNode } from '../servers/fhir/serve-node.ts';
+import { readBack } from '../servers/gateway/gateway-fixture.ts';
 import { openRegion } from '../sdk/support/region.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { actAsRootOn } from './other-user.ts';

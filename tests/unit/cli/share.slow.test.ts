@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex, wrapRoot } from '#crypto';
-import { serveNode } from '../fhir/serve-node.ts';
+import { serveNode } from '../servers/fhir/serve-node.ts';
 import { bundleOf, result } from '../sdk/sharing/late-scene.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 import { allergy, everyWord } from '../sdk/withholding/scene.ts';

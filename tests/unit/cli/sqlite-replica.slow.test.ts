@@ -14,7 +14,7 @@ import { setImmediate } from 'node:timers/promises';
 import { beforeEach, expect, it } from 'vitest';
 import { ChangeLog } from '../../../cli/servers/change-log.ts';
 import { resumeReplica, SqliteReplica } from '../../../cli/servers/sqlite-replica.ts';
-import { SqliteFile } from '../../../client/sqlite-file.ts';
+import { SqliteFile } from '../../../servers/sqlite-file.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
 const SCHEMA = `PRAGMA synchronous = OFF;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { appointmentResource, cancelledAppointment, toAppointmentEntry } from '#client/clinical';
-import { requireValidResource } from '../../../client/fhir/write/resource-draft.ts';
+import { requireValidResource } from '../../../servers/fhir/write/resource-draft.ts';
 
 const by = { id: 'a1', subject: 'Patient/1', now: '2026-12-24T08:00:00Z' };
 const entry = {

@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest';
 import { compareBirthDates, compareStated, matchingBirthDates } from '#client/clinical';
 import { matchPatient } from '../../../client/clinical/import/patient-match.ts';
-import { areNamesakes, PatientNumbers } from '../../../client/fhir/account/patient-matching.ts';
-import { gradeMatch } from '../../../client/fhir/handlers/match-grade.ts';
-import { Census } from '../../../client/hl7/census.ts';
-import { careLabels, labelsOf, matchingLabels, urgentLabelsOf } from '../../../client/hl7/identities.ts';
+import { areNamesakes, PatientNumbers } from '../../../servers/fhir/account/patient-matching.ts';
+import { gradeMatch } from '../../../servers/fhir/handlers/match-grade.ts';
+import { Census } from '../../../servers/hl7/census.ts';
+import { careLabels, labelsOf, matchingLabels, urgentLabelsOf } from '../../../servers/hl7/identities.ts';
 import { fc } from '../../seeded.ts';
 
 const days = fc

@@ -14,7 +14,7 @@ import {
   type UrgentSide,
   type WriterLimits,
 } from '#client/clinical';
-import { UrgentScreen } from '../../../client/gateway/upload/urgent-screen.ts';
+import { UrgentScreen } from '../../../servers/gateway/upload/urgent-screen.ts';
 import { fc } from '../../seeded.ts';
 
 const START_MS = Date.UTC(2026, 10, 22, 8);

@@ -1,6 +1,6 @@
 import { normaliseKeyword } from '#crypto';
 import { describe, expect, it } from 'vitest';
-import { streamObservation } from '../../../client/gateway/upload/stream.ts';
+import { streamObservation } from '../../../servers/gateway/upload/stream.ts';
 import { SAMPLE_KEYWORDS_MAX } from '../../../client/clinical/search/numeric-buckets.ts';
 import {
   convertUnit,

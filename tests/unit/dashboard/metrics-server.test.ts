@@ -179,7 +179,7 @@ describe('metrics', () => {
     const told = new Set((await linesAt('/metrics')).map((line) => /^\w+/.exec(line)?.[0]));
     for (const file of ['alerts.yml', 'grafana.json']) {
       const text = readFileSync(new URL(`../../../docs/monitoring/${file}`, import.meta.url), 'utf8');
-      // tests/unit/hl7/first-day.slow.test.ts checks the FHIR server's metrics.
+      // tests/unit/servers/hl7/first-day.slow.test.ts checks the FHIR server's metrics.
       const asked = text.match(/\b(?:phr(?!_hl7|_fhir|_gateway)|process|nodejs)_\w+/g) ?? [];
       expect(asked.length).toBeGreaterThan(8);
       expect(asked.filter((name) => !told.has(name))).toEqual([]);

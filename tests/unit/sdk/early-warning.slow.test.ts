@@ -13,7 +13,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import { deviceAnswer, resourceRecord } from '#client/sdk';
-import { FhirRouter, PersonAccount } from '../../../client/fhir/index.ts';
+import { FhirRouter, PersonAccount } from '../../../servers/fhir/index.ts';
 import {
   EMPTY_OBSERVATIONS,
   validateObservations,
@@ -25,7 +25,7 @@ import {
 import { getLatestObservations } from '../../../dashboard/app/worker/team/latest-observations.ts';
 import { releasedClientOf } from '../../support/released-programs.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
-import { createFhirClient } from '../fhir/ward.ts';
+import { createFhirClient } from '../servers/fhir/ward.ts';
 import { NOVEMBER, openClinic } from './support/clinic.ts';
 
 afterEach(() => void vi.useRealTimers());

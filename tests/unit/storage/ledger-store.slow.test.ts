@@ -6,7 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it, vi } from 'vitest';
 import { LEDGER_SCHEMA_VERSION, openLedgerStore, type LedgerStore } from '#storage';
 import { WrapStore } from '../../../dashboard/accounts/wrap-store.ts';
-import { QueueDatabase } from '../../../client/gateway/queue/database.ts';
+import { QueueDatabase } from '../../../servers/gateway/queue/database.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { storedStateRows } from './state-rows.ts';
 

@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { appointmentResource, measure, HEART_RATE } from '#client/clinical';
-import { enrolGateway, Gateway, openGatewayEnrolment, SourceSecrets } from '#client/gateway';
+import { enrolGateway, Gateway, openGatewayEnrolment, SourceSecrets } from '#servers/gateway';
 import { writeOwnerOnce, type PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import { WAIT_MS } from '../../../tier.ts';

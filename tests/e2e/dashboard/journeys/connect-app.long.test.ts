@@ -17,7 +17,7 @@ import {
   xdripEntry,
 } from '../../../support/phone-apps.ts';
 import { WAIT_MS } from '../../../tier.ts';
-import { readBack } from '../../../unit/gateway/gateway-fixture.ts';
+import { readBack } from '../../../unit/servers/gateway/gateway-fixture.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
 import { navigateAndWait, signInToHome } from '../support/journey-steps.ts';
 import { axeViolations, findOverflow, PHONE } from '../support/page-checks.ts';

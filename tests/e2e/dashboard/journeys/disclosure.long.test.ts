@@ -1,9 +1,9 @@
 /** `PHR_SCREENS=folder` keeps screenshots. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { FhirRouter, TeamAccount } from '#client/fhir';
+import { FhirRouter, TeamAccount } from '#servers/fhir';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
-import { createRouterCaller } from '../../../unit/fhir/router-fixture.ts';
+import { createRouterCaller } from '../../../unit/servers/fhir/router-fixture.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { navigateInApp } from '../support/dashboard-fixture.ts';
 import { signInToHome } from '../support/journey-steps.ts';

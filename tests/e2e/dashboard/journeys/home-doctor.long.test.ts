@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { Gateway, openGatewayEnrolment, SourceSecrets } from '#client/gateway';
+import { Gateway, openGatewayEnrolment, SourceSecrets } from '#servers/gateway';
 import type { PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import { phr } from '../../../unit/cli/run-phr.ts';

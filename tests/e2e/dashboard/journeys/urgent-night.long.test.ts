@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { enrolGateway, Gateway, openGatewayEnrolment, SourceSecrets } from '#client/gateway';
+import { enrolGateway, Gateway, openGatewayEnrolment, SourceSecrets } from '#servers/gateway';
 import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer, type PhrClient } from '#client/sdk';
 import { WAIT_MS } from '../../../tier.ts';
 import { SmtpServer } from '../../../unit/dashboard/smtp-server.ts';

@@ -18,7 +18,7 @@ import {
   SYSTOLIC,
   type VitalSign,
 } from '#client/clinical';
-import { abnormalValues } from '../../../../client/gateway/intake/device-reading.ts';
+import { abnormalValues } from '../../../../servers/gateway/intake/device-reading.ts';
 import { fc } from '../../../seeded.ts';
 
 const START_MS = Date.UTC(2026, 2, 27);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { buildImportOverview, openRecords, rejectText } from '#client/clinical';
-import { pid, potassium } from '../../hl7/messages.ts';
+import { pid, potassium } from '../../servers/hl7/messages.ts';
 
 const maria = {
   resourceType: 'Patient',

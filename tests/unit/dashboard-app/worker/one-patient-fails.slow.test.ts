@@ -10,7 +10,7 @@ import { CAST } from '../../../sim/lifetimes/cast.ts';
 import { loadLists } from '../../../sim/lifetimes/checks/lists.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { until } from '../../../until.ts';
-import { createRouterCaller, createTestRouter } from '../../fhir/router-fixture.ts';
+import { createRouterCaller, createTestRouter } from '../../servers/fhir/router-fixture.ts';
 import { refusalResponse } from '../../sdk/support/fake-responses.ts';
 import { fakeWorkerContext } from './helpers.ts';
 

@@ -3,14 +3,14 @@ import { expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { chartEntryResource } from '#client/clinical';
-import { FhirRouter, TeamAccount } from '#client/fhir';
+import { FhirRouter, TeamAccount } from '#servers/fhir';
 import { downloadAll } from '../../../../dashboard/app/worker/patient/download.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { newsCalls } from '../../../../dashboard/app/worker/news.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { fhirPackageErrors } from '../../clinical/fhir-validators.ts';
-import { createFhirClient } from '../../fhir/ward.ts';
+import { createFhirClient } from '../../servers/fhir/ward.ts';
 import { committedTransactions } from '../../sdk/support/generations.ts';
 import { fakeWorkerContext } from './helpers.ts';
 

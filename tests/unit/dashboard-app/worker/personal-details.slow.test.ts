@@ -20,7 +20,7 @@ import { downloadAll } from '../../../../dashboard/app/worker/patient/download.t
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { fhirPackageErrors } from '../../clinical/fhir-validators.ts';
-import { createRouterCaller, createTestRouter } from '../../fhir/router-fixture.ts';
+import { createRouterCaller, createTestRouter } from '../../servers/fhir/router-fixture.ts';
 import { failureCode, openClinic } from '../../sdk/support/clinic.ts';
 import { fakeWorkerContext } from './helpers.ts';
 

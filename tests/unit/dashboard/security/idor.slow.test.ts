@@ -137,7 +137,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'POST /copies/read': { ...nobodys('POST /copies/read'), isByAsker: true },
   'POST /arrivals': { ...nobodys('POST /arrivals', 204), isByAsker: true },
   'POST /arrivals/read': { ...nobodys('POST /arrivals/read'), isByAsker: true },
-  // This node has no gateway; tests/unit/gateway/connect-app.slow.test.ts has one.
+  // This node has no gateway; tests/unit/servers/gateway/connect-app.slow.test.ts has one.
   'GET /gateway': nobodys('GET /gateway'),
   'POST /gateway/requests': nobodys('POST /gateway/requests'),
   'POST /gateway/answers': nobodys('POST /gateway/answers', 404),

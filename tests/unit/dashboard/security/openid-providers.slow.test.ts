@@ -9,7 +9,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { Provider } from 'oidc-provider';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RelyingParty } from '#node/api/openid.ts';
-import { hasTooManyGroups } from '../../../../client/fhir/auth/access-rules.ts';
+import { hasTooManyGroups } from '../../../../servers/fhir/auth/access-rules.ts';
 import { CookieJar, locationOf } from '../../../support/openid.ts';
 
 const CALLBACK = 'http://127.0.0.1/callback';

@@ -10,7 +10,7 @@ import {
   type Profile,
   type Progress,
 } from '#client/sdk';
-import { PatientRegistration } from '#client/fhir';
+import { PatientRegistration } from '#servers/fhir';
 import { createAccount } from '#node/client';
 import { RecoveredAccounts } from '../../../../node/indexes/recovered-accounts.ts';
 import { countReadable, FakeAccountNode, passkey, recoveryCodeUnlock } from '../support/account-node.ts';

@@ -5,9 +5,9 @@
 import { afterAll, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { bannerLines, buildPatientBanner, ENGLISH_DISPLAY_MESSAGES, LIST_CATEGORIES } from '#client/clinical';
-import { FhirRouter, PersonAccount } from '#client/fhir';
+import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { buildDisplayContext, isReplaced, noteRecords, readKeyRecords, resourceRecord } from '#client/sdk';
-import { createFhirClient, person } from '../../fhir/ward.ts';
+import { createFhirClient, person } from '../../servers/fhir/ward.ts';
 import { openClinic, registerAndApprove } from '../support/clinic.ts';
 import { createNetworkKey } from '../support/network-key.ts';
 import { administratorsAt, DAY_MS } from '../support/region.ts';

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { toHex, utf8 } from '#crypto';
 import { attach } from '#client/clinical';
 import { ClientError, resourceRecord, type PhrClient } from '#client/sdk';
-import { createRouterCaller, createTestRouter } from '../../fhir/router-fixture.ts';
+import { createRouterCaller, createTestRouter } from '../../servers/fhir/router-fixture.ts';
 import { failureCode, openClinic, registerAndApprove } from '../support/clinic.ts';
 import { NETWORK_START_MS } from '../support/fake-network.ts';
 import { memoryFileSource } from '../support/file-bytes.ts';

@@ -2,9 +2,9 @@
 import { afterAll, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { CATEGORIES, encodeSummary, escapeMarkup } from '#client/clinical';
-import { FhirRouter, PersonAccount } from '#client/fhir';
+import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { runExport } from '../../../../cli/commands/export/run.ts';
-import { createFhirClient } from '../../fhir/ward.ts';
+import { createFhirClient } from '../../servers/fhir/ward.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 
 // An export is the same in every zone, while the key information shows the reader's days.

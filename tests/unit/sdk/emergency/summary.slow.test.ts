@@ -3,7 +3,7 @@ import { toHex, utf8, type DelegateCompartment } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { allergyFixture, uploadRecordFixture } from '../../dashboard-app/worker/helpers.ts';
-import { createRouterCaller, createTestRouter } from '../../fhir/router-fixture.ts';
+import { createRouterCaller, createTestRouter } from '../../servers/fhir/router-fixture.ts';
 import {
   CLINIC_MONTHS,
   failureCode,

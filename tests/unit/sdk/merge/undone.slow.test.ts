@@ -10,13 +10,13 @@ import {
   mayBeOtherPatient,
   renderPhraseInline,
 } from '#client/clinical';
-import { FhirRouter, TeamAccount } from '#client/fhir';
+import { FhirRouter, TeamAccount } from '#servers/fhir';
 import { buildDisplayContext, resourceRecord, type Chart, type PhrClient } from '#client/sdk';
 import { FileSpool } from '../../../../cli/commands/export/spool.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { resourceOf, tokensIn, TREATING_CATEGORIES } from '../../../sim/lifetimes/entries.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
-import { createRouterCaller } from '../../fhir/router-fixture.ts';
+import { createRouterCaller } from '../../servers/fhir/router-fixture.ts';
 import { openScene } from './scene.ts';
 
 const WARNING = 'may belong to another patient';

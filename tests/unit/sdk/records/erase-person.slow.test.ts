@@ -4,9 +4,9 @@
  */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { FhirRouter, PersonAccount } from '#client/fhir';
+import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
-import { createFhirClient } from '../../fhir/ward.ts';
+import { createFhirClient } from '../../servers/fhir/ward.ts';
 
 const DEATH = { reason: 'death', survivor: null } as const;
 const WAITING = { reason: 'duplicates-waiting' };

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { studyPurpose } from '#client/clinical';
-import { FhirRouter, TeamAccount } from '#client/fhir';
+import { FhirRouter, TeamAccount } from '#servers/fhir';
 import type { PhrClient, UploadedRecord } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { getLatestObservations } from '../../../../dashboard/app/worker/team/latest-observations.ts';
 import { resourceOf, tokensIn, TREATING_CATEGORIES } from '../../../sim/lifetimes/entries.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
-import { createRouterCaller, createTestRouter } from '../../fhir/router-fixture.ts';
+import { createRouterCaller, createTestRouter } from '../../servers/fhir/router-fixture.ts';
 
 /** Takes a record off every node, and returns a function that brings it back. */
 function lose({ network: { blocks } }: World, { header }: Pick<UploadedRecord, 'header'>): () => void {

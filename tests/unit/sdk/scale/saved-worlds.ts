@@ -21,7 +21,7 @@ import { historyRecord } from './stay-records.ts';
 const ROOT = join(import.meta.dirname, '../../../..');
 const FOLDER = join(ROOT, 'node_modules/.cache/worlds');
 const SOURCES = [
-  '{base,crypto,consensus,node/api,node/proxy,client/sdk,client/clinical,client/gateway}/**/*.ts',
+  '{base,crypto,consensus,node/api,node/proxy,client/sdk,client/clinical,servers/gateway}/**/*.ts',
   'testing/*.ts',
   'tests/unit/sdk/support/*.ts',
   'tests/unit/sdk/scale/{realistic-world,grown-charts,monitored-chart,direct-writer,stay-records,page-calls}.ts',

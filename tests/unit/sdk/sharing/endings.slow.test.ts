@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { FhirRouter, TeamAccount } from '../../../../client/fhir/index.ts';
+import { FhirRouter, TeamAccount } from '../../../../servers/fhir/index.ts';
 import { withPurpose } from '../../../../dashboard/app/pages/sharing/share-values.ts';
-import { createRouterCaller } from '../../fhir/router-fixture.ts';
+import { createRouterCaller } from '../../servers/fhir/router-fixture.ts';
 import { ago, bundleOf, clinicalStatus, openLateScene, statement, textIn } from './late-scene.ts';
 
 const STUDY = { to: 'rosa', ...withPurpose('HRESCH'), includeNew: true };

@@ -8,7 +8,7 @@ import { Studies } from '../../../../client/sdk/chart/studies/studies.ts';
 import { GrantIssuer } from '../../../../client/sdk/records/sharing/grant-issuer.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { releasedClientOf } from '../../../support/released-programs.ts';
-import { serveNode } from '../../fhir/serve-node.ts';
+import { serveNode } from '../../servers/fhir/serve-node.ts';
 import { phr } from '../../cli/run-phr.ts';
 import { linesOf, observation, quantity, readZip, rxnorm } from '../../clinical/research/dataset.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';

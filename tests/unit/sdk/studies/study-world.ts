@@ -1,7 +1,7 @@
 /** A practice, its patients and researchers on the in-memory network. */
 import { monthAt, monthsBetween } from '#client/clinical';
 import { deviceAnswer, emptyProfile } from '#client/sdk';
-import { streamUploadRecord } from '../../../../client/gateway/upload/stream.ts';
+import { streamUploadRecord } from '../../../../servers/gateway/upload/stream.ts';
 import { readZip } from '../../clinical/research/dataset.ts';
 import { administratorsAt, DAY_MS, openRegion } from '../support/region.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '#crypto';
 import { readKitSerial, readNextSequence, storedHashOf } from '#consensus/ledger';
 import { deviceAnswer, type PhrClient, type UploadRecord } from '#client/sdk';
-import { streamUploadRecord } from '../../../../client/gateway/upload/stream.ts';
+import { streamUploadRecord } from '../../../../servers/gateway/upload/stream.ts';
 import { searchCompartmentsFor } from '../../../../client/sdk/records/search/search-compartments.ts';
 import { padAndSortTags } from '../../../../client/sdk/records/store/tag-padding.ts';
 import type { FakeNetwork } from './fake-network.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { readTeamKey, STATE } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import { isReceptionistLogin } from '#client/fhir';
+import { isReceptionistLogin } from '#servers/fhir';
 import { loginOf } from '#node/api/openid.ts';
 import { Records } from '../../../../client/sdk/records/store/records.ts';
 import { TeamJobs } from '../../../../client/sdk/keys/team-keys/jobs.ts';

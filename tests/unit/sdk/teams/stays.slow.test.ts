@@ -4,7 +4,7 @@ import { CONSORTIUM, readAudit, readAuditCount, STATE } from '#consensus/ledger'
 import { ledgerRefusalOf } from '#client/sdk';
 import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { openHospital } from '../../fhir/hospital.ts';
+import { openHospital } from '../../servers/fhir/hospital.ts';
 import { anchoredSince, openableWith, snapshotKeys } from '../support/key-snapshots.ts';
 import { mailsOf } from '../support/notifications.ts';
 import { administratorsAt, approvePending, DAY_MS, recover, wait } from '../support/region.ts';

@@ -2,8 +2,8 @@
 import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { CATEGORIES, HEART_RATE, measure, monthsBetween, RESPIRATION } from '#client/clinical';
-import { FhirRouter, PersonAccount } from '../../../../client/fhir/index.ts';
-import { createRouterCaller } from '../../fhir/router-fixture.ts';
+import { FhirRouter, PersonAccount } from '../../../../servers/fhir/index.ts';
+import { createRouterCaller } from '../../servers/fhir/router-fixture.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
 import { ago, potassium, pulse } from '../worklist/support.ts';
 import { DAY_MS } from '../../../sim/lifetimes/world.ts';

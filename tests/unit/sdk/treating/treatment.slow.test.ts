@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { resourceRecord } from '#client/sdk';
-import { FhirRouter, PersonAccount } from '../../../../client/fhir/index.ts';
+import { FhirRouter, PersonAccount } from '../../../../servers/fhir/index.ts';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 import { firstRows } from '../../../tier.ts';
-import { createRouterCaller } from '../../fhir/router-fixture.ts';
+import { createRouterCaller } from '../../servers/fhir/router-fixture.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
 import { withoutExtensions } from '../support/without-extensions.ts';
 import { ago, listed, pulse } from '../worklist/support.ts';

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { DAY_MS, HOUR_MS } from '#base';
 import { fromBase64Url, toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
-import { Gateway } from '#client/gateway';
+import { Gateway } from '#servers/gateway';
 import { parseRecordResource } from '#client/sdk';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { until } from '../../../until.ts';

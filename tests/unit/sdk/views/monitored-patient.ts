@@ -7,13 +7,13 @@ import { expect, vi } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import { seriesOf, type Resource } from '#client/clinical';
-import { FhirRouter, PersonAccount } from '#client/fhir';
-import { Gateway } from '#client/gateway';
+import { FhirRouter, PersonAccount } from '#servers/fhir';
+import { Gateway } from '#servers/gateway';
 import { parseRecordResource, toSeriesRecord, type OpenedRecord, type PhrClient } from '#client/sdk';
 import { unpackReleasedPhr } from '../../../support/released-programs.ts';
 import { until } from '../../../until.ts';
-import { createFhirClient } from '../../fhir/ward.ts';
-import { GatewayFixture, linesOf } from '../../gateway/gateway-fixture.ts';
+import { createFhirClient } from '../../servers/fhir/ward.ts';
+import { GatewayFixture, linesOf } from '../../servers/gateway/gateway-fixture.ts';
 import { exportOf, PROTOCOL } from '../studies/study-world.ts';
 import { registerAndApprove } from '../support/clinic.ts';
 

@@ -1,7 +1,7 @@
 /** One person's browser tab or program, whose connection a test can cut, pause or limit to reading. */
 import { fromBase64Url, toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
-import { FhirRouter, PersonAccount } from '#client/fhir';
+import { FhirRouter, PersonAccount } from '#servers/fhir';
 import type { Chart, OfflineStore, PhrClient } from '#client/sdk';
 import {
   COMMON_HANDLERS,
@@ -13,7 +13,7 @@ import { runCall } from '../../../../dashboard/app/worker/rpc/screen-views.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { CAST } from '../../../sim/lifetimes/cast.ts';
 import type { World } from '../../../sim/lifetimes/world.ts';
-import { createFhirClient } from '../../fhir/ward.ts';
+import { createFhirClient } from '../../servers/fhir/ward.ts';
 import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
 
 const HANDLERS = new Map([...COMMON_HANDLERS, ...(await loadStaffHandlers())]);

@@ -1,12 +1,12 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { FhirRouter, PersonAccount } from '#client/fhir';
+import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { blobSource, resourceRecord, type PhrClient } from '#client/sdk';
 import { partKeyword } from '../../../../client/sdk/records/files/manifest.ts';
 import { MarkReader, setMarks } from '../../../../client/sdk/records/marks/marks.ts';
 import { repairMarks } from '../../../../client/sdk/writing/withholding/repair.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
-import { createFhirClient } from '../../fhir/ward.ts';
+import { createFhirClient } from '../../servers/fhir/ward.ts';
 import {
   allergy,
   bundle,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import type { Chart } from '#client/sdk';
 import { releasedClient } from '../../../support/released-programs.ts';
-import { msh, obr, type Fields } from '../../hl7/messages.ts';
+import { msh, obr, type Fields } from '../../servers/hl7/messages.ts';
 import { letter, RESTRICTED_CODE } from './letters.ts';
 import { allergy, bundle, everyWord, found, message, openScene, RESTRICTED, SODIUM } from './scene.ts';
 

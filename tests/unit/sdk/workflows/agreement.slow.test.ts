@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex, wrapRoot } from '#crypto';
 import { CATEGORIES } from '#client/clinical';
-import { FhirRouter, PersonAccount } from '#client/fhir';
+import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
 import { teamCalls } from '../../../../dashboard/app/worker/team/calls.ts';
 import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
 import { phr } from '../../cli/run-phr.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
-import { serveNode } from '../../fhir/serve-node.ts';
-import { createFhirClient } from '../../fhir/ward.ts';
+import { serveNode } from '../../servers/fhir/serve-node.ts';
+import { createFhirClient } from '../../servers/fhir/ward.ts';
 import { administratorsAt, ERNA, openRegion } from '../support/region.ts';
 import { communication, reply, serviceRequest } from './resources.ts';
 

@@ -6,12 +6,12 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
-import { FhirRouter, TeamAccount } from '#client/fhir';
+import { FhirRouter, TeamAccount } from '#servers/fhir';
 import { COMMON_HANDLERS, loadStaffHandlers } from '../../../../dashboard/app/worker/calls.ts';
 import { CAST } from '../../../sim/lifetimes/cast.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
-import { createFhirClient } from '../../fhir/ward.ts';
+import { createFhirClient } from '../../servers/fhir/ward.ts';
 
 const HANDLERS = new Map([...COMMON_HANDLERS, ...(await loadStaffHandlers())]);
 const WILL = 'No blood products';
