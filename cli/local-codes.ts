@@ -86,8 +86,8 @@ export function parseUnmappedCode(line: string): UnmappedCode | undefined {
 }
 
 /**
- * Returns a callback that appends to the `--unmapped-codes` file, without values, times or patients. @throws
- * UsageError
+ * Returns a callback that appends to the `--unmapped-codes` file, without values, times or patients.
+ * @throws UsageError
  */
 export function unmappedCodesOption({
   options,

@@ -39,7 +39,8 @@ export function readSmallFile(file: string, bytesMax: number, called: string): U
 }
 
 /**
- * Writes a new file that only its owner can read. An existing file is never overwritten. @throws UsageError
+ * Writes a new file that only its owner can read. An existing file is never overwritten.
+ * @throws UsageError
  */
 export function writeNewPrivateFile(file: string, contents: string | Uint8Array): void {
   try {

@@ -76,8 +76,8 @@ export function createMemberApplication(
 }
 
 /**
- * Converts an application to the admission that a member proposes. @throws EntryError if it is for another
- * network or was altered
+ * Converts an application to the admission that a member proposes.
+ * @throws EntryError if it is for another network or was altered
  */
 export function admissionFromApplication(
   backend: Backend,

@@ -132,8 +132,8 @@ export function entryFingerprint(entry: InstitutionEntry): string {
 }
 
 /**
- * Reads a JSON file and validates it against a schema. @throws EntryError `entry-unreadable`,
- * `entry-malformed`
+ * Reads a JSON file and validates it against a schema.
+ * @throws EntryError `entry-unreadable`, `entry-malformed`
  */
 export function readJsonFile<T>(file: string, schema: z.ZodType<T>): T {
   let value: unknown;

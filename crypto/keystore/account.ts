@@ -79,8 +79,8 @@ export function passkeySalt({ chainId, nodeId }: AccountPlace): Uint8Array {
 }
 
 /**
- * Derives the secrets from the 32-byte output of a passkey's PRF for `passkeySalt` (SCHEME 7). @throws
- * CryptoError `key-invalid`
+ * Derives the secrets from the 32-byte output of a passkey's PRF for `passkeySalt` (SCHEME 7).
+ * @throws CryptoError `key-invalid`
  */
 export function secretsFromPasskey(output: Uint8Array): AccountSecrets {
   if (output.length !== PRF_BYTES) throw new CryptoError('key-invalid', 'a PRF output has 32 bytes');
@@ -89,7 +89,8 @@ export function secretsFromPasskey(output: Uint8Array): AccountSecrets {
 
 /**
  * Derives the secrets from the 32-byte root in a recovery code. The box that they open only supplies the
- * account's id (SCHEME 7). @throws CryptoError `key-invalid`
+ * account's id (SCHEME 7).
+ * @throws CryptoError `key-invalid`
  */
 export function secretsFromRoot(root: Uint8Array): AccountSecrets {
   if (root.length !== ROOT_BYTES) throw new CryptoError('key-invalid', 'a root has 32 bytes');
@@ -154,8 +155,8 @@ function boxKeys(secrets: AccountSecrets, nonce: Uint8Array): { key: Uint8Array;
 }
 
 /**
- * Wraps an account's root and person id, 32 bytes each (SCHEME 7). @throws CryptoError `encoding` for other
- * lengths
+ * Wraps an account's root and person id, 32 bytes each (SCHEME 7).
+ * @throws CryptoError `encoding` for other lengths
  */
 export function wrapAccount(secrets: AccountSecrets, { root, person }: AccountRoot): Uint8Array {
   const plaintext = concatBytes(

@@ -50,7 +50,8 @@ function paddedLength(length: number): number {
 
 /**
  * Seals at most 262,144 bytes for one slot: XChaCha20-Poly1305 under a key of its own, with a key commitment, padded to
- * the next 1024 bytes (SCHEME 7). @throws CryptoError `too-large`
+ * the next 1024 bytes (SCHEME 7).
+ * @throws CryptoError `too-large`
  */
 export function sealDraft(keys: DraftKeys, slot: Uint8Array, plaintext: Uint8Array): Uint8Array {
   if (plaintext.length > DRAFT_BYTES_MAX) throw new CryptoError('too-large', 'draft');

@@ -214,8 +214,8 @@ export class MailNotifier {
   }
 
   /**
-   * Returns whether the settings apply immediately; otherwise a verification code was mailed. @throws
-   * ServiceError `rate-limited`, `unavailable`
+   * Returns whether the settings apply immediately; otherwise a verification code was mailed.
+   * @throws ServiceError `rate-limited`, `unavailable`
    */
   async choose(account: LedgerAccount, wish: Subscriber): Promise<boolean> {
     if (this.#book.find(account.id)?.address === wish.address) {

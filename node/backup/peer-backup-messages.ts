@@ -55,7 +55,8 @@ export function decodePeerBackupRequest(bytes: Uint8Array): PeerBackupRequest {
 }
 
 /**
- * Decodes a revision for each page, with 0 for a page that is not stored. @throws NetworkError `malformed`
+ * Decodes a revision for each page, with 0 for a page that is not stored.
+ * @throws NetworkError `malformed`
  */
 export function decodeRevisions(bytes: Uint8Array): number[] {
   return decodeOrMalformed(() => {

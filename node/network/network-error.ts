@@ -44,7 +44,8 @@ export class NetworkError extends CodedError<NetworkErrorCode, NetworkFacts> {
 }
 
 /**
- * Runs a decoder on bytes from a peer. @throws NetworkError `malformed` in place of the decoder's own error
+ * Runs a decoder on bytes from a peer.
+ * @throws NetworkError `malformed` in place of the decoder's own error
  */
 export function decodeOrMalformed<T>(decode: () => T): T {
   try {

@@ -95,8 +95,8 @@ export interface NetworkBlocks {
    */
   getLocal(cid: CID, options?: { evenErased?: boolean }): Promise<Uint8Array | undefined>;
   /**
-   * Stores a block, and resolves once it is synced to disk. @throws StorageError `block-mismatch` |
-   * `block-too-large` | `write-failed`
+   * Stores a block, and resolves once it is synced to disk.
+   * @throws StorageError `block-mismatch` | `block-too-large` | `write-failed`
    */
   put(cid: CID, bytes: Uint8Array): Promise<void>;
   /** Like `put`, but the blocks share their disk syncs. */

@@ -53,7 +53,8 @@ export function authorizeEmergencyRelease(get: Get, id: Uint8Array, now: Now): R
 }
 
 /**
- * Authorizes the release of a deposit to the new keys of a recovery that nobody vetoed. @throws ProxyRefusal
+ * Authorizes the release of a deposit to the new keys of a recovery that nobody vetoed.
+ * @throws ProxyRefusal
  */
 export function authorizeRecoveryRelease(get: Get, id: Uint8Array): ReleaseAuthorization {
   const found = readRecoverable(get, id);

@@ -64,7 +64,8 @@ export class InventoryPoller {
   }
 
   /**
-   * Updates a member's inventory. @param expected the number of records that an up-to-date member has checked
+   * Updates a member's inventory.
+   * @param expected the number of records that an up-to-date member has checked
    */
   async follow(member: PeerInventory, expected: number, signal: AbortSignal): Promise<void> {
     const watched = this.#of(member.id);

@@ -65,7 +65,8 @@ export class ReplicaHolder {
   }
 
   /**
-   * Handles one request of the replica protocol. @throws NetworkError `malformed` | `refused`; StorageError
+   * Handles one request of the replica protocol.
+   * @throws NetworkError `malformed` | `refused`; StorageError
    */
   async answer(bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodeReplicaRequest(bytes);

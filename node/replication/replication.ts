@@ -162,7 +162,8 @@ export class Replication {
   }
 
   /**
-   * Sends an empty `store` request, which a member refuses if it cannot store blocks. @throws NetworkError
+   * Sends an empty `store` request, which a member refuses if it cannot store blocks.
+   * @throws NetworkError
    */
   async probe(node: NodeId, signal: AbortSignal): Promise<void> {
     await this.#ask(node, { kind: 'store', blocks: [] }, signal);

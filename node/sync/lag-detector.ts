@@ -109,8 +109,8 @@ export class LagDetector {
   }
 
   /**
-   * Installs the first valid snapshot that is faster than replaying the missed blocks. @throws as
-   * `SnapshotSync.install`
+   * Installs the first valid snapshot that is faster than replaying the missed blocks.
+   * @throws as `SnapshotSync.install`
    */
   async installSnapshot(): Promise<boolean> {
     const { snapshotSync, whilePaused } = this.#init;

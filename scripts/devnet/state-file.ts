@@ -31,7 +31,10 @@ export interface DevnetState {
   processes: Map<string, ProcessId>;
 }
 
-/** @returns undefined when the directory holds no devnet; @throws DevnetError `state-malformed` */
+/**
+ * @returns undefined when the directory holds no devnet
+ * @throws DevnetError `state-malformed`
+ */
 export function readDevnetState(dataDir: string): DevnetState | undefined {
   const file = join(dataDir, STATE_FILE);
   if (!existsSync(file)) return undefined;

@@ -25,8 +25,8 @@ const OPENAPI = 'docs/openapi.json';
 export const GENERATED_DOCUMENTS = [...Object.keys(GENERATED_SECTIONS), OPENAPI];
 
 /**
- * Regenerates a document's generated sections, keeping the text around them. @throws Error if a marker is
- * missing
+ * Regenerates a document's generated sections, keeping the text around them.
+ * @throws Error if a marker is missing
  */
 export function withGeneratedSections(document: string, markdown: string): string {
   if (document === OPENAPI) return `${JSON.stringify(openApiDocument(manifest.version), null, 2)}\n`;

@@ -180,8 +180,8 @@ export class Hl7Feed {
   }
 
   /**
-   * Adds an arrival's numbers to the record of the patient whose card the desk has scanned. @returns the
-   * reason for a failure
+   * Adds an arrival's numbers to the record of the patient whose card the desk has scanned.
+   * @returns the reason for a failure
    */
   addNumbers(patient: string, sent: JsonObject): Promise<HoldReason | undefined> {
     return this.#turns.run(() => this.#attempt((filing) => filing.addNumbers(patient, sent)));

@@ -396,8 +396,8 @@ export class Inbox {
   }
 
   /**
-   * Discards one batch of the oldest parked messages if they exceed their quota. @returns the discarded
-   * messages
+   * Discards one batch of the oldest parked messages if they exceed their quota.
+   * @returns the discarded messages
    */
   evictParked(): InboxEntry[] {
     const { messages = 0, bytes = 0 } = this.totals().find(({ state }) => state === 'parked') ?? {};

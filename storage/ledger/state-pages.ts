@@ -143,8 +143,8 @@ export class StatePages {
   }
 
   /**
-   * Writes a page and returns its number. A crash frees the page unless a saved state includes it. @throws
-   * StorageError `write-failed`
+   * Writes a page and returns its number. A crash frees the page unless a saved state includes it.
+   * @throws StorageError `write-failed`
    */
   add(page: Uint8Array, mark: number): number {
     this.#assertOpen();

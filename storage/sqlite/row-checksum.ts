@@ -56,7 +56,8 @@ export function tableDamage(database: DatabaseSync, table: CheckedTable, detail:
 }
 
 /**
- * Verifies the number of private rows, because a checksum cannot detect a missing row. @throws DamageError
+ * Verifies the number of private rows, because a checksum cannot detect a missing row.
+ * @throws DamageError
  */
 export function verifyRowCount(database: DatabaseSync, table: 'recent' | 'private', found: number): void {
   if (database.prepare('SELECT * FROM row_counts').get()?.[table] !== found)

@@ -41,8 +41,8 @@ const checkpointSchema = z.strictObject({
 });
 
 /**
- * Reads the position at which an earlier run stopped, or undefined if there was no such run. @throws
- * UsageError
+ * Reads the position at which an earlier run stopped, or undefined if there was no such run.
+ * @throws UsageError
  */
 export function readImportCheckpoint(
   file: string,

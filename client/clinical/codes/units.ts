@@ -96,7 +96,8 @@ export const ucumOf = (written: string): string => knownUnit(written) ?? written
 
 /**
  * A value in another unit of the same quantity; undefined when this pair is not in the table.
- * @param from UCUM code @param to UCUM code
+ * @param from UCUM code
+ * @param to UCUM code
  */
 export function convertUnit(value: number, from: string, to: string): number | undefined {
   if (from === to) return value;

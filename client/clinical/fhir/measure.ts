@@ -104,8 +104,8 @@ export function toSignQuantity(sign: VitalSign, { value, unit, comparator }: Mea
 }
 
 /**
- * Builds an Observation for one reading, converted to the vital sign's own unit. @throws RecordsError
- * `unit-unknown`, `implausible`.
+ * Builds an Observation for one reading, converted to the vital sign's own unit.
+ * @throws RecordsError `unit-unknown`, `implausible`.
  */
 export function measure(sign: VitalSign, reading: MeasuredValue, context: MeasureContext): Observation {
   const category = sign === GLUCOSE ? 'laboratory' : sign === STEPS ? 'activity' : 'vital-signs';

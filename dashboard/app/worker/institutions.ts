@@ -5,8 +5,8 @@ import { genesisRoster, type CallOptions, type PhrClient, type RosterEntry } fro
 const learned = new WeakMap<PhrClient, readonly RosterEntry[]>();
 
 /**
- * Loads the current and former members, once per sign-in, since they change only a few times a year. @throws
- * ClientError
+ * Loads the current and former members, once per sign-in, since they change only a few times a year.
+ * @throws ClientError
  */
 export async function loadInstitutions(client: PhrClient, options: CallOptions): Promise<void> {
   learned.set(client, await client.consortium.roster(options));

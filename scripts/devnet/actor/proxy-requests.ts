@@ -143,8 +143,8 @@ function withHintsOf(header: RecordHeader, compartment: DelegateCompartment): Re
 }
 
 /**
- * Calls the node's route directly, so that the refusals of individual proxies are visible. @throws
- * ClientError `refused`
+ * Calls the node's route directly, so that the refusals of individual proxies are visible.
+ * @throws ClientError `refused`
  */
 async function askProxies(session: PersonSession, access: string) {
   const { url, token } = await session.raw();

@@ -54,8 +54,8 @@ export interface AddedNode {
 }
 
 /**
- * The steps of `devnet add-node`, which tests also use. @throws DevnetError `not-ready` if the node does not
- * join in time
+ * The steps of `devnet add-node`, which tests also use.
+ * @throws DevnetError `not-ready` if the node does not join in time
  */
 export async function addNode(
   dataDir: string,
@@ -126,8 +126,8 @@ async function administratorClients(
 }
 
 /**
- * Votes until the proposal is decided, and returns the height at which the change starts. @throws DevnetError
- * `not-ready`
+ * Votes until the proposal is decided, and returns the height at which the change starts.
+ * @throws DevnetError `not-ready`
  */
 export async function voteUntilDecided(
   voters: readonly PhrClient[],

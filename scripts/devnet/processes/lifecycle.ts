@@ -64,8 +64,8 @@ export async function signalNode(
 }
 
 /**
- * Stops every node of the devnet, gracefully and then by force. @returns the names of those that had to be
- * killed
+ * Stops every node of the devnet, gracefully and then by force.
+ * @returns the names of those that had to be killed
  */
 export async function stopNodes(dataDir: string): Promise<{ ended: string[]; forced: string[] }> {
   const alive = aliveProcesses(requireDevnetState(dataDir));

@@ -60,7 +60,8 @@ export async function waitForExit(id: ProcessId, timeoutMs: number): Promise<boo
 }
 
 /**
- * Sends SIGTERM, and kills the processes that remain after `graceMs`. @returns those that had to be killed
+ * Sends SIGTERM, and kills the processes that remain after `graceMs`.
+ * @returns those that had to be killed
  */
 export async function terminateProcesses(ids: readonly ProcessId[], graceMs: number): Promise<ProcessId[]> {
   for (const id of ids) {

@@ -31,8 +31,8 @@ async function playEmpty(
 }
 
 /**
- * Call before starting anything. @throws DevnetError `wrong-plan` if the network is too small for the
- * scenario
+ * Call before starting anything.
+ * @throws DevnetError `wrong-plan` if the network is too small for the scenario
  */
 export function requireHomes(scenario: Scenario, plan: DevnetPlan): void {
   if (scenario === 'clinic') requireClinicHomes(plan);

@@ -33,8 +33,8 @@ export class IndexFile<Rows> {
   readonly #names = new Map<string, string>();
 
   /**
-   * Opens the index, and clears it if it was built with another format, network or key. @throws an SQLite
-   * error if it is damaged or in use
+   * Opens the index, and clears it if it was built with another format, network or key.
+   * @throws an SQLite error if it is damaged or in use
    */
   constructor(file: string, { keys, chainId }: Pick<PhrClient, 'keys' | 'chainId'>) {
     this.#keys = draftKeys(keys.root, keys.id);

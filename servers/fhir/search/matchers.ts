@@ -64,7 +64,10 @@ export function splitEscaped(text: string, separator: ',' | '|' | '$'): string[]
 
 export const unescaped = (text: string): string => text.replaceAll(/\\([$,|\\])/g, '$1');
 
-/** @param text one value, with its escapes @throws FhirError for a value that does not fit the parameter */
+/**
+ * @param text one value, with its escapes
+ * @throws FhirError for a value that does not fit the parameter
+ */
 export function createMatcher(
   parameter: SearchParameter,
   modifier: string | undefined,

@@ -120,8 +120,8 @@ export function parseSince(parameters: URLSearchParams): number {
 }
 
 /**
- * Parses the paging parameters of a list that is not a search. @param others the list's own parameters; any
- * other parameter is rejected
+ * Parses the paging parameters of a list that is not a search.
+ * @param others the list's own parameters; any other parameter is rejected
  */
 export function parsePagingQuery(parameters: URLSearchParams, others: readonly string[]): FhirSearchQuery {
   const unknown = [...parameters.keys()].find(

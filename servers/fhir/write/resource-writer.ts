@@ -90,7 +90,8 @@ export class ResourceWriter {
 
   /**
    * Validates and plans one transaction. New patients are registered last, after every other check has
-   * passed. @throws FhirError, ClientError
+   * passed.
+   * @throws FhirError, ClientError
    */
   async prepare(sent: readonly ResourceDraft[]): Promise<PreparedWrite> {
     const records = this.#records;

@@ -226,8 +226,8 @@ export function createGatewayClient(
 }
 
 /**
- * Fetches the genesis from the node, and checks it against the code's chain id. @throws GatewayError
- * `other-network`
+ * Fetches the genesis from the node, and checks it against the code's chain id.
+ * @throws GatewayError `other-network`
  */
 async function fetchVerifiedGenesis(
   code: EnrolmentCode,

@@ -28,7 +28,8 @@ export class AppRoutes {
 
   /**
    * @param onSource receives the address of the source that the secret belongs to
-   * @returns the answer, or undefined if the request is not for these routes @throws GatewayError
+   * @returns the answer, or undefined if the request is not for these routes
+   * @throws GatewayError
    */
   async serve(request: IncomingMessage, onSource: (address: string) => void): Promise<unknown> {
     const route = (hashed: string): AppEndpoint => {

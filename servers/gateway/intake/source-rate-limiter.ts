@@ -24,7 +24,10 @@ export class SourceRateLimiter {
   readonly #burstBytes: number;
   readonly #allowances = new Map<string, Allowance>();
 
-  /** @param now monotonic time in milliseconds @param burstBytes must exceed the largest message */
+  /**
+   * @param now monotonic time in milliseconds
+   * @param burstBytes must exceed the largest message
+   */
   constructor(now: () => number, burstBytes = BURST_BYTES_MAX) {
     this.#now = now;
     this.#burstBytes = burstBytes;

@@ -90,7 +90,8 @@ export class TeamJobs {
   }
 
   /**
-   * Rejects a job assignment that could not be completed, before any part of it is sent. @throws ClientError
+   * Rejects a job assignment that could not be completed, before any part of it is sent.
+   * @throws ClientError
    */
   async check(
     team: Uint8Array,

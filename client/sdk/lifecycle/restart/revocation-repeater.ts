@@ -27,7 +27,11 @@ export class RevocationRepeater {
     this.#createCore = createCore;
   }
 
-  /** Runs once for each term. @returns whether the ledger may have changed meanwhile @throws when it must be run again */
+  /**
+   * Runs once for each term.
+   * @returns whether the ledger may have changed meanwhile
+   * @throws when it must be run again
+   */
   async run(term: number, options: CallOptions): Promise<boolean> {
     return await this.#queue.run(() => this.#runOnce(term, options));
   }

@@ -35,7 +35,8 @@ export interface DepartureImpact {
 }
 
 /**
- * Checks every grant and deposit of which institutions hold shares, using proven state. @throws ClientError
+ * Checks every grant and deposit of which institutions hold shares, using proven state.
+ * @throws ClientError
  */
 export async function assessDeparture(
   { state }: Pick<Connection, 'state'>,

@@ -30,8 +30,8 @@ export interface ListPageRequest {
 /** A source of directory lists. */
 export interface DirectoryListSource {
   /**
-   * Returns at most `lines` lines of each list, and at least one unless the list is empty. @throws
-   * ClientError
+   * Returns at most `lines` lines of each list, and at least one unless the list is empty.
+   * @throws ClientError
    */
   read(asked: readonly ListPageRequest[], lines: number, options: CallOptions): Promise<ListPage[]>;
 }

@@ -139,8 +139,8 @@ export class CertifiedBlocks {
 }
 
 /**
- * Decodes a transaction of a certified block. @throws ClientError `proof-invalid`, since no quorum certifies
- * a malformed one
+ * Decodes a transaction of a certified block.
+ * @throws ClientError `proof-invalid`, since no quorum certifies a malformed one
  */
 export function decodeCertifiedTransaction(wire: Uint8Array): DecodedTransaction {
   try {

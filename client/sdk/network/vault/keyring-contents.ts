@@ -87,8 +87,8 @@ export function encodeKeyringContents({ patient, seeds, kits, devices }: Keyring
 export const PADDING_DEVICE_ID = new Uint8Array(32);
 
 /**
- * Inverse of `encodeKeyringContents`, with or without padding. @throws CryptoError `encoding` or
- * `input-invalid`.
+ * Inverse of `encodeKeyringContents`, with or without padding.
+ * @throws CryptoError `encoding` or `input-invalid`.
  */
 export function decodeKeyringContents(bytes: Uint8Array): KeyringContents {
   const map = expectMap(

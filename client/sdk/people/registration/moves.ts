@@ -123,7 +123,8 @@ export async function findMoveOptions(
 
 /**
  * The details that an administrator sends with a request, if he can read them. The patient's number belongs to her former
- * institution. @throws ClientError `input-invalid` (`moves-need-vote`)
+ * institution.
+ * @throws ClientError `input-invalid` (`moves-need-vote`)
  */
 export async function profileToSend(
   client: PeopleClient,

@@ -88,8 +88,8 @@ export class People {
   }
 
   /**
-   * The administrators to whom a profile is sealed. @throws ClientError `input-invalid` if `home` is not a
-   * member
+   * The administrators to whom a profile is sealed.
+   * @throws ClientError `input-invalid` if `home` is not a member
    */
   async #administratorsOf(home: Uint8Array, options: CallOptions): Promise<Pick<Person, 'id' | 'keys'>[]> {
     const administrators = await readProfileReaders(this.#connection, home, options);

@@ -57,8 +57,8 @@ export interface Reading extends Completeness {
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
 
 /**
- * Rejects a malformed query, whose empty result would look like proof that no records exist. @throws
- * ClientError
+ * Rejects a malformed query, whose empty result would look like proof that no records exist.
+ * @throws ClientError
  */
 export function checkQuery({
   type,

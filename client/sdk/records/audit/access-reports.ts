@@ -158,8 +158,8 @@ export class AccessReports {
   }
 
   /**
-   * Reports a print. Printing cannot be delayed, so the line is queued before any network request. @throws
-   * ClientError
+   * Reports a print. Printing cannot be delayed, so the line is queued before any network request.
+   * @throws ClientError
    */
   async printed(patient: Uint8Array, records: readonly Uint8Array[], options: CallOptions): Promise<void> {
     if (this.#isOwn(patient)) return;

@@ -40,8 +40,8 @@ export function grantSegmentKeys(
 }
 
 /**
- * Reads the grants of a segment. @throws ClientError `proof-invalid` if an item has the wrong id or its grant
- * is missing
+ * Reads the grants of a segment.
+ * @throws ClientError `proof-invalid` if an item has the wrong id or its grant is missing
  */
 export function grantsOfSegment(get: Get, patient: Uint8Array, { first, ids }: GrantSegment): Grant[] {
   return ids.map((id, i) => {

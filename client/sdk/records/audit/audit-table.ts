@@ -46,7 +46,8 @@ export function auditRange(audit: VerifiedAudit, range: Partial<HeightRange> = {
 }
 
 /**
- * Fills in the missing ends of a range; the default is the whole file. @throws ClientError as `auditRange`
+ * Fills in the missing ends of a range; the default is the whole file.
+ * @throws ClientError as `auditRange`
  */
 export function resolveHeightRange(
   { height }: Pick<VerifiedAudit, 'height'>,

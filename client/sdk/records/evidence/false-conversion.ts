@@ -26,8 +26,8 @@ export interface FalseConversion {
 }
 
 /**
- * Encodes the evidence file for a false conversion. @throws ClientError `proof-invalid` if the answer is not
- * provably false
+ * Encodes the evidence file for a false conversion.
+ * @throws ClientError `proof-invalid` if the answer is not provably false
  */
 export function encodeFalseConversion(
   backend: Backend,

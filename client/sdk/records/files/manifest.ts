@@ -67,8 +67,8 @@ export function fileIdOf(size: number, partBytes: number, digests: readonly Uint
 }
 
 /**
- * Computes the SHA-256 of every part, which identifies the file before it is sealed. @throws ClientError
- * `file-changed`
+ * Computes the SHA-256 of every part, which identifies the file before it is sealed.
+ * @throws ClientError `file-changed`
  */
 export async function digestParts(
   source: FileSource,

@@ -346,8 +346,8 @@ export class FileUploadTask {
   }
 
   /**
-   * Reads a part for sealing, and checks that it is unchanged since it was hashed. @throws ClientError
-   * `file-changed`
+   * Reads a part for sealing, and checks that it is unchanged since it was hashed.
+   * @throws ClientError `file-changed`
    */
   async #readAgain(part: number, digest: Uint8Array): Promise<Uint8Array> {
     await this.#init.gate?.();

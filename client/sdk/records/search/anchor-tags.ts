@@ -34,7 +34,8 @@ export class AnchorTagCache {
   }
 
   /**
-   * Fetches the anchors of all these records; the node cannot omit any. @throws ClientError `proof-invalid`
+   * Fetches the anchors of all these records; the node cannot omit any.
+   * @throws ClientError `proof-invalid`
    */
   async take(
     connection: Connection,

@@ -58,7 +58,8 @@ export async function fetchAnchors(
 export type VerifiedHeadCache = Map<string, Promise<Header>>;
 
 /**
- * Verifies that a transaction is in a certified block, and decodes it. @throws ClientError `proof-invalid`
+ * Verifies that a transaction is in a certified block, and decodes it.
+ * @throws ClientError `proof-invalid`
  */
 export async function verifyLogTransaction(
   { chainId, state }: Connection,

@@ -308,8 +308,8 @@ async function reportFalseConversions(
 }
 
 /**
- * Finds the header, slot and rekey of each hit that is not erased. @throws ClientError `no-access` if one is
- * outside the grant
+ * Finds the header, slot and rekey of each hit that is not erased.
+ * @throws ClientError `no-access` if one is outside the grant
  */
 async function prepareConversionItems(
   connection: Connection,

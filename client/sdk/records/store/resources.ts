@@ -92,8 +92,8 @@ export async function prepareResource(
 }
 
 /**
- * Rejects a misspelt category, whose empty result would look like proof that no records exist. @throws
- * ClientError
+ * Rejects a misspelt category, whose empty result would look like proof that no records exist.
+ * @throws ClientError
  */
 export function checkCategories(categories: readonly string[]): void {
   const isKnown = (name: string): boolean => CATEGORIES.some((known) => known === name) || isLabel(name);

@@ -59,8 +59,8 @@ const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
 };
 
 /**
- * Checks that a renewal keeps the patient's choices and interrupts no emergency. Returns the waiting requests. @throws
- * Refused
+ * Checks that a renewal keeps the patient's choices and interrupts no emergency. Returns the waiting requests.
+ * @throws Refused
  */
 function requireRenewal(run: Run, { patient, threshold, renewsFor }: EmergencyShareBody): Emergency[] {
   const { state, context } = run;
@@ -113,8 +113,8 @@ const allowEmergency: Rule<'emergency.allow'> = (run, { body }) => {
 };
 
 /**
- * The id of what an emergency opens: the patient's emergency access, or else the patient's deposit. @throws
- * Refused
+ * The id of what an emergency opens: the patient's emergency access, or else the patient's deposit.
+ * @throws Refused
  */
 export function accessOf(run: Run, patient: Uint8Array): Uint8Array {
   const access = readCare(run.state.get, patient).emergency ?? sharingOf(run, patient).id;

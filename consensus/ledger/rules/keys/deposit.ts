@@ -19,7 +19,8 @@ const SCALARS = { emergency: 2, recovery: 1 } as const;
 
 /**
  * Stores a deposit with a box for every member of the block's epoch, replacing the previous deposit. Each node checks
- * its own share against the commitments. @throws Refused
+ * its own share against the commitments.
+ * @throws Refused
  */
 export function makeDeposit(run: Run, kind: DepositKind, body: EmergencyShareBody): void {
   const { backend, state, sender, context } = run;

@@ -111,8 +111,8 @@ const finishResharing: Rule<'reshare.finish'> = ({ state, sender, context }, { b
 };
 
 /**
- * Returns the grant or deposit if it is due for re-sharing to the current epoch, which the body must name. @throws
- * Refused
+ * Returns the grant or deposit if it is due for re-sharing to the current epoch, which the body must name.
+ * @throws Refused
  */
 function due(
   { state, context }: Run,

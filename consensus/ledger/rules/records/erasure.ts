@@ -145,7 +145,8 @@ function mayEraseAtOnce(run: Run, record: RecordEntry): boolean {
 
 /**
  * The current holder of the sender's account must have requested the erasure, and its window must have
- * passed. @throws Refused
+ * passed.
+ * @throws Refused
  */
 function requireWaited(run: Run, patient: Uint8Array, covers: (request: ErasureRequest) => boolean): void {
   const { state, sender, context } = run;

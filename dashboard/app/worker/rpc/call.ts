@@ -30,8 +30,8 @@ let worker: Worker | undefined;
 let lastId = 0;
 
 /**
- * Calls the worker, which holds the keys. @throws CallError with user-facing text; `aborted` if `signal`
- * ended it
+ * Calls the worker, which holds the keys.
+ * @throws CallError with user-facing text; `aborted` if `signal` ended it
  */
 export function call<N extends CallName>(
   name: N,

@@ -13,7 +13,10 @@ export function fromSignUnit({ ucum }: VitalSign, value: number, unit: string): 
   return unit === 'mg/dL' ? Math.round(converted) : roundReading(converted);
 }
 
-/** @param code a vital sign's, or the panel's for a blood pressure @param largest in the sign's own unit */
+/**
+ * @param code a vital sign's, or the panel's for a blood pressure
+ * @param largest in the sign's own unit
+ */
 export function displayScale(code: string, largest = 0): DisplayScale {
   const [sign, other] = [vitalSignOf(code) ?? SYSTOLIC, OTHER_UNITS[code]];
   if (other !== undefined && isInOtherUnit(code)) return other;
