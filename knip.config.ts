@@ -13,7 +13,7 @@ export default {
     'dashboard/app/{main.tsx,service-worker.ts,design/index.ts,worker/worker.ts}',
     'scripts/{test.ts,test-reporter.ts,screens.ts,runtime.cjs}',
     'scripts/devnet/{,actor/,hospital/}main.ts',
-    'scripts/mutation/{main,line-coverage,test-interface}.ts',
+    'scripts/mutation/{main,line-coverage,test-interface,guards/main,guards/runner}.ts',
     'tests/bench/**/*.ts',
     'tests/vectors/**/generate.ts',
     'tests/sim/nodes/{player-main,platform/install}.ts',

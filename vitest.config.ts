@@ -48,11 +48,13 @@ const project = (name: string, extra: object = {}) => ({
   },
 });
 
+export const UNIT = project('unit', SHARED);
+
 /** One project for each way of running a file. scripts/test-tiers.ts decides which files a command runs. */
 export default defineConfig({
   test: {
     projects: [
-      project('unit', SHARED),
+      UNIT,
       project('property', SHARED),
       project('pages', {
         include: [VITE],
