@@ -7,7 +7,7 @@ import { accountErasure } from '../state/account-erasure.ts';
 import { actingFor } from '../state/profile.ts';
 import { lastPerson, session } from '../state/session.ts';
 import { standInNotices, watchStandIn } from '../state/stand-in.ts';
-import { call, hasPendingCalls } from '../worker/rpc/call.ts';
+import { call } from '../worker/rpc/call.ts';
 import { t, withDeferredTexts } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
 import { shellDialog } from '../state/shell-dialog.ts';
@@ -30,6 +30,7 @@ import { namePrintedPages } from './print-name.ts';
 import { followClient } from '../state/live.ts';
 import { currentPath } from '../router/location.ts';
 import { loadFastCryptoWhenIdle } from '../state/fast-crypto.ts';
+import { whenIdle } from '../state/when-idle.ts';
 import { watchTasks } from '../state/watch-tasks.ts';
 import { menuOf } from '../router/menu.ts';
 import { timeZoneName } from '../i18n/format.ts';
@@ -37,13 +38,10 @@ import { watchCalendarAndPrinting } from '../i18n/relative-time.ts';
 import { loadOwnUnits } from '../state/remember-units.ts';
 
 /**
- * The menu's counts are deferred until the first page has loaded, for at most this many checks. With 200
- * patients, counting would delay the page by seconds.
+ * The menu's counts are deferred until the first page has loaded. With 200 patients, counting would delay the page by
+ * seconds. It takes several idle checks, because a page is also idle while its scripts load.
  */
-const CHECK_INTERVAL_MS = 250;
-const CHECKS_MAX = 60;
-/** Require several idle checks in a row, because a page is also idle while its scripts load. */
-const QUIET_CHECKS = 3;
+const FIRST_PAGE = { idleChecks: 3, checksMax: 60 };
 /** The pages that show blocks or the node's whole status. */
 const NODE_PAGES: ReadonlySet<string> = new Set(['/network', '/administrator/node']);
 
@@ -88,17 +86,13 @@ export function Shell() {
   useEffect(() => {
     if (person === undefined) return;
     reconnectNetworkEvents();
-    let [checks, quiet] = [0, 0];
     let stopClient: (() => void) | undefined;
-    const timer = setInterval(() => {
-      quiet = hasPendingCalls() ? 0 : quiet + 1;
-      if (quiet < QUIET_CHECKS && ++checks < CHECKS_MAX) return;
-      clearInterval(timer);
+    const cancel = whenIdle(FIRST_PAGE, () => {
       watchTasks();
       stopClient = followClient();
-    }, CHECK_INTERVAL_MS);
+    });
     return () => {
-      clearInterval(timer);
+      cancel();
       stopClient?.();
     };
   }, [person]);
