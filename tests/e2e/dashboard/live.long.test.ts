@@ -34,7 +34,9 @@ it('an idle chart only repeats its check, and changes reach the chart and both h
     });
     page.on('pageerror', (error) => fixture.complaints.push(error.message));
     await signInToHome(page, name, role);
-    await page.getByRole('heading', { name: uiText('news.title') }).waitFor();
+    await page
+      .getByRole('heading', { name: uiText(role === 'doctor' ? 'news.title' : 'news.medicines') })
+      .waitFor();
     return page;
   };
   const [maria, stranger] = [
@@ -52,20 +54,19 @@ it('an idle chart only repeats its check, and changes reach the chart and both h
 
   const doctor = await open(alice, 'alice', 'doctor', 1280);
   await navigateAndWait(doctor, `/doctor/patients/${toHex(patient)}`);
-  // One round lasts from a poll to the next. A change or a task would shorten it, or add requests.
-  const requests: { path: string; atMs: number; bytes: number }[] = [];
-  doctor.on('request', (request) =>
-    requests.push({ path: request.url().split('/api/v1')[1], atMs: Date.now(), bytes: delay.bytes() }),
-  );
   const traffic = startTraffic(stranger);
   onTestFinished(traffic.stop);
+  // One round lasts from a poll to the next. A change or a task would shorten it, or add requests.
+  // The relay marks its ends, because the browser may report a request before or after its bytes have passed.
   const [first, , last] = await vi.waitFor(() => {
-    const round = requests.slice(-3);
-    expect(round.map(({ path }) => path)).toEqual(['/watch', '/state', '/watch']);
+    const round = delay.requests.slice(-3);
+    expect(round.map(({ path }) => path)).toEqual(
+      ['watch', 'state', 'watch'].map((name) => `/api/v1/${name}`),
+    );
     expect(round[2].atMs - round[0].atMs).toBeGreaterThan(0.9 * WATCH_WAIT_MS);
     return round;
   }, ROUNDS_MS);
-  const [bytes, idleMs] = [last.bytes - first.bytes, last.atMs - first.atMs];
+  const [bytes, idleMs] = [last.bytesBefore - first.bytesBefore, last.atMs - first.atMs];
   expect.soft(bytes).toBeLessThan(IDLE_BYTES_MAX);
 
   await traffic.nextBlock();

@@ -10,15 +10,27 @@ import { WAIT_MS } from '../../../tier.ts';
 const ROUND_TRIP_MS = 50;
 const BLOCKS_PER_SECOND = 4;
 
+interface RelayedRequest {
+  path: string;
+  atMs: number;
+  /** All bytes that the relays had received before this request, in both directions. */
+  bytesBefore: number;
+}
+
 /** Puts a delaying relay in front of each node. Pass `resolve` to `launchChromium`. */
 export async function startDelay(
   plan: DevnetPlan,
-): Promise<{ resolve: string; bytes(): number; stop(): void }> {
+): Promise<{ resolve: string; requests: readonly RelayedRequest[]; bytes(): number; stop(): void }> {
+  const requests: RelayedRequest[] = [];
   let bytes = 0;
   const relays = await Promise.all(
     plan.nodes.map(async ({ name, apiPort }) => {
       const server = createServer({ noDelay: true }, (browser) => {
         const node = connect({ host: '127.0.0.1', port: apiPort, noDelay: true });
+        browser.on('data', (chunk: Buffer) => {
+          const path = /^[A-Z]+ (\S+) HTTP\/1\.1\r\n/.exec(chunk.toString('latin1'))?.[1];
+          if (path !== undefined) requests.push({ path, atMs: Date.now(), bytesBefore: bytes });
+        });
         for (const socket of [browser, node]) socket.on('data', ({ length }) => (bytes += length));
         forward(browser, node);
         forward(node, browser);
@@ -29,6 +41,7 @@ export async function startDelay(
   );
   return {
     resolve: relays.map(({ rule }) => rule).join(),
+    requests,
     bytes: () => bytes,
     stop: () => relays.forEach(({ server }) => server.close()),
   };
