@@ -68,6 +68,14 @@ describe('import boundaries', () => {
     expect(cycleWith("import type { A } from './a.ts';")).toEqual([]);
   });
 
+  it('finds no cycle among the table reader and the earlier conversions, not even of types', () => {
+    const paths = sources.filter((path) => /\/import\/(?:table|earlier-conversions)\//.test(path));
+    expect(paths).toContain('client/clinical/import/table/table-reader.ts');
+    expect(findImportCycle(paths, read, { withTypes: true })).toEqual([]);
+    const ownTypes = (): string => "import type { A } from './a.ts';";
+    expect(findImportCycle(['a.ts'], ownTypes, { withTypes: true })).toEqual(['a.ts', 'a.ts']);
+  });
+
   it('every file of the SDK and of the clinical formats belongs to a layer', () => {
     expect(sources.filter((path) => layerOf(path) < 0)).toEqual([]);
     expect(layerOf('client/sdk/new-feature/a.ts')).toBe(-1);

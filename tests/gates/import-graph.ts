@@ -250,14 +250,18 @@ export function reachableModules(
   return { files, packages };
 }
 
-/** A chain of run-time imports, static or dynamic, that leads back to its first file. Empty if there is none. */
-export function findImportCycle(paths: readonly string[], read: (path: string) => string): string[] {
+/** A chain of imports, static or dynamic, that leads back to its first file. Empty if there is none. */
+export function findImportCycle(
+  paths: readonly string[],
+  read: (path: string) => string,
+  { withTypes = false } = {},
+): string[] {
   const unchecked = new Set(paths);
   const visit = (path: string, chain: readonly string[]): string[] => {
     if (chain.includes(path)) return [...chain.slice(chain.indexOf(path)), path];
     if (!unchecked.delete(path)) return [];
     for (const { specifier, typeOnly } of parseImports(read(path))) {
-      const target = typeOnly ? undefined : resolveImport(path, specifier);
+      const target = typeOnly && !withTypes ? undefined : resolveImport(path, specifier);
       const cycle = target === undefined ? [] : visit(target, [...chain, path]);
       if (cycle.length > 0) return cycle;
     }

@@ -5,7 +5,7 @@
 import { at, codingsOf, objectsOf } from '../../resource.ts';
 import { measure, measureBloodPressure } from '../../fhir/measure.ts';
 import { vitalSignOf } from '../../codes/vital-sign-codes.ts';
-import { withForm } from '../earlier-conversions/misread-context.ts';
+import { withForm } from '../earlier-conversions/earlier-forms.ts';
 import { WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
 import { observationItem } from '../observation-item.ts';
 import { readAppEntry, type AppReading, type AppUpload } from './app-upload.ts';

@@ -10,7 +10,7 @@ import type { TableLayout, ValueColumn } from '../table/layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import type { TimeCell } from '../table/parse-time.ts';
 import { RowTimeReader, type RowTime } from '../table/row-time.ts';
-import type { TableImportOptions } from '../table/table-reader.ts';
+import type { TableImportOptions } from '../table/table-options.ts';
 import { TableRow } from '../table/table-row.ts';
 import type { TimeGroup } from '../table/time-columns.ts';
 import { ValueReader } from '../table/value-reader.ts';

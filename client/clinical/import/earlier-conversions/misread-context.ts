@@ -4,15 +4,15 @@
  * unit to every test, and dropped the critical flag of a glucose and a comparator in its own column. They gave a flag
  * under "Status" to every date of its row, and did not read a list of flags.
  */
-import { equalBytes } from '#crypto';
 import { namesBlood } from '../../laboratory/analytes.ts';
 import { OTHER_SPECIMEN } from '../../laboratory/specimen-names.ts';
 import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import type { TableLayout, ValueColumn } from '../table/layout.ts';
 import { CONTEXT_RULES, type ContextRules } from '../table/row-context.ts';
-import type { TableImportOptions } from '../table/table-reader.ts';
+import type { TableImportOptions } from '../table/table-options.ts';
 import { LIST_CELL, TableRow } from '../table/table-row.ts';
 import { ValueReader, type ReadValue } from '../table/value-reader.ts';
+import { withForm } from './earlier-forms.ts';
 
 const MENTION =
   /\b(urin\w*|csf|cerebrospinal|liquor|pleura\w*|ascit\w*|peritone\w*|synovial|dialysate|drain|fluid|stool|sweat|saliva|arterial|cord)\b/i;
@@ -79,13 +79,4 @@ export class MisreadContext {
       return value.items.map((item) => stored.reduce(withForm, item));
     });
   }
-}
-
-export function withForm(item: ParsedItem, stored: ParsedItem): ParsedItem {
-  if (item.kind !== 'record' || stored.kind !== 'record') return item;
-  const known = item.earlierForms ?? [];
-  const added = [stored.bytes, ...(stored.earlierForms ?? [])].filter(
-    (form) => ![item.bytes, ...known].some((one) => equalBytes(one, form)),
-  );
-  return added.length === 0 ? item : { ...item, earlierForms: [...known, ...added] };
 }

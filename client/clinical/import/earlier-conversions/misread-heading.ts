@@ -6,7 +6,7 @@ import { digest64, DigestSet } from '../../identity/digest-set.ts';
 import type { ParsedItem } from '../import-item.ts';
 import type { RowReader } from '../table/row-reader.ts';
 import type { SourceRow } from '../table/table-row.ts';
-import { withForm } from './misread-context.ts';
+import { withForm } from './earlier-forms.ts';
 
 export class MisreadHeading {
   readonly #rows: RowReader;

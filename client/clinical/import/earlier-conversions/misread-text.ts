@@ -10,7 +10,7 @@ import { normalizeHeading, parseHeading } from '../table/column-heading.ts';
 import { isAddedTimeHeading } from '../table/column-names.ts';
 import { parseTimeCell } from '../table/parse-time.ts';
 import type { SourceRow } from '../table/table-row.ts';
-import { withForm } from './misread-context.ts';
+import { withForm } from './earlier-forms.ts';
 
 /** Takes the rows of a table one by one, as `TableReader` does. */
 export interface RowSink {

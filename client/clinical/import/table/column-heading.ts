@@ -213,3 +213,11 @@ export function parseMeridiem(text: string): Meridiem | undefined {
   if (isAm !== isPm) return isAm ? 'am' : 'pm';
   return words.some(isEvening) ? 'evening' : undefined;
 }
+
+/**
+ * Whether a table's name marks it as goals or examples: "Goals" and "Example 1", but not "Weight and goal".
+ */
+export function isPlanned(name: string): boolean {
+  const words = normalizeHeading(name).split(' ');
+  return words.some(isPlannedWord) && words.every((word) => isPlannedWord(word) || isNeutralWord(word));
+}

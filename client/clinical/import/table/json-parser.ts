@@ -13,7 +13,8 @@ import { isVitalRole, namesOtherEvent } from './column-names.ts';
 import { ownerIn, saysNothing } from './json-owner.ts';
 import { isPlannedWord } from './qualifiers.ts';
 import { isUnreadable, readParts, type TablePart } from './table-parts.ts';
-import { COLUMNS_MAX, type TableImportOptions } from './table-reader.ts';
+import type { TableImportOptions } from './table-options.ts';
+import { COLUMNS_MAX } from './table-reader.ts';
 import { LIST_CELL, type SourceRow } from './table-row.ts';
 
 /** Maximum depth searched for lists and values. Anything deeper in a row is reported as one cell. */

@@ -1,9 +1,7 @@
 /** Tells the kinds of row in a table apart. These tests have no state. */
-import { normalizeHeading } from './column-heading.ts';
 import { hasNamedRows, hasTime, type ImportColumn } from './header-row.ts';
 import { parseTimeCell } from './parse-time.ts';
-import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
-import type { TableHeader } from './row-reader.ts';
+import type { TableHeader } from './table-header.ts';
 import type { TableSection } from './section.ts';
 import { plainText, type SourceRow } from './table-row.ts';
 import { filledCells } from './title-lines.ts';
@@ -35,14 +33,6 @@ export const isDatedUnder = ({ columns }: TableHeader, { fields }: SourceRow): b
 export function isCaption(row: SourceRow): boolean {
   const [text = '', other] = filledCells(row);
   return other === undefined && /^\D+$/.test(text) && plainText(row.fields?.[0] ?? '') === text;
-}
-
-/**
- * Whether a table's name marks it as goals or examples: "Goals" and "Example 1", but not "Weight and goal".
- */
-export function isPlanned(name: string): boolean {
-  const words = normalizeHeading(name).split(' ');
-  return words.some(isPlannedWord) && words.every((word) => isPlannedWord(word) || isNeutralWord(word));
 }
 
 /** Tells a row such as ",Potassium,4.1" from a heading row whose date column has no name. */

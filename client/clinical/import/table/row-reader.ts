@@ -8,7 +8,6 @@ import { inferTableLayout, withPanel, type TableLayout, type ValueColumn } from 
 import { likelyContent } from './likely-columns.ts';
 import { MisdatedRows } from '../earlier-conversions/misdated-rows.ts';
 import { MisreadContext } from '../earlier-conversions/misread-context.ts';
-import type { TimeCell } from './parse-time.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isPlannedWord } from './qualifiers.ts';
 import { RepeatedHour, type TimedRow } from './repeated-hour.ts';
@@ -23,7 +22,8 @@ import {
 } from './serial-date.ts';
 import { shiftedRowTest, splitNumberSearch } from './shifted-row.ts';
 import { personColumns, personIn, statedPersonReader, TablePeople } from './table-people.ts';
-import type { TableImportOptions } from './table-reader.ts';
+import type { TableHeader } from './table-header.ts';
+import type { TableImportOptions } from './table-options.ts';
 import { plainText, TableRow, type SourceRow } from './table-row.ts';
 import type { SampleRows, TimeGroup } from './time-columns.ts';
 import { columnOfBodies, possibleNames } from './unnamed-people.ts';
@@ -34,17 +34,6 @@ const NO = /^(?:0|no|false|nein|non|nee|off)$/i;
 const METER_CHECK = /^(?:qc|(?:quality )?control(?: test)?)$/i;
 const NOT_MEASURED =
   /^(?:cancell?ed(?: by .*| ?[-:(].*)?|deleted|(?:entered.)?in.error|rejected|invalid|storniert|control solution|kontrolllösung)$/i;
-
-export interface TableHeader {
-  readonly line: number;
-  readonly columns: readonly ImportColumn[];
-  /** The date of a table that has none in its rows: from its title, or the name of its file. */
-  readonly day?: TimeCell | undefined;
-  /** The text of the single-cell row above the heading. */
-  readonly caption?: string | undefined;
-  /** The conventions of the whole report, if this heading is that of one panel. */
-  readonly report?: TableLayout;
-}
 
 /** Returns the reason why an unparsed column is skipped. */
 export function unreadColumn(

@@ -6,8 +6,9 @@ import { parseHeading } from './column-heading.ts';
 import { hasNamedRows, hasTime, type ImportColumn } from './header-row.ts';
 import { isResultCell } from './laboratory-result.ts';
 import { parseTimeCell } from './parse-time.ts';
-import { RowReader, type TableHeader } from './row-reader.ts';
-import type { TableImportOptions } from './table-reader.ts';
+import { RowReader } from './row-reader.ts';
+import type { TableHeader } from './table-header.ts';
+import type { TableImportOptions } from './table-options.ts';
 import type { SourceRow } from './table-row.ts';
 
 /** Rows sampled before reading, to infer the date order, the decimal separator and the units. */

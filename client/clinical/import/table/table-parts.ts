@@ -5,8 +5,9 @@ import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import { normalizeHeading } from './column-heading.ts';
 import { isMonthName } from './parse-time.ts';
 import { kindOfName, TablePeople } from './table-people.ts';
-import { isPlanned } from './row-kinds.ts';
-import { TableReader, type TableImportOptions } from './table-reader.ts';
+import { isPlanned } from './column-heading.ts';
+import type { TableImportOptions } from './table-options.ts';
+import { TableReader } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
 import type { TableSurvey } from './table-survey.ts';
 

@@ -6,8 +6,9 @@ import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { RecordsError } from '../../records-error.ts';
 import { WithFoldedText, type RowSink } from '../earlier-conversions/misread-text.ts';
-import { WarningCounter, type ImportAnswers, type ImportOptions, type ParsedItem } from '../import-item.ts';
-import { statedPerson, type StatedPerson } from '../stated-person.ts';
+import { WarningCounter, type ParsedItem } from '../import-item.ts';
+import { statedPerson } from '../stated-person.ts';
+import { isPlanned } from './column-heading.ts';
 import { isVitalRole } from './column-names.ts';
 import {
   hasMeasure,
@@ -25,14 +26,14 @@ import {
   innerHeadingKind,
   isCaption,
   isDatedUnder,
-  isPlanned,
   isReport,
   isUndatedResult,
   looksLikeData,
 } from './row-kinds.ts';
-import { unreadColumn, type TableHeader } from './row-reader.ts';
+import { unreadColumn } from './row-reader.ts';
 import { isUnitRow, TableSection } from './section.ts';
-import type { StepSourceByDay } from './step-deduplication.ts';
+import type { TableHeader } from './table-header.ts';
+import type { TableImportOptions } from './table-options.ts';
 import { TablePeople, tellsPeopleApart } from './table-people.ts';
 import { plainText, type SourceRow } from './table-row.ts';
 import { TableSurvey } from './table-survey.ts';
@@ -40,30 +41,6 @@ import { captionIn, dateInTitles, filledCells, labelsIn, titleParts } from './ti
 import { TitledDay } from './titled-day.ts';
 import { TitledPerson } from './titled-person.ts';
 import { specimenIn, TitledSpecimen } from './titled-specimen.ts';
-
-export type TableImportOptions = ImportOptions &
-  ImportAnswers & {
-    readonly subject: string;
-    /** The file name. */
-    readonly name?: string;
-    /** The name of the sheet or list. */
-    readonly part?: string;
-    /** Omitted for delimited text. */
-    readonly source?: 'workbook' | 'json';
-    /** The separator of delimited text. @internal */
-    readonly separator?: string;
-    readonly nowMs?: number;
-    /** Shared by all files that are imported together. */
-    readonly stepDays?: StepSourceByDay;
-    /** Shared by the tables of one file. @internal */
-    readonly tablePeople?: TablePeople;
-    /** The findings of the first pass over this table. @internal */
-    readonly survey?: TableSurvey | undefined;
-    /** The details on the workbook's cover sheet. @internal */
-    readonly cover?: StatedPerson | undefined;
-    /** See `TableHints`. @internal */
-    readonly isEarlierReading?: boolean;
-  };
 
 /** The first heading row must be among this many rows. */
 export const TITLE_ROWS_MAX = 100;

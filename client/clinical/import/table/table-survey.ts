@@ -2,7 +2,7 @@
 import type { StatedPerson } from '../stated-person.ts';
 import { mayBeMisread } from '../earlier-conversions/misread-text.ts';
 import { inferDateOrder, parseTimeCell, type DateOrder } from './parse-time.ts';
-import type { TableHeader } from './row-reader.ts';
+import type { TableHeader } from './table-header.ts';
 import { plainText, type SourceRow } from './table-row.ts';
 
 /** The start of a date such as 13/03/2026, whose order may be open. */

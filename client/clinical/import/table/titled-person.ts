@@ -2,14 +2,13 @@
 import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { WarningCounter } from '../import-item.ts';
 import type { StatedPerson } from '../stated-person.ts';
-import { normalizeHeading } from './column-heading.ts';
+import { isPlanned, normalizeHeading } from './column-heading.ts';
 import { isVitalRole } from './column-names.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { isNeutralWord } from './qualifiers.ts';
-import { isPlanned } from './row-kinds.ts';
-import type { TableHeader } from './row-reader.ts';
+import type { TableHeader } from './table-header.ts';
 import { kindOfName, namesPeople, type TablePeople } from './table-people.ts';
-import type { TableImportOptions } from './table-reader.ts';
+import type { TableImportOptions } from './table-options.ts';
 import { plainText, type SourceRow } from './table-row.ts';
 import { birthInTitle, nameInTitle, peopleInTitle } from './title-lines.ts';
 

@@ -54,7 +54,7 @@ import {
   type ContextRules,
   type RowContext,
 } from './row-context.ts';
-import type { TableImportOptions } from './table-reader.ts';
+import type { TableImportOptions } from './table-options.ts';
 import { LIST_CELL, TableRow, withNumbersAsWritten } from './table-row.ts';
 
 const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;

@@ -1,0 +1,29 @@
+import type { ImportAnswers, ImportOptions } from '../import-item.ts';
+import type { StatedPerson } from '../stated-person.ts';
+import type { StepSourceByDay } from './step-deduplication.ts';
+import type { TablePeople } from './table-people.ts';
+import type { TableSurvey } from './table-survey.ts';
+
+export type TableImportOptions = ImportOptions &
+  ImportAnswers & {
+    readonly subject: string;
+    /** The file name. */
+    readonly name?: string;
+    /** The name of the sheet or list. */
+    readonly part?: string;
+    /** Omitted for delimited text. */
+    readonly source?: 'workbook' | 'json';
+    /** The separator of delimited text. @internal */
+    readonly separator?: string;
+    readonly nowMs?: number;
+    /** Shared by all files that are imported together. */
+    readonly stepDays?: StepSourceByDay;
+    /** Shared by the tables of one file. @internal */
+    readonly tablePeople?: TablePeople;
+    /** The findings of the first pass over this table. @internal */
+    readonly survey?: TableSurvey | undefined;
+    /** The details on the workbook's cover sheet. @internal */
+    readonly cover?: StatedPerson | undefined;
+    /** See `TableHints`. @internal */
+    readonly isEarlierReading?: boolean;
+  };
