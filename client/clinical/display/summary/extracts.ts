@@ -1,4 +1,9 @@
-/** Decides which extracts a record needs, so that a colleague reads from them what the patient reads from her documents. */
+/**
+ * Decides which extracts a record needs, so that a colleague reads from them what the patient reads from her documents.
+ *
+ * An extract repeats one section of one document, such as a letter's allergies, for shares that lack the document. A
+ * notice is an extract without text, which says only that documents have more.
+ */
 import { isMedicationConfirmation } from '../../category.ts';
 import { escapeMarkup } from '../../escape-markup.ts';
 import {
@@ -18,7 +23,7 @@ import { renderPhrase, type Phrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import { documentSections, isDocument, xmlOriginalsOf, type DocumentSection } from './document-sections.ts';
 import { comparable, DAY_LENGTH, entryTimeMs, newestFirst, type Entry } from './entry.ts';
-import { buildGroups, isUnread, RECENT_MS, type KeyInformationGroup } from './key-information.ts';
+import { buildGroups, isUnread, RECENT_MS, type KeyInformationGroup, type Quote } from './key-information.ts';
 import { sectionsOf } from './lines.ts';
 import { hasStatus } from './quote-rows.ts';
 import { mayBeOtherPatient, OTHER_PATIENT_TAG } from '../../identity/undone-merge.ts';
@@ -44,6 +49,13 @@ interface Part {
   readonly emptyReason?: 'nilknown' | 'unavailable' | undefined;
 }
 
+/** A picture, such as `image/jpeg`. `image/tiff` is usually a faxed letter. */
+const PICTURE_TYPE = /^image\/(?!tif)/i;
+/** Up to three words that name a service: the "HIV " of "HIV clinic medications". */
+const SERVICE_NAME = /^(?:[\p{L}-]+ ){1,3}(?=(?:clinic|service|department|unit|ward) \p{L})/iu;
+/** Shows that such words qualify the items, as in "Started by clinic staff". */
+const PREPOSITION = /\b(at|by|from|in|for)\b/i;
+
 /**
  * Plans an extract of each document that the key information quotes, and a notice for each section of which
  * documents say more. Problem lists only get the notice: an old letter's diagnoses are its history.
@@ -55,54 +67,76 @@ export function planExtracts(
   delegates: readonly string[] = [],
 ): Extract[] {
   const context = withoutReasons(whole);
-  const documents = context.resources.filter((one) => isDocument(one) && !isMedicationConfirmation(one));
-  if (documents.length === 0) return [];
-  const entries = documents
+  const documents = context.resources
+    .filter((resource) => isDocument(resource) && !isMedicationConfirmation(resource))
     .map((resource) => ({ resource, display: displayResource(resource, context) }))
     .toSorted(newestFirst);
-  const all = buildGroups(context);
+  if (documents.length === 0) return [];
+  const resources = documents.map(({ resource }) => resource);
+  const allGroups = buildGroups(context);
   return EXTRACT_SECTIONS.flatMap((section) => {
-    const isHidden = (one: Resource): boolean =>
-      [...sourcesOf(one, section, context), ...entriesOf(one, section, context)].some(isWithheld);
-    const hidden = new Set(documents.filter(isHidden));
+    const hasWithheldContent = (document: Resource): boolean =>
+      [...sourcesOf(document, section, context), ...entriesOf(document, section, context)].some(isWithheld);
+    const hidden = new Set(resources.filter(hasWithheldContent));
     // Equal texts are quoted once, so a withheld letter must make way for an older one that says the same.
-    const resources = context.resources.filter((one) => !hidden.has(one));
-    const shared = groupsOf(section, hidden.size === 0 ? all : buildGroups({ ...context, resources }));
-    const current = section === 'drugs' ? withoutSupersededLists(entries, context) : entries;
-    const extracts = section === 'conditions' ? [] : extractsOf(section, current, shared, context);
-    const texts = new Set(extracts.flatMap(({ parts }) => parts.map(({ text }) => comparable(text))));
-    const untold = new Set(
-      groupsOf(section, all).flatMap(({ quotes, omitted }) =>
-        [
-          ...quotes.filter(
-            ({ kind, text, rest }) => kind !== 'note' && rest !== '' && !texts.has(comparable(text)),
-          ),
-          // A notice that came with an imported export is passed on.
-          ...omitted.filter((one) => isUnread(one) || one.reason === 'not-shared'),
-        ].map(({ resource }) => resource),
-      ),
-    );
-    // A reader who has the notice's document ignores the notice, so name the one that the fewest shares open.
-    const candidates = entries.map(({ resource }) => resource).filter((one) => untold.has(one));
-    const noticed = candidates.findLast(isWithheld) ?? candidates.at(-1);
-    if (noticed === undefined) return extracts;
-    const isOfPictures = candidates.every((one) => isPicture(one) && !isWithheld(one));
-    const notice: Extract = { section, sources: [noticed], parts: [], ...(isOfPictures && { isOfPictures }) };
-    // A treating colleague has his own notes, even if he has no other document.
-    const writer = authorshipOf(noticed)?.writer ?? '';
-    const other =
-      delegates.includes(writer) && !isWithheld(noticed)
-        ? candidates.findLast((one) => authorshipOf(one)?.writer !== writer)
-        : undefined;
-    return [...extracts, notice, ...(other ? [{ ...notice, sources: [other], isForWriter: true }] : [])];
+    const sharedGroups = hidden.size === 0 ? allGroups : buildGroups(without(hidden, context));
+    const current = section === 'drugs' ? withoutSupersededLists(documents, context) : documents;
+    const extracts =
+      section === 'conditions' ? [] : extractsOf(section, current, groupsOf(section, sharedGroups), context);
+    const unquoted = unquotedSources(groupsOf(section, allGroups), extracts);
+    const needingNotice = resources.filter((document) => unquoted.has(document));
+    return [...extracts, ...noticesOf(section, needingNotice, isWithheld, delegates)];
   });
 }
+
+/** The resources that say more in these groups than the extracts repeat, or that may do so. */
+function unquotedSources(
+  groups: readonly KeyInformationGroup[],
+  extracts: readonly Extract[],
+): Set<Resource | undefined> {
+  const repeated = new Set(extracts.flatMap(({ parts }) => parts.map(({ text }) => comparable(text))));
+  const saysMore = ({ kind, text, rest }: Quote): boolean =>
+    kind !== 'note' && rest !== '' && !repeated.has(comparable(text));
+  const entries = groups.flatMap(({ quotes, omitted }) => [
+    ...quotes.filter(saysMore),
+    // A notice that came with an imported export is passed on.
+    ...omitted.filter((omission) => isUnread(omission) || omission.reason === 'not-shared'),
+  ]);
+  return new Set(entries.map(({ resource }) => resource));
+}
+
+/**
+ * A section's notice. A reader who has the notice's document ignores the notice, so it names the document that the
+ * fewest shares open: the oldest withheld one, or else the oldest.
+ * @param documents those that say more than the extracts, newest first
+ */
+function noticesOf(
+  section: ExtractSection,
+  documents: readonly Resource[],
+  isWithheld: (resource: Resource) => boolean,
+  delegates: readonly string[],
+): Extract[] {
+  const source = documents.findLast(isWithheld) ?? documents.at(-1);
+  if (source === undefined) return [];
+  const isOfPictures = documents.every((document) => isPicture(document) && !isWithheld(document));
+  const notice: Extract = { section, sources: [source], parts: [], ...(isOfPictures && { isOfPictures }) };
+  // A treating colleague has his own notes, even if he has no other document. He needs a notice of somebody else's.
+  const writer = authorshipOf(source)?.writer ?? '';
+  if (!delegates.includes(writer) || isWithheld(source)) return [notice];
+  const byOtherWriter = documents.findLast((document) => authorshipOf(document)?.writer !== writer);
+  return byOtherWriter ? [notice, { ...notice, sources: [byOtherWriter], isForWriter: true }] : [notice];
+}
+
+const without = (hidden: ReadonlySet<Resource>, context: RecordContext): RecordContext => ({
+  ...context,
+  resources: context.resources.filter((resource) => !hidden.has(resource)),
+});
 
 /** The diagnosis behind a quoted medicine has a record of its own, which the extract's readers may not have. */
 const withoutReasons = (context: RecordContext): RecordContext => ({
   ...context,
   resolve: (reference, from) =>
-    objectsOf(from?.['reasonReference']).some((one) => one === reference)
+    objectsOf(from?.['reasonReference']).some((reason) => reason === reference)
       ? undefined
       : context.resolve(reference, from),
 });
@@ -131,13 +165,13 @@ export function extractResource(
   };
 }
 
-/** A TIFF file is usually a faxed letter, and a title such as "Allergy card" says what a picture shows. */
+/** Whether a document has only pictures, and no title such as "Allergy card" that says what they show. */
 function isPicture({ content, description, type }: Resource): boolean {
   const files = objectsOf(content).flatMap(({ attachment }) => objectsOf(attachment));
   const titles = [description, at(type, 'text'), ...files.map(({ title }) => title)];
   return (
     files.length > 0 &&
-    files.every(({ contentType }) => /^image\/(?!tif)/i.test(textOf(contentType) ?? '')) &&
+    files.every(({ contentType }) => PICTURE_TYPE.test(textOf(contentType) ?? '')) &&
     !titles.some((title) => ALLERGY_NAME.test(textOf(title) ?? ''))
   );
 }
@@ -148,6 +182,7 @@ const groupsOf = (section: ExtractSection, groups: readonly KeyInformationGroup[
 const partsOf = (document: Resource, section: ExtractSection, context: RecordContext): DocumentSection[] =>
   documentSections(document, context)?.filter((part) => part.section === section) ?? [];
 
+/** A document, its XML originals, and the resources that it lists in this section. */
 const sourcesOf = (document: Resource, section: ExtractSection, context: RecordContext): Resource[] => [
   document,
   ...xmlOriginalsOf(document).flatMap((url) => context.resolve(url, document) ?? []),
@@ -164,24 +199,35 @@ const entriesOf = (document: Resource, section: ExtractSection, context: RecordC
  * Drops the medication lists that are over a year old and have a successor. Newer ones all stay, because a
  * specialist's letter may list only that specialist's medicines.
  */
-function withoutSupersededLists(newest: readonly Entry[], context: RecordContext): Entry[] {
-  const last = newest.find(
-    ({ resource, display: { standing, about } }) =>
-      standing === 'current' &&
-      about === null &&
-      !mayBeOtherPatient(resource) &&
-      (entriesOf(resource, 'drugs', context).length > 0 ||
-        partsOf(resource, 'drugs', context).some(
-          (part) => part.kind === 'text' || (part.kind === 'absence' && part.absence.kind === 'none'),
-        )),
+function withoutSupersededLists(documents: readonly Entry[], context: RecordContext): Entry[] {
+  const newestList = documents.find(
+    (document) => appliesToPatient(document) && listsMedicines(document.resource, context),
   );
-  const fromMs = Math.min((last && entryTimeMs(last)) ?? -Infinity, context.nowMs - RECENT_MS);
-  return newest.filter((entry) => (entryTimeMs(entry) ?? fromMs) >= fromMs);
+  const fromMs = Math.min((newestList && entryTimeMs(newestList)) ?? -Infinity, context.nowMs - RECENT_MS);
+  return documents.filter((document) => (entryTimeMs(document) ?? fromMs) >= fromMs);
 }
 
+/** Whether a document is in force, and is about the patient herself. */
+const appliesToPatient = ({ resource, display: { standing, about } }: Entry): boolean =>
+  standing === 'current' && about === null && !mayBeOtherPatient(resource);
+
+/** Whether a document names medicines, or says that there are none. */
+const listsMedicines = (document: Resource, context: RecordContext): boolean =>
+  entriesOf(document, 'drugs', context).length > 0 ||
+  partsOf(document, 'drugs', context).some((part) => part.kind === 'text' || isDenial(part));
+
+/** Whether a part says that its section is empty, as "No known allergies" does. */
+const isDenial = (part: DocumentSection): part is DocumentSection & { kind: 'absence' } =>
+  part.kind === 'absence' && part.absence.kind === 'none';
+
+/**
+ * An extract for each document that these groups quote, or from which they take a denial. Only the newest document
+ * repeats each denial.
+ * @param documents newest first
+ */
 function extractsOf(
   section: ExtractSection,
-  newest: readonly Entry[],
+  documents: readonly Entry[],
   groups: readonly KeyInformationGroup[],
   context: RecordContext,
 ): Extract[] {
@@ -189,37 +235,42 @@ function extractsOf(
     groups.flatMap((group) => group.quotes).filter(({ kind }) => kind !== 'count'),
     ({ resource }) => resource,
   );
-  const denying = new Set(groups.flatMap(({ absence }) => absence?.resources ?? []));
-  const denied = new Set<string>();
-  return newest.flatMap(({ resource, display: { time } }) => {
-    let date = (time?.start ?? time?.end)?.slice(0, DAY_LENGTH);
-    const told = (title: Phrase): Phrase =>
-      resource.resourceType === 'List' ? withoutService(title) : title;
-    const parts = (quotes.get(resource) ?? []).map(({ title, text, kind }): Part => ({
-      title: title && told(title),
-      text,
-      emptyReason: kind === 'note' ? 'unavailable' : undefined,
-    }));
-    for (const part of denying.has(resource) ? partsOf(resource, section, context) : []) {
-      if (part.kind !== 'absence' || part.absence.kind !== 'none') continue;
-      const { text } = part.absence;
-      if (denied.has(comparable(text))) continue;
-      denied.add(comparable(text));
-      parts.push({ text: told(text), emptyReason: 'nilknown' });
-      if (part.asOf !== undefined) date = inEnglish(part.asOf) || undefined;
+  const denyingDocuments = new Set(groups.flatMap(({ absence }) => absence?.resources ?? []));
+  const seenDenials = new Set<string>();
+  const extracts: Extract[] = [];
+  for (const { resource, display } of documents) {
+    let date = (display.time?.start ?? display.time?.end)?.slice(0, DAY_LENGTH);
+    const parts = (quotes.get(resource) ?? []).map(quotedPart);
+    const denials = denyingDocuments.has(resource)
+      ? partsOf(resource, section, context).filter(isDenial)
+      : [];
+    for (const { absence, asOf } of denials) {
+      if (seenDenials.has(comparable(absence.text))) continue;
+      seenDenials.add(comparable(absence.text));
+      parts.push({ text: withoutServiceName(absence.text, resource), emptyReason: 'nilknown' });
+      if (asOf !== undefined) date = inEnglish(asOf) || undefined;
     }
-    return parts.length === 0 ? [] : { section, sources: sourcesOf(resource, section, context), date, parts };
-  });
+    if (parts.length > 0)
+      extracts.push({ section, sources: sourcesOf(resource, section, context), date, parts });
+  }
+  return extracts;
 }
+
+const quotedPart = ({ resource, title, text, kind }: Quote): Part => ({
+  title: title && withoutServiceName(title, resource),
+  text,
+  emptyReason: kind === 'note' ? 'unavailable' : undefined,
+});
 
 const inEnglish = (phrase: Phrase): string => renderPhrase(phrase, ENGLISH_DISPLAY_MESSAGES);
 
 /** Turns a List's "HIV clinic medications" into "clinic medications". The rest of a title may qualify its items. */
-const withoutService = (title: Phrase): string =>
-  inEnglish(title).replace(
-    /^(?:[\p{L}-]+ ){1,3}(?=(?:clinic|service|department|unit|ward) \p{L})/iu,
-    (name) => (hasStatus(name) || /\b(at|by|from|in|for)\b/i.test(name) ? name : ''),
+function withoutServiceName(title: Phrase, document: Resource): Phrase {
+  if (document.resourceType !== 'List') return title;
+  return inEnglish(title).replace(SERVICE_NAME, (words) =>
+    hasStatus(words) || PREPOSITION.test(words) ? words : '',
   );
+}
 
 const reasonConcept = (code: string): JsonObject => ({
   coding: [{ system: 'http://terminology.hl7.org/CodeSystem/list-empty-reason', code }],
