@@ -1,6 +1,9 @@
 /**
  * Keeps a client usable across a restart by agreement. Any cache may hold keys, counters or logs of abandoned blocks, so
  * none is repaired: the client's core is replaced as a whole, and the old one refuses all further work.
+ *
+ * A core is one connection with all that is built on it. The application holds the lasting client, which passes each
+ * call to the current core.
  */
 import { ClientError } from '#node/api';
 import type { Connection } from '../../network/connection.ts';

@@ -24,7 +24,7 @@ import {
 } from '../../records/store/versions.ts';
 import { openingGaps } from './gaps.ts';
 
-/** The categories to which `includeCurrent` applies. */
+/** The categories whose entries still apply after their month, and to which `includeCurrent` therefore applies. */
 export const LASTING_CATEGORIES = [...LIST_CATEGORIES, 'immunization'];
 
 export interface CurrentEntries {

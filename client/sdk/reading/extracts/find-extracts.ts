@@ -69,7 +69,7 @@ export async function withSources(
 }
 
 /** Whether a record whose content the extract repeats was erased. Its later versions do not count. */
-export const isOrphan = ({ sources }: StoredExtract): boolean =>
+export const hasErasedSource = ({ sources }: StoredExtract): boolean =>
   sources.some(
     ({ id, erasedHeight }) =>
       erasedHeight !== null && !sources.some(({ amendedBy }) => amendedBy && equalBytes(amendedBy, id)),
@@ -80,7 +80,7 @@ export function isOutdated(extract: StoredExtract): boolean {
   const ids = new Set(extract.sources.map(({ id }) => toHex(id)));
   return (
     ids.size === 0 ||
-    isOrphan(extract) ||
+    hasErasedSource(extract) ||
     extract.sources.some(({ amendedBy }) => amendedBy !== null && !ids.has(toHex(amendedBy)))
   );
 }

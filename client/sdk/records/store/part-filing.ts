@@ -1,4 +1,8 @@
-/** Files each Binary and Medication of an upload with the entries that refer to it. */
+/**
+ * Files each part of an upload, a Binary or a Medication, with the entries that refer to it. An entry or a part that
+ * cannot be filed with the other is marked as loose, so that running shares are repaired. An orphan is a loose part to
+ * which no entry refers yet.
+ */
 import { isPart, partFinder, partReferencesOf, type Resource } from '#client/clinical';
 import {
   distinct,

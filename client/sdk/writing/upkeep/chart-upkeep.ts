@@ -1,7 +1,9 @@
 /**
- * Decides when a chart's derived records are brought up to date. Readings and a started client queue a pass through
- * `STEPS`, one at a time for each patient. A write never joins that queue, and follows up only on its own records:
- * it must not wait for a whole repair, and the writes of a step would wait for that step.
+ * Schedules a chart's upkeep: the work that nodes cannot do without its keys, such as repairing shares and updating the
+ * emergency summary. Readings and a started client queue a pass through `STEPS`, one at a time for each patient.
+ *
+ * A write never joins that queue: it must not wait for a whole repair, and the writes of a step would wait for that
+ * step. It runs a follow-up instead, which updates only what its own records affect.
  */
 import { BoundedMap, KeyedQueue, MINUTE_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
