@@ -50,7 +50,7 @@ export async function checkSaving(
 
 const checkHealth: Check = async ({ cluster, operators }) => {
   const findIllness = (): string | undefined =>
-    operators.isIdle
+    operators.isDone
       ? cluster.members.map((member) => illnessOf(cluster, member)).find(Boolean)
       : 'an operator is still at work';
   return failure('healthy-again', await lastingProblem(HEALTH_MS, findIllness));

@@ -32,6 +32,8 @@ export class Operators {
   #cuts: (CommandCut | null)[];
   readonly #repairs = new Set<Member>();
   readonly #busy = new Set<Member>();
+  /** The members whose repair will begin once the problem has lasted long enough. */
+  readonly #dueRepairs = new Set<Member>();
   /** The members that are waiting for a restore, each with the function that lets its services start again. */
   readonly #restores = new Map<Member, Promise<() => void>>();
 
@@ -42,6 +44,11 @@ export class Operators {
 
   get isIdle(): boolean {
     return this.#busy.size + this.#repairs.size + this.#restores.size === 0;
+  }
+
+  /** Whether no operator is at work, or about to stop her node for a repair. */
+  get isDone(): boolean {
+    return this.isIdle && this.#dueRepairs.size === 0;
   }
 
   start(): void {
@@ -82,6 +89,8 @@ export class Operators {
       const damage = status?.disk?.damaged ?? knownDamage;
       const task = this.#diagnose(member, damage > knownDamage);
       if (task !== due.task) due = { task, sinceMs: loop.nowMs };
+      if (task === 'repair') this.#dueRepairs.add(member);
+      else this.#dueRepairs.delete(member);
       const isRequested = this.#restores.has(member) || this.#repairs.has(member);
       if (task === undefined || (!isRequested && loop.nowMs < due.sinceMs + PATIENCE_MS)) continue;
       this.#busy.add(member);
