@@ -38,6 +38,11 @@ const LABEL_LENGTH_MAX = 100;
 
 const refusesIfTrue = (node: SyntaxNode): Site => ({ node, wrap: (refuses) => ['((', `) && ${refuses})`] });
 const refusesIfFalse = (node: SyntaxNode): Site => ({ node, wrap: (refuses) => ['((', `) || !${refuses})`] });
+/** A refusal keeps its value, which may be undefined rather than false. */
+const grantsIfDisabled = (node: SyntaxNode): Site => ({
+  node,
+  wrap: (refuses) => [`(($result) => ($result || ${refuses} ? $result : true))(`, ')'],
+});
 
 class GuardFinder {
   readonly guards: Guard[] = [];
@@ -129,7 +134,7 @@ class GuardFinder {
         : undefined;
     }
     const isDecision = /^(?:Logical|Binary|Unary|Call|Await)Expression$/.test(result.type);
-    return isPermission && (isDecision || result['value'] === false) ? refusesIfFalse(result) : undefined;
+    return isPermission && (isDecision || result['value'] === false) ? grantsIfDisabled(result) : undefined;
   }
 
   #refuses(statement: SyntaxNode, isPermission: boolean): boolean {

@@ -13,7 +13,8 @@
  *     --survivors        lists the guards that are neither caught nor recorded; `--all` lists every guard
  */
 import { createHash } from 'node:crypto';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -68,6 +69,10 @@ async function judgeAll(plan: Plan): Promise<void> {
   process.env['PHR_WAIT_SECONDS'] = '15';
   process.env['NODE_USE_ENV_PROXY'] = '0';
   process.env['NODE_COMPILE_CACHE'] = join(ROOT, 'node_modules/.cache/compiled');
+  // Tests that fail, or whose helpers were loaded for an earlier run, leave their files behind.
+  const scratch = mkdtempSync(join(tmpdir(), 'phr-guards-'));
+  process.env['TMPDIR'] = scratch;
+  process.once('exit', () => rmSync(scratch, { recursive: true, force: true }));
   for (let before = Infinity, open = countOpen(plan); open > 0 && open < before; open = countOpen(plan)) {
     if (Date.now() > plan.endMs) return;
     before = open;

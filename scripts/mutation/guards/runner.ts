@@ -24,6 +24,8 @@ interface Run {
   /** For each guard, the ids of the tests in which it refused, or `OUTSIDE_TESTS`. */
   readonly refusals: Map<string, Set<string>>;
   bypasses: number;
+  /** No timer interrupts a busy loop, so the guard refuses again once a test has run for too long. */
+  isLooping: boolean;
   hasFailed: boolean;
 }
 
@@ -37,8 +39,7 @@ type Verdict = Pick<Entry, 'outcome' | 'detail'>;
 
 /** Stands for a file's loading, and its hooks before and after all tests. */
 const OUTSIDE_TESTS = '';
-/** A disabled guard that is passed this often is in an endless loop. */
-const BYPASSES_MAX = 1_000_000;
+const RETRIES_AFTER_HANG_MAX = 3;
 const TIMEOUT_MS_MIN = 20_000;
 /** Reloaded test files are never freed, so a process that reaches this size is replaced. */
 const RESIDENT_BYTES_MAX = 3 * 2 ** 30;
@@ -62,6 +63,7 @@ export default class GuardRunner extends TestRunner {
   readonly #controls = new Set<string>();
   #run: Run | undefined;
   #testId = OUTSIDE_TESTS;
+  #taskStartMs = 0;
   #imports = 0;
 
   /** Vitest calls this for the one file that it was given, and again for each of our own runs. */
@@ -87,6 +89,7 @@ export default class GuardRunner extends TestRunner {
   override async onBeforeRunTask(test: RunnerTask): Promise<void> {
     if (this.#run?.disabled !== undefined && this.#run.hasFailed) test.mode = 'skip';
     if (test.mode === 'run') this.#testId = test.id;
+    this.#taskStartMs = now();
     await super.onBeforeRunTask(test);
   }
 
@@ -100,7 +103,10 @@ export default class GuardRunner extends TestRunner {
     const run = this.#run;
     if (run === undefined) return true;
     run.refusals.set(key, (run.refusals.get(key) ?? new Set<string>()).add(this.#testId));
-    return key !== run.disabled || ++run.bypasses > BYPASSES_MAX;
+    if (key !== run.disabled) return true;
+    run.bypasses += 1;
+    run.isLooping ||= now() > this.#taskStartMs + this.config.testTimeout;
+    return run.isLooping;
   }
 
   async #judgeWith(test: TestFile): Promise<void> {
@@ -135,14 +141,19 @@ export default class GuardRunner extends TestRunner {
     const [quickest, ...others] = refusing.toSorted((a, b) => durationOf(a) - durationOf(b));
     let verdict = await this.#try(test, key, quickest === undefined ? [] : [quickest]);
     if (verdict.outcome === 'survived' && others.length > 0) verdict = await this.#try(test, key, others);
+    // A test that hangs must not hide another that fails.
+    for (const other of verdict.outcome === 'hung' ? others.slice(0, RETRIES_AFTER_HANG_MAX) : []) {
+      const next = await this.#try(test, key, [other]);
+      if (next.outcome === 'caught') return next;
+    }
     if (verdict.outcome !== 'unreliable' && verdict.outcome !== 'unreached') return verdict;
     // These tests depend on earlier ones.
     return await this.#try(test, key, tests.slice(0, tests.findLastIndex(({ id }) => ids.has(id)) + 1));
   }
 
   async #try(test: TestFile, key: string, selection: readonly RunnerTask[]): Promise<Verdict> {
-    const { failed, bypasses, tests } = await this.#play(test, selection, key);
-    if (bypasses > BYPASSES_MAX) return { outcome: 'hung', detail: 'a loop does not end' };
+    const { failed, bypasses, isLooping, tests } = await this.#play(test, selection, key);
+    if (isLooping) return { outcome: 'hung', detail: 'a loop does not end' };
     if (failed === undefined) return { outcome: bypasses > 0 ? 'survived' : 'unreached' };
     const detail = describe(failed);
     if (/^(?:Test|Hook) timed out/.test(errorOf(failed))) {
@@ -163,9 +174,10 @@ export default class GuardRunner extends TestRunner {
 
   /** Reloads a test file, and runs all its tests or a selection. With a disabled guard, it stops at a failure. */
   async #play({ file }: TestFile, selection?: readonly RunnerTask[], disabled?: string): Promise<Result> {
-    const run: Run = { disabled, refusals: new Map(), bypasses: 0, hasFailed: false };
+    const run: Run = { disabled, refusals: new Map(), bypasses: 0, isLooping: false, hasFailed: false };
     this.#run = run;
     this.#testId = OUTSIDE_TESTS;
+    this.#taskStartMs = now();
     const filepath = join(this.config.root, file);
     const files = await startTests([{ filepath, testIds: selection?.map(({ id }) => id) }], this);
     this.#run = undefined;
