@@ -240,7 +240,11 @@ it("warns that a summary-only referral is about to end, and opens the full recor
   await navigateAndWait(nursePage, '/doctor/admit');
   await nursePage.locator('#card').fill('not a card');
   await click(nursePage, uiText('team.admit.action'));
-  await nursePage.locator('main').getByRole('alert').waitFor();
+  await nursePage
+    .locator('main')
+    .getByRole('alert')
+    .getByText(uiText('error.input-invalid.card-unreadable.message'))
+    .waitFor();
   await inspect(nursePage, 'admit');
   await nursePage.locator('#card').fill(card);
   await nursePage.locator('#card').press('Enter');
