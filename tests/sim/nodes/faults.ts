@@ -226,9 +226,12 @@ const FAULTS: { [Kind in FaultKind]: Inject<Kind> } = {
       fs.rmSync(snapshot, { recursive: true, force: true });
       fs.cpSync(dataDir, snapshot, { recursive: true, preserveTimestamps: true });
     });
+    const hasOldDamage = target.isDamaged;
     await wait();
     return await reboot(target, () => {
       destroy(target, '');
+      // The copy brings back damage that a repair may have removed meanwhile.
+      if (hasOldDamage) target.noteDamage();
       target.mayForgetVotes = true;
       bypassingDisks(() => fs.renameSync(snapshot, dataDir));
     });
