@@ -1,5 +1,6 @@
 import { toR4 } from '../fhir-versions/to-r4.ts';
-import { isDocument, xmlOriginalsOf } from '../display/summary/document-sections.ts';
+import { xmlOriginalsOf } from '../cda/attached-cda.ts';
+import { isDocument } from '../display/summary/document-sections.ts';
 import { countFindings, type FindingCounts } from '../display/summary/patient-summary.ts';
 import { isUnclassifiedFinding, keyInformationSectionFor } from '../meaning/sections.ts';
 import { createRecordContext, ENGLISH_DISPLAY_MESSAGES, patientSummarySections } from '../display/index.ts';

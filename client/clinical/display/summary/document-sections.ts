@@ -6,7 +6,7 @@ import { categoryOf, isMedicationConfirmation } from '../../category.ts';
 import { documentWordsText, hasDocumentTag } from '../../fhir/document-index.ts';
 import { extractSectionOf } from '../../fhir/extract.ts';
 import { isConvertedOriginal, isOriginal, originalText } from '../../codes/hl7-names.ts';
-import { isXml, readCda } from '../../cda/attached-cda.ts';
+import { isXml, readCda, xmlAttachments } from '../../cda/attached-cda.ts';
 import type { CdaNarrative, CdaSection } from '../../cda/narrative.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { conceptCodes, conceptName, firstConceptCode } from '../../datatypes/codeable-concept.ts';
@@ -390,17 +390,6 @@ const listedEntries = (
       ? { kind: 'listed' as const, section, resource, ...(holder.resourceType === 'List' && { title, flag }) }
       : [];
   });
-
-const xmlAttachments = (reference: JsonObject): JsonObject[] =>
-  objectsOf(reference['content'])
-    .flatMap(({ attachment }) => objectsOf(attachment))
-    .filter(isXml);
-
-/** References to the Binary resources that hold a document's XML, which must be loaded for its sections to be read. */
-export const xmlOriginalsOf = (resource: JsonObject): string[] =>
-  resource['resourceType'] === 'DocumentReference'
-    ? xmlAttachments(resource).flatMap(({ data, url }) => (data === undefined ? (textOf(url) ?? []) : []))
-    : [];
 
 function quoted(
   section: KeyInformationSectionId,

@@ -21,7 +21,8 @@ import { at, objectsOf, textOf, type JsonObject, type Resource } from '../../res
 import { ENGLISH_DISPLAY_MESSAGES } from '../../wording/english.ts';
 import { renderPhrase, type Phrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
-import { documentSections, isDocument, xmlOriginalsOf, type DocumentSection } from './document-sections.ts';
+import { xmlOriginalsOf } from '../../cda/attached-cda.ts';
+import { documentSections, isDocument, type DocumentSection } from './document-sections.ts';
 import { comparable, DAY_LENGTH, entryTimeMs, newestFirst, type Entry } from './entry.ts';
 import { buildGroups, isUnread, RECENT_MS, type KeyInformationGroup, type Quote } from './key-information.ts';
 import { sectionsOf } from './lines.ts';

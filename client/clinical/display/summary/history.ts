@@ -12,7 +12,7 @@ import { textOf, type Resource } from '../../resource.ts';
 import { displayResource } from '../display-resource.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 import { storedResourceOf } from '../../meaning/contained-results.ts';
-import { xmlOriginalsOf } from './document-sections.ts';
+import { xmlOriginalsOf } from '../../cda/attached-cda.ts';
 import { buildGroups, sourcesToOpen, type KeyInformationGroup } from './key-information.ts';
 import { findRepeatedStops, isFinishedCourse } from './medication-list.ts';
 import type { HistoryCount, KeyInformationSectionId, OmissionReason } from '../../meaning/sections.ts';

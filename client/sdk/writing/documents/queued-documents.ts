@@ -1,19 +1,10 @@
 /** Recognises the documents among the records of an upload. */
 import { equalBytes } from '#crypto';
-import { isHl7Original, mayHaveSections, toR4, type Resource } from '#client/clinical';
+import { isHl7Original, toR4, type Resource } from '#client/clinical';
 import { parseQueued } from '../../records/marks/own-mark.ts';
 import type { QueuedRecord } from '../../records/store/seal-and-upload.ts';
 
 const DOCUMENT_KEYWORD = /^type:(?:documentreference|composition|list|binary)$/i;
-
-/** Whether a record can have extracts, or outdate some. A plain letter can only need a notice. */
-export function mayChangeExtracts(record: QueuedRecord): boolean {
-  const resource = documentOf(record);
-  // A correction or an import may replace a document that had sections.
-  return (
-    resource !== undefined && ((record.amends ?? record.origin) !== undefined || mayHaveSections(resource))
-  );
-}
 
 export function documentOf(record: QueuedRecord): Resource | undefined {
   const { keywords, nonce, amends } = record;

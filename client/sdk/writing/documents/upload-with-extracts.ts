@@ -40,7 +40,7 @@ import {
   type WriterKeys,
 } from '../../records/store/seal-and-upload.ts';
 import { asStored } from '../as-stored.ts';
-import { mayChangeExtracts } from './queued-documents.ts';
+import { mayChangeExtracts } from './extract-changes.ts';
 
 export interface DocumentWriter {
   readonly connection: Connection;

@@ -22,7 +22,7 @@ import { readNewest } from '../../network/ledger/counted-list.ts';
 import { hasLiveGrants } from '../../records/sharing/given-shares.ts';
 import { beginWrite, summaryStateKeys } from '../../records/store/prefetch.ts';
 import type { UploadedRecord, UploadInit } from '../../records/store/seal-and-upload.ts';
-import { mayChangeExtracts } from '../documents/queued-documents.ts';
+import { documentOf } from '../documents/queued-documents.ts';
 import { shareStateKeys, STEPS, writeCheckpoint, type Pass, type Step, type UpkeepParts } from './steps.ts';
 
 const ATTEMPTS_MAX = 4 * 4096;
@@ -178,7 +178,7 @@ export class ChartUpkeep {
   ): Promise<void> {
     const [{ patient }, { summaries }] = [init, this.#parts];
     if (options.summary === 'later') return;
-    if (init.records.some(mayChangeExtracts)) await this.#updateExtracts(patient, options);
+    if (init.records.some(documentOf)) await bestEffort(this.#afterDocuments(init, options));
     if (!summaries.isAffectedBy(init)) return;
     const update = async (): Promise<void> => {
       if (await summaries.afterUpload(init, uploaded, options)) await this.#tryCheckpoint(patient, options);
@@ -224,6 +224,11 @@ export class ChartUpkeep {
 
   async #tryCheckpoint(patient: Uint8Array, options: CallOptions): Promise<void> {
     await bestEffort(this.updateCheckpoint(this.#parts.summaries.chartOf(patient), options));
+  }
+
+  async #afterDocuments({ patient, records }: UploadInit, options: CallOptions): Promise<void> {
+    const { mayChangeExtracts } = await import('../documents/extract-changes.ts').catch(throwUnreachable);
+    if (records.some(mayChangeExtracts)) await this.#updateExtracts(patient, options);
   }
 
   async #updateExtracts(patient: Uint8Array, given: CallOptions): Promise<void> {
