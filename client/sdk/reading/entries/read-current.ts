@@ -36,7 +36,10 @@ export interface ChartQuery {
   readonly categories?: readonly Category[];
   /** The months under which resources are filed, as `YYYY-MM`, and `all` for resources without a date. */
   readonly months?: readonly string[];
-  /** The maximum number of results. An answer that is cut off by the limit is not `complete`. */
+  /**
+   * The maximum number of results, in the order of `chart.search`: 1 does not give the latest value. An answer that is
+   * cut off by the limit is not `complete`.
+   */
   readonly limit?: number;
   /**
    * Also looks for the words of `text` in everything that an entry displays, such as notes, letters and PDFs. These matches
