@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { ClientError } from '#node/api';
 // oxlint-disable-next-line no-restricted-imports -- A client's files must survive a power cut as a node's do.
 import { replaceFile } from '#storage';
 import type { OfflineStore } from './sdk/network/offline/offline-store.ts';
@@ -14,6 +15,8 @@ const PARTIAL = '.new';
  * Several accounts and processes may share it.
  */
 export function directoryStore(directory: string): OfflineStore {
+  if (typeof directory !== 'string')
+    throw new ClientError('input-invalid', { what: 'directory must be a string', argument: 'directory' });
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const pathOf = (name: string): string => {
     if (basename(name) !== name) throw new TypeError('The name of an entry must not be a path.');

@@ -28,13 +28,17 @@ export interface TestNetwork {
 
 const INSTITUTIONS = 4;
 
+const invalid = (argument: string, expected: string): ClientError =>
+  new ClientError('input-invalid', { what: `${argument} must be ${expected}`, argument });
+
 /**
  * Starts a network in this process, from `phr-mesh/testing`. It has the real ledger, encryption and proofs, but no
  * sockets or files, so it needs no cleaning up. Its nodes' keys are public: never give it real records.
  */
-export async function createTestNetwork({
-  backend = nobleBackend,
-}: { readonly backend?: Backend } = {}): Promise<TestNetwork> {
+export async function createTestNetwork(init: { readonly backend?: Backend } = {}): Promise<TestNetwork> {
+  if (init === null) throw invalid('init', 'an object');
+  const { backend = nobleBackend } = init;
+  if (typeof backend?.random !== 'function') throw invalid('backend', 'a backend, and not its Promise');
   const network = new FakeNetwork(backend, INSTITUTIONS, RULES_KNOWN, { startMs: Date.now() });
   createNetworkKey(network);
   const offices = network.administrators.map(

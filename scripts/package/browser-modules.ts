@@ -3,13 +3,13 @@
  * its modules would. Lazy imports stay lazy, and each remaining module is a file that the bundler can drop.
  */
 import { join, relative, sep } from 'node:path';
-import { moduleFiles, POLYFILLS, ROOT, staticModules } from './bundle.ts';
+import { moduleFiles, POLYFILLS, ROOT, SDK_ENTRY, staticModules } from './bundle.ts';
 
 const ENTRY = 'client/index.js';
 
 export async function writeBrowserModules(folder: string): Promise<void> {
   const { rolldown } = await import('rolldown');
-  const input = join(ROOT, 'client/index.ts');
+  const input = join(ROOT, SDK_ENTRY);
   await using build = await rolldown({
     input,
     platform: 'browser',
@@ -18,7 +18,7 @@ export async function writeBrowserModules(folder: string): Promise<void> {
     logLevel: 'silent',
   });
   const files = await moduleFiles(build);
-  const exported = staticModules(files, ENTRY);
+  const exported = staticModules(files, SDK_ENTRY.replace(/ts$/, 'js'));
   const core = staticModules(files, 'client/sdk/connect.js');
   // A page may only convert ids, while its worker has the client.
   const bytes = staticModules(files, 'crypto/bytes.js');

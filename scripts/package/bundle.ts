@@ -19,6 +19,8 @@ const SKIP_DASHBOARD_BUILD = {
   load: (id: string) =>
     id === '#dashboard/build' ? 'export const ensureBuilt = () => Promise.resolve(false);' : null,
 };
+/** The SDK's exports, with checks of their arguments. */
+export const SDK_ENTRY = 'client/checked/index.ts';
 export const NODE_ENTRY = 'client/node.ts';
 export const TESTING_ENTRY = 'testing/index.ts';
 export const NATIVE_ENTRY = 'crypto/native.ts';
@@ -31,11 +33,11 @@ const SHARE_ERROR_CLASS = {
   resolveId: (id: string) =>
     id.endsWith('/crypto-error.ts') ? { id: '../client/index.js', external: true } : null,
 };
-/** Makes the test network return clients of the application's own SDK. */
-const SHARE_SDK = {
+/** Takes an import from the application's own SDK, so that another entry has the same clients and errors. */
+const shareSdk = (alias: string) => ({
   name: 'share-sdk',
-  resolveId: (id: string) => (id === '#client' ? { id: '../client/index.js', external: true } : null),
-};
+  resolveId: (id: string) => (id === alias ? { id: '../client/index.js', external: true } : null),
+});
 export const PDF_ENTRY = 'client/clinical/import/documents/pdf-library.ts';
 /** Every bundle with the SDK can read PDFs. They share one copy of PDF.js, which is loaded with the first PDF. */
 const sharePdfLibrary = (outputFolder: string) => ({
@@ -147,7 +149,8 @@ export async function bundle(
     plugins: [
       sharePdfLibrary(outputFolder),
       entry === NATIVE_ENTRY && SHARE_ERROR_CLASS,
-      entry === TESTING_ENTRY && [SHARE_ERROR_CLASS, SHARE_SDK],
+      entry === TESTING_ENTRY && [SHARE_ERROR_CLASS, shareSdk('#client')],
+      entry === NODE_ENTRY && shareSdk('#node/api'),
     ],
     ...((platform === 'browser' || isPartOfSdk) && { transform: { inject: POLYFILLS } }),
     // These entries use small parts of the server, whose other imports, such as `node:sqlite`, Node 20 lacks.

@@ -21,7 +21,7 @@ const BROWSER_ENTRIES = [
   'consensus/pbft/index.ts',
   'consensus/ledger/index.ts',
   'client/clinical/index.ts',
-  'client/index.ts',
+  'client/checked/index.ts',
   'node/api/index.ts',
   'dashboard/app/main.tsx',
   'dashboard/app/worker/worker.ts',

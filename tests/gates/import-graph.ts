@@ -45,7 +45,7 @@ const PACKAGES: { path: string; mayImport: string[] }[] = [
   },
   { path: 'servers/local-server.ts', mayImport: ['servers/server-certificate.ts'] },
   { path: 'servers/server-certificate.ts', mayImport: [] },
-  { path: 'client/node.ts', mayImport: ['client/sdk', 'storage'] },
+  { path: 'client/node.ts', mayImport: ['client/sdk', 'node/api', 'storage'] },
   { path: 'servers/sqlite-file.ts', mayImport: [] },
   {
     path: 'servers/gateway',

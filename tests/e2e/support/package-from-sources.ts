@@ -2,7 +2,7 @@ import { registerHooks } from 'node:module';
 
 /** Preloaded by programs that import the package by name, to resolve it to the sources. */
 const SOURCES = new Map([
-  ['phr-mesh', '../../../client/index.ts'],
+  ['phr-mesh', '../../../client/checked/index.ts'],
   ['phr-mesh/native', '../../../crypto/native.ts'],
   ['phr-mesh/node', '../../../client/node.ts'],
   ['phr-mesh/testing', '../../../testing/index.ts'],
