@@ -143,7 +143,9 @@ export class RepeatedCall<N extends CallName> {
     // Keep a complete result until the next complete one arrives.
     const onPart = (value: OutputOf<N>): void => {
       if (GROWING_LISTS.has(this.#name)) this.#whole = undefined;
-      if (!this.#whole) this.progress.value = { kind: 'ready', value, isPart: true, isReloading: true };
+      if (this.#whole) return;
+      const outdated = isOutdatedCopy(value) ? 'updating' : undefined;
+      this.progress.value = { kind: 'ready', value, isPart: true, isReloading: true, outdated };
     };
     const end = (settle: () => void): void => {
       if (stop.aborted) return;
@@ -227,6 +229,10 @@ export class RepeatedCall<N extends CallName> {
     };
   }
 }
+
+/** See `cachedRecordView`. */
+const isOutdatedCopy = (value: unknown): boolean =>
+  (value as { isOutdated?: true } | null)?.isOutdated === true;
 
 /** A null proof means that the key information could not be read. */
 function lacksRecords(value: unknown): boolean {

@@ -7,6 +7,8 @@ import { proofAtHeight, type ProofView } from '../record/proof.ts';
 interface Proven {
   /** Null if part of it could not be read. */
   proof: ProofView | null;
+  /** Set on a cached view that is shown until its replacement is ready. The page marks it. */
+  isOutdated?: true;
 }
 
 interface CacheEntry<T> {
@@ -32,17 +34,20 @@ export async function cachedRecordView<T extends Proven>(
   show: (last: T | undefined) => void | Promise<void>,
 ): Promise<T> {
   if (share !== undefined || !equalBytes(patient, client.keys.id)) return await make();
-  const versions = client.changes.charts([patient], options);
+  const current = client.changes.charts([patient], options).then(([version]) => ({
+    mark: [version?.records, new Date().toDateString(), program].join(),
+    erasures: version?.erasures ?? '',
+  }));
   const showLast = async (): Promise<CacheEntry<T> | undefined> => {
     const stored = await loadCachedView<CacheEntry<T>>(client, name);
-    const isErased = stored && stored.erasures !== (await versions)[0]?.erasures;
+    const now = stored && (await current);
+    const isErased = stored?.erasures !== now?.erasures;
     if (isErased) saveCachedView(client, name, undefined);
-    await show(isErased ? undefined : stored?.page);
+    const page = isErased ? undefined : stored?.page;
+    await show(page && stored?.mark !== now?.mark ? { ...page, isOutdated: true } : page);
     return stored;
   };
-  const [[version], last] = await Promise.all([versions, showLast()]);
-  const { records = '', erasures = '' } = version ?? {};
-  const mark = [records, new Date().toDateString(), program].join();
+  const [{ mark, erasures }, last] = await Promise.all([current, showLast()]);
   if (last?.mark === mark)
     return { ...last.page, proof: await proofAtHeight(client, (await client.head(options)).height, options) };
   const page = await make();

@@ -117,6 +117,8 @@ export interface KeyInformationView {
   sections: KeyInformationSectionView[];
   /** Null when it could not be loaded. */
   proof: ProofView | null;
+  /** See `cachedRecordView`. */
+  isOutdated?: true;
   /** Set if it could not be loaded because the network has no quorum. */
   outage?: OutageCause;
   /** Set if the gap `withheld` in `proof` concerns only lists, which have their own marks. */
@@ -295,7 +297,8 @@ export async function firstListsView(
  * An earlier view, shown while it is reloaded. Its "none" statements are dropped, since they may no longer
  * hold.
  */
-export const asStaleView = ({ banner, sections }: KeyInformationView): KeyInformationView => ({
+export const asStaleView = ({ banner, sections, isOutdated }: KeyInformationView): KeyInformationView => ({
+  ...(isOutdated && { isOutdated }),
   banner: { ...banner, gap: 'coming' },
   sections: sections.map((one) => (one.lines.some(({ isItem }) => isItem) ? one : { ...one, gap: 'coming' })),
   proof: null,

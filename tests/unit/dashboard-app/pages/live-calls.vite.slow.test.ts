@@ -173,6 +173,19 @@ describe('an outdated result', () => {
     expect(chart.current).toMatchObject({ value: 'new', outdated: undefined });
   });
 
+  it('says so at once if it is an old copy from the cache', async () => {
+    answers.set(CHART, never);
+    const chart = await openChart();
+    const marks = [];
+    const [{ onPart, resolve }] = named(CHART);
+    for (const answer of [() => onPart({}), () => onPart({ isOutdated: true }), () => resolve({})]) {
+      await act(async () => answer());
+      await wait(0);
+      marks.push(chart.current.outdated);
+    }
+    expect(marks).toEqual([undefined, 'updating', undefined]);
+  });
+
   it('stays after a failed reload, which is tried again, but not after a refusal', async () => {
     const chart = await openChart();
     answers.set(CHART, failing('rate-limited'));

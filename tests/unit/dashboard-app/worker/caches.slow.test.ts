@@ -1,6 +1,7 @@
 import { beforeAll, expect, it, vi } from 'vitest';
 import { draftKeys, toHex, utf8, wipe, type PersonKeys } from '#crypto';
-import { createClient, type OpenedRecord, type PhrClient } from '#client/sdk';
+import { HEART_RATE, measure } from '#client/clinical';
+import { createClient, resourceRecord, type OpenedRecord, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
@@ -17,6 +18,7 @@ import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
 import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { NETWORK_START_MS, type FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { until } from '../../../until.ts';
+import { fakeWorkerContext } from './helpers.ts';
 
 const rows = new Map<string, SealedRow>();
 beforeAll(() => useBrowserStorage(new Map(SEALED_STORES.map((name) => [name, rows])))[Symbol.dispose]);
@@ -192,7 +194,9 @@ it("a patient's key information is served from the cache if nothing has changed,
       const found = sections.find(({ section }) => section === 'allergies');
       return found?.gap ?? JSON.stringify(found?.lines.map(({ text }) => text));
     };
-    return [views.map((view) => (/Penicillin|Latex/.exec(allergies(view)) ?? [allergies(view)])[0]), isRead];
+    const said = (view: KeyInformationView): string =>
+      view.isOutdated ? 'outdated' : (/Penicillin|Latex/.exec(allergies(view)) ?? [allergies(view)])[0];
+    return [views.map(said), isRead];
   };
   await write('Penicillin');
   expect(await visit()).toEqual([['coming', 'Penicillin'], true]);
@@ -203,7 +207,35 @@ it("a patient's key information is served from the cache if nothing has changed,
   await write('Latex');
   const [said, isRead] = await visit();
   expect([said.length, isRead]).toEqual([2, true]);
-  expect(said[0]).toBe('Penicillin');
+  expect(said[0]).toBe('outdated');
+  expect(said[1]).not.toBe('outdated');
+});
+
+it("a patient's cached readings are marked as outdated once a newer one has arrived", async () => {
+  rows.clear();
+  atNode.clear();
+  const { network, maria } = await openClinic();
+  vi.setSystemTime(network.timeMs);
+  const write = (value: number, agoMs: number) => {
+    const effective = new Date(Date.now() - agoMs).toISOString();
+    const pulse = measure(HEART_RATE, { value }, { subject: `Patient/${toHex(maria.keys.id)}`, effective });
+    return maria.records.upload({ patient: maria.keys.id, records: [resourceRecord(pulse)] });
+  };
+  const visit = async () => {
+    const views = [];
+    const context = {
+      ...fakeWorkerContext(browser(network, maria.keys), 'patient'),
+      part: (view) => views.push(view),
+    };
+    views.push(await recordCalls['record.getLatestMeasurements'](context, { patient: '', isRecent: true }));
+    return views.map(
+      ({ vitals, isOutdated }) => `${vitals[0].reading.value}${isOutdated ? ', outdated' : ''}`,
+    );
+  };
+  await write(148, 60_000);
+  await until(async () => expect(await visit()).toEqual(['148', '148']));
+  await write(162, 0);
+  expect(await visit()).toEqual(['148, outdated', '162']);
 });
 
 it("a doctor's home page searches a chart for changes only after somebody has written to it", async () => {
