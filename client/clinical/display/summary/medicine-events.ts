@@ -12,8 +12,11 @@ import { medicationEntry, statedPeriod } from './medication-state.ts';
 
 /** @internal */
 export interface MedicineEvent {
-  /** A prescription says only when it was issued, and one that has `ended` may have been renewed. */
-  readonly kind: 'started' | 'prescribed' | 'changed' | 'paused' | 'stopped' | 'ended';
+  /**
+   * A prescription says only when it was issued, and one that has `ended` may have been renewed. A statement with a
+   * single date is `listed`, because its use may have begun long before.
+   */
+  readonly kind: 'started' | 'prescribed' | 'listed' | 'changed' | 'paused' | 'stopped' | 'ended';
   /** A FHIR date or dateTime, with at least a day. */
   readonly date: string;
   readonly name: Phrase;
@@ -39,12 +42,15 @@ export function medicineEvents(resource: Resource, context: RecordContext): Medi
   const { state, endedOn } = medicationEntry({ resource, display }, context);
   if (!['taken', 'paused', 'stopped', 'over'].includes(state)) return [];
   const change = changeOf(resource);
-  const { start } = statedPeriod(resource);
+  const { effectiveDateTime, ...undated } = resource;
+  const { start } = statedPeriod(undated);
   // A stop that was just entered may be ahead of this reader's clock.
   const ended = change?.action === 'stop' ? change.date : endedOn;
   const firstDose = change === undefined ? display.value : '';
   const events: [MedicineEvent['kind'], string | undefined, Phrase][] = [
-    start ? ['started', start, firstDose] : ['prescribed', textOf(resource['authoredOn']), firstDose],
+    ['started', start, firstDose],
+    ['prescribed', start ? undefined : textOf(resource['authoredOn']), firstDose],
+    ['listed', start ? undefined : textOf(effectiveDateTime), firstDose],
     ['changed', change?.action === 'dose' ? change.date : undefined, change?.dose ?? ''],
     ['paused', state === 'paused' ? statusChangeDate(resource) : undefined, ''],
     [state === 'over' ? 'ended' : 'stopped', state === 'over' || state === 'stopped' ? ended : undefined, ''],

@@ -87,6 +87,12 @@ it('marks a start, every change of dose and a stop, but no medicine that was nev
     medicine('Aspirin', 'not-taken'),
     medicine('Digoxin', 'intended'),
     medicine('Ramipril', 'active', dayOf(0).slice(0, 7)),
+    uploadRecordFixture({
+      resourceType: 'MedicationStatement',
+      status: 'active',
+      medicationCodeableConcept: { text: 'Thyroxine' },
+      effectiveDateTime: dayOf(25),
+    }),
   ];
   await alice.records.upload({ patient, records });
   const chart = alice.chart({ patient });
@@ -99,10 +105,11 @@ it('marks a start, every change of dose and a stop, but no medicine that was nev
   expect((await read(false)).isPartial).toBe(true);
   const { marks, isPartial } = await read(true);
   expect(marks.map(({ kind, name, dose }) => [kind, name, dose])).toEqual([
+    ['listed', 'Thyroxine', ''],
     ['started', 'Metoprolol', ''],
     ['changed', 'Metoprolol', 'Two daily'],
     ['changed', 'Metoprolol', 'Three daily'],
     ['stopped', 'Metoprolol', ''],
   ]);
-  expect([isPartial, new Set(marks.map(({ record }) => record)).size]).toEqual([false, 1]);
+  expect([isPartial, new Set(marks.map(({ record }) => record)).size]).toEqual([false, 2]);
 });
