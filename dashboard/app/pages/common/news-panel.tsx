@@ -23,6 +23,7 @@ import { MedicineDose, MedicineName } from '../record/medicine-line.tsx';
 import { CallResult } from './call-result.tsx';
 import { patientNameText } from './name-text.ts';
 import { arrangeNews, isChangedMedicine } from './news-order.ts';
+import { isFirstWords } from './note-title.ts';
 import { withOwnUnit } from '../record/measurements/other-units.ts';
 
 const RETRY_MS = 30_000;
@@ -202,7 +203,9 @@ function Item({ item, base }: { item: NewsRow; base: string }) {
   const { id, kind, action, author, phrase, medicine, timeMs } = item;
   // A proposed correction is not in force until a clinician accepts it.
   const isTaken = medicine?.isTaken === true && action !== 'proposed';
-  const title = <Literal>{formatPhrase(medicine?.head ?? phrase[0])}</Literal>;
+  const name = formatPhrase(medicine?.head ?? phrase[0]);
+  const isUntitled = kind === 'note' && isFirstWords(name, formatPhrase(phrase[1]));
+  const title = isUntitled ? t('news.note') : <Literal>{name}</Literal>;
   const isCut = kind === 'note' && typeof phrase[1] === 'string' && phrase[1].endsWith('…');
   return (
     <ListRow

@@ -3,6 +3,7 @@ import type { CallState } from '../../state/use-call.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { isFirstWords } from '../common/note-title.ts';
 import type { ChartLocation } from './chart-location.ts';
 import { ResourceTags } from './resource-row.tsx';
 import { resourceTitleText } from './resource-text.ts';
@@ -25,10 +26,11 @@ export function LastNote({
       <CallResult state={state}>
         {({ read, attachments, writerName, anchoredMs }) => {
           const text = attachments[0]?.text ?? '';
+          const title = read === null ? '' : resourceTitleText(read);
           return (
             <div>
               <p class="line-facts">
-                <strong>{read === null ? null : resourceTitleText(read)}</strong>
+                {isFirstWords(title, text) ? null : <strong>{title}</strong>}
                 <Literal>{writerName}</Literal>
                 <Time atMs={anchoredMs} />
                 {read === null ? null : <ResourceTags read={read} />}

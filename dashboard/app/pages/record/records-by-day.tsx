@@ -11,9 +11,11 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { localDateTime, localDay } from '../../i18n/local-time.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { isSameText } from '../common/note-title.ts';
 import { DeviceRow } from './measurements/device-row.tsx';
 import { UncheckedList } from './measurements/unchecked-list.tsx';
 import { ResourceTitle, TaggedValue } from './resource-row.tsx';
+import { resourceTitleText } from './resource-text.ts';
 import { MatchedSentences } from './text-search.tsx';
 
 /** `unmatched`: the words of a search that this record lacks. */
@@ -119,6 +121,8 @@ const TYPE_ICONS = new Map<string, IconName>([
 
 function RecordRow({ row, base }: { row: Row; base: string }) {
   const { id, read, category, sentences = [] } = row;
+  // A short note without a title is its own title.
+  const isRepeated = read !== null && isSameText(resourceTitleText(read), row.excerpt);
   return (
     <ListRow
       icon={TYPE_ICONS.get(read?.type ?? '') ?? categoryIcon(category)}
@@ -137,7 +141,7 @@ function RecordRow({ row, base }: { row: Row; base: string }) {
       detail={
         sentences.length > 0 && !read?.isFolded ? (
           <MatchedSentences sentences={sentences} isStruck={read?.struck != null} />
-        ) : row.excerpt === '' || read?.struck != null ? undefined : (
+        ) : row.excerpt === '' || isRepeated || read?.struck != null ? undefined : (
           <Literal>{row.excerpt}</Literal>
         )
       }

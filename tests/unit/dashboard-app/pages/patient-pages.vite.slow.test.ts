@@ -203,6 +203,24 @@ it('shows the tags of the last note, such as its being entered in error', async 
   expect(textOf()).toMatch(/entered in error/i);
 });
 
+it.each([
+  ['Fast pulse', 'BobFast pulse since midnight.'],
+  ['Fast pulse since…', 'BobFast pulse since midnight.'],
+  ['Review', 'ReviewBobFast pulse since midnight.'],
+])('shows the title "%s" only if the note does not begin with it', async (description, expected) => {
+  const note = { resourceType: 'DocumentReference', status: 'current', description, content: [] };
+  const read = resourceDisplayView(note, createRecordContext([note], { nowMs: 0 }));
+  const value = {
+    read,
+    attachments: [{ text: 'Fast pulse since midnight.' }],
+    writerName: 'Bob',
+    anchoredMs: 0,
+  };
+  await show(LastNote, { chart: {}, state: { kind: 'ready', value } });
+  const parts = document.querySelectorAll('.line-facts > :is(strong, bdi), .said');
+  expect([...parts].map((part) => textOf(part)).join('')).toBe(expected);
+});
+
 it('offers the older requests if the newest are all about wards', async () => {
   worker.answer('patient.listPatientRequests', { rows: [], older: 2 });
   await show(Requests, { parameters: {} });
