@@ -42,7 +42,11 @@ export function useOpenForm(chart: ChartLocation): OpenForm | undefined {
   const closed = useRef<string>(undefined);
   const isClosed = asked === closed.current;
   const key = isClosed ? '' : asked;
-  const visit = useRef({ key, path, isFromChart: false, hasMoved: false, opener: null as Element | null });
+  // A patient's pages, and a preview's, have no frame around them.
+  const isFramed = chart.reader === 'doctor' || chart.chartRef.grant !== undefined;
+  // A form that a reload finds beside a page may have followed a link there.
+  const hasMoved = isFramed && path !== chart.base;
+  const visit = useRef({ key, path, isFromChart: false, hasMoved, opener: null as Element | null });
   const before = visit.current;
   if (before.key !== key) {
     const isFirst = before.key === '';
@@ -56,8 +60,7 @@ export function useOpenForm(chart: ChartLocation): OpenForm | undefined {
     if (isClosed) navigate(addressWithoutForm(), 'replace');
   }, [isClosed]);
   useLayoutEffect(() => {
-    // A patient's pages, and a preview's, have no frame around them.
-    if (chart.reader !== 'doctor' && chart.chartRef.grant === undefined) return undefined;
+    if (!isFramed) return undefined;
     const adjust = (url: URL): void => {
       if (url.searchParams.has('form')) closed.current = undefined;
       keepFormInFrame(url, chart.base);

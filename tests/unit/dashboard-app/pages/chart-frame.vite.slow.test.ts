@@ -208,6 +208,13 @@ describe('a chart’s frame', () => {
     expect(note()).not.toBeNull();
   });
 
+  it('does not open a closed form on Back after a reload either', async () => {
+    await open(`${OVE}/records/01?form=note`);
+    await press(t('entry.close'));
+    await goBackTo(`${OVE}?form=note`);
+    expect([address(), note()]).toEqual([OVE, null]);
+  });
+
   it('says how to get access in the place of a page', async () => {
     await open(OVE);
     for (const name of ['doctor.getPatientBanner', 'record.getKeyInformation'])
