@@ -109,6 +109,8 @@ function Opened({
   const isPatientsPage = chart.reader === 'patient' || chart.reader === 'guardian';
   // A trend, a report's results or a summary belong to the answer, so the entry's source follows them.
   const hasMore = read?.type === 'Observation' || record.behind.length > 0 || record.summary !== null;
+  const changes =
+    read === null || read.struck !== null ? null : <RecordActions chart={chart} view={record} read={read} />;
   return (
     <>
       <ChartBanner banner={record.banner} chart={chart} />
@@ -139,6 +141,8 @@ function Opened({
         <SummaryList rows={[...findingRows(record), ...(hasMore ? [] : sourceRows(record))]} />
         {hasMore ? null : <Proof {...{ record, chart }} />}
       </Panel>
+      {/* On a phone, the trend would push this two screens down. */}
+      {isPatientsPage ? changes : null}
       {read?.type === 'Observation' && read.struck === null ? (
         <Trend chart={chart} record={record.id} />
       ) : null}
@@ -151,17 +155,6 @@ function Opened({
           <Proof {...{ record, chart }} />
         </Panel>
       ) : null}
-      <div class="actions">
-        {chart.reader === 'doctor' && !isStaff() && RESULT_TYPES.has(read?.type) ? (
-          <Link kind="secondary" icon="message" to={`${base}/messages`}>
-            {t('record.message')}
-          </Link>
-        ) : null}
-        {read === null || read.struck !== null ? null : (
-          <RecordActions chart={chart} view={record} read={read} />
-        )}
-        {isPatientsPage ? null : <WithholdRecord chart={chart} view={record} />}
-      </div>
       {isPatientsPage ? (
         <details class="panel no-print">
           <summary>{t('record.privacy')}</summary>
@@ -175,7 +168,17 @@ function Opened({
             onDone={onErased}
           />
         </details>
-      ) : null}
+      ) : (
+        <div class="actions">
+          {chart.reader === 'doctor' && !isStaff() && RESULT_TYPES.has(read?.type) ? (
+            <Link kind="secondary" icon="message" to={`${base}/messages`}>
+              {t('record.message')}
+            </Link>
+          ) : null}
+          {changes}
+          <WithholdRecord chart={chart} view={record} />
+        </div>
+      )}
       {isPatientsPage ? <AlsoSent record={record} isFolded /> : null}
       <Technical record={record} />
     </>
