@@ -53,6 +53,12 @@ export function ShareScopeFields(props: {
     <details ref={details}>
       <summary>{t('sharing.new.details')}</summary>
       <div class="stack">
+        <Button
+          kind="quiet"
+          onClick={() => set(withCategories(values, values.mayTreat ? TREATING_CATEGORIES : []))}
+        >
+          {t('sharing.new.what.clear')}
+        </Button>
         <CheckboxesField
           name="categories"
           label={t('sharing.new.what.label')}
@@ -64,12 +70,6 @@ export function ShareScopeFields(props: {
             disabled: values.mayTreat && TREATING_CATEGORIES.includes(value),
           }))}
         />
-        <Button
-          kind="quiet"
-          onClick={() => set(withCategories(values, values.mayTreat ? TREATING_CATEGORIES : []))}
-        >
-          {t('sharing.new.what.clear')}
-        </Button>
         {values.mayTreat ? null : (
           <>
             <SelectField
