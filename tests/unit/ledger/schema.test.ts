@@ -1,17 +1,20 @@
 import { expect, test } from 'vitest';
-import { toHex } from '#crypto';
+import { CID, toHex } from '#crypto';
 import {
   attachmentsOf,
   decodeTransaction,
+  epochAt,
   LIST,
   personConcerned,
+  STATE,
   stateKeys,
   TRANSACTION_KINDS,
   type Bodies,
 } from '#consensus/ledger';
+import { refuseIfUnreadable } from '../../../consensus/ledger/apply.ts';
 import { kind as declare } from '../../../consensus/ledger/schema/kind.ts';
-import { linkShape, listShape } from '../../../consensus/ledger/shape.ts';
-import { id32, link, person } from './consortium.ts';
+import { linkShape, listShape, objectShape, textShape } from '../../../consensus/ledger/shape.ts';
+import { Consortium, id32, link, person } from './consortium.ts';
 import { bodyOf, createMatrixFixture } from './permissions/matrix-fixture.ts';
 
 test('no two state entries have the same key', () => {
@@ -86,4 +89,44 @@ test('every linked block except a record header is stored by all nodes and erase
 test('a transaction kind with a link does not compile unless it declares `about`', () => {
   // @ts-expect-error The gate of types fails when this compiles.
   expect(declare({ by: [], body: { boxes: listShape(linkShape, 1, 2) } }).about).toBeUndefined();
+});
+
+const { multihash } = link('block');
+const anything = objectShape({ name: (value) => value });
+
+test.each([
+  ['a text', textShape(1, 2), 'ab', ['', 'abc', 7]],
+  ['a link', linkShape, link('block'), ['text', CID.createV0(multihash), CID.createV1(0x70, multihash)]],
+  ['a link’s hash', linkShape, link('block'), [CID.createV1(0x71, { ...multihash, code: 0x13 })]],
+  ['a map', objectShape({ 0: (value) => value }), { 0: 1 }, [null, 'a', [1], Uint8Array.of(1)]],
+  ['a map’s keys', anything, { name: 1 }, [{}, { other: 1 }, { name: 1, other: 1 }]],
+])('the shape of %s refuses what does not fit', (_name, shape, good, bad) => {
+  expect(shape(good, 'field')).toEqual(good);
+  for (const value of bad)
+    expect(() => shape(value, 'field')).toThrow(expect.objectContaining({ name: 'ShapeError' }));
+});
+
+test('a transaction of an unknown kind is malformed', () => {
+  const chain = new Consortium();
+  expect(chain.send('north-admin-1', 'person.promote', {})).toBe('malformed');
+  expect(chain.lastFacts).toEqual({ field: 'kind' });
+});
+
+test('a state without its schedule or an earlier epoch is malformed', () => {
+  const chain = new Consortium();
+  expect(() => epochAt(() => undefined, 1)).toThrow('state-malformed: schedule');
+  const last = epochAt(chain.get, 1);
+  chain.patch(STATE.schedule, [], {
+    last: { ...last, number: 3, fromHeight: 30 },
+    before: { ...last, number: 2, fromHeight: 20 },
+  });
+  expect(epochAt(chain.get, 20).number).toBe(2);
+  expect(() => epochAt(chain.get, 19)).toThrow('state-malformed: epoch');
+});
+
+test('only a malformed state becomes a refusal, and any other error stays one', () => {
+  expect(refuseIfUnreadable(() => epochAt(() => undefined, 1))).toMatchObject({ code: 'not-permitted' });
+  expect(() => refuseIfUnreadable(() => decodeTransaction(new Uint8Array()))).toThrow(
+    'transaction-malformed',
+  );
 });

@@ -1,7 +1,26 @@
 import { expect, test } from 'vitest';
 import { DOMAIN, signTagged } from '#crypto';
-import { CONSORTIUM, identityKeyBytes, LIST, SEATS_MAX, signAdmission, STATE } from '#consensus/ledger';
-import { backend, Consortium, genesisOf, id32, node, person, standardConsortium } from '../consortium.ts';
+import {
+  CONSORTIUM,
+  identityKeyBytes,
+  LIST,
+  RECOVERY_WINDOW_MS,
+  RULES_KNOWN,
+  SEATS_MAX,
+  signAdmission,
+  STATE,
+} from '#consensus/ledger';
+import {
+  backend,
+  Consortium,
+  genesisOf,
+  id32,
+  INSTITUTIONS,
+  node,
+  person,
+  standardConsortium,
+} from '../consortium.ts';
+import { signAsNode } from '../network-key.ts';
 import { idOf, testOutcomes } from './scene.ts';
 
 const restart = ({ chain }, height) =>
@@ -11,6 +30,16 @@ const restart = ({ chain }, height) =>
     hash: id32('hash'),
     journal: id32('journal'),
   });
+
+const removal = (chain, name) => ({ institution: node(name).id, fromHeight: chain.height + 50 });
+
+/** Proposes an applicant whose second administrator is `change(first, second)`. */
+function applyWith({ chain }, change) {
+  const { signature: _, fromHeight, ...applicant } = chain.application('fifth');
+  applicant.administrators[1] = change(...applicant.administrators);
+  const signature = signAdmission(backend, chain.chainId, applicant, node('fifth').validator.secretKey);
+  return chain.send('north-admin-1', 'membership.admit', { ...applicant, signature, fromHeight });
+}
 
 testOutcomes([
   ['a restart from the newest block', 'ok', (s) => restart(s, s.chain.height)],
@@ -66,16 +95,78 @@ testOutcomes([
     },
   ],
   [
-    'an applicant with one administrator twice',
-    'duplicate',
+    'finishing a recovery to keys that somebody has registered since',
+    'keys-used',
     ({ chain }) => {
-      const { signature: _, fromHeight, ...applicant } = chain.application('fifth');
-      applicant.administrators[1] = applicant.administrators[0];
-      const signature = signAdmission(backend, chain.chainId, applicant, node('fifth').validator.secretKey);
-      return chain.send('north-admin-1', 'membership.admit', { ...applicant, signature, fromHeight });
+      const maria = { person: idOf('maria') };
+      chain.must('north-admin-1', 'recovery.start', { ...maria, ...chain.keyChange('maria', 'new keys') });
+      chain.timeMs += RECOVERY_WINDOW_MS;
+      expect(chain.fork().send('north-admin-2', 'recovery.finish', maria)).toBe('ok');
+      chain.register('new keys', 'patient', 'north');
+      return chain.send('north-admin-2', 'recovery.finish', maria);
     },
   ],
+  [
+    'unlinking the login of nobody',
+    'person-unknown',
+    ({ chain }) => chain.send('north-admin-1', 'login.unlink', { person: idOf('nobody') }),
+  ],
+  [
+    'objecting to an unknown update',
+    'proposal-unknown',
+    ({ chain }) => chain.send('north-admin-1', 'membership.object', { proposal: id32('none') }),
+  ],
+  [
+    'removing an institution that is no member',
+    'institution-not-member',
+    ({ chain }) => chain.send('north-admin-1', 'membership.remove', removal(chain, 'fifth')),
+  ],
+  ['an applicant', 'ok', (s) => applyWith(s, (_first, second) => second)],
+  ['an applicant with one administrator twice', 'duplicate', (s) => applyWith(s, (first) => first)],
+  [
+    'an applicant whose administrator has not proven her keys',
+    'keys-invalid',
+    (s) => applyWith(s, ({ possession }, second) => ({ ...second, possession })),
+  ],
 ]);
+
+/** A network that has just grown to five members. */
+function grown(rules) {
+  const chain = new Consortium(genesisOf('test', rules));
+  chain.agree(
+    chain.must('north-admin-1', 'membership.admit', chain.application('fifth', 20)),
+    ...INSTITUTIONS,
+  );
+  chain.advance(20);
+  return chain;
+}
+
+test('of two removals that were proposed together, only one is decided if four members are left', () => {
+  const chain = grown(1);
+  const [first, second] = ['east', 'west'].map((name) =>
+    chain.must('north-admin-1', 'membership.remove', removal(chain, name)),
+  );
+  const voters = ['north', 'south', 'west', 'fifth'];
+  chain.agree(first, ...voters);
+  chain.advance(chain.height + 50);
+  expect(() => chain.agree(second, ...voters)).toThrow('too-few-members');
+});
+
+test('a removal waits until a quorum has reported, once each, that the shares have moved', () => {
+  const chain = grown(RULES_KNOWN);
+  const report = (name, epoch = 1) =>
+    chain.apply(signAsNode(chain, node(name), { kind: 'reshare.finish', body: { epoch } }));
+  const proposal = chain.must('north-admin-1', 'membership.remove', removal(chain, 'fifth'));
+  expect([report('north', 2), report('north'), report('north')]).toEqual([
+    'reshare-not-due',
+    'ok',
+    'already-decided-by-sender',
+  ]);
+  expect(() => chain.agree(proposal, ...INSTITUTIONS)).toThrow('shares-waiting');
+  for (const name of ['east', 'south', 'west']) report(name);
+  chain.agree(proposal, ...INSTITUTIONS);
+  expect(STATE.proposal.read(chain.get, proposal).status).toBe('decided');
+});
 
 test('no institution is admitted once every share index is used', () => {
   const chain = new Consortium();

@@ -3,14 +3,16 @@ import {
   BARRED_TEAMS_MAX,
   CARE_PERIODS_MAX,
   DUPLICATES_MAX,
+  MOVE_WINDOW_MS,
   objectorsOf,
   readCare,
   readCount,
   readMerged,
+  RECOVERY_WINDOW_MS,
   RULES_KNOWN,
   STATE,
 } from '#consensus/ledger';
-import { card, enrolment, jobs, sealing, teamChange } from '../care-teams.ts';
+import { card, consented, enrolment, jobs, sealing, teamChange } from '../care-teams.ts';
 import { addStandardActors, Consortium, DAY_MS, genesisOf, id32, node, person } from '../consortium.ts';
 import { ENROLLED, idOf, manyIds, REGISTERED, sceneOf, testOutcomes } from './scene.ts';
 
@@ -143,6 +145,7 @@ describe('care.extend', () => {
 describe('care.end', () => {
   testOutcomes(
     [
+      ['a team that is not caring for her', 'not-in-care', (s) => end(s, s.name, 'ward')],
       [
         'the home team’s care, by its receptionist',
         'not-permitted',
@@ -224,6 +227,25 @@ describe('person.close', () => {
     ['a duplicate', 'ok', (s) => close(s, 'duplicate', idOf(REGISTERED))],
     ['a duplicate of nobody', 'malformed', (s) => close(s, 'duplicate', null)],
     ['a duplicate of itself', 'malformed', (s) => close(s, 'duplicate', s.patient)],
+    [
+      'a duplicate of a closed record',
+      'record-closed',
+      (s) => {
+        s.other(REGISTERED).close({ reason: 'death', survivor: null });
+        return close(s, 'duplicate', idOf(REGISTERED));
+      },
+    ],
+    [
+      'a duplicate too many',
+      'not-permitted',
+      (s) => {
+        const closure = { reason: 'duplicate', survivor: idOf(REGISTERED) };
+        const duplicates = manyIds(DUPLICATES_MAX).map((id) => ({ id, height: 1 }));
+        s.chain.patch(STATE.merged, [closure.survivor], { duplicates });
+        expect(s.send('gp', 'person.close', { closure })).toBe('ok');
+        return s.send('north-admin-1', 'person.close', { closure });
+      },
+    ],
     ['a death with a survivor', 'malformed', (s) => close(s, 'death', idOf(REGISTERED))],
   ]);
 
@@ -270,6 +292,16 @@ describe('guardians and doctors in charge', () => {
     REGISTERED,
   );
 
+  test('a guardian cannot decline a request for the record until he has the keys', () => {
+    const s = sceneOf(REGISTERED);
+    s.appointFather();
+    const request = s.ok('specialist', 'grant.request', { patient: s.patient, to: guardian, message: null });
+    const decline = () => s.chain.send('father', 'grant.refuse', { request, reason: null });
+    expect(decline()).toBe('not-a-reader');
+    s.ok('gp', 'keyring.give', s.chain.gift(s.name, 'father'));
+    expect(decline()).toBe('ok');
+  });
+
   test('a dismissed doctor keeps the right to object after declining a new proposal', () => {
     const s = sceneOf(REGISTERED);
     const pair = { patient: s.patient, doctor: idOf('gp') };
@@ -296,4 +328,78 @@ describe('guardians and doctors in charge', () => {
     expect(s.send('gp', 'cover.create', { doctors: [idOf('locum')], untilMs: s.inDays(1) })).toBe('ok');
     expect(STATE.teamCovers.read(s.chain.get, s.patient)).toEqual(entry);
   });
+});
+
+describe('a patient without an account', () => {
+  const die = (s) => s.close({ reason: 'death', survivor: null });
+  const setHome = (s, name) => s.chain.patch(STATE.person, [s.patient], { home: node(name).id });
+  const consentInWest = (s, subject) =>
+    s.ok('west-admin-1', 'card.consent', { patient: s.patient, subject, consent: null });
+
+  function appoint(s, meanwhile) {
+    const pair = { patient: s.patient, guardian: idOf('father') };
+    s.ok('north-admin-1', 'guardianship.create', { ...pair, untilMs: s.inDays(9), reason: null });
+    consentInWest(s, pair.guardian);
+    meanwhile?.(s);
+    return s.chain.send('north-admin-2', 'guardianship.confirm', pair);
+  }
+
+  function claim(s, meanwhile, home = 'north') {
+    consentInWest(s, person('new keys').publicKeys.sign);
+    meanwhile?.(s);
+    s.ok(`${home}-admin-1`, 'recovery.start', {
+      person: s.patient,
+      ...s.chain.keyChange(s.name, 'new keys'),
+    });
+    s.chain.timeMs += RECOVERY_WINDOW_MS;
+    return s.chain.send(`${home}-admin-2`, 'recovery.finish', { person: s.patient });
+  }
+
+  const handOver = (s, by, team) =>
+    s.ok(by, 'care.open', consented(s.chain, by, 'care.open', s.referral(s.teams[team], 0, HOME), s.name));
+
+  function askForEast(s, by, formerHome = 'north') {
+    handOver(s, 'gp', 'ward');
+    setHome(s, formerHome);
+    return s.send(by, 'person.move', { home: node('east').id, profile: null });
+  }
+
+  function receiveInEast(s, meanwhile) {
+    expect(askForEast(s, 'north-admin-1')).toBe('ok');
+    meanwhile?.(s);
+    s.chain.timeMs += MOVE_WINDOW_MS;
+    return s.chain.send('east-admin-1', 'person.receive', { person: s.patient, identifiers: [] });
+  }
+
+  const suspendFather = (s) =>
+    s.ok('west-admin-1', 'person.suspend', { person: idOf('father'), reason: null });
+
+  testOutcomes([
+    ['a guardian', 'ok', (s) => appoint(s)],
+    [
+      'a guardian who was suspended since his proposal',
+      'person-not-active',
+      (s) => appoint(s, suspendFather),
+    ],
+    ['a guardian after her death', 'record-closed', (s) => appoint(s, die)],
+    ['a claim', 'ok', (s) => claim(s)],
+    ['a claim after her death', 'record-closed', (s) => claim(s, die)],
+    [
+      'a claim at the institution that consented',
+      'consent-needed',
+      (s) => claim(s, () => setHome(s, 'west'), 'west'),
+    ],
+    ['a move to her home team’s institution', 'ok', (s) => receiveInEast(s)],
+    [
+      'a move after that team has handed her on',
+      'home-team-needed',
+      (s) => receiveInEast(s, () => handOver(s, 'consultant', 'clinic')),
+    ],
+    ['a third member’s request, once hers has left', 'ok', (s) => askForEast(s, 'west-admin-1', 'former')],
+    [
+      'the receiver’s request, once hers has left',
+      'own-case',
+      (s) => askForEast(s, 'east-admin-1', 'former'),
+    ],
+  ]);
 });

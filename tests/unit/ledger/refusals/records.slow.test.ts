@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { grantIdOf } from '#crypto';
-import { SHARES_OF_TEAM_MAX, STATE, TEAM_SHARES_MAX } from '#consensus/ledger';
+import { RULES, SHARES_OF_TEAM_MAX, STATE, TEAM_SHARES_MAX } from '#consensus/ledger';
+import { mayUnlockOwnBox } from '../../../../consensus/ledger/suspended-readers.ts';
 import { card, consented, enrolment, keyRequest, sealing } from '../care-teams.ts';
-import { id32, link, nameAccount, node, person, recordId } from '../consortium.ts';
+import { id32, link, nameAccount, node, person, recordId, standardConsortium } from '../consortium.ts';
 import { signAsNode } from '../network-key.ts';
 import { ENROLLED, idOf, REGISTERED, sceneOf, testOutcomes } from './scene.ts';
 
@@ -46,6 +47,20 @@ describe('alerts', () => {
     ['an email to one doctor twice', 'duplicate', (s) => mail(s, 'north', 'gp', 'gp')],
     ['an email to a stranger', 'not-permitted', (s) => mail(s, 'north', 'carol')],
     ['an email from another institution', 'other-institution', (s) => mail(s, 'east', 'gp')],
+    [
+      'an email without an open alert',
+      'not-permitted',
+      (s) => {
+        const body = { patient: s.patient, doctors: [idOf('gp')] };
+        return s.chain.apply(signAsNode(s.chain, node('north'), { kind: 'alert.mailed', body }));
+      },
+    ],
+    ['an acknowledgement', 'ok', (s) => s.send('gp', 'alert.acknowledge', { records: [write(s, NURSE)] })],
+    [
+      'an acknowledgement of another patient’s record',
+      'other-patient',
+      (s) => s.send('gp', 'alert.acknowledge', { records: [recordId('r1')] }),
+    ],
     [
       'one record acknowledged twice',
       'duplicate',
@@ -166,6 +181,17 @@ describe('boxes with two locks', () => {
     ],
   ]);
 
+  test.each([
+    ['a doctor with keys', true, 'gp', RULES.suspendedReaders],
+    ['a doctor with keys, under earlier rules', false, 'gp', RULES.suspendedReaders - 1],
+    ['a stranger', false, 'carol', RULES.suspendedReaders],
+    ['a doctor who is still suspended', false, 'gp', RULES.suspendedReaders, (s) => s.suspend('gp')],
+  ])('nodes unlock the personal box of %s: %s', (_who, isUnlocked, name, rules, prepare) => {
+    const s = sceneOf(REGISTERED, rules);
+    prepare?.(s);
+    expect(mayUnlockOwnBox(s.chain.get, s.patient, idOf(name), s.chain)).toBe(isUnlocked);
+  });
+
   test('a patient who claimed her account with the card can request the card’s box', () => {
     const s = sceneOf();
     const subject = person('new keys').publicKeys.sign;
@@ -210,4 +236,38 @@ describe('shares', () => {
       },
     ],
   ]);
+});
+
+test('a doctor who is no longer in charge cannot let the delegate of his share write', () => {
+  const s = sceneOf(REGISTERED);
+  const body = s.chain.runningGrant(s.name, 'carol', 1);
+  s.ok('gp', 'grant.create', body);
+  const treat = () =>
+    s.chain.fork().send('gp', 'grant.treat', { grant: grantIdOf(idOf('gp'), s.patient, body.nonce) });
+  expect(treat()).toBe('ok');
+  s.ok('gp', 'assignment.end', { patient: s.patient, doctor: idOf('gp') });
+  expect(treat()).toBe('not-permitted');
+});
+
+test('a device can withhold records only of its owner', () => {
+  const s = sceneOf();
+  const withhold = (name) =>
+    s.chain.send('gateway', 'record.withhold', {
+      patient: idOf(name),
+      records: [recordId('pulse', 'gateway', name)],
+      grant: null,
+      isWithheld: true,
+      automatic: { reason: 'restricted', nonces: [id32('pulse')] },
+    });
+  expect([withhold('maria'), withhold('tom')]).toEqual(['ok', 'other-patient']);
+});
+
+test.each([
+  ['record.anchor', { urgent: [0] }, (chain) => chain.anchor('alice', 'maria', { pulse: [] })],
+  ['access.report', { accessedAtMs: 1 }, () => ({ patient: idOf('maria'), records: [], action: 'open' })],
+])('%s under version 1 is refused with %o', (kind, later, bodyOf) => {
+  const chain = standardConsortium();
+  const body = bodyOf(chain);
+  const outcomes = [{ ...body, ...later }, body].map((one) => chain.send('alice', kind, one));
+  expect(outcomes).toEqual(['rules-not-in-force', 'ok']);
 });

@@ -1,6 +1,6 @@
 /** The starting point for the tables of refusals. Each row breaks one condition of an otherwise valid transaction. */
 import { expect, test } from 'vitest';
-import { RULES_KNOWN } from '#consensus/ledger';
+import { OBJECTION_WINDOW_MS, RULES_KNOWN } from '#consensus/ledger';
 import { addRegion, Story } from '../care-stories.ts';
 import { addTeam } from '../care-teams.ts';
 import { addStandardActors, Consortium, genesisOf, id32, person } from '../consortium.ts';
@@ -50,6 +50,14 @@ class Scene extends Story {
 
   suspend(name): void {
     this.ok('north-admin-1', 'person.suspend', { person: idOf(name), reason: null });
+  }
+
+  /** Makes the father her guardian, without keys. */
+  appointFather(): void {
+    const pair = { patient: this.patient, guardian: idOf('father') };
+    this.ok('north-admin-1', 'guardianship.create', { ...pair, untilMs: this.inDays(100), reason: null });
+    this.ok('north-admin-2', 'guardianship.confirm', pair);
+    this.chain.timeMs += OBJECTION_WINDOW_MS;
   }
 
   /** Opens an emergency for a doctor in the east. */

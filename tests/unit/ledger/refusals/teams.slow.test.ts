@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import {
   readTeam,
   readTeamKey,
+  RULES_KNOWN,
   STATE,
   TEAM_BOXES_MAX,
   TEAM_LINKS_MAX,
@@ -9,7 +10,7 @@ import {
   TEAM_STAFF_MAX,
 } from '#consensus/ledger';
 import { card, jobs, teamChange, teamSettings } from '../care-teams.ts';
-import { id32, link } from '../consortium.ts';
+import { Consortium, genesisOf, id32, link } from '../consortium.ts';
 import { ENROLLED, idOf, manyIds, sceneOf, testOutcomes } from './scene.ts';
 
 const NURSE = 'practice nurse';
@@ -44,6 +45,12 @@ describe('team.set', () => {
     ['an unknown lead', 'person-unknown', (s) => set(s, 'new', 'nobody')],
     ['a patient as lead', 'recipient-not-allowed', (s) => set(s, 'new', 'maria')],
     ['a lead from elsewhere', 'other-institution', (s) => set(s, 'new', 'bob')],
+    ['an unknown successor', 'team-unknown', (s) => set(s, 'new', 'gp', { successor: id32('no team') })],
+    [
+      'a team before the network has a key',
+      'no-network-key',
+      () => set({ chain: new Consortium(genesisOf('test', RULES_KNOWN)) }, 'new', 'gp'),
+    ],
     ['another scope', 'scope-too-wide', (s) => set(s, 'practice', 'gp', { scope: 'summary' })],
     [
       'one administrator twice',
@@ -166,12 +173,13 @@ test.each([
   expect(s.chain.send('gp', 'team.link', { team, number: 1, keyNumber: 2, box, ...change })).toBe(outcome);
 });
 
+const setRoster = (s, by, keyNumber) =>
+  s.send(by, 'roster.set', { team: s.teams.practice, keyNumber, entry: box });
+
 testOutcomes([
-  [
-    'roster.set under another key',
-    'team-key-outdated',
-    (s) => s.send('gp', 'roster.set', { team: s.teams.practice, keyNumber: 2, entry: box }),
-  ],
+  ['roster.set by a member', 'ok', (s) => setRoster(s, 'gp', 1)],
+  ['roster.set by another team’s doctor', 'not-in-team', (s) => setRoster(s, 'consultant', 1)],
+  ['roster.set under another key', 'team-key-outdated', (s) => setRoster(s, 'gp', 2)],
   [
     'team.check by a team that reads only summaries',
     'not-permitted',

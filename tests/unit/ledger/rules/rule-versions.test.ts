@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import {
+  checkTransaction,
+  decodeTransaction,
   readProposal,
   readRuleChange,
   readRulesProposal,
@@ -7,7 +9,7 @@ import {
   rulesAt,
   type BlockContext,
 } from '#consensus/ledger';
-import { Consortium, DAY_MS, INSTITUTIONS, node } from '../consortium.ts';
+import { backend, Consortium, DAY_MS, INSTITUTIONS, node } from '../consortium.ts';
 import { fc } from '../../../seeded.ts';
 
 /** A chain as seen by a program that knows the rules up to `rulesKnown`. */
@@ -56,6 +58,12 @@ describe('upgrading the ledger rules', () => {
     expect(chain.apply()).toBe('rules-unknown');
     expect(chain.lastFacts).toEqual({ version: 2, known: 1 });
     expect(chain.state.root).toEqual(root);
+    const pending = decodeTransaction(
+      chain.sign('north-admin-1', 'rules.propose', { version: 3, fromHeight: 90 }),
+    );
+    expect(checkTransaction(backend, chain.state, chain.context(), pending)).toMatchObject({
+      code: 'rules-unknown',
+    });
     chain.rulesKnown = 2;
     expect(chain.apply()).toBe('ok');
   });
