@@ -192,6 +192,35 @@ describe('notes under a grant', () => {
     expect(toHex(posts[0].read(alice.keys.id, other)[0]!.box)).toBe(toHex(utf8('note 0')));
   });
 
+  it('a note is not sent if the reader’s node refuses it, or if the writer’s own thread is full', async () => {
+    const { network } = clinic;
+    const grant = await share(alice, bob);
+    let refused: string | null = 'forbidden';
+    let requests = 0;
+    const post = new ConsultRelay({
+      nodeId: network.nodes[1]!.id,
+      clock: { now: () => network.timeMs },
+      get: (key) => network.state.get(key),
+      rows: stores[1]!,
+      onArrival: () => {},
+      request: () => {
+        requests += 1;
+        return Promise.resolve(encode({ refused }));
+      },
+    });
+    const send = (name: string) =>
+      post.send({ ...posted(grant, name), copy: utf8(name) }, { signal: new AbortController().signal }).then(
+        () => 'sent',
+        ({ code }) => code,
+      );
+    expect(await send('refused')).toBe('forbidden');
+    refused = null;
+    for (let i = 1; i < ADVICE_NOTES_MAX; i += 1) expect(await send(`note ${i}`)).toBe('sent');
+    expect(await Promise.all([send('last'), send('racing')])).toEqual(['sent', 'quota-reached']);
+    requests = 0;
+    expect([await send('beyond'), requests]).toEqual(['quota-reached', 0]);
+  });
+
   it('a delegate can send a note to the patient who gave the grant, unless he is a researcher or the grant is revoked', async () => {
     const hers = await share(maria, bob);
     await bob.advice.send({ grant: hers, text: 'Nothing to worry about.' });

@@ -162,6 +162,34 @@ describe('a stand-in', () => {
     expect(opensWhileNorthIsAway()).toBe(false);
   });
 
+  it('tolerates a full disk when it records a visit, but no other failure', async () => {
+    startNorth('east', { logSignIns: true });
+    await standInOfNorth();
+    const record = () =>
+      east.standIn.record(idOf('north'), { event: 'unlocked', person: ADA, ip: '192.0.2.1' });
+    members.fullDisks.add('east');
+    expect(record).not.toThrow();
+    members.fullDisks.has = () => {
+      throw new TypeError('a bug');
+    };
+    expect(record).toThrow('a bug');
+  });
+
+  it('vouches for a guest only under her listed login, and until her entry lapses', async () => {
+    await standInOfNorth();
+    const isVouchedFor = (id: Uint8Array, login?: string) =>
+      east.standIn.isVouchedFor({ id, home: idOf('north'), login });
+    expect([isVouchedFor(ADA), isVouchedFor(BEA), isVouchedFor(ADA, 'other')]).toEqual([true, false, false]);
+    startNorth('east', { guests: [{ ...GUEST, untilMs: 1 }] });
+    await standInOfNorth();
+    expect(isVouchedFor(ADA)).toBe(false);
+  });
+
+  it('stands in only for a member that has named it and sent its list', async () => {
+    await standInOfNorth();
+    expect(['north', 'south'].filter((name) => east.standIn.isStandInOf(idOf(name)))).toEqual(['north']);
+  });
+
   it('may search for the staff of a member that named it, while that member is away', async () => {
     const south = members.start('south');
     await north.staffPolicies.exchange();

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { toHex } from '#crypto';
+import { STATE } from '#consensus/ledger';
 import { ServiceError } from '#node/services';
 import type { ReleaseRequest } from '#node/api';
 import {
@@ -80,6 +81,8 @@ describe('a node that collects conversions', () => {
 
   test('collects conversions only for the delegate of a committed access request', async () => {
     await expect(collect([], person('alice').id)).rejects.toThrow(ServiceError);
+    world.chain.patch(STATE.access, [access], { grant: new Uint8Array(32) });
+    await expect(collect()).rejects.toMatchObject({ code: 'not-found' });
     access = new Uint8Array(32);
     await expect(collect()).rejects.toThrow(ServiceError);
   });

@@ -115,7 +115,23 @@ describe('a node asked to release its share', () => {
     },
   );
 
+  test('fetches nothing once the ledger has forked, or if its view lapses just after it was confirmed', async () => {
+    world.forked = true;
+    expect(await ask('north', [])).toBe('ledger-forked');
+    world.forked = false;
+    let asked = 0;
+    world.confirmView(() => (asked += 1) === 1);
+    expect(await ask('north', [])).toBe('stale-view');
+    expect(world.fetched).toEqual([]);
+  });
+
   test.each([
+    ['a fork', 'ledger-forked', () => (world.forked = true)],
+    [
+      'the patient’s suspension under version 1',
+      'emergency-over',
+      () => world.chain.must('north-admin-1', 'person.suspend', { person: person('maria').id, reason: null }),
+    ],
     [
       'the end of the emergency',
       'emergency-over',
@@ -151,6 +167,39 @@ describe('a node asked to release its share', () => {
     let nonce = 6;
     world.onFetch = () => deposit(nonce++, 'recovery', 'new keys');
     expect(await release('north')).toEqual({ refused: 'sharing-off' });
+  });
+
+  test.each([
+    [
+      'is followed by another',
+      'north-admin-1',
+      'recovery.start',
+      () => ({ person: person('maria').id, ...world.chain.keyChange('maria', 'other keys') }),
+    ],
+    [
+      'is followed by a suspension',
+      'north-admin-1',
+      'person.suspend',
+      () => ({ person: person('maria').id, reason: null }),
+    ],
+    [
+      'installed keys that were replaced since',
+      'maria',
+      'person.rotate-keys',
+      () => world.chain.keyChange('maria', 'other keys'),
+    ],
+    ['has had its deposit withdrawn', 'maria', 'recovery.unshare', () => ({})],
+  ])('refuses a recovery that %s', async (_case, sender, kind, bodyOf) => {
+    const { chain } = world;
+    deposit(5, 'recovery');
+    chain.recover('maria', 'new keys');
+    const request = encodeReleaseRequest({ ground: 'recovery', id: person('maria').id, items: [] });
+    const release = async () => decodeProxyReply(await world.proxy('east').answer(request, signal));
+    expect(await release()).toHaveProperty('answer');
+    expect(
+      chain.apply(chain.signWith(sender === 'maria' ? 'new keys' : sender, sender, kind, bodyOf())),
+    ).toBe('ok');
+    expect(await release()).toEqual({ refused: 'not-recoverable' });
   });
 
   test('refuses a box that was sealed to another node, and malformed requests', async () => {

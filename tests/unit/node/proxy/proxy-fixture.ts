@@ -75,6 +75,11 @@ export class ProxyFixture {
     return world;
   }
 
+  /** Lets `isFresh` decide each time that a proxy asks whether its view is confirmed. */
+  confirmView(isFresh: () => boolean): void {
+    Object.defineProperty(this, 'fresh', { get: isFresh });
+  }
+
   put(bytes: Uint8Array): CID {
     const cid = linkOf('dag-cbor', bytes);
     this.blocks.set(cid.toString(), bytes);

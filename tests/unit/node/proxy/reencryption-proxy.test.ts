@@ -15,6 +15,7 @@ import { readAccess, readGrant, readRecord, STATE } from '#consensus/ledger';
 import { verifyProxyAnswer } from '#node/api';
 import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import { VerifiedHeaderCache } from '../../../../node/proxy/anchored-header.ts';
+import { ShareStore } from '../../../../node/proxy/share-store.ts';
 import { backend, DAY_MS, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 
@@ -170,8 +171,39 @@ describe('a proxy’s authorization checks', () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     expect(typeof (await world.ask('east', access))).toBe('object');
-    world.forked = true;
+    world.onFetch = () => void (world.forked = true);
     expect(await world.ask('east', access)).toBe('ledger-forked');
+    world.fetched.length = 0;
+    expect(await world.ask('east', access)).toBe('ledger-forked');
+    expect(world.fetched).toEqual([]);
+  });
+
+  test.each([
+    [2_000, 'converted'],
+    [4_000, 'stale-view'],
+  ])('waits three seconds for its view to be confirmed: after %i ms, %s', async (delayMs, outcome) => {
+    const world = await ProxyFixture.create();
+    const access = world.access(['vital']);
+    const confirmedAtMs = world.nowMs + delayMs;
+    world.confirmView(() => world.nowMs >= confirmedAtMs);
+    const answer = await world.ask('south', access);
+    expect(typeof answer === 'string' ? answer : 'converted').toBe(outcome);
+  });
+
+  test('opens no share if its view lapses just after it was confirmed', async () => {
+    const world = await ProxyFixture.create();
+    let asked = 0;
+    world.confirmView(() => (asked += 1) === 1);
+    expect(await world.ask('south', world.access(['vital']))).toBe('stale-view');
+    expect(world.fetched).toEqual([]);
+  });
+
+  test('has no share index unless it is a member', async () => {
+    const { chain } = await ProxyFixture.create();
+    const indexOf = (name: string) =>
+      new ShareStore({ keys: node(name), state: () => chain.state } as never).index();
+    expect(indexOf('north')).toBeGreaterThan(0);
+    expect(() => indexOf('fifth')).toThrow('not-a-proxy');
   });
 
   test('fails, and reports no refusal, if it cannot fetch a block', async () => {

@@ -80,6 +80,15 @@ describe("a proxy's refusal log", () => {
     expect(update).toHaveBeenCalledTimes(2);
   });
 
+  test('does not hide a failure that is not the disk’s', () => {
+    const update = () => {
+      throw new TypeError('a bug');
+    };
+    const log = new RefusalLog({ store: { list: () => [], update } });
+    log.record({ access: new Uint8Array(32), code: 'access-unknown', about: null }, 0);
+    expect(() => log.flush()).toThrow('a bug');
+  });
+
   test('survives a restart with the same bounds, and batches its writes', () => {
     const directory = scratchDirectory();
     const timers: (() => void)[] = [];

@@ -7,6 +7,7 @@ import {
   readItem,
   readResharing,
   RESHARE_WINDOW_MS,
+  STATE,
 } from '#consensus/ledger';
 import type { UnverifiedProxyAnswer } from '#node/api';
 import { cancelHighestTerm } from '../../ledger/cancelling-deal.ts';
@@ -51,7 +52,7 @@ describe('after a fifth institution has joined', () => {
     for (const name of FIVE) expect(await scene.world.ask(name, banked)).toBe('access-too-old');
   });
 
-  test('a holder refuses if a dealer’s box is damaged, and fails if it is missing', async () => {
+  test('a holder refuses if a dealer’s box is damaged or a dealer is unknown, and fails if a box is missing', async () => {
     const scene = await grown();
     await scene.settle(...FIVE);
     const { grant, world } = scene;
@@ -61,6 +62,9 @@ describe('after a fifth institution has joined', () => {
     expect(await world.ask('fifth', access)).toBe('share-invalid');
     for (const link of links) world.blocks.delete(link);
     await expect(world.ask('fifth', access)).rejects.toThrow('no such block');
+    const dealers = grant.dealers.map((dealer) => ({ ...dealer, node: node('stranger').id }));
+    world.chain.patch(STATE.grant, [grant.id], { dealers });
+    expect(await world.ask('fifth', access)).toBe('no-share');
   });
 
   test("a holder's old share gives an invalid conversion, and its new share a valid one", async () => {

@@ -12,7 +12,8 @@ test.each([
   ['a node without a share', 'no-share', { holder: 'fifth' }],
   ['an expired request', 'not-unlockable', { ageMs: KEY_REQUEST_LIFETIME_MS }],
   ['a requester who was suspended since', 'not-unlockable', { isSuspended: true }],
-])('unlocking for %s: %s', async (_case, outcome, { id, holder = 'east', ageMs = 0, isSuspended }) => {
+  ['a ledger that forks meanwhile', 'ledger-forked', { forks: [false, true] }],
+])('unlocking for %s: %s', async (_case, outcome, { id, holder = 'east', ageMs = 0, isSuspended, forks }) => {
   const s = sceneOf();
   const { chain } = s;
   const request = s.ok('gp', 'key.request', keyRequest(chain, s.teams.practice, 'full', s.patient));
@@ -24,6 +25,7 @@ test.each([
     chainId: chain.chainId,
     head: () => chain,
     fresh: () => true,
+    isForked: () => forks?.shift(),
     clock: { now: () => chain.timeMs, setTimeout: () => () => undefined },
   });
   const query = encodeUnlockQuery({ id: id ?? request, height: chain.height });

@@ -32,7 +32,8 @@ it('gives an institution one daily quota for corrections, however many patients 
     });
     const request = IdentityOracle.request({ applicant, blinded });
     let count = 0;
-    while ('evaluated' in decodeIdentityReply(oracle.answer(nodes[from]!.id, request))) count += 1;
+    const isAnswered = () => 'evaluated' in decodeIdentityReply(oracle.answer(nodes[from]!.id, request));
+    while (count <= IDENTITY_SEARCHES_PER_DAY && isAnswered()) count += 1;
     return count;
   };
   expect([guesses(0, maria.keys.id), guesses(0, pia.keys.id)]).toEqual([IDENTITY_SEARCHES_PER_DAY, 0]);
@@ -69,11 +70,12 @@ it('keeps a doctor’s emergency search quota separate from ordinary searches an
    */
   const exhaust = (applicant: Uint8Array, purpose: IdentityPurpose, after = (): void => undefined) => {
     const request = IdentityOracle.request({ applicant, blinded: [new Uint8Array(32).fill(0xff)], purpose });
-    for (let count = 0; ; count += 1) {
+    for (let count = 0; count <= IDENTITY_EVALUATIONS_PER_HOUR; count += 1) {
       const reply = decodeIdentityReply(oracle.answer(nodes[0]!.id, request));
       if ('limit' in reply) return { count, ...reply.limit };
       after();
     }
+    throw new Error('no limit was reached');
   };
   expect(exhaust(nurse, 'check', () => commit('person.enrol', nurse))).toMatchObject({
     count: IDENTITY_EVALUATIONS_PER_HOUR,
