@@ -4,7 +4,7 @@
  *
  *   node scripts/mutation/guards/main.ts AREA     judges the guards of `areas/AREA.json`, then prints the table
  *     --file grant       only guards in files whose path contains this
- *     --tests refusals   only test files whose path contains this
+ *     --tests refusals   only test files whose path contains this; can be repeated
  *     --sample 10        only so many guards, drawn with `--seed 1`
  *     --minutes 5        tries no new guard after this time
  *     --again            tries the survivors again, as after a change to a helper of the tests
@@ -37,7 +37,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     file: { type: 'string', default: '' },
-    tests: { type: 'string', default: '' },
+    tests: { type: 'string', multiple: true, default: [''] },
     sample: { type: 'string', default: 'Infinity' },
     seed: { type: 'string', default: '1' },
     minutes: { type: 'string', default: 'Infinity' },
@@ -140,7 +140,7 @@ async function main(name: string | undefined): Promise<void> {
     journal: join(VERDICTS_FOLDER, `guards-${name}.jsonl`),
     keys: guards.map(({ key }) => key),
     tests: area.tests
-      .filter((file) => file.includes(values.tests))
+      .filter((file) => values.tests.some((part) => file.includes(part)))
       .map((file) => ({ file, version: inputsFingerprint([file]) })),
     sources: Object.fromEntries(
       files.map(({ file, source }) => [pathToFileURL(join(ROOT, file)).href, source]),

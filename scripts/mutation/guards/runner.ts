@@ -40,6 +40,7 @@ type Verdict = Pick<Entry, 'outcome' | 'detail'>;
 /** Stands for a file's loading, and its hooks before and after all tests. */
 const OUTSIDE_TESTS = '';
 const RETRIES_AFTER_HANG_MAX = 3;
+const BASELINE_TIMEOUT_MS = 180_000;
 const TIMEOUT_MS_MIN = 20_000;
 /** Reloaded test files are never freed, so a process that reaches this size is replaced. */
 const RESIDENT_BYTES_MAX = 3 * 2 ** 30;
@@ -58,7 +59,6 @@ const describe = (task: RunnerTask): string => `${task.name}: ${errorOf(task)}`.
 export default class GuardRunner extends TestRunner {
   readonly #plan = this.injectValue('plan') as Plan;
   readonly #journal = new Journal(this.#plan.journal);
-  readonly #timeoutMs = this.config.testTimeout;
   /** The selections of tests that have passed with every guard on. */
   readonly #controls = new Set<string>();
   #run: Run | undefined;
@@ -113,7 +113,7 @@ export default class GuardRunner extends TestRunner {
     const open = this.#plan.keys.filter((key) => this.#journal.isOpen(key, test));
     if (open.length === 0) return;
     const startMs = now();
-    this.config.testTimeout = this.config.hookTimeout = this.#timeoutMs;
+    this.config.testTimeout = this.config.hookTimeout = BASELINE_TIMEOUT_MS;
     const baseline = await this.#play(test);
     if (baseline.failed !== undefined) {
       process.stderr.write(`${test.file} fails as written, in ${describe(baseline.failed)}\n`);
