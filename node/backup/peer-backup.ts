@@ -139,11 +139,19 @@ export class PeerBackup {
     this.#hasChanged = false;
     const asked = await Promise.all(connected().map(async (node) => this.#compare(node)));
     if (this.#task.isStopped) return;
-    if (!this.#isSettled && asked.filter(Boolean).length >= othersNeeded()) {
-      this.#isSettled = true;
+    if (!this.#isSettled && asked.filter(Boolean).length >= othersNeeded()) this.#settle();
+    else this.#after(this.#isSettled && !this.#hasChanged ? ROUND_MS : SETTLE_MS);
+  }
+
+  /** Settling writes to the disk, which may be full. */
+  #settle(): void {
+    try {
       this.#source?.settle();
-      this.#after(0);
-    } else this.#after(this.#isSettled && !this.#hasChanged ? ROUND_MS : SETTLE_MS);
+      this.#isSettled = true;
+    } catch (error) {
+      this.#init.logger.warn({ code: errorCode(error) }, 'accounts-wait');
+    }
+    this.#after(this.#isSettled ? 0 : SETTLE_MS);
   }
 
   /**

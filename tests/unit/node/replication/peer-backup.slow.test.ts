@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { deriveNodeKeys, nobleBackend, sha256, toHex, utf8, type NodeKeys } from '#crypto';
 import { encodePeerBackupMessage } from '../../../../node/backup/peer-backup-messages.ts';
 import { PeerBackup } from '../../../../node/backup/peer-backup.ts';
@@ -144,6 +144,22 @@ it('credentials are restored after a disk loss, except those that were removed',
   await world.clock.pass(5 * SECOND_MS);
   expect(labels(world.wraps)).toEqual(before);
   expect(world.wraps.find(doors[0]!.lookup)).toEqual({ box: doors[0]!.box, isKnown: true });
+  await world.close();
+});
+
+it('a disk that is full at the start only delays the backup', async () => {
+  const world = new Houses();
+  world.wraps.put(maria, wrapOf('one'), world.clock.now());
+  const settle = vi.spyOn(world.wraps.pages, 'settle').mockImplementation(() => {
+    throw new Error('database or disk is full');
+  });
+  await world.clock.pass(5 * SECOND_MS);
+  expect(world.houses[0]!.peerBackup.isSettled).toBe(false);
+  settle.mockRestore();
+  await world.clock.pass(5 * SECOND_MS);
+  await world.restart(true);
+  await world.clock.pass(5 * SECOND_MS);
+  expect(labels(world.wraps)).toEqual(['box one']);
   await world.close();
 });
 
