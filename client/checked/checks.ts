@@ -96,6 +96,21 @@ export const either =
     return value;
   };
 
+/** An object whose `kind` determines its other properties. */
+export const byKind =
+  (kinds: Readonly<Record<string, Checks>>): Check =>
+  (value, name) => {
+    const known = object({ kind: oneOf(...Object.keys(kinds)) })(value, name) as { kind: string };
+    return properties(kinds[known.kind] ?? {})(value, name);
+  };
+
+/** An interface that a program implements. A function can implement one too: `Date` is a clock. */
+export const withMethod = (method: string): Check =>
+  kind(
+    `an object with the method ${method}`,
+    (value) => typeof Reflect.get(Object(value), method) === 'function',
+  );
+
 export const list =
   (item: Check): Check =>
   (value, name) => {

@@ -1,7 +1,9 @@
 /** The three ways to get a client. */
 import * as sdk from '../index.ts';
 import { environments } from '../sdk/network/environment.ts';
-import { callback, checked, either, maybe, object, optional, text, type Checks } from './checks.ts';
+import { addChecks } from './add-checks.ts';
+import { checked, either, maybe, object, optional, text, withMethod, type Checks } from './checks.ts';
+import { CLIENT, PARTS } from './client-signatures.ts';
 import {
   backend,
   CLIENT_OPTIONS,
@@ -13,7 +15,6 @@ import {
   personKeys,
   unlock,
 } from './shapes.ts';
-import { addChecks, CLIENT, PARTS } from './signatures.ts';
 
 const copyOf = <T extends object>(value: T): T =>
   Object.defineProperties({}, Object.getOwnPropertyDescriptors(value)) as T;
@@ -54,7 +55,7 @@ export const createClient: typeof sdk.createClient = (...args) => {
     backend,
     isNodeIdClaimed: flag,
     keys: maybe(personKeys),
-    clock: maybe(object({ now: callback })),
+    clock: maybe(withMethod('now')),
     matching: maybeText,
     keptKeyrings: maybeCallback,
   });

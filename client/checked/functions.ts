@@ -1,5 +1,5 @@
 /** The package's other functions. Each is a plain arrow function, so that a bundler can drop those that are not used. */
-import { isProtocol } from '#client/clinical';
+import { isProtocol, STUDY_TITLE_LENGTH_MAX } from '#client/clinical';
 import * as sdk from '../index.ts';
 import {
   bytes,
@@ -7,7 +7,6 @@ import {
   checked,
   given,
   id,
-  kind,
   list,
   listOrSet,
   maybe,
@@ -26,12 +25,12 @@ import {
   label,
   labels,
   maybeNumber,
-  maybeObject,
   maybeText,
   options,
   personKeys,
   publicKeys,
   settings,
+  store,
   texts,
   unlock,
   vault,
@@ -48,8 +47,27 @@ const enrolmentCode = object({
   nodeUrl: text,
   expiresAtMs: time,
 });
-const month = kind('a month as YYYY-MM', (value) => /^\d{4}-(?:0[1-9]|1[0-2])$/.test(String(value)));
-const protocol = kind('the id of a protocol', (value) => value !== undefined && isProtocol(value as string));
+/** Released calls document a `RangeError`, which programs may catch, so it stays and gets a `ClientError`'s code and facts. */
+function outOfRange(argument: string, expected: string): RangeError {
+  const { message, code, facts } = new sdk.ClientError('input-invalid', {
+    what: `${argument} must be ${expected}`,
+    argument,
+  });
+  return Object.assign(new RangeError(message), { code, facts });
+}
+const inRange =
+  (expected: string, test: (value: string) => boolean): Check =>
+  (value, name) => {
+    if (value === undefined || !test(value as string)) throw outOfRange(name, expected);
+    return value;
+  };
+const month = inRange('a month as YYYY-MM', (value) => /^\d{4}-(?:0[1-9]|1[0-2])$/.test(value));
+const protocol = inRange('the id of a protocol', isProtocol);
+const title: Check = (value, name) =>
+  inRange(
+    `at most ${STUDY_TITLE_LENGTH_MAX} characters long`,
+    ({ length }) => length <= STUDY_TITLE_LENGTH_MAX,
+  )(text(value, name), name);
 const lines = list(object());
 const records = list(object({ hit: object() }));
 const NODE: Checks = { baseUrl: text, backend, fetch: optional(callback) };
@@ -109,8 +127,14 @@ export const keywordsOf: typeof sdk.keywordsOf = (...args) =>
 export const listAttachedFiles: typeof sdk.listAttachedFiles = (...args) =>
   sdk.listAttachedFiles(...checked(args, { records }));
 
-export const monthsBetween: typeof sdk.monthsBetween = (...args) =>
-  sdk.monthsBetween(...checked(args, { first: month, last: month }));
+export const monthsBetween: typeof sdk.monthsBetween = (...args) => {
+  const months = checked(args, { first: month, last: month });
+  try {
+    return sdk.monthsBetween(...months);
+  } catch {
+    throw outOfRange('last', 'first or a later month, within 100 years');
+  }
+};
 
 export const newRecoveryCode: typeof sdk.newRecoveryCode = (...args) =>
   sdk.newRecoveryCode(...checked(args, { backend: optional(backend) }));
@@ -182,7 +206,7 @@ export const sealVault: typeof sdk.sealVault = async (...args) =>
   );
 
 export const studyPurpose: typeof sdk.studyPurpose = (...args) =>
-  sdk.studyPurpose(...checked(args, { study: object({ protocol, title: text }) }));
+  sdk.studyPurpose(...checked(args, { study: object({ protocol, title }) }));
 
 export const unlockAccount: typeof sdk.unlockAccount = async (...args) =>
   await sdk.unlockAccount(
@@ -195,7 +219,7 @@ export const unlockAccount: typeof sdk.unlockAccount = async (...args) =>
         genesisBytes: maybe(bytes),
         vault: maybe(vault),
         members: maybeText,
-        offlineStore: maybeObject,
+        offlineStore: store,
       }),
       unlock,
       options,

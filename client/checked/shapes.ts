@@ -3,6 +3,7 @@
  * that no call can do without, because programs store and rebuild such results.
  */
 import {
+  byKind,
   bytes,
   callback,
   id,
@@ -11,14 +12,16 @@ import {
   list,
   listOrSet,
   maybe,
+  number,
   numeric,
   object,
-  oneOf,
   optional,
   orText,
   primitive,
   properties,
   text,
+  time,
+  withMethod,
   type Check,
   type Checks,
 } from './checks.ts';
@@ -62,7 +65,15 @@ export const optionsWith = (checks: Checks): Check => settings({ ...CALL_OPTIONS
 export const cid = object({ multihash: object() });
 export const backend = object({ group: object(), signatures: object() });
 export const publicKeys = object({ sign: bytes, seal: bytes, delegate: bytes, possession: bytes });
-export const personKeys = object({ sign: object(), publicKeys: object() });
+const keyPair = object({ publicKey: bytes, secretKey: bytes });
+export const personKeys = object({
+  id,
+  sign: keyPair,
+  seal: keyPair,
+  delegate: object({ public: bytes, secret: bytes }),
+  publicKeys,
+  root: bytes,
+});
 export const credential = object({ name: text, passphrase: text });
 export const hit = object({ recordId: id, patient: id, header: cid, writer: id, compartment: object() });
 export const hits = list(hit);
@@ -70,24 +81,45 @@ export const resource = object({ resourceType: text });
 export const vault = object({ keyrings: list(object()) });
 export const keywords = orText(texts);
 
-const unlockBy: Readonly<Record<string, Checks>> = {
+export const unlock = byKind({
   passphrase: { name: text, passphrase: text },
   passkey: { prf: bytes },
   'recovery-code': { code: text },
+});
+export const store = maybe(withMethod('put'));
+
+export const noArguments = { options };
+export const newest = optionsWith({ limit: maybeNumber });
+export const FILING = { month: maybeText, labels };
+export const FILE = { file: text, category: text, month: text };
+export const GRANT = {
+  delegate: id,
+  categories: texts,
+  expiresAtMs: time,
+  purpose: optionalText,
+  includeNew: flag,
+  threshold: maybe(number),
+  request: maybeId,
+  key: label,
 };
-export const unlock: Check = (value, name) => {
-  const known = object({ kind: oneOf(...Object.keys(unlockBy)) })(value, name) as { kind: string };
-  return properties(unlockBy[known.kind] ?? {})(value, name);
-};
+export const letter = object({
+  patient: maybeText,
+  born: optionalText,
+  sex: optionalText,
+  message: optionalText,
+  partOf: optionalText,
+});
+export const SCOPE = { categories: optional(texts), months: optional(texts) };
+export const QUERY = { ...SCOPE, type: optionalText, text: optionalText, limit: optional(number) };
 
 /** The options of every way to make a client. A bad `genesis` has its own error, `genesis-malformed`. */
 export const CLIENT_OPTIONS: Checks = {
   vault: maybe(vault),
   members: maybeText,
   fetch: optional(callback),
-  offlineStore: maybeObject,
-  reportStore: maybeObject,
-  journalStore: maybeObject,
+  offlineStore: store,
+  reportStore: store,
+  journalStore: store,
   writeName: flag,
   localCodes: maybe(
     kind(

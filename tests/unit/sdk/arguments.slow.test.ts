@@ -253,6 +253,46 @@ it('says what is wrong with an argument', async () => {
   await expect(maria.records.openAll([{ recordId: patient }])).rejects.toThrow('hits[0].patient must be');
 });
 
+it.each<[string, () => Promise<unknown>]>([
+  [
+    'checkpoint.lists.key',
+    () => offline.checkpoints.hits({ patient, lists: { key: 7 } }, { list: 'key', since: [] }),
+  ],
+  [
+    'letter.partOf',
+    () =>
+      offline.sharing.grant({
+        patient,
+        delegate: patient,
+        categories: [],
+        expiresAtMs: 1,
+        letter: { partOf: 7 },
+      }),
+  ],
+  ['act.body.patient', () => offline.teams.approve({ kind: 'card.set', body: {} })],
+  ['item.records', () => offline.worklist.acknowledge({ patient, mayAcknowledge: true })],
+  ['next.seal', () => offline.rotation.rotate({ ...plain.keys, seal: undefined })],
+])('names %s, which is nested in an argument', async (argument, call) => {
+  await expect(call()).rejects.toMatchObject({ code: 'input-invalid', facts: { argument } });
+});
+
+it.each<[string, () => unknown]>([
+  ['first', () => sdk.monthsBetween('2026-13', '2027-01')],
+  ['last', () => sdk.monthsBetween('2026-02', '2026-01')],
+  ['study.protocol', () => sdk.studyPurpose({ protocol: 'none', title: 'Sleep' })],
+  ['study.title', () => sdk.studyPurpose({ protocol: 'ABC-1', title: 'a'.repeat(81) })],
+])('names %s in the RangeError that releases document', (argument, call) => {
+  expect(call).toThrow(RangeError);
+  expect(call).toThrow(
+    expect.objectContaining({ code: 'input-invalid', facts: expect.objectContaining({ argument }) }),
+  );
+});
+
+it('accepts a function that implements an interface, but not the factory of one', () => {
+  expect(nowOf(sdk.createClient({ ...INIT, clock: Date }))).toBeCloseTo(Date.now(), -5);
+  expect(() => sdk.createClient({ ...INIT, offlineStore: directoryStore })).toThrow('offlineStore must be');
+});
+
 it('checks the charts that other calls return, and the other entries of the package', async () => {
   const share = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: network.timeMs + 60_000 };
   await expect((await maria.chart().viewShare(share)).search(null)).rejects.toThrow(

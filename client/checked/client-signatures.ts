@@ -1,14 +1,13 @@
-/* oxlint-disable max-lines -- One table, with a row for each public method. */
-/**
- * The parameters of every method of a client and of its results. A method is asynchronous unless it is marked.
- * tests/unit/sdk/arguments.slow.test.ts compares these tables with the declared types.
- */
-import type { Chart, ChartExport, PhrClient, ProvenValues, StoredFile } from '../index.ts';
+/** The parameters of a client's methods. */
+import type { JointKind } from '#consensus/ledger';
+import type { CheckpointList, PhrClient, ProvenValues } from '../index.ts';
+import { addChecks, immediate, promised, streamed, type Signatures } from './add-checks.ts';
+import { chartOrTarget, checkedChart, storedFile } from './chart-signatures.ts';
 import {
   boolean,
+  byKind,
   bytes,
   callback,
-  checked,
   either,
   given,
   id,
@@ -33,63 +32,34 @@ import {
   CALL_OPTIONS,
   cid,
   credential,
+  FILE,
+  FILING,
   flag,
+  GRANT,
   hit,
   hits,
   ids,
   keywords,
   label,
-  labels,
+  letter,
   maybeCallback,
   maybeId,
   maybeNumber,
   maybeObject,
   maybeText,
+  newest,
+  noArguments,
   optionalId,
   optionalText,
   options,
   optionsWith,
   personKeys,
   publicKeys,
+  QUERY,
   resource,
   settings,
   texts,
 } from './shapes.ts';
-
-type Method = (...args: unknown[]) => unknown;
-type Signature = Checks | ((method: Method) => Method);
-type Signatures<Part> = { readonly [Name in keyof Part]?: Signature };
-/** Adds checks to the methods of a result. */
-type Wrap = (result: never) => unknown;
-
-const same = (result: unknown): unknown => result;
-
-const promised =
-  (parameters: Checks, wrap: Wrap = same) =>
-  (method: Method): Method =>
-  async (...args) =>
-    wrap((await method(...checked(args, parameters))) as never);
-
-const immediate =
-  (parameters: Checks, wrap: Wrap = same) =>
-  (method: Method): Method =>
-  (...args) =>
-    wrap(method(...checked(args, parameters)) as never);
-
-const streamed = (parameters: Checks) => (method: Method) =>
-  async function* (...args: unknown[]): AsyncGenerator {
-    return yield* method(...checked(args, parameters)) as AsyncGenerator;
-  };
-
-/** Replaces an object's methods with checked ones. Inherited methods stay out of `Object.keys`. */
-export function addChecks<Part extends object>(part: Part, signatures: Signatures<Part>): Part {
-  for (const [name, signature] of Object.entries<Signature | undefined>(signatures)) {
-    const method = (Reflect.get(part, name) as Method).bind(part);
-    const value = (typeof signature === 'function' ? signature : promised(signature ?? {}))(method);
-    Object.defineProperty(part, name, { value, writable: true, configurable: true });
-  }
-  return part;
-}
 
 const byPatient = { patient: id, options };
 const byPerson = { person: id, options };
@@ -100,10 +70,8 @@ const byProposal = { proposal: id, options };
 const byHits = { hits, options };
 const pair = { patient: id, doctor: id, options };
 const decision = { person: id, reason: label, options };
-const noArguments = { options };
 
 const departure = optionsWith({ allowKeyLoss: flag });
-const newest = optionsWith({ limit: maybeNumber });
 const names = orText(listOrSet(text));
 const identifiers = optional(list(bytes));
 /** `completeProfile` names the wrong field itself. */
@@ -114,9 +82,6 @@ const identity = object({
   birthDate: text,
   number: optional(object({ country: text, value: text })),
 });
-const withKey = optionsWith({ key: label });
-const FILING = { month: maybeText, labels };
-const FILE = { file: text, category: text, month: text };
 const CARE_TERMS = { team: id, scope: maybe(oneOf('full', 'summary')), untilMs: maybe(time) };
 const REFERRAL = { patient: id, team: id, seenHeight: maybeNumber };
 const SEARCH = {
@@ -128,17 +93,6 @@ const SEARCH = {
   sinceMs: maybeNumber,
   isFirstLook: flag,
 };
-const GRANT = {
-  delegate: id,
-  categories: texts,
-  expiresAtMs: time,
-  purpose: optionalText,
-  includeNew: flag,
-  threshold: maybe(number),
-  request: maybeId,
-  key: label,
-};
-const letter = object({ patient: maybeText, born: optionalText, sex: optionalText, message: optionalText });
 const LOW_LEVEL_GRANT = {
   ...GRANT,
   patient: id,
@@ -156,138 +110,27 @@ const deposit = { init: object({ patient: id, threshold: maybeNumber }), options
 const namedBy = { team: object({ profile: cid }), options };
 const body = (checks: Checks): Checks => ({ body: object(checks), options });
 
-const storedFile = (file: StoredFile): StoredFile =>
-  addChecks(file, { pieces: streamed({ range: settings({ from: maybeNumber, to: maybeNumber }) }) });
-
-const additions = {
-  additions: optional(
-    object({
-      entries: maybeObject,
-      files: optional(
-        list(object({ ...FILE, url: text, title: text, contentType: text, size: number, stored: object() })),
-      ),
-    }),
-  ),
-};
-const chartExport = (exported: ChartExport): ChartExport =>
-  addChecks(exported, { bundle: additions, stream: streamed(additions) });
-
-/** The chart looks for the id in it. */
-const entry = kind('an entry of the chart, or its id', isObject);
-const CHANGE = { date: optionalText, reason: maybeText, seenHeight: maybeNumber, key: label };
-const change = settings(CHANGE);
-const SCOPE = { categories: optional(texts), months: optional(texts) };
-const QUERY = { ...SCOPE, type: optionalText, text: optionalText, limit: optional(number) };
-const SHARE_SCOPE = {
-  categories: texts,
-  months: maybe(texts),
-  includeEarlier: flag,
-  includeCurrent: flag,
-  purpose: optionalText,
-};
-const share = object({ ...GRANT, ...SHARE_SCOPE, mayTreat: flag, letter: maybe(letter) });
-const withholding = { entry, options: optionsWith({ dryRun: flag, withLine: flag, withMentions: flag }) };
-const IMPORT = {
-  zone: label,
-  units: maybe(listOrSet(object())),
-  dateOrder: label,
-  daysSince: maybeNumber,
-  columns: maybeObject,
-  stepDays: maybeObject,
-  format: maybeText,
-  name: label,
-  people: maybe(listOrSet(label)),
-};
-const journal = maybe(object({ read: callback, append: callback }));
-const TARGET = { patient: optionalId, grant: optionalId, withOtherShares: flag, emergency: optionalId };
-/** A chart, or the argument of `client.chart`. */
-const chartOrTarget = object(TARGET);
-
-const CHART: Signatures<Chart> = {
-  search: { query: optional(object({ ...QUERY, fullText: flag, wordForms: flag })), options },
-  keyInformation: { options: optionsWith({ isWhole: flag }) },
-  updateCheckpoint: { options: optionsWith({ isForced: flag }) },
-  history: { entry, options },
-  receivedShare: noArguments,
-  treatment: noArguments,
-  create: { resource, options: optionsWith({ ...FILING, key: label }) },
-  update: { entry, resource, options: optionsWith({ ...FILING, key: label }) },
-  setDetails: {
-    change: object({ phone: maybeText, address: maybeText, family: maybeText }),
-    options: withKey,
+const listed = maybe(list(object({ recordId: id, compartment: object() })));
+const checkpointLists = object({
+  identity: listed,
+  emergency: listed,
+  summaries: listed,
+  key: listed,
+  banner: listed,
+  appointments: listed,
+  measurements: listed,
+} satisfies Record<CheckpointList, Check>);
+const pendingAct = byKind({
+  'team.set': {
+    body: object({ nonce: bytes, scope: text, profile: cid, successor: orNull(id), leads: ids }),
   },
-  readingCopies: { entry, options },
-  stopMedication: { medicine: orText(entry), change, options },
-  changeDose: {
-    medicine: orText(entry),
-    change: object({ ...CHANGE, dose: text, dropsInstructions: flag }),
-    options,
-  },
-  resolve: { entry, change, options },
-  refute: { entry, change, options },
-  acceptCorrection: { correction: entry, options: withKey },
-  rejectCorrection: { correction: entry, options: withKey },
-  confirmMedication: { init: optional(object({ key: label, seen: maybe(list(entry)) })), options },
-  setAside: { entries: entry, options },
-  removedEntries: { scope: optional(object(SCOPE)), options },
-  export: promised(
-    {
-      scope: optional(object(SCOPE)),
-      options: optionsWith({
-        spool: optional(object({ batchSize: maybe(number), load: callback, save: callback })),
-        timeMs: maybeNumber,
-      }),
-    },
-    chartExport,
-  ),
-  openFile: promised({ file: object(FILE), options }, storedFile),
-  erase: { entry, options: optionsWith({ dryRun: flag, includeShared: flag, ignoreUnavailable: flag }) },
-  withhold: withholding,
-  stopWithholding: withholding,
-  share: { init: share, options },
-  previewShare: { scope: object(SHARE_SCOPE), options },
-  keyInformationLeftOut: { scope: object(SHARE_SCOPE), options },
-  lateEntries: { options: newest },
-  shareLateEntries: { late: object({ grant: id, scope: maybe(listOrSet(object())) }), options },
-  viewShare: promised(
-    { share: (value, name) => (ArrayBuffer.isView(value) ? value : share(value, name)), options },
-    checkedChart,
-  ),
-  accessList: noArguments,
-  shares: noArguments,
-  revoke: { grant: id, options },
-  addDocument: {
-    file: given,
-    options: optionsWith({
-      title: optionalText,
-      date: optionalText,
-      mediaType: maybeText,
-      labels,
-      isFile: flag,
-      key: label,
-      resumes: optionalText,
-      gate: maybeCallback,
-    }),
-  },
-  import: {
-    input: given,
-    options: optionsWith({
-      ...IMPORT,
-      labels,
-      isRestoring: flag,
-      journal,
-      resume: maybeObject,
-      peopleInFile: maybe(list(object())),
-      onCheckpoint: maybeCallback,
-    }),
-  },
-  previewImport: { input: given, options: optionsWith(IMPORT) },
-  undoImport: { options: optionsWith({ journal }) },
-};
-
-function checkedChart(chart: Chart): Chart {
-  return addChecks(chart, CHART);
-}
+  'care.extend': { body: object({ patient: id, team: id }) },
+  'card.set': { body: object({ patient: id, card: object() }) },
+  'person.close': { body: object({ patient: id, closure: orNull(object()) }) },
+} satisfies Record<JointKind, Checks>);
+/** The call itself refuses an item of a kind that cannot be acknowledged. */
+const workItem: Check = (value, name) =>
+  object({ patient: id, ...(isObject(value) && 'mayAcknowledge' in value && { records: ids }) })(value, name);
 
 export const CLIENT: Signatures<PhrClient> = {
   status: noArguments,
@@ -479,7 +322,7 @@ export const PARTS: { readonly [Part in keyof PhrClient]?: Signatures<PhrClient[
   checkpoints: {
     load: byPatient,
     hits: {
-      checkpoint: object({ patient: id, lists: object() }),
+      checkpoint: object({ patient: id, lists: checkpointLists }),
       query: object({ list: text, since: listOrSet(hit) }),
       options,
     },
@@ -489,8 +332,8 @@ export const PARTS: { readonly [Part in keyof PhrClient]?: Signatures<PhrClient[
         height: number,
         timeMs: time,
         byPeople: number,
-        lists: object(),
-        history: object(),
+        lists: checkpointLists,
+        history: object({ counts: list(object()), names: object(), pivots: object() }),
         erasures: number,
       }),
       options,
@@ -850,7 +693,7 @@ export const PARTS: { readonly [Part in keyof PhrClient]?: Signatures<PhrClient[
       options,
     },
     pending: byInstitution,
-    approve: { act: object({ kind: text, body: object() }), options },
+    approve: { act: pendingAct, options },
     find: { ids, options },
     nameOf: namedBy,
     at: byInstitution,
@@ -871,7 +714,7 @@ export const PARTS: { readonly [Part in keyof PhrClient]?: Signatures<PhrClient[
       query: optional(object({ kinds: optional(texts), patient: maybeId })),
       options: optionsWith({ onPartial: maybeCallback }),
     },
-    acknowledge: { item: object({ patient: id }), options },
+    acknowledge: { item: workItem, options },
     beforeDischarge: { patient: id, team: id, options },
   },
 };
