@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { readKeyring, readRecoverySharing, readRestartHeight } from '#consensus/ledger';
 import { openClinic, registerAndApprove } from '../support/clinic.ts';
+import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
 import { recover } from '../support/region.ts';
 
 const OUTDATED = { code: 'record-invalid', facts: { what: 'keys-outdated' } };
@@ -103,6 +104,20 @@ it('renews a used deposit, so that a second recovery is possible', async () => {
   await third.recoveries.regain(null);
   expect(await read(third)).toEqual(['first', 'second']);
   expect(readRecoverySharing(get, patient).threshold).toBe(4);
+});
+
+it('reports that the deposit was not renewed, and keeps its threshold at the next attempt', async () => {
+  const { network, tom, patient, loseKeys, get } = await setUp();
+  await tom.recoveries.deposit({ passphrase: null, threshold: 4 });
+  let failures = 1;
+  const second = network.clientOver((await loseKeys()).keys, async (url, init) => {
+    const { transaction = '' } = fetchUrl(url).endsWith('/transactions') ? JSON.parse(init.body) : {};
+    const fails = Buffer.from(transaction, 'base64url').includes('recovery.share') && failures-- > 0;
+    return fails ? refusalResponse(507, 'storage-full') : await network.fetchOf(0)(url, init);
+  });
+  await expect(second.recoveries.regain(null)).rejects.toMatchObject({ api: { code: 'storage-full' } });
+  await second.recoveries.regain(null);
+  expect(readRecoverySharing(get, patient)).toMatchObject({ threshold: 4, endedHeight: null });
 });
 
 it('withdraws a deposit of the former keys when a recovery code restores the record', async () => {

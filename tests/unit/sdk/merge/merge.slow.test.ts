@@ -288,3 +288,18 @@ it('copies nothing into a study that the patient refused, while the rules cannot
   await gp.cards.merge(twin);
   expect((await world.read('pat')).tokens).toEqual(['zqpenicillin']);
 });
+
+it('does not replace her alert limits with those of a duplicate that the doctor cannot open', async () => {
+  using scene = await openScene();
+  const { world, patient, twin, gp, chief } = scene;
+  const limits = { '8867-4': { low: 45, high: 110 } };
+  await gp.alerts.setLimits(patient, { limits });
+  await chief.alerts.setLimits(twin, { limits: { '8867-4': { low: 50, high: 100 } } });
+  await scene.close();
+  world.wait(93);
+  const merge = (choice) => gp.cards.merge(twin, { despite: 'unreadable', decisions: { limits: choice } });
+  await expect(merge('copy')).rejects.toMatchObject({ reason: 'compartment-locked' });
+  await expect(merge(undefined)).rejects.toThrow('limits must be copy or discard');
+  expect(await merge('discard')).toMatchObject({ isFinished: true });
+  expect(await gp.alerts.limits(patient)).toMatchObject({ limits });
+});
