@@ -1,5 +1,5 @@
-import { afterAll, expect, it } from 'vitest';
-import { DOMAIN, signTagged, toBase64Url } from '#crypto';
+import { afterAll, expect, it, vi } from 'vitest';
+import { CryptoError, DOMAIN, signTagged, toBase64Url, utf8 } from '#crypto';
 import { credentialChangeDigest } from '#node/api';
 import { requireCredentialProof } from '../../../../dashboard/accounts/credential-proof.ts';
 import { Challenges } from '../../../../dashboard/security/challenges.ts';
@@ -47,4 +47,26 @@ it('refuses a change of credentials without an account, or if its challenge cann
   expect(() => prove({ kind: 'anonymous' })).toThrow(expect.objectContaining({ code: 'unauthorized' }));
   prove(owner);
   expect(() => prove(owner)).toThrow(expect.objectContaining({ code: 'sessions-full' }));
+});
+
+it.each([
+  [60_000, 200],
+  [60_001, 403],
+  [-60_001, 403],
+])('answers an operator’s request for the staff report that is %i ms old with %i', async (ageMs, status) => {
+  const request = toBase64Url(services.selfSealer.seal(utf8(''), utf8(String(clock.now() - ageMs))));
+  expect((await ask({ method: 'POST', path: '/api/v1/staff/report', json: { request } })).status).toBe(
+    status,
+  );
+});
+
+it('gives no staff report for a request that does not open, or while accounts may be missing', async () => {
+  const json = { request: toBase64Url(services.selfSealer.seal(utf8(''), utf8(String(clock.now())))) };
+  const status = async () => (await ask({ method: 'POST', path: '/api/v1/staff/report', json })).status;
+  using _open = vi.spyOn(services.selfSealer, 'open').mockImplementationOnce(() => {
+    throw new CryptoError('open-failed');
+  });
+  expect([await status(), await status()]).toEqual([403, 200]);
+  using _lag = vi.spyOn(services, 'lag').mockReturnValue({ ledger: 'none', isFetchingAccounts: true });
+  expect(await status()).toBe(503);
 });

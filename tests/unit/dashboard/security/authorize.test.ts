@@ -4,6 +4,7 @@ import { ROUTES } from '#client/sdk';
 import type { LedgerAccount } from '#node/services';
 import {
   authorize,
+  isApprovedStaff,
   type ApiAccessLevel,
   type RequestedAction,
   type Requester,
@@ -89,4 +90,13 @@ describe('authorize', () => {
     });
     expect(authorize(stranger, { access, transaction: own })).toMatchObject({ code: 'unauthorized' });
   });
+});
+
+it.each([
+  ['doctor', 'active', true],
+  ['doctor', 'suspended', true],
+  ['doctor', 'pending', false],
+  ['patient', 'active', false],
+])('counts a %s who is %s as approved staff, whom the log may name: %s', (role, state, expected) => {
+  expect(isApprovedStaff({ role, state })).toBe(expected);
 });

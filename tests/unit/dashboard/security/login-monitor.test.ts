@@ -154,10 +154,11 @@ describe('a refusal', () => {
     [5, [], false],
     [73, ['0'], false],
   ])('of an only user, who is accepted again after %d hours', async (hours, refused, isBrowserKept) => {
-    const { sweep, keepsBrowser } = await staff(1);
+    const { monitor, sweep, keepsBrowser } = await staff(1);
     expect(await sweep(everybody)).toEqual({ refused: ['0'] });
     await sweep(everybody, hours * HOUR_MS);
     expect([await sweep(nobody, IDLE_RECHECK_MS), keepsBrowser('0')]).toEqual([{ refused }, isBrowserKept]);
+    expect(await monitor.check('0')).toBe(refused.length > 0 ? 'refused' : 'confirmed');
   });
 });
 

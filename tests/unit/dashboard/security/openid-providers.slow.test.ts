@@ -99,6 +99,7 @@ async function imitate(metadata = {}, settings = {}) {
   const state = {
     userInfoStatus: 200,
     challenge: {},
+    subject: 'berg',
     claims: {},
     refreshes: 0,
     refusal: undefined,
@@ -128,7 +129,7 @@ async function imitate(metadata = {}, settings = {}) {
     const token = new SignJWT(claims)
       .setProtectedHeader({ alg: 'ES256' })
       .setIssuer(issuer)
-      .setSubject('berg');
+      .setSubject(state.subject);
     const idToken = await token.setAudience('pages').setIssuedAt().setExpirationTime('1h').sign(privateKey);
     return [200, { access_token: 'a', token_type: 'Bearer', refresh_token: 'r', id_token: idToken }];
   };
@@ -159,6 +160,20 @@ it.each([
   const { state, signIn } = await imitate(metadata);
   await signIn(prompts);
   expect(state.asked.get('prompt')).toBe(prompt);
+});
+
+it('refuses a user whose new token names somebody else, or who has no refresh token', async () => {
+  const { state, signIn } = await imitate();
+  const session = await signIn();
+  await session.recheck();
+  state.subject = 'lind';
+  await expect(session.recheck()).rejects.toMatchObject({ code: 'refused', reason: 'subject_changed' });
+  session.refreshToken = undefined;
+  await expect(session.recheck()).rejects.toMatchObject({ code: 'refused', reason: 'no_refresh_token' });
+});
+
+it('takes no issuer on another machine without TLS', () => {
+  expect(() => new RelyingParty({ ...CLIENT, issuer: 'http://login.example' })).toThrow('https address');
 });
 
 describe('UserInfo', () => {

@@ -128,7 +128,14 @@ describe('a linked account', () => {
       await signInAtProvider(await begin(), 'alice', 'password', atProvider);
       vi.setSystemTime(Date.now() + 5_000);
       const { search: query } = await skipCredentials(atProvider, await begin(), edit);
-      expect(await browser.post('/openid/callback', { query })).toBe('provider-sign-in-failed');
+      const reply = await browser.ask({ method: 'POST', path: '/api/v1/openid/callback', json: { query } });
+      // The reason matters: the edit also loses the refresh token, which is refused later.
+      expect(reply.json()).toMatchObject({
+        error: {
+          code: 'provider-sign-in-failed',
+          facts: { reason: edit ? 'old_auth_time' : 'no_auth_time' },
+        },
+      });
       expect(await browser.signIn()).toBe('provider-required');
     },
   );
@@ -439,6 +446,15 @@ describe('a provider that still serves its discovery document', () => {
     cutProvider(async () => new Response('', { status: 429 }));
     expect(await browser.signIn()).toBe('provider-required');
   });
+});
+
+it('begins no sign-in at a provider that has gone down, or at a node without one', async () => {
+  const begin = async () => outcomeOf(await new Browser().get('/openid/authorization'));
+  expect(await begin()).toBe('ok');
+  cutProvider();
+  expect(await begin()).toBe('provider-unavailable');
+  await start('no provider');
+  expect(await begin()).toBe('not-found');
 });
 
 it('accepts a callback only once, in time, and in the browser that started the sign-in', async () => {

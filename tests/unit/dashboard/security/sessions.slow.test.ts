@@ -241,6 +241,19 @@ describe('signing in', () => {
     expect((await state(reply.json<{ token: string }>().token)).status).toBe(200);
   });
 
+  it('refuses a sign-in while the table of sessions or of used challenges is full', async () => {
+    await served.dashboard.stop();
+    served = await startTestDashboard({ limits: { sessionsMax: 1 } });
+    for (const person of [maria, bob]) served.services.addAccount(person);
+    const token = await served.signIn(maria);
+    const full = { error: { code: 'sessions-full' } };
+    expect((await trySignIn(served.ask, served.services, bob)).json()).toMatchObject(full);
+    await served.ask({ method: 'DELETE', path: '/api/v1/session', token });
+    using _redeem = vi.spyOn(Challenges.prototype, 'redeem').mockReturnValueOnce('full');
+    expect((await trySignIn(served.ask, served.services, bob)).json()).toMatchObject(full);
+    expect((await trySignIn(served.ask, served.services, bob)).status).toBe(200);
+  });
+
   it('gives a browser a cookie that no script can read, and no token', async () => {
     const publicOrigin = 'https://north.example';
     await served.dashboard.stop();
