@@ -83,3 +83,22 @@ it('tags a search through more patients than a call has room for arguments', () 
   const charts = Array.from({ length: 200_000 }, () => EMPTY_CHART);
   expect(proofTagOf(charts)).toMatchObject({ tag: [{ code: 'incomplete' }] });
 });
+
+it.each([
+  ['Flag?patient.name=Ann', 'Patient'],
+  ['Patient?_has:Flag:patient:date=2026', 'Flag'],
+  ['Flag?author.identifier=1', 'Practitioner'],
+])('the chain in %s needs the scope to search %s', (url, hidden) => {
+  const [type, query] = splitUrl(url);
+  const resource = { resourceType: 'Flag', author: { reference: 'Practitioner/1' } };
+  const charts = new Map([['p', unprovenChartView('p', [{ id: 'f', versions: [{ resource, timeMs: 1 }] }])]]);
+  const searchWith =
+    (...types: string[]) =>
+    () =>
+      searchCharts(
+        { charts, access: new AccessScopes(types.map((one) => `system/${one}.rs`).join(' ')) },
+        parseFhirSearch(type, new URLSearchParams(query), false),
+      );
+  expect(searchWith(type, 'Device')).toThrow(`does not have the scope ${hidden}.s`);
+  expect(searchWith(type, hidden)).not.toThrow();
+});

@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { CookieJar, locationOf } from '../../../../support/openid.ts';
+import { sendTestRequest } from '../../../dashboard/harness.ts';
 import { SERVER_TOKEN, startSmartServer } from './smart-fixture.ts';
 
 /** A server without a provider, whose router has only the given methods. */
@@ -19,6 +20,15 @@ it('signs nobody in at the OpenID callback of a server without a provider', asyn
   const { smart } = await serve({});
   const response = await new CookieJar().fetch(`${smart.base}/auth/callback?state=any&code=any`);
   expect([response.status, response.headers.get('set-cookie')]).toEqual([400, null]);
+});
+
+it.each([
+  ['fhir.hospital.example', '/fhir/auth/keys', 200],
+  ['fhir.hospital.example/elsewhere', '/fhir/auth/keys', 400],
+  ['fhir.hospital.example', '/auth/keys', 404],
+])('answers the Host header %s and the path %s with %i', async (host, path, status) => {
+  const port = Number(new URL((await serve({})).smart.base).port);
+  expect((await sendTestRequest(port, { path, headers: { host } })).status).toBe(status);
 });
 
 it('refuses an app for a patient if the account has none', async () => {
