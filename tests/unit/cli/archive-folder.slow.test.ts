@@ -2,12 +2,14 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
+import os, { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { fromHex, toHex, utf8 } from '#crypto';
 import { attach, documentReference } from '#client/clinical';
 import { ArchiveFolder } from '../../../cli/commands/archive/folder.ts';
+import { PrivateFiles } from '../../../cli/commands/archive/private-files.ts';
 import {
   encodeManifest,
   FILE_MANIFEST_TYPE,
@@ -341,6 +343,45 @@ it('refuses a second run, another archive, foreign files, a node’s folder and 
   expect(() => new ArchiveFolder(join(newFolder(), 'archive'), ARCHIVE)).toThrow('there is no folder');
 });
 
+it.skipIf(process.platform === 'win32').each([
+  ["the node's user must not read", () => vi.spyOn(os, 'userInfo').mockReturnValue({ username: 'phr' })],
+  ['belongs to another user', () => vi.spyOn(process, 'getuid').mockReturnValue(process.getuid() + 1)],
+  ['cannot keep other users out', () => vi.spyOn(fs, 'chmodSync').mockReturnValue()],
+])('refuses a folder that others could read: %s', (message, arrange) => {
+  const path = newFolder();
+  fs.mkdirSync(path);
+  fs.chmodSync(path, 0o755);
+  arrange();
+  syncBuiltinESMExports();
+  expect(() => new ArchiveFolder(path, ARCHIVE)).toThrow(message);
+  expect(fs.readdirSync(path)).toEqual([]);
+});
+
+it('refuses a folder without a catalogue, with a later release’s, or with a damaged one', () => {
+  const path = newFolder();
+  const [file, open] = [join(path, 'catalogue.sqlite'), () => new ArchiveFolder(path)[Symbol.dispose]()];
+  expect(open).toThrow("is not an archive's folder");
+  new ArchiveFolder(path, ARCHIVE)[Symbol.dispose]();
+  open();
+  {
+    using database = new DatabaseSync(file);
+    database.exec('PRAGMA user_version = 1000');
+  }
+  expect(open).toThrow('a later release');
+  fs.writeFileSync(file, 'no database'.repeat(100));
+  expect(open).toThrow('is damaged');
+});
+
+it('reads no file that is gone or has changed', () => {
+  const path = newFolder();
+  fs.mkdirSync(path);
+  const files = new PrivateFiles(path);
+  const digest = files.write('version', ['sound']);
+  expect(files.read('version', digest)).toEqual(utf8('sound'));
+  fs.writeFileSync(join(path, 'version'), 'forged');
+  expect([files.read('version', digest), files.read('absent', digest)]).toEqual([undefined, undefined]);
+});
+
 it('names lost and changed files as missing, until they are back', async () => {
   const path = newFolder();
   await collect(path);
@@ -416,6 +457,19 @@ it('phr setup --archive writes an hourly timer for a user of its own', async () 
   expect((await setUp({ ...options, 'passphrase-file': 'p' }, '--user', 'phr')).err).toContain(
     'a user of its own',
   );
+  const node = newFolder();
+  fs.mkdirSync(node);
+  fs.writeFileSync(join(node, 'node.key'), '');
+  const shared = newFolder();
+  fs.writeFileSync(shared, '');
+  fs.chmodSync(shared, 0o644);
+  for (const [change, message] of [
+    [{ out: '.' }, 'holds nothing else'],
+    [{ out: join(node, 'archive') }, "is in a node's folder"],
+    [{ keystore: 'absent' }, 'does not exist'],
+    [{ keystore: shared }, 'other users can open'],
+  ])
+    expect((await setUp({ ...options, 'passphrase-file': 'p', ...change })).err).toContain(message);
   expect((await setUp({ ...options, 'passphrase-file': 'p' })).out).toContain(
     'enable --now phr-archive.timer',
   );
