@@ -71,6 +71,9 @@ it('collects at the stand-in, and names its entries as missing while that is awa
   network.copies.standIns.set(toHex(gp.nodeId), 2);
   const guest = network.client(gp.keys, { node: 2 });
   await write(guest, 'zqaway');
+  await expect(collect({ standIn: () => Promise.reject(new Error('disk full')) })).rejects.toThrow(
+    'disk full',
+  );
   const away = await collect({ standIn: () => Promise.reject(new ClientError('unreachable')) });
   expect(away).toMatchObject({ added: 0, standInFault: 'unreachable' });
   expect(away.missing).toBeGreaterThan(0);
