@@ -158,7 +158,7 @@ const CALLERS: Record<string, keyof typeof OUTPUTS | 'key information' | null> =
 };
 
 it('knows every caller of the rules that say "none known"', () => {
-  const callers = globSync('{cli,client,dashboard/app}/**/*.{ts,tsx}')
+  const callers = globSync('{cli,client,servers,dashboard/app}/**/*.{ts,tsx}')
     .map((path) => path.replaceAll('\\', '/'))
     .filter((path) => !path.startsWith('client/clinical/display/'))
     .filter((path) =>

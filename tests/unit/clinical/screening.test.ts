@@ -699,7 +699,7 @@ it('translates only codes with valid check digits', () => {
 
 it('has a valid check digit in every LOINC code of the sources', () => {
   const codes = globSync(
-    join(import.meta.dirname, '../../../{client,cli,dashboard/app}/**/*.{ts,tsx}'),
+    join(import.meta.dirname, '../../../{client,servers,cli,dashboard/app}/**/*.{ts,tsx}'),
   ).flatMap((file) => readFileSync(file, 'utf8').match(/(?<=['`:. ])(?<!ISO )\d{3,6}-\d(?=['` ])/g) ?? []);
   expect(codes).toContain('2823-3');
   // This mistake of release 0.4.0 remains only in the list of keywords that every checkpoint hashes.
