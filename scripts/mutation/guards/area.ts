@@ -20,6 +20,13 @@ const AREA = z.strictObject({
   refusals: PATTERN,
   /** Names of functions that refuse by returning false, undefined, null or an empty list. */
   permissions: PATTERN,
+  /**
+   * Single conditions to disable, such as one part of a compound check or the test of a filter, by file. Each is written as
+   * `function: expression`, under the value with which it refuses. The file need not be among the sources.
+   */
+  clauses: z
+    .record(z.string(), z.strictObject({ true: z.array(z.string()), false: z.array(z.string()) }).partial())
+    .default({}),
   survivors: z.array(
     z.strictObject({
       file: z.string(),

@@ -23,7 +23,7 @@ export interface Guard {
   readonly key: string;
 }
 
-type Patterns = Pick<Area, 'helpers' | 'refusals' | 'permissions'>;
+type Patterns = Pick<Area, 'sources' | 'helpers' | 'refusals' | 'permissions' | 'clauses'>;
 
 /** The node that is wrapped, and the text before and after it. */
 interface Site {
@@ -46,6 +46,8 @@ const grantsIfDisabled = (node: SyntaxNode): Site => ({
 
 class GuardFinder {
   readonly guards: Guard[] = [];
+  /** The area's clauses that the file has. */
+  readonly foundClauses = new Set<string>();
   readonly #file: string;
   readonly #source: string;
   readonly #patterns: Patterns;
@@ -63,9 +65,10 @@ class GuardFinder {
   /** @param owner the name of the nearest named function; `isDirect` if no callback lies between */
   render(node: SyntaxNode, owner: string, isDirect: boolean): string {
     const isPermission = isDirect && this.#patterns.permissions?.test(owner) === true;
-    const found = this.#covered.has(node) ? undefined : this.#siteIn(node, isPermission);
+    const isSearched = this.#patterns.sources.includes(this.#file) && !this.#covered.has(node);
+    const found = isSearched ? this.#siteIn(node, isPermission) : undefined;
     if (found !== undefined) this.#sites.set(found.node, found);
-    const site = this.#sites.get(node);
+    const site = this.#sites.get(node) ?? this.#clauseAt(node, owner);
     const [before, after] = site?.wrap(`$refuses(${JSON.stringify(this.#add(node, owner))})`) ?? ['', ''];
     let text = before;
     let at = node.start;
@@ -94,6 +97,17 @@ class GuardFinder {
 
   #textOf(node: SyntaxNode | undefined): string {
     return node === undefined ? '' : this.#source.slice(node.start, node.end).replaceAll(/\s+/g, ' ');
+  }
+
+  #clauseAt(node: SyntaxNode, owner: string): Site | undefined {
+    const clauses = this.#patterns.clauses[this.#file];
+    // A chain has the same text as the call inside it.
+    if (clauses === undefined || node.type === 'ChainExpression') return undefined;
+    const text = `${owner}: ${this.#textOf(node)}`;
+    const isTrue = clauses.true?.includes(text) === true;
+    if (!isTrue && clauses.false?.includes(text) !== true) return undefined;
+    this.foundClauses.add(text);
+    return isTrue ? refusesIfTrue(node) : refusesIfFalse(node);
   }
 
   #siteIn(node: SyntaxNode, isPermission: boolean): Site | undefined {
@@ -178,5 +192,8 @@ export function instrumentGuards(
   if (!isSyntaxNode(program)) throw new TypeError(`${file} has no syntax tree`);
   const finder = new GuardFinder(file, stripped, patterns);
   const source = stripped.slice(0, program.start) + finder.render(program, '', false);
+  const { true: ifTrue = [], false: ifFalse = [] } = patterns.clauses[file] ?? {};
+  const missing = [...ifTrue, ...ifFalse].filter((clause) => !finder.foundClauses.has(clause));
+  if (missing.length > 0) throw new Error(`${file} lacks these clauses:\n${missing.join('\n')}`);
   return { guards: finder.guards, source };
 }

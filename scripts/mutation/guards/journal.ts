@@ -1,13 +1,13 @@
-/** What each test file made of each guard, as JSON lines, so that a run can stop at any time and resume. */
+/** Stores each guard's outcome in each test file as JSON lines, so that a run can stop at any time and resume. */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 
 /** From best to worst. A guard's verdict is the best of its outcomes. */
 export const OUTCOMES = [
-  /** A test failed while the guard let something through, and then passed with the guard. */
+  /** A test failed without the guard, passed with it, and then failed without it again. */
   'caught',
   /** A test timed out, looped or ended the process. */
   'hung',
-  /** A test failed, but also with the guard, or without reaching it. */
+  /** A test failed, but only once, or also with the guard, or without reaching it. */
   'unreliable',
   /** The guard refuses in some tests, which pass without it. */
   'survived',
@@ -45,7 +45,7 @@ export class Journal {
     appendFileSync(this.#path, `${JSON.stringify(entry)}\n`);
   }
 
-  /** Forgets what `files` made of these guards. */
+  /** Deletes the outcomes of these guards in `files`. */
   forget(keys: readonly string[], files: readonly TestFile[]): void {
     for (const key of keys) for (const { file } of files) this.#entries.get(key)?.delete(file);
     const kept = Map.groupBy(

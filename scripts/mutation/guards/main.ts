@@ -107,6 +107,7 @@ function printReport(area: Area, all: readonly Guard[], guards: readonly Guard[]
     if (!all.some((guard) => guard.key === key)) return [`recorded, but not found: ${key}`];
     return journal.verdictOf(key)?.outcome === 'caught' ? [`recorded, but caught: ${key}`] : [];
   });
+  const versions = new Set(area.tests.map((file) => inputsFingerprint([file])));
   const rows = guards.map(({ key, file, line, label }) => {
     const verdict = journal.verdictOf(key);
     const isWaiting = plan.tests.some((test) => journal.isOpen(key, test));
@@ -116,7 +117,7 @@ function printReport(area: Area, all: readonly Guard[], guards: readonly Guard[]
       verdict === undefined || outcome === 'unreached' ? '' : `\t${verdict.file} ${verdict.detail ?? ''}`;
     const isOwed = kind !== 'caught' && !recorded.has(key);
     if (values.all || (values.survivors && isOwed)) console.log(`${kind}\t${file}:${line}\t${label}${by}`);
-    return { kind, isOwed };
+    return { kind, isOwed, isStale: kind === 'caught' && !versions.has(verdict?.version ?? '') };
   });
   const count = (kind: string): number => rows.filter((row) => row.kind === kind).length;
   const kinds = [...OUTCOMES, 'redundant', 'no-refusal', 'untested', 'waiting'].filter(count);
@@ -126,6 +127,9 @@ function printReport(area: Area, all: readonly Guard[], guards: readonly Guard[]
     console.log(
       `${((100 * count('caught')) / needed).toFixed(1)} % of the ${needed} needed guards are caught.`,
     );
+  const stale = rows.filter(({ isStale }) => isStale).length;
+  if (stale > 0)
+    console.log(`${stale} were caught by a test file that has changed since. --fresh judges them again.`);
   for (const problem of problems) console.log(problem);
   return problems.length === 0 && !rows.some(({ isOwed }) => isOwed);
 }
@@ -133,7 +137,8 @@ function printReport(area: Area, all: readonly Guard[], guards: readonly Guard[]
 async function main(name: string | undefined): Promise<void> {
   if (name === undefined) throw new Error('name an area of scripts/mutation/guards/areas/');
   const area = readArea(name);
-  const files = area.sources.map((file) => ({ file, ...instrumentGuards(file, readSource(file), area) }));
+  const sources = new Set([...area.sources, ...Object.keys(area.clauses)]);
+  const files = [...sources].map((file) => ({ file, ...instrumentGuards(file, readSource(file), area) }));
   const all = files.flatMap(({ guards }) => guards);
   const guards = draw(all.filter(({ file }) => file.includes(values.file)));
   const plan: Plan = {

@@ -54,13 +54,12 @@ const flatten = (task: RunnerTask): RunnerTask[] => [
 ];
 const durationOf = (task: RunnerTask): number => task.result?.duration ?? 0;
 const errorOf = (task: RunnerTask): string => task.result?.errors?.[0]?.message.split('\n')[0] ?? '';
+const hasTimedOut = (task: RunnerTask): boolean => /^(?:Test|Hook) timed out/.test(errorOf(task));
 const describe = (task: RunnerTask): string => `${task.name}: ${errorOf(task)}`.slice(0, 300);
 
 export default class GuardRunner extends TestRunner {
   readonly #plan = this.injectValue('plan') as Plan;
   readonly #journal = new Journal(this.#plan.journal);
-  /** The selections of tests that have passed with every guard on. */
-  readonly #controls = new Set<string>();
   #run: Run | undefined;
   #testId = OUTSIDE_TESTS;
   #taskStartMs = 0;
@@ -156,20 +155,25 @@ export default class GuardRunner extends TestRunner {
     if (isLooping) return { outcome: 'hung', detail: 'a loop does not end' };
     if (failed === undefined) return { outcome: bypasses > 0 ? 'survived' : 'unreached' };
     const detail = describe(failed);
-    if (/^(?:Test|Hook) timed out/.test(errorOf(failed))) {
-      // The abandoned test may disturb later ones.
-      this.#controls.clear();
-      return { outcome: 'hung', detail };
-    }
+    if (hasTimedOut(failed)) return { outcome: 'hung', detail };
     const ran = failed.type === 'test' ? tests : selection;
-    return { outcome: bypasses > 0 && (await this.#passes(test, ran)) ? 'caught' : 'unreliable', detail };
+    const isCaught = bypasses > 0 && (await this.#isRepeatable(test, key, ran, failed));
+    return { outcome: isCaught ? 'caught' : 'unreliable', detail };
   }
 
-  async #passes(test: TestFile, selection: readonly RunnerTask[]): Promise<boolean> {
-    const name = selection.map(({ id }) => id).join();
-    if (!this.#controls.has(name) && (await this.#play(test, selection)).failed === undefined)
-      this.#controls.add(name);
-    return this.#controls.has(name);
+  /**
+   * Whether the tests pass with the guard, and the same one then fails without it. An earlier pass proves nothing,
+   * because a failed test can leave state behind that breaks every later run.
+   */
+  async #isRepeatable(
+    test: TestFile,
+    key: string,
+    selection: readonly RunnerTask[],
+    { id }: RunnerTask,
+  ): Promise<boolean> {
+    if ((await this.#play(test, selection)).failed !== undefined) return false;
+    const { failed, bypasses } = await this.#play(test, selection, key);
+    return bypasses > 0 && failed?.id === id && !hasTimedOut(failed);
   }
 
   /** Reloads a test file, and runs all its tests or a selection. With a disabled guard, it stops at a failure. */
