@@ -52,12 +52,23 @@ export function referenceRanges(
 const boundOf = (side: unknown, part: JsonObject): number | undefined =>
   inValueUnit(decimalOf(at(side, 'value')), unitOf(side), part);
 
-/** Whether a range that applies has a bound that cannot be read, which `referenceRanges` leaves open. */
-export const hasUnreadBound = (part: JsonObject, patient: PatientDemographics): boolean =>
-  objectsOf(part['referenceRange'])
-    .filter((range) => typeOf(range) !== '' && appliesToPatient(range, patient))
-    .flatMap(({ low, high }) => [low, high])
-    .some((side) => (at(side, 'value') ?? '') !== '' && boundOf(side, part) === undefined);
+/**
+ * Whether `referenceRanges` has guessed, so that its ranges may mark a value but cannot clear it. It leaves an unreadable
+ * bound open, ignores an unknown unit in a text, and takes one sex's range for a patient whose sex is unknown.
+ */
+export function hasGuessedRange(part: JsonObject, patient: PatientDemographics): boolean {
+  const sexes = Object.hasOwn(SEXES, patient.sex ?? '') ? [patient.sex] : Object.keys(SEXES);
+  const isUnread = ({ low, high, text }: JsonObject): boolean =>
+    low === undefined && high === undefined
+      ? hasUnknownUnit(textOf(text) ?? '', part)
+      : [low, high].some((side) => (at(side, 'value') ?? '') !== '' && boundOf(side, part) === undefined);
+  return sexes.some((sex) => {
+    const ranges = objectsOf(part['referenceRange']).filter(
+      (range) => typeOf(range) !== '' && appliesToPatient(range, { ...patient, sex }),
+    );
+    return ranges.length === 0 || ranges.some(isUnread);
+  });
+}
 
 /** Whether a value has a range for only some patients, such as infants or women. */
 export const hasConditionalRange = (part: JsonObject): boolean =>
@@ -101,13 +112,16 @@ const REPEATED_UNIT = /^([\d.,]+) ?([\p{L}%]\S*)( ?(?:[-–—]|to) ?[\d.,]+ ?\2
 const ABNORMAL = /(?<!\bno[nt]?[ -])\b(toxi|critical|panic|abnormal|deficien|positi[vf])/i;
 const RANGE_TEXT_LENGTH_MAX = 200;
 
-/**
- * Parses a range such as `3.5 - 5.0`, `< 14 ng/L`, `bis 1,2` or `4,500-11,000`, and returns every possible
- * interpretation.
- */
-function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
-  if (written.length > RANGE_TEXT_LENGTH_MAX) return [];
-  const text = written
+interface RangeText {
+  readonly sides: readonly (string | undefined)[];
+  /** What follows the numbers. */
+  readonly rest: string;
+  /** The same text, if it is a unit that we know. */
+  readonly unit: string | undefined;
+}
+
+function splitRangeText(written: string, part: JsonObject): RangeText {
+  const text = (written.length > RANGE_TEXT_LENGTH_MAX ? '' : written)
     .replaceAll(/\s+/g, ' ')
     .replaceAll('−', '-')
     .trim()
@@ -121,12 +135,28 @@ function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
   const [, from, to, comparator = '', bound, rest = ''] = RANGE_TEXT.exec(text) ?? [];
   const factor = convertUnit(1, ucumOf(rest), ucumOf(unitOf(part['valueQuantity']) ?? ''));
   const unit = rest !== '' && (parseLabUnit(rest) ?? factor) !== undefined ? rest : undefined;
+  const sides = bound === undefined ? [from, to] : /[<≤]/.test(comparator) ? [undefined, bound] : [bound];
+  return { sides, rest, unit };
+}
+
+/** Whether a range's text goes on with what looks like a unit, but is neither one that we know nor the value's. */
+function hasUnknownUnit(written: string, part: JsonObject): boolean {
+  const { rest, unit } = splitRangeText(written, part);
+  const own = textOf(at(part, 'valueQuantity', 'unit')) ?? unitOf(part['valueQuantity']) ?? '';
+  return unit === undefined && /[/%]/.test(rest) && !rest.toLowerCase().startsWith(own.toLowerCase());
+}
+
+/**
+ * Parses a range such as `3.5 - 5.0`, `< 14 ng/L`, `bis 1,2` or `4,500-11,000`, and returns every possible
+ * interpretation.
+ */
+function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
+  const { sides, rest, unit } = splitRangeText(written, part);
   const isOwnUnit = rest === at(part, 'valueQuantity', 'unit');
   // Further numbers mean that the text holds more than one range.
   if (unit === undefined && !isOwnUnit && /\d/.test(rest)) return [];
   if (ABNORMAL.test(rest)) return [];
   if (AGE.test(rest) && !isOwnUnit) return [];
-  const sides = bound === undefined ? [from, to] : /[<≤]/.test(comparator) ? [undefined, bound] : [bound];
   const readings = (['.', ','] as const).flatMap((mark): ReferenceRange[] => {
     const [low, high] = sides.map((side) => (side === undefined ? undefined : parseNumber(side, mark)));
     const isValid = (low ?? -Infinity) <= (high ?? Infinity);

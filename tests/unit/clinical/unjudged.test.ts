@@ -47,7 +47,19 @@ it.each([
     true,
     potassium(5.9, { referenceRange: [{ low: { value: 3.5 }, high: { value: 5.1, unit: 'mval' } }] }),
   ],
-  ['a range with one open side', false, potassium(4.2, { referenceRange: [between(undefined, 5.1)] })],
+  ['a range in an unknown unit', true, result('718-7', [8, 'g/dL'], range('7.5-10 mmol Fe/L'))],
+  ['a range in another unit, with a remark', true, result('718-7', [8, 'g/dL'], range('7.5-10 mmol/L (Fe)'))],
+  ['a range in the value’s unit, with a remark', false, potassium(4.2, range('3.5-5.1 mmol/l (serum)'))],
+  [
+    'a range that is open towards an urgent low',
+    true,
+    potassium(3, { referenceRange: [between(undefined, 5.1)] }),
+  ],
+  ['a range that is open towards an urgent high', true, potassium(5.9, range('>3.5'))],
+  ['such a range with the flag N', false, potassium(4.2, range('<5.1'), flag('N'))],
+  ['a range that is open on a harmless side', false, result('1988-5', [2, 'mg/L'], range('<5'))],
+  ['a usual glucose with only an upper bound', false, result('14749-6', [5, 'mmol/L'], range('<5.6'))],
+  ['a low glucose with only an upper bound', true, result('14749-6', [3.2, 'mmol/L'], range('<5.6'))],
   ['a flag that only says "up"', true, potassium(5.9, flag('U'))],
   ['an urgent value with an unknown focus', true, potassium(7, UNKNOWN_FOCUS)],
   ['a value within its range', false, potassium(4.2, range('3.5-5.1'))],
@@ -74,6 +86,24 @@ it.each([
   expect(screenRecord(resource, context).dependsOnAge).toBe(true);
   expect(screenRecord(resource, { ...context, birthDate: '1961-04-12' })).toMatchObject({ needsReview });
 });
+
+const WOMEN = between(120, 150, { appliesTo: [{ text: 'female' }] });
+const MEN = between(130, 170, { appliesTo: [{ text: 'male' }] });
+
+it.each([
+  [125, undefined, [WOMEN], true],
+  [125, 'male', [WOMEN], true],
+  [125, 'female', [WOMEN], false],
+  [125, undefined, [WOMEN, MEN], true],
+  [140, undefined, [WOMEN, MEN], false],
+])(
+  'a haemoglobin of %d for the sex %s needs a range for that sex',
+  (value, gender, referenceRange, needsReview) => {
+    const resource = result('718-7', [value, 'g/L'], { referenceRange });
+    const context = contextOf(resource, { resourceType: 'Patient', gender });
+    expect(screenRecord(resource, context)).toMatchObject({ needsReview });
+  },
+);
 
 it.each(VIEWS)('%o says that a result has no range, and borrows one only to warn', (view) => {
   const lender = potassium(4, range('3.5-5.1'), { effectiveDateTime: '2025-01-01' });
