@@ -65,6 +65,10 @@ const spellings = (names: unknown): string[] =>
 
 const plainValue = ({ value }: JsonObject): string | undefined => textOf(value)?.replaceAll(/[\s()./-]/g, '');
 
+/** A system that needs a full date fills an unknown month and day with 01, so those add nothing to a stored year. */
+const changesBirthDate = (sent: string, stored: string): boolean =>
+  compareBirthDates(sent, stored) === 'different' || !/^(?:-01)*$/.test(sent.slice(stored.length));
+
 /** The record is shared with other institutions, so a less detailed value does not replace a fuller one. */
 function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boolean): void {
   const stored = draft.get(draft.subject);
@@ -83,11 +87,7 @@ function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boo
     next['name'] = [...objectsOf(name), ...retired];
   }
   const born = textOf(stored['birthDate']) ?? '';
-  if (
-    typeof birthDate === 'string' &&
-    (compareBirthDates(birthDate, born) === 'different' || birthDate.length > born.length)
-  )
-    next['birthDate'] = birthDate;
+  if (typeof birthDate === 'string' && changesBirthDate(birthDate, born)) next['birthDate'] = birthDate;
   if (telecom !== undefined) {
     const replaced = telecom === null ? ['phone'] : objectsOf(telecom).map(({ system }) => system);
     const kept = objectsOf(stored['telecom']).filter(

@@ -304,6 +304,18 @@ describe('a file', () => {
   });
 });
 
+it.each([
+  [['1950', '19500101'], '1950'],
+  [['195007', '19500701'], '1950-07'],
+  [['1950', '19500701'], '1950-07-01'],
+  [['1950', '19510101'], '1951-01-01'],
+  [['19500721', '1950'], '1950-07-21'],
+  [['19500101'], '1950-01-01'],
+])('takes the dates of birth %j for %s', (sent, birthDate) => {
+  const messages = sent.map((date, i) => adt(i, 'A08', pid('Ann', { 7: date })));
+  expect(stored('Patient', ...messages)).toMatchObject([{ birthDate }]);
+});
+
 describe('an allergy', () => {
   const lines = (...messages: string[]): string[] =>
     stored('AllergyIntolerance', ...messages).map((one) =>
