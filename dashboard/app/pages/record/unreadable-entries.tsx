@@ -6,6 +6,7 @@ import { categoryName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { dayText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
+import { isStaff } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { ErasureView } from '../../worker/patient/erase.ts';
 import type { ProofView } from '../../worker/record/proof.ts';
@@ -52,7 +53,9 @@ function EntryList({ chart, ids = [], isSetAside = false }: Props) {
   const [chosen, choose] = useState<readonly UnreadableEntry[]>();
   const [erased, setErased] = useState<ErasureView>();
   const { entries = [], rights } = state.kind === 'ready' ? state.value : {};
-  const maySetAside = !isSetAside && rights?.canReview === true;
+  // Setting a medicine's new version aside enters the medicine again, which only a doctor may do.
+  const maySetAside = ({ category, replaced }: UnreadableEntry): boolean =>
+    !isSetAside && rights?.canReview === true && !(replaced && category === 'medication' && isStaff());
   const title = t(isSetAside ? 'record.unreadable.aside' : 'record.unreadable', { count: ids.length });
   return (
     <Notice {...(!isSetAside && { tone: 'wait' })} title={title}>
@@ -61,7 +64,7 @@ function EntryList({ chart, ids = [], isSetAside = false }: Props) {
         {entries.map((entry) => (
           <li key={entry.id}>
             <Facts entry={entry} base={chart.base} />
-            {maySetAside ? (
+            {maySetAside(entry) ? (
               <div class="actions no-print">
                 <Button kind="quiet" onClick={() => choose([entry])}>
                   {t('record.unreadable.action')}
@@ -79,7 +82,7 @@ function EntryList({ chart, ids = [], isSetAside = false }: Props) {
           </li>
         ))}
       </ul>
-      {maySetAside && entries.length > 1 ? (
+      {entries.length > 1 && entries.every(maySetAside) ? (
         <div class="actions no-print">
           <Button kind="secondary" onClick={() => choose(entries)}>
             {t('record.unreadable.action.all')}

@@ -1,7 +1,7 @@
 // @vitest-environment happy-dom
 import { expect, it } from 'vitest';
 import { UnreadableEntries } from '../../../../dashboard/app/pages/record/unreadable-entries.tsx';
-import { press, screen, show, textOf, within, worker } from './dom.ts';
+import { press, screen, show, signIn, textOf, within, worker } from './dom.ts';
 
 const entry = {
   id: 'a1',
@@ -11,8 +11,8 @@ const entry = {
   replaced: { id: 'a0', title: 'Penicillin' },
 };
 
-async function showTo(reader: string, canReview: boolean): Promise<string[]> {
-  worker.answer('record.listUnreadableEntries', { entries: [entry], rights: { canReview } });
+async function showTo(reader: string, canReview: boolean, entries = [entry]): Promise<string[]> {
+  worker.answer('record.listUnreadableEntries', { entries, rights: { canReview } });
   await show(UnreadableEntries, { chart: { reader, chartRef: { patient: 'p' }, base: '' }, ids: [entry.id] });
   expect(textOf()).toMatch(/An entry cannot be read.*Bob Adeyemi.*14-Mar-2026.*It replaced: Penicillin/);
   return screen.queryAllByRole('button').map((one) => textOf(one));
@@ -44,4 +44,13 @@ it('tells the patient that erasing it erases the earlier versions too', async ()
   expect(textOf(screen.getByRole('dialog'))).toMatch(
     /Bob Adeyemi.*earlier versions of this entry are erased too/,
   );
+});
+
+it.each([
+  ['doctor', 3],
+  ['staff', 1],
+])('offers to bring back a medicine only to a doctor: %s has %d buttons', async (role, count) => {
+  await signIn({ role });
+  const stop = { ...entry, id: 'm1', category: 'medication' };
+  expect(await showTo('doctor', true, [entry, stop])).toHaveLength(count);
 });
