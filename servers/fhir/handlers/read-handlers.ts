@@ -11,7 +11,7 @@ import { underId, type RecordSet } from '../account/record-set.ts';
 import { NO_PATIENT, versionViews, withoutCopies, type ResourceView } from '../account/resource-view.ts';
 import { findMissedChanges } from '../account/stays.ts';
 import { practitionerOf } from '../auth/access.ts';
-import { fhirError, notFound } from '../fhir-error.ts';
+import { fhirError, notFound, type FhirError } from '../fhir-error.ts';
 import {
   etagOf,
   prefersLenient,
@@ -39,6 +39,12 @@ export function requireCurrent(view: ResourceView | undefined, key: string): Res
   return view;
 }
 
+/** The error for a resource that the loaded records lack. Its newest version may be damaged. */
+const absent = (records: RecordSet, key: string): FhirError =>
+  records.hasUnreadable
+    ? fhirError(404, 'not-found', 'the resource was not found, but it may be an entry that cannot be read')
+    : notFound(key);
+
 /** Reads the current version of a resource, or the requested version. */
 export async function read(
   records: RecordSet,
@@ -64,14 +70,9 @@ export async function read(
       ? await readUploadedFile(records, request, id)
       : undefined;
   if (file !== undefined) return file;
-  if (!found && records.hasUnreadable)
-    throw fhirError(
-      404,
-      'not-found',
-      'the resource was not found, but it may be an entry that cannot be read',
-    );
+  if (!found) throw absent(records, request.path);
   const wanted =
-    version === undefined ? found : found && versionViews(found).find((_, i) => String(i + 1) === version);
+    version === undefined ? found : versionViews(found).find((_, i) => String(i + 1) === version);
   const view = requireCurrent(wanted, request.path);
   await disclose(records, { sent: [view] });
   const { resource } = underId(view, id);
@@ -89,7 +90,7 @@ export async function instanceHistory(
   request.access.require(type, 'r');
   const query = parsePagingQuery(request.query, ['_since']);
   const view = await records.find(type, id);
-  if (view === undefined) throw notFound(`${type}/${id}`);
+  if (view === undefined) throw absent(records, `${type}/${id}`);
   await disclose(records, { sent: [view] });
   const untilMs = query.untilMs ?? view.updatedMs;
   const all = versionsBetween([underId(view, id)], parseSince(request.query), untilMs);

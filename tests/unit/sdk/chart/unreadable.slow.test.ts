@@ -176,7 +176,8 @@ it('enters again the allergy that a damaged version replaced, when a doctor mark
   const { proof } = await gp.call('record.getKeyInformation');
   const { entries } = await gp.call('record.listUnreadableEntries', { ids: proof!.unreadable });
   expect(JSON.stringify(entries[0]!.replaced)).toContain(penicillin.word);
-  expect(await served(gp, `AllergyIntolerance/${toHex(penicillin.recordId)}`)).toContain('cannot be read');
+  const path = `AllergyIntolerance/${toHex(penicillin.recordId)}`;
+  for (const one of [path, `${path}/_history`]) expect(await served(gp, one)).toContain('cannot be read');
   expect(await outcomeOf(gp.chart.update(bad, allergy('Latex')))).toMatch(/^record-invalid/);
   await gp.chart.update(bad, { ...allergy('Latex'), status: 'entered-in-error' });
   const lines = expect.stringContaining(penicillin.word);
