@@ -293,6 +293,17 @@ it('takes damaged limits neither for the defaults, nor away from the devices tha
   expect(await gp.client.alerts.limits(patient)).toMatchObject({ isUnreadable: true, unreached: [second] });
 });
 
+it('keeps the limits for her age when a new version of her details is damaged', async () => {
+  using world = await World.open();
+  await world.assign('gp');
+  const { patient } = world;
+  const chart = (await damaging(world, 'gp', 'Elm Street')).chart({ patient });
+  const [details] = (await chart.search({ type: 'Patient' })).entries;
+  await chart.update(details!, { ...details!.resource, address: [{ text: 'Elm Street' }] });
+  for (const name of ['pat', 'gp'])
+    expect((await (await world.fresh(name)).alerts.writerLimits(patient)).birthDate).toBe('1961-04-12');
+});
+
 it('erases the extract of a damaged letter with it', async () => {
   const scene = await openScene();
   using world = scene.world;
