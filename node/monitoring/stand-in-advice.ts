@@ -45,10 +45,16 @@ export const isStandInRefused = ({ fault }: StandInStatus): boolean =>
   fault === 'not-a-member' || fault === 'too-few-members';
 
 /** What this node does for a member whose stand-in it is. */
-export const describeGuests = ({ name, isActive }: NonNullable<NodeStatus['standsInFor']>[number]): string =>
-  isActive
+export function describeGuests({
+  name,
+  isActive,
+  hasPassphrases,
+}: NonNullable<NodeStatus['standsInFor']>[number]): string {
+  if (!isActive) return `this node has the list of ${name}, and stands in if it is away`;
+  return hasPassphrases
     ? `${name} is away, and its staff can sign in here`
-    : `this node has the list of ${name}, and stands in if it is away`;
+    : `${name} is away, but its list has no valid passphrase, so its staff need their recovery codes`;
+}
 
 /** The state of the stand-in as a clause, and the remedy if it is not ready. */
 export function describeStandIn({ name, url, fault, ready, staff }: StandInStatus): {

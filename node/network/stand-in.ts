@@ -56,6 +56,8 @@ interface HeldList {
   digest: Uint8Array | undefined;
   readonly guests: ReadonlyMap<string, Guest>;
   readonly wraps: ReadonlyMap<string, GuestWrap>;
+  /** When the last of its passphrases lapses; 0 if it has none. */
+  readonly untilMs: number;
 }
 
 interface StandInInit {
@@ -157,6 +159,7 @@ export class StandIn {
       name: member.name,
       url: held.list.url,
       isActive: isAway(status, member.id),
+      hasPassphrases: held.untilMs > this.#init.clock.now(),
     }));
     return standsInFor.length === 0 ? {} : { standsInFor };
   }
@@ -255,5 +258,8 @@ function indexList(home: Uint8Array, bytes: Uint8Array): HeldList {
     digest: sha256(bytes),
     guests: new Map(list.guests.map((guest) => [toHex(guest.person), guest])),
     wraps: new Map(wraps.map((found) => [toHex(found.wrap.lookup), found])),
+    untilMs: wraps
+      .filter(({ wrap }) => wrap.kind === 'passphrase')
+      .reduce((latestMs, { guest }) => Math.max(latestMs, guest.untilMs), 0),
   };
 }

@@ -176,9 +176,20 @@ export const statusSchema = z.object({
     }),
   ),
   standIn: z.optional(standInSchema),
-  /** The members whose stand-in this node is, with the origin of their own pages. `isActive` means that one is away. */
+  /**
+   * The members whose stand-in this node is, with the origin of their own pages. `isActive` means that one is away.
+   * `hasPassphrases` is false if its list has no passphrase, or all of them have lapsed.
+   */
   standsInFor: z.optional(
-    z.array(z.object({ member: hex32, name: z.string(), url: z.string(), isActive: z.boolean() })),
+    z.array(
+      z.object({
+        member: hex32,
+        name: z.string(),
+        url: z.string(),
+        isActive: z.boolean(),
+        hasPassphrases: z.boolean(),
+      }),
+    ),
   ),
   /**
    * Versions of the ledger rules: in force for the next block, the newest supported here, and a scheduled

@@ -241,7 +241,12 @@ describe('an event stream', () => {
   it("tells a quiet stream when a guest's own node goes, and when it is back", async () => {
     const served = await serve();
     const viewer = await view(served, {}, '?quiet');
-    const home = { member: '01'.repeat(32), name: 'north', url: 'https://north.example' };
+    const home = {
+      member: '01'.repeat(32),
+      name: 'north',
+      url: 'https://north.example',
+      hasPassphrases: true,
+    };
     for (const isActive of [true, false]) {
       served.services.current = served.services.statusWith(4, { standsInFor: [{ ...home, isActive }] });
       served.clock.advance(1_000);

@@ -74,8 +74,10 @@ export function SignInNotice() {
         home.isActive ? (
           <Notice
             key={home.member}
-            title={t('stand-in.welcome', { home: home.name })}
-            text={t('stand-in.welcome.text', { home: home.name })}
+            title={t(home.hasPassphrases ? 'stand-in.welcome' : 'stand-in.lapsed', { home: home.name })}
+            text={t(home.hasPassphrases ? 'stand-in.welcome.text' : 'stand-in.lapsed.text', {
+              home: home.name,
+            })}
           />
         ) : hasHadGuests(home.member) ? (
           <Notice key={home.member} tone="good" title={t('stand-in.back', { home: home.name })}>

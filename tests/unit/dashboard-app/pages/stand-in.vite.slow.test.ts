@@ -1,7 +1,7 @@
 // @vitest-environment happy-dom
 import { afterEach, expect, it } from 'vitest';
 import { UnlockForm } from '../../../../dashboard/app/pages/public/unlock-form.tsx';
-import { StandInBanner } from '../../../../dashboard/app/pages/stand-in/notices.tsx';
+import { SignInNotice, StandInBanner } from '../../../../dashboard/app/pages/stand-in/notices.tsx';
 import { connectionState, networkStatus } from '../../../../dashboard/app/state/network.ts';
 import { session } from '../../../../dashboard/app/state/session.ts';
 import { STAND_IN } from '../../../../dashboard/app/state/stand-in-memory.ts';
@@ -57,6 +57,14 @@ it.each([
   expect(banner.text()).toBe('');
   await signIn('doctor', { guest: { home: '01', draftOwner: '03', prefixes: [] } });
   expect(banner.text()).toContain(text);
+});
+
+it.each([
+  [true, 'Use your usual account name and passphrase'],
+  [false, 'Passphrases from north don’t work here now'],
+])('tells guests how to sign in (their list has passphrases: %s)', async (hasPassphrases, text) => {
+  networkStatus.value = { name: 'east', standsInFor: [{ ...NORTH, isActive: true, hasPassphrases }] };
+  expect((await show(SignInNotice)).text()).toContain(text);
 });
 
 it.each([

@@ -4,6 +4,7 @@ import { quorum } from '#consensus';
 import { encode, sha256, toHex, utf8 } from '#crypto';
 import { parseConfig } from '#node/config';
 import { diagnoseOwnStandIn } from '../../../../cli/commands/doctor/stand-in.ts';
+import { describeGuests } from '../../../../node/monitoring/stand-in-advice.ts';
 import { STAND_IN_PROTOCOL } from '../../../../node/network/stand-in-messages.ts';
 import { isAway, isCutOffFromQuorum } from '../../../../node/network/stand-in.ts';
 import { StandInMembers } from './stand-in-members.ts';
@@ -64,8 +65,20 @@ describe('a stand-in', () => {
     startEast();
     expect(opensWhileNorthIsAway()).toBe(true);
     expect(east.standIn.statusAt(members.statusAt('east')).standsInFor).toEqual([
-      { member: toHex(idOf('north')), name: 'north', url: LIST.url, isActive: false },
+      { member: toHex(idOf('north')), name: 'north', url: LIST.url, isActive: false, hasPassphrases: true },
     ]);
+  });
+
+  it.each([
+    ['a valid passphrase', [GUEST], 'its staff can sign in here'],
+    ['only a lapsed one', [{ ...GUEST, untilMs: 1 }], 'need their recovery codes'],
+    ['none', [{ ...GUEST, wraps: [{ ...WRAP, kind: 'recovery-code' }] }], 'need their recovery codes'],
+  ])('says who can sign in if the list of an absent member has %s', async (_, guests, text) => {
+    startNorth('east', { guests });
+    await standInOfNorth();
+    members.away.add('north');
+    const { standsInFor = [] } = east.standIn.statusAt(members.statusAt('east'));
+    expect(standsInFor.map(describeGuests)).toEqual([expect.stringContaining(text)]);
   });
 
   it.each([
