@@ -95,16 +95,16 @@ async function readParcel(home: string, guests: readonly Guest[]): Promise<Parce
   return parcel;
 }
 
-/** She may have left the same form unfinished at both addresses. No draft is replaced: they open in turn, newest first. */
+/** Takes a free spare slot, because the form's own slot belongs to any tab that has had it open since before the outage. */
 async function keepDraft(arrived: SealedRow): Promise<void> {
-  const { slot } = arrived;
-  const kept = await pageRequest<SealedRow | undefined>('drafts', [{ kind: 'get', key: slot }]);
-  if (kept !== undefined) {
-    if (toText(kept.box) === toText(arrived.box)) return;
-    if (kept.savedAtMs > arrived.savedAtMs) return await keepDraft({ ...arrived, slot: spareSlot(slot) });
-    await keepDraft({ ...kept, slot: spareSlot(slot) });
-  }
-  await pageRequest('drafts', [{ kind: 'put', row: arrived }], DURABLE);
+  const rows = await pageRequest<SealedRow[]>('drafts', [
+    { kind: 'range', first: arrived.slot, last: `${arrived.slot}0` },
+  ]);
+  if (rows.some(({ box }) => toText(box) === toText(arrived.box))) return;
+  const taken = new Set(rows.map(({ slot }) => slot));
+  let slot = spareSlot(arrived.slot);
+  while (taken.has(slot)) slot = spareSlot(slot);
+  await pageRequest('drafts', [{ kind: 'put', row: { ...arrived, slot } }], DURABLE);
 }
 
 /** Any site can make a link, so it must not bring a row that never expires, or an id that fills the storage. */

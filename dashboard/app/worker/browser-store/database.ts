@@ -17,7 +17,7 @@ export interface SealedRow {
 /** The start of the fragment in which a stand-in's page hands back unfinished work. */
 export const WORK_FRAGMENT = '#work=';
 
-/** The slot of a second draft of one form, which came back from a stand-in. It opens when the first is gone. */
+/** The slot of another draft of one form, after a return from a stand-in. The drafts open in turn, newest first. */
 export const spareSlot = (slot: string): string => `${slot}/spare`;
 
 export interface StoredHeightRow {

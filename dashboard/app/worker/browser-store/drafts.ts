@@ -1,7 +1,7 @@
 import { CryptoError, draftKeys, draftSlot, toHex, utf8, type DraftKeys, type PersonKeys } from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
-import { NoStorageError, SEALED_STORES, spareSlot, type SealedRow } from './database.ts';
-import { getRow, openRow, ownedRows, putRow, removeRow, rowsOf, sealRow } from './sealed-rows.ts';
+import { NoStorageError, SEALED_STORES, storeRequest, type SealedRow } from './database.ts';
+import { openRow, ownedRows, putRow, removeRow, rowsOf, sealRow } from './sealed-rows.ts';
 
 /** A form's values, by field name. */
 export type DraftValues = Readonly<Record<string, string>>;
@@ -48,19 +48,24 @@ export async function deleteExpiredDrafts(): Promise<void> {
   for (const { slot } of (await ownedRows('drafts')).filter(isExpired)) await removeRow('drafts', slot);
 }
 
-async function evictDrafts(keys: DraftKeys): Promise<void> {
+/** Returns the drafts that stay, newest first. */
+async function evictDrafts(keys: DraftKeys): Promise<SealedRow[]> {
   const [owner, cards] = [toHex(keys.owner), toHex(draftSlot(keys, ENROLMENTS_DRAFT))];
   const mine = (await rowsOf('drafts', owner)).toSorted((a, b) => b.savedAtMs - a.savedAtMs);
-  const old = mine.filter((row, i) => (i >= DRAFTS_MAX && row.slot !== cards) || isExpired(row));
+  const old = mine.filter((row, i) => (i >= DRAFTS_MAX && !row.slot.startsWith(cards)) || isExpired(row));
   for (const { slot } of old) await removeRow('drafts', slot);
+  return mine.filter((row) => !old.includes(row));
 }
 
-async function promoteSpare(slot: string): Promise<void> {
-  const spare = await getRow('drafts', spareSlot(slot));
-  if (!spare || (await getRow('drafts', slot))) return;
-  await putRow('drafts', { ...spare, slot });
-  await removeRow('drafts', spare.slot);
-  await promoteSpare(spare.slot);
+/** Moves a form's newest draft from a spare slot to the form's own. @param drafts the owner's, newest first */
+async function promoteSpare(slot: string, drafts: readonly SealedRow[]): Promise<void> {
+  const newest = drafts.find((row) => row.slot.startsWith(slot));
+  if (newest === undefined || newest.slot === slot) return;
+  const older = drafts.find((row) => row.slot === slot);
+  await storeRequest('drafts', [
+    older ? { kind: 'put', row: { ...older, slot: newest.slot } } : { kind: 'delete', key: newest.slot },
+    { kind: 'put', row: { ...newest, slot } },
+  ]);
 }
 
 function valuesOf(value: unknown): DraftValues {
@@ -90,8 +95,7 @@ export const draftCalls = {
   'draft.load': async (context: WorkerContext, { form }: { form: string }): Promise<FormDraft | null> => {
     const keys = keysOf(context);
     try {
-      await evictDrafts(keys);
-      await promoteSpare(toHex(draftSlot(keys, form)));
+      await promoteSpare(toHex(draftSlot(keys, form)), await evictDrafts(keys));
       const draft = await openRow('drafts', keys, form);
       return draft === undefined ? null : { values: valuesOf(draft.value), savedAtMs: draft.savedAtMs };
     } catch (error) {

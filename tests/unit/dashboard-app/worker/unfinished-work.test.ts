@@ -91,6 +91,23 @@ it.each([
   }
 });
 
+it.each([
+  ['sends or discards it', () => draft(ada, 'draft.drop'), []],
+  ['goes on typing', () => type(ada, 'more at north'), ['more at north']],
+])('keeps a returned draft if a tab that still has the form open %s', async (_, act, first) => {
+  const fragment = await packWork(toHex(NORTH));
+  at('north');
+  vi.setSystemTime(Date.now() - 1_000);
+  await type(ada, 'typed at north');
+  vi.advanceTimersByTime(DAY_MS);
+  await unpackWork(fragment);
+  await act();
+  for (const text of [...first, 'typed at east', undefined]) {
+    expect(await typed(ada)).toBe(text);
+    await draft(ada, 'draft.drop');
+  }
+});
+
 it('keeps every draft of one form after a second outage', async () => {
   const first = await packWork(toHex(NORTH));
   vi.advanceTimersByTime(2_000);
@@ -118,9 +135,12 @@ async function alteredLink(change): Promise<string> {
 it('lets no link replace a draft or an outbox entry', async () => {
   const link = await alteredLink(({ drafts, reports }) => (drafts[0].box = reports[0].box = 'AAAA'));
   at('north');
+  vi.setSystemTime(Date.now() - 1_000);
   await type(ada, 'typed at north');
   await outboxOf(ada).put('01', 'queued at north');
+  vi.advanceTimersByTime(DAY_MS);
   await unpackWork(link);
+  expect(await typed(ada)).toBeUndefined();
   await draft(ada, 'draft.drop');
   expect(await workOf(ada)).toEqual(['typed at north', 'queued at north']);
 });
