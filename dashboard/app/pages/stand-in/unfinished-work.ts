@@ -14,7 +14,7 @@ const GUESTS = 'phr-guests';
 const SENT = 'phr-parcels-sent';
 /** The storage key, at home, of the ids of the parcels that have arrived. */
 const RECEIVED = 'phr-parcels-received';
-/** A link may never arrive, so a parcel goes with every later one for as long as a draft is kept. */
+/** A link may never arrive, so a parcel goes with every later one. Its drafts do so only for as long as a draft is kept. */
 const RESEND_MS = 14 * DAY_MS;
 /** Firefox refuses an address of more than a million characters. */
 const FRAGMENT_LENGTH_MAX = 900_000;
@@ -37,7 +37,7 @@ export function rememberGuest(guest: Guest): void {
 
 /** Whether somebody of this institution has worked in this browser, and may have left something. */
 export const hasHadGuests = (home: string): boolean =>
-  [...stored<Guest>(GUESTS), ...sentParcels()].some((one) => one.home === home);
+  [...stored<Guest>(GUESTS), ...sentParcels().filter(isRecent)].some((one) => one.home === home);
 
 /**
  * Takes the work of an institution's guests out of this origin's database.
@@ -48,15 +48,13 @@ export async function packWork(home: string): Promise<string> {
   const guests = stored<Guest>(GUESTS);
   const parcel = await readParcel(home, guests);
   const parcels = [...sentParcels(), ...(parcel.drafts.length + parcel.reports.length > 0 ? [parcel] : [])];
-  const own = parcels.filter((one) => one.home === home);
-  const fragment = own.length === 0 ? '' : WORK_FRAGMENT + encodeURIComponent(JSON.stringify(own));
-  if (fragment.length > FRAGMENT_LENGTH_MAX) throw new RangeError('too much work for one link');
-  localStorage.setItem(SENT, JSON.stringify(parcels));
+  const own = fitIntoLink(parcels.filter((one) => one.home === home));
+  localStorage.setItem(SENT, JSON.stringify([...parcels.filter((one) => one.home !== home), ...own]));
   // A copy that stayed here could be sent a second time in the next outage.
   await pageRequest('drafts', deletions(parcel.drafts.map(({ slot }) => slot)));
   await pageRequest('reports', deletions(parcel.reports.map(({ name }) => name)));
   localStorage.setItem(GUESTS, JSON.stringify(guests.filter((guest) => guest.home !== home)));
-  return fragment;
+  return fragmentOf(own);
 }
 
 /**
@@ -115,14 +113,27 @@ const isWellFormed = ({ id, drafts, reports }: Parcel): boolean =>
     (key: unknown) => typeof key === 'string' && STORAGE_KEY.test(key),
   );
 
-/** Deletes the parcels that have expired, and returns the rest. */
+/** Deletes the drafts that have expired, and returns what is left. Outbox entries and audit lines do not expire. */
 function sentParcels(): Parcel[] {
   const all = stored<Parcel>(SENT);
-  const kept = all.filter(({ atMs }) => Date.now() - atMs < RESEND_MS);
-  if (kept.length < all.length) localStorage.setItem(SENT, JSON.stringify(kept));
+  const kept = all.flatMap((parcel) => {
+    if (isRecent(parcel)) return parcel;
+    return parcel.reports.length > 0 ? { ...parcel, drafts: [] } : [];
+  });
+  if (!all.every(isRecent)) localStorage.setItem(SENT, JSON.stringify(kept));
   return kept;
 }
 
+/** Old parcels have probably arrived, so they make room for recent ones. @param parcels oldest first */
+function fitIntoLink(parcels: Parcel[]): Parcel[] {
+  if (parcels.length <= RECEIVED_MAX && fragmentOf(parcels).length <= FRAGMENT_LENGTH_MAX) return parcels;
+  if (parcels.slice(0, 1).some(isRecent)) throw new RangeError('too much work for one link');
+  return fitIntoLink(parcels.slice(1));
+}
+
+const isRecent = ({ atMs }: Parcel): boolean => Date.now() - atMs < RESEND_MS;
+const fragmentOf = (parcels: readonly Parcel[]): string =>
+  parcels.length === 0 ? '' : WORK_FRAGMENT + encodeURIComponent(JSON.stringify(parcels));
 const stored = <Item>(key: string): Item[] => JSON.parse(localStorage.getItem(key) ?? '[]') as Item[];
 const deletions = (keys: readonly string[]): StoreStep[] => keys.map((key) => ({ kind: 'delete', key }));
 const toText = (bytes: Uint8Array): string =>

@@ -72,7 +72,40 @@ it('sends the work again after a link that never arrived, and stores it once', a
   expect([await unpackWork(lost), await typed(ada)]).toEqual([false, undefined]);
   at('east');
   vi.advanceTimersByTime(14 * DAY_MS);
-  expect([hasHadGuests(toHex(NORTH)), origins.east.items.get('phr-parcels-sent')]).toEqual([false, '[]']);
+  expect(hasHadGuests(toHex(NORTH))).toBe(false);
+  expect(JSON.parse(origins.east.items.get('phr-parcels-sent'))).toMatchObject([{ drafts: [] }]);
+});
+
+it.each([
+  ['never arrived', false, [undefined, 'queued']],
+  ['arrived', true, [undefined]],
+])('sends the outbox again months after a link that %s, and stores it once', async (_, hasArrived, work) => {
+  const first = await packWork(toHex(NORTH));
+  at('north');
+  if (hasArrived) await unpackWork(first);
+  await outboxOf(ada).delete('01');
+  at('east');
+  vi.advanceTimersByTime(90 * DAY_MS);
+  const second = await packWork(toHex(NORTH));
+  at('north');
+  await unpackWork(second);
+  expect(await workOf(ada)).toEqual(work);
+});
+
+it('lets old work make room for new work in a link', async () => {
+  let fragment = '';
+  for (const ids of [
+    ['02', '03'],
+    ['04', '05'],
+  ]) {
+    vi.advanceTimersByTime(14 * DAY_MS);
+    rememberGuest(describeGuest(ada, NORTH));
+    for (const id of ids) await outboxOf(ada).put(id, 'x'.repeat(200_000));
+    fragment = await packWork(toHex(NORTH));
+  }
+  at('north');
+  await unpackWork(fragment);
+  expect([...(await outboxOf(ada).list()).keys()]).toEqual(['04', '05']);
 });
 
 it.each([
