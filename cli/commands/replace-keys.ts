@@ -26,6 +26,8 @@ import { requireUnusedPath } from '../files/atomic-write.ts';
 import { readFirstLine, writeNewPrivateFile } from '../files/small-file.ts';
 
 const USED_CODE = '--code-out holds a code that this account has used: choose another file';
+const AWAY_FROM_HOME =
+  "Warning: this is not your own institution's node. Your old passphrase and passkeys still release your former keys there. Sign in there with the new code, change your passphrase and remove the passkeys.\n";
 /** Messages for the reasons why a replacement is refused before anything changes. */
 const REFUSALS: Readonly<Partial<Record<ClientErrorReason, string>>> = {
   'recovery-code-used': USED_CODE,
@@ -113,6 +115,7 @@ A file beside --code-out, ending in .account, names the code's owner. Delete it 
         throw error;
       });
     const self = await replaced.client.people.myself({ signal: io.signal });
+    if (self !== undefined && !equalBytes(self.home, replaced.client.nodeId)) io.err(AWAY_FROM_HOME);
     const review =
       self?.role === 'patient' ? await reviewAccess(replaced.client, { signal: io.signal }) : null;
     const result = resultOf(replaced, review);

@@ -59,9 +59,9 @@ describe('phr replace-keys', () => {
     expect(await replace(`${words} code`)).toMatchObject({ code: 4, out: '' });
     node.intercept = () => undefined;
 
-    const { code, out } = await replace(`${words} code`);
+    const { code, out, err } = await replace(`${words} code`);
 
-    expect(code).toBe(0);
+    expect([code, err]).toEqual([0, expect.not.stringContaining('Warning')]);
     expect(out).toMatch(new RegExp(`doctor +${toHex(alice.keys.id)}`));
     expect(out).toMatch(new RegExp(`care team +${toHex(team)}\n +patient card +none`));
     expect(statSync(join(cwd, 'code')).mode & 0o777).toBe(0o600);
@@ -81,6 +81,14 @@ describe('phr replace-keys', () => {
       { person: toHex(administrator!.keys.id), access: null },
     ]);
     expect([await opens('second'), await opens('third')]).toEqual([false, true]);
+  });
+
+  it("warns that a replacement at another member leaves the credentials at the person's own node", async () => {
+    writeFileSync(join(cwd, 'guest'), clinic.bob.account.recoveryCode());
+    expect(await replace('--recovery-code-file guest --new-account bob --code-out guest-2')).toMatchObject({
+      code: 0,
+      err: expect.stringContaining("not your own institution's node"),
+    });
   });
 
   // The file "third" is left over from the administrator's replacement above.
