@@ -84,8 +84,8 @@ function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotS
   return {
     width: Math.max(1, element.clientWidth),
     height: height + (hasTimeLabels ? AXIS_HEIGHT : 0),
-    // Use the same margins in every plot, so that the time axes line up.
-    padding: [eventsMs.length === 0 ? 8 : 14, 20, hasTimeLabels ? 0 : 8, 0],
+    // Use the same margins in every plot, so that the time axes line up. Half a label can pass the end of the axis.
+    padding: [eventsMs.length === 0 ? 8 : 14, 30, hasTimeLabels ? 0 : 8, 0],
     series: [{}, ...columnStyles(line, color)],
     bands: line.lows === undefined ? [] : [{ series: [2, 1], fill: () => color('--plot-spread') }],
     scales: {
