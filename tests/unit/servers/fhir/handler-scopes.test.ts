@@ -1,5 +1,5 @@
 /** The scope that each handler requires before it reads a record. */
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, vi } from 'vitest';
 import { FhirRouter } from '#servers/fhir';
 import { createRouterCaller } from './router-fixture.ts';
 
@@ -14,7 +14,12 @@ const account = new Proxy(known, {
   get: (_, name) => (name in known ? known[name] : () => Promise.reject(new Error(READS))),
 });
 const router = new FhirRouter({ account, version: '1', onFailure: () => undefined });
-afterAll(() => router.close());
+// A new subscription sends a handshake.
+const send = vi.spyOn(globalThis, 'fetch').mockImplementation(async () => new Response());
+afterAll(async () => {
+  await router.close();
+  send.mockRestore();
+});
 
 const GUIDE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';
 const subscription = {

@@ -11,6 +11,8 @@ let hospital: Hospital;
 let server: Awaited<ReturnType<Hospital['start']>>;
 let [saved, heard, address] = ['[]', '', ''];
 let isAway = false;
+/** A doctor's servers, which must close before `fetch` is restored. */
+const others: FhirRouter[] = [];
 
 const store = {
   read: (): unknown => JSON.parse(saved),
@@ -65,7 +67,7 @@ beforeEach(async () => {
   address = await server.create(SUBSCRIPTION);
 });
 afterEach(async () => {
-  await server.router.close();
+  for (const router of [...others.splice(0), server.router]) await router.close();
   vi.restoreAllMocks();
 });
 
@@ -251,6 +253,7 @@ it("reports the end of a doctor's assignment, but not a patient who only shares 
   saved = '[]';
   const open = (): FhirRouter => {
     const router = createTestRouter(partner, { store, pollMs: 10 });
+    others.push(router);
     router.startNotifying({ owner: AccessScopes.whole, remaining: (granted) => granted });
     return router;
   };

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { AccessScopes, FhirServer, parseRegisteredClients, type FhirRouter } from '#servers/fhir';
 import {
   createRouterCaller,
@@ -71,6 +71,7 @@ const subscription = (changes: object = {}, filter = 'Observation?code:text=new'
 function notifying(...args: Parameters<typeof createTestRouter>): FhirRouter {
   const router = createTestRouter(...args);
   router.startNotifying({ owner: AccessScopes.whole, remaining: (granted) => granted });
+  onTestFinished(() => router.close());
   return router;
 }
 
@@ -125,6 +126,7 @@ it('sends notifications only to the local machine and to origins that the hospit
   if (fixture === undefined) throw new Error('no fixture');
   // With `fetch` mocked, no request can leave the machine even if the guard fails.
   const send = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response());
+  onTestFinished(() => send.mockRestore());
   const router = notifying(fixture.alice, { origins: ['https://lab.hospital.example'] });
   const call = createRouterCaller(router);
   const refused = [
@@ -144,8 +146,6 @@ it('sends notifications only to the local machine and to origins that the hospit
   const allowed = subscription({ endpoint: 'https://lab.hospital.example/hook' });
   expect(await call('POST', 'Subscription', { body: allowed })).toMatchObject({ status: 201 });
   expect(send).toHaveBeenCalledOnce();
-  send.mockRestore();
-  await router.close();
 });
 
 it('searches subscriptions, and names a parameter that it ignores', async () => {
@@ -157,7 +157,6 @@ it('searches subscriptions, and names a parameter that it ignores', async () => 
   for (const query of [`url=${endpoint}2`, 'status=off', '_id=other'])
     expect((await found(query)).total).toBe(0);
   expect(JSON.stringify(await found('colour=red'))).toContain('colour was ignored');
-  await router.close();
 });
 
 describe('subscriptions at a server with registered programs', () => {

@@ -15,6 +15,8 @@ let hospital: Hospital;
 let server: Awaited<ReturnType<Hospital['start']>>;
 let [group, ann] = ['', ''];
 let subscriptions = '[]';
+/** The methods in the notifications. A subscription outlives its test, so `fetch` stays mocked until the server closes. */
+const heard: string[] = [];
 
 async function start(): Promise<void> {
   const store = {
@@ -26,6 +28,10 @@ async function start(): Promise<void> {
 }
 
 beforeAll(async () => {
+  vi.spyOn(globalThis, 'fetch').mockImplementation(async (_, init) => {
+    heard.push(...((init!.body as string).match(/DELETE|POST/g) ?? []));
+    return new Response();
+  });
   hospital = await openHospital();
   group = `Group/${toHex(hospital.ward)}`;
   ann = (await hospital.admit('Ann')).reference;
@@ -33,6 +39,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await server.router.close();
+  vi.restoreAllMocks();
   rmSync(directory, { recursive: true });
 });
 
@@ -99,12 +106,6 @@ it("exports a new patient's earlier records, and reports the patient's erasure o
   const admitted = await exported(before.since);
   expect(admitted.output.match(/Lithium|Sodium/g)).toEqual(['Lithium']);
 
-  const heard: string[] = [];
-  const send = vi.spyOn(globalThis, 'fetch').mockImplementation(async (_, init) => {
-    heard.push(...((init!.body as string).match(/DELETE|POST/g) ?? []));
-    return new Response();
-  });
-  onTestFinished(() => send.mockRestore());
   await server.create({
     resourceType: 'Subscription',
     criteria: 'urn:phr-mesh:topic:record-changed',
