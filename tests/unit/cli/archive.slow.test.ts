@@ -1,18 +1,20 @@
 /** `phr archive` on the in-memory network: naming an archive, and collecting it at home and at a stand-in. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it, vi } from 'vitest';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { Options } from '#cli';
-import { toHex } from '#crypto';
+import { toHex, wrapRoot } from '#crypto';
 import { ClientError, emptyProfile } from '#client/sdk';
 import { collectInto } from '../../../cli/commands/archive/collect.ts';
 import { ARCHIVE_ACTIONS } from '../../../cli/commands/archive/command.ts';
 import { ArchiveFolder } from '../../../cli/commands/archive/folder.ts';
 import { nameArchive } from '../sdk/support/archive.ts';
 import { administratorsAt, createTeam, openRegion } from '../sdk/support/region.ts';
+import { serveNode } from '../servers/fhir/serve-node.ts';
 import { textIn } from './archive-files.ts';
 import { validationErrors } from './outside-reader.ts';
+import { phr } from './run-phr.ts';
 
 const { network, gp, partner, consultant, practice, ward, patient } = await openRegion();
 const [first, second] = administratorsAt(network, 0);
@@ -118,4 +120,25 @@ it('reports a team that no longer has the archive, until that is accepted', asyn
   expect(await collect()).toMatchObject({ formerTeams: [team] });
   folder.release(team, 'Closed');
   expect(await collect()).toMatchObject({ formerTeams: [] });
+});
+
+it('claims no folder for a mistyped team, or for a member who is not its lead', async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'phr-collector-'));
+  const node = await serveNode(network);
+  onTestFinished(() => {
+    node.server.close().closeAllConnections();
+    rmSync(cwd, { recursive: true });
+  });
+  const passphrase = 'the passphrase of a test';
+  const keystore = await wrapRoot({ root: gp.keys.root, passphrase });
+  for (const [name, content] of Object.entries({ genesis: network.genesisBytes, passphrase, keystore }))
+    writeFileSync(join(cwd, name), content, { mode: 0o600 });
+  const collectFor = async (id: string) => {
+    const line = `archive collect --node ${node.url} --genesis genesis --keystore keystore --passphrase-file passphrase --out out --team ${id}`;
+    return [(await phr(line.split(' '), { cwd })).err, existsSync(join(cwd, 'out'))];
+  };
+  const office = toHex(await createTeam(network, 'Office', 0, [partner, gp]));
+  expect(await collectFor('0'.repeat(64))).toEqual([expect.stringContaining('is not a team'), false]);
+  expect(await collectFor(office)).toEqual([expect.stringContaining('only a lead or a program'), false]);
+  expect(await collectFor(team)).toEqual([expect.any(String), true]);
 });

@@ -509,6 +509,16 @@ describe('collecting', () => {
     expect(office.archive.textOf(patient).match(/on (?:the ward|her own)/g)).toEqual(['on the ward']);
   });
 
+  it('gets by a fill what a member wrote before she left and came back', async () => {
+    const { patient, write } = await hospital.admit(ward);
+    const locum = await hospital.join('doctor');
+    await ward.lead.teams.addMembers(ward.team, [locum.keys.id]);
+    await write(hospital.fresh(locum, 2), 'first placement');
+    await ward.lead.teams.removeMember(ward.team, locum.keys.id);
+    await ward.lead.teams.addMembers(ward.team, [locum.keys.id]);
+    await expectMissedThenFilled(patient, 'first placement');
+  });
+
   it('gets the parts of a file by a fill', async () => {
     const { patient } = await hospital.admit(ward);
     const file = new File(['zqscan '.repeat(200_000)], 'scan.bin', { type: 'application/octet-stream' });

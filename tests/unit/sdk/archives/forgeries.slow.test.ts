@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { concatBytes, decodeRecordHeader, encode, fromBase64Url, linkOf, openSlot, toHex } from '#crypto';
 import { readTeamKey } from '#consensus/ledger';
-import { decodeWaitingCopies, readRecipient } from '#node/api';
+import { ClientError, decodeWaitingCopies, readRecipient } from '#node/api';
 import { Keyrings } from '../../../../client/sdk/keys/keyring/keyring.ts';
 import { Connection } from '../../../../client/sdk/network/connection.ts';
 import { environments } from '../../../../client/sdk/network/environment.ts';
@@ -132,6 +132,25 @@ describe('collecting', () => {
     ).toEqual({ unopened: 0, waiting: 0 });
     expect(network.copies.rows.size).toBe(0);
   });
+});
+
+it('a fill skips a record whose body is lost, but fails if the node only refuses to send it', async () => {
+  const [{ id, header }] = contents.records;
+  const body = String(decodeRecordHeader(network.blocks.get(String(header))).bodyCid);
+  const fill = (client) => client.archives.fill(patient, team, { records: [id] });
+  const refusing = network.clientOver(
+    lead.keys,
+    async (url, init) =>
+      `${fetchUrl(url)} ${init?.body}`.includes(body)
+        ? new Response('', { status: 400 })
+        : await network.fetchOf(1)(url, init),
+    1,
+  );
+  await expect(fill(refusing)).rejects.toBeInstanceOf(ClientError);
+  const block = network.blocks.get(body);
+  network.blocks.delete(body);
+  expect(await fill(fresh(lead))).toEqual({ sent: 0, left: 1 });
+  network.blocks.set(body, block);
 });
 
 it('tells a member who is no lead so, also once a lead has agreed', async () => {

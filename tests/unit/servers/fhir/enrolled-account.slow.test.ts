@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { derivePersonKeys, toHex } from '#crypto';
 import { deviceAnswer } from '#client/sdk';
 import { runCli } from '#cli';
-import { ENROLLED_SCOPES, EnrolledAccount, FhirRouter } from '#servers/fhir';
+import { AccessScopes, ENROLLED_SCOPES, EnrolledAccount, FhirRouter } from '#servers/fhir';
 import { SAMPLE_CODES_FILE } from '../../clinical/results.ts';
 import { openClinic, registerAndApprove, selectAllRecords } from '../../sdk/support/clinic.ts';
 import { fetchUrl } from '../../sdk/support/fake-responses.ts';
@@ -41,6 +41,11 @@ describe('a hospital system that patients have enrolled', () => {
       enrolments.push({ number: toHex(patient), patient, client: network.client(keys) });
     }
     const account = new EnrolledAccount(enrolments, SYSTEM);
+    const patientsFor = (patient?: string, teams?: string[]) =>
+      account.patients({ access: new AccessScopes('', patient, { kind: 'system', id: 'lab', teams }) });
+    expect(await patientsFor()).toHaveLength(2);
+    expect(await patientsFor(toHex(tom.keys.id))).toEqual([toHex(tom.keys.id)]);
+    expect(await patientsFor(undefined, ['0'.repeat(64)])).toEqual([]);
     const { recordId } = await tom.createResource({ resourceType: 'Condition', code: { text: 'Gout' } });
     expect(await account.entryOf(recordId, {})).toBeUndefined();
     account.remember(toHex(tom.keys.id), recordId, Buffer.from(JSON.stringify(result(5))));

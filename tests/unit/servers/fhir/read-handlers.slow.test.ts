@@ -248,6 +248,7 @@ describe('a record behind the FHIR server', () => {
     ['Observation?_count=many', 400, '_count'],
     ['Observation?_include=Nothing:at', 400, '_include'],
     ['Observation/12', 404, undefined],
+    ['Observation/12/_history', 404, undefined],
     ['Starship', 404, undefined],
   ])('refuses %s and names the invalid parameter', async (address, status, expression) => {
     const error = await refusal(address);
@@ -277,6 +278,12 @@ describe('a record behind the FHIR server', () => {
     const call = createRouterCaller(createTestRouter(fixture.bob));
     expect((await call('GET', 'Observation')).body).toMatchObject({ total: 0 });
     await expect(call('GET', `Patient/${fixture.patient}`)).rejects.toMatchObject({ status: 404 });
+  });
+
+  it("shows nothing to a caller who is limited to teams, because a doctor's own server has none", async () => {
+    const totalFor = async (teams?: string[]) =>
+      (await fixture.call('GET', 'Patient', { principal: { teams } })).body.total;
+    expect([await totalFor(), await totalFor(['0'.repeat(64)])]).toEqual([1, 0]);
   });
 
   it('shows a caller nothing outside its scopes, by any route', async () => {

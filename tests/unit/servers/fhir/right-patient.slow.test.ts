@@ -230,6 +230,19 @@ describe('updating a patient', () => {
     expect(answers.map(({ status }) => status)).toEqual([200, 409, 409, 403, 404]);
   });
 
+  it('lets a token for one patient correct her details, but add no alias and register nobody', async () => {
+    const app = createFhirClient(ward.router, ward.a);
+    const ann = person('Ann', { id: ward.a.slice(8) });
+    expect((await app.put({ ...ann, gender: 'female' })).status).toBe(200);
+    const refusal = { status: 403, text: expect.stringContaining('cannot add a patient number or an alias') };
+    expect(await app.put({ ...ann, id: 'next' })).toMatchObject(refusal);
+    expect(await app.put({ ...ann, identifier: [mrn('Ann'), mrn('next')] })).toMatchObject(refusal);
+    expect(await app.post(person('Zed'))).toMatchObject({
+      status: 422,
+      text: expect.stringContaining('cannot be registered here'),
+    });
+  });
+
   it('shows the update even if other hospitals have also described the patient', async () => {
     const id = toHex(ward.maria.keys.id);
     const imports = ['2024', '2025'].map((year) =>

@@ -4,7 +4,7 @@ import { AccessScopes } from '#servers/fhir';
 import { EMPTY_CHART, unprovenChartView } from '../../../../servers/fhir/account/chart-cache.ts';
 import { proofTagOf } from '../../../../servers/fhir/handlers/response-bundles.ts';
 import { parseFhirSearch, splitUrl } from '../../../../servers/fhir/search/query-parser.ts';
-import { searchCharts, subsetResource } from '../../../../servers/fhir/search/search.ts';
+import { pageOf, searchCharts, subsetResource } from '../../../../servers/fhir/search/search.ts';
 
 /** The ids of the matches and includes. A resource's id is its position in the list. */
 function search(url: string, ...resources: Resource[]): string {
@@ -70,6 +70,19 @@ it('follows an iterated include to its end, or refuses it', () => {
   }));
   expect(search(url, ...places.slice(0, 8))).toBe('0 1 2 3 4 5 6 7');
   expect(() => search(url, ...places)).toThrow('at most 32 links');
+});
+
+it('includes at most 5,000 resources', () => {
+  const flagsOf = (length: number) =>
+    Array.from({ length }, () => ({ resourceType: 'Flag', subject: { reference: 'Patient/p' } }));
+  expect(search('Patient?_revinclude=Flag:patient', ...flagsOf(2))).toBe('p 0 1');
+  expect(() => search('Patient?_revinclude=Flag:patient', ...flagsOf(5_001))).toThrow('too many resources');
+});
+
+it('refuses a later page of a list whose length has changed', () => {
+  const query = parseFhirSearch('Flag', new URLSearchParams(), false);
+  expect(pageOf([], { ...query, length: 0 })).toEqual([]);
+  expect(() => pageOf([], { ...query, length: 1 })).toThrow('the list has changed');
 });
 
 it.each([

@@ -333,7 +333,7 @@ describe('OAuth clients', () => {
       });
 
     it('reads only the approved patient, and renews its token', async () => {
-      const page = await fetch(`${origin}${question()}`);
+      const page = await fetch(`${origin}${question()}`, { redirect: 'manual' });
       expect(await page.text()).toContain('patient/Observation.read');
       expect((await form(question(), { token: `${TOKEN}x` })).status).toBe(403);
       const allowed = await form(question(), { token: TOKEN });

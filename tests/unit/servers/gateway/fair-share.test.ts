@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { nobleBackend, sha256 } from '#crypto';
 import {
@@ -151,6 +151,23 @@ describe('disk quotas', () => {
         )
       ).accepted;
     expect(await accept().catch((error: { code: string }) => error.code)).toBe(expected);
+  });
+
+  it("an app's upload is refused by a full queue", () => {
+    const history = { add: () => ({ fresh: [], overflow: 0 }), note() {}, activity: {} };
+    const lane = { patient: 'a', queue: queueOf('a', 1), history };
+    const upload = (bytesMax?: number) =>
+      new Intake({ file, bytesMax }).acceptBatch(lane, 'app', { readings: [], skipped: 0 }, GATEWAY_NOW_MS);
+    expect(() => upload(file.bytes)).toThrow('queue-full');
+    expect(upload()).toEqual({ accepted: 0, skipped: 0 });
+  });
+
+  it('a message that could not be written is not acknowledged, and is taken when it comes again', async () => {
+    const [intake, lane] = [new Intake({ file }), { patient: 'a', queue: queueOf('a', 1) }];
+    const accept = () => intake.accept(lane, 'watch', decodeDeviceMessage(MESSAGE(1), 'a'), GATEWAY_NOW_MS);
+    vi.spyOn(lane.queue, 'accept').mockImplementationOnce(() => expect.unreachable('disk full'));
+    await expect(accept()).rejects.toMatchObject({ code: 'queue-failed' });
+    expect((await accept()).accepted).toBe(1);
   });
 
   it('the end of an enrolment makes room for a new device', async () => {

@@ -19,6 +19,7 @@ import {
   readBack,
   type IntakeTestResponse,
 } from './gateway-fixture.ts';
+import { sendTestRequest } from '../../dashboard/harness.ts';
 import { until } from '../../../until.ts';
 
 const YEAR_MS = 365 * 24 * 3_600_000;
@@ -83,6 +84,22 @@ describe('a refused message', () => {
   it('is not one whose bearer scheme is in lower case', async () => {
     const headers = { 'phr-source': 'watch', authorization: `bearer ${fixture.secrets.secretOf('watch')}` };
     expect((await fetch(`${url}/v1/status`, { headers })).status).toBe(200);
+  });
+
+  it.each([
+    ['POST /v1/readings', 'localhost', 200],
+    ['POST /v1/readings', 'localhost.rebound.example', 401],
+    ['PUT /v1/readings', 'localhost', 404],
+  ])('depends on its route and host: %s for %s gets %i', async (request, host, status) => {
+    const [method, path] = request.split(' ');
+    const headers = {
+      host,
+      'phr-source': 'band',
+      authorization: `Bearer ${fixture.secrets.secretOf('band')}`,
+    };
+    const json = { readings: pulseReadings(1) };
+    const answer = await sendTestRequest(Number(new URL(url).port), { method, path, headers, json });
+    expect(answer.status).toBe(status);
   });
 
   it.each([

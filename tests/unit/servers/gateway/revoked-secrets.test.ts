@@ -46,7 +46,7 @@ describe('the secret of a lost wearable', () => {
     const none = new SourceSecrets(fixture.enrolment.keys.root).secretOf('watch-1');
     const changed = sound.replace('\\"watch-1\\",2', '\\"watch-1\\",1');
     expect(changed).not.toBe(sound);
-    for (const text of [changed, '{}', 'nothing']) {
+    for (const text of [changed, '{}', 'nothing', sound.padEnd(2 ** 20 + 1)]) {
       writeFileSync(file, text);
       expect(await withSecret('watch-1', 9, none)).toBe(503);
       expect(await withSecret('watch-2', 9, fixture.secrets.secretOf('watch-2'))).toBe(503);

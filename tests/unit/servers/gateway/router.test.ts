@@ -1,10 +1,16 @@
-import { expect, it, vi } from 'vitest';
-import { utf8 } from '#crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { DOMAIN, kdf, prf, toBase64Url, utf8 } from '#crypto';
 import { IntakeRouter } from '../../../../servers/gateway/intake/router.ts';
+import { SourceEpochs } from '../../../../servers/gateway/intake/source-epochs.ts';
+import { hashedSecret, lookupKey, SourceIndex } from '../../../../servers/gateway/intake/source-index.ts';
 import { authenticateMqttMessage, SourceSecrets } from '../../../../servers/gateway/intake/source-secrets.ts';
 
 const NOW_MS = Date.UTC(2026, 10, 22);
-const secrets = new SourceSecrets(new Uint8Array(32));
+const ROOT = new Uint8Array(32);
+const secrets = new SourceSecrets(ROOT);
 const messageWith = (more = {}) =>
   utf8(JSON.stringify({ readings: [{ n: 1, timeMs: NOW_MS, code: '8867-4', value: 71 }], ...more }));
 
@@ -15,6 +21,7 @@ function open(meanwhile = (_lane, _lanes) => NOW_MS, isAdmitted = true) {
     patient: 'ann',
     isOpen: true,
     secrets,
+    sources: { find: (key: string) => (key === lookupKey('secret') ? 'app' : undefined) },
     timeFor: async () => meanwhile(lane, lanes),
   };
   const lanes = new Map([['bed', lane]]);
@@ -39,6 +46,14 @@ it('finds no source for a malformed address, an unknown enrolment or one that ha
   expect(() => router.route('bed/watch')).toThrow('source-unknown');
 });
 
+it('finds an app by its secret only while its enrolment lasts', () => {
+  const { router, lane } = open();
+  expect(router.routeApp('secret').name).toBe('bed/app');
+  expect(() => router.routeApp('other')).toThrow('forged');
+  lane.isOpen = false;
+  expect(() => router.routeApp('secret')).toThrow('forged');
+});
+
 it.each([
   ['names its patient', messageWith({ patient: 'ann' }), undefined, 'stored'],
   ['names another patient', messageWith({ patient: 'ben' }), undefined, 'other-patient'],
@@ -51,6 +66,12 @@ it.each([
   ],
 ])('a device’s message that %s', async (_, message, meanwhile, outcome) => {
   expect(await outcomeOf(open(meanwhile).router.route('bed/watch').accept(message))).toBe(outcome);
+});
+
+it('says that a message is not JSON', async () => {
+  const { accept } = open().router.route('bed/watch');
+  await expect(accept(utf8('{'))).rejects.toMatchObject({ facts: { field: 'json' } });
+  await expect(accept(utf8('{}'))).rejects.toMatchObject({ facts: { field: 'readings' } });
 });
 
 it.each([
@@ -78,4 +99,34 @@ it('takes an MQTT message only with its source’s code, for its topic, and befo
   expect(() => endpoint.openMessage('topic', signed('cuff'))).toThrow('forged');
   expect(() => endpoint.openMessage('other', signed('watch'))).toThrow('forged');
   expect(() => endpoint.openMessage('topic', signed('watch').with(43, 0x20))).toThrow('forged');
+});
+
+function scratch(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'phr-sources-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+it('finds no source for an unknown or revoked secret', () => {
+  let epoch = 0;
+  const own = new SourceSecrets(ROOT, () => epoch);
+  const index = new SourceIndex(scratch(), ROOT, own);
+  const key = lookupKey(hashedSecret(own.secretOf('phone')));
+  expect(index.find(key)).toBeUndefined();
+  index.add('phone');
+  expect(index.find(key)).toBe('phone');
+  epoch = 1;
+  expect(index.find(key)).toBeUndefined();
+});
+
+it('writes no more revocations than it can read again', () => {
+  const directory = scratch();
+  const epochs = JSON.stringify(Array.from({ length: 4_096 }, (_, i) => [`watch-${i}`, 1]));
+  const key = kdf(DOMAIN.gatewaySource, ROOT, [utf8('epochs')], 32);
+  const mac = toBase64Url(prf(DOMAIN.gatewaySource, key, utf8(epochs)));
+  writeFileSync(join(directory, 'sources.json'), JSON.stringify({ version: 1, epochs, mac }));
+  const revocations = new SourceEpochs(directory, ROOT);
+  expect(() => revocations.withdraw('another')).toThrow('sources-full');
+  revocations.withdraw('watch-0');
+  expect(revocations.epochOf('watch-0')).toBe(2);
 });

@@ -222,6 +222,42 @@ it('shows the queue as plain text and only after sign-in, and accepts a discarde
   expect(await deliver(sent)).toEqual(['details-differ']);
 });
 
+it('answers 404 for a message that is not in the queue, or that a colleague has just resolved', async () => {
+  await deliver(adt(1, 'A01', pid('Zed', { 3: 'Ann^^^EAST' })));
+  const discard = async (id: number) => {
+    const body = new URLSearchParams({ discard: 'true' });
+    const headers = { authorization: `Bearer ${TOKEN}`, accept: 'application/json' };
+    return (await fetch(`${url}/staff/hl7/${id}`, { method: 'POST', headers, body })).status;
+  };
+  expect(await discard(2)).toBe(404);
+  vi.spyOn(feed, 'discard').mockResolvedValueOnce('gone');
+  expect([await discard(1), await discard(1)]).toEqual([404, 200]);
+});
+
+it('files nothing by hand while the chosen patient cannot be read', async () => {
+  await deliver(potassium(9, 'F', '4', { 3: 'HAND' }, pid('Ann', { 5: 'Holm^Ann' })));
+  const file = () => command('file', '1', '--patient', account('Ann'));
+  vi.spyOn(init.router, 'answer').mockRejectedValueOnce(new ClientError('unreachable'));
+  expect(await file()).toMatchObject({
+    code: 1,
+    err: expect.not.stringContaining('no patient in your care'),
+  });
+  expect(await results('Ann', 'HAND')).toEqual([]);
+  expect((await file()).code).toBe(0);
+});
+
+it('holds a result while part of the record cannot be opened', async () => {
+  const { account: served } = init.repository;
+  const views = served.views.bind(served);
+  const partly = vi.spyOn(served, 'views').mockImplementation(async (patients, scope, ...rest) => {
+    const charts = [...(await views(patients, scope, ...rest))];
+    return new Map(charts.map(([id, chart]) => [id, { ...chart, isComplete: scope === 'person' }]));
+  });
+  expect(await deliver(potassium(9, 'F', '4', { 3: 'PART' }))).toEqual(['record-incomplete']);
+  partly.mockRestore();
+  expect(await deliver()).toEqual([]);
+});
+
 it('offers the namesake of a message in another script', async () => {
   expect(await deliver(adt(1, 'A01', pid('إيف', { 3: 'Q9^^^WEST', 7: '19900101' })))).toEqual(['no-number']);
   expect(JSON.stringify(await command('show', '1'))).toContain(account('Eve'));

@@ -1,9 +1,11 @@
 import { BlockList, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { rootCertificates } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
 import { Hl7Error, MESSAGE_BYTES_MAX, peekHeader } from '#client/clinical/hl7';
 import { acknowledgement } from '../../../../servers/hl7/acknowledgement.ts';
 import { FrameReader, MllpServer } from '../../../../servers/hl7/mllp.ts';
+import { trustAnchors } from '../../../../servers/hl7/trust-anchors.ts';
 import { fc } from '../../../seeded.ts';
 import { msh } from './messages.ts';
 
@@ -52,6 +54,11 @@ it('closes the connection for other protocols and for unlisted senders', async (
   expect(await exchange(framed('a'), senders)).toBe('not-allowed');
   senders.addAddress('127.0.0.1');
   expect(await exchange(framed('a'), senders)).toBe(framed('a'));
+});
+
+it('takes no file of authorities without a certificate', () => {
+  expect(() => trustAnchors('')).toThrow('no usable certificate');
+  expect(trustAnchors(rootCertificates[0])).toHaveLength(1);
 });
 
 it.each([

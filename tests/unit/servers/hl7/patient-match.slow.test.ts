@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, it } from 'vitest';
 import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { Hl7Feed, Inbox } from '#servers/hl7';
-import { openWard, person } from '../fhir/ward.ts';
+import { mrn, openWard, person } from '../fhir/ward.ts';
 import { adt, pid, potassium } from './messages.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'phr-hl7-'));
@@ -133,6 +133,22 @@ it('asks staff about every message with a twin’s name', async () => {
   expect(await feed.addNumbers(idOf('A'), person('A', named('Okafor', 'Baby Girl B')))).toBe(
     'details-differ',
   );
+});
+
+it.each([
+  ['no date of birth', { birthDate: undefined }, 'details-differ'],
+  ['another number than hers', { identifier: [mrn('N')] }, 'details-differ'],
+  ['her details and number', {}, undefined],
+])('adding the numbers of an arrival with %s to a scanned card', async (_, change, reason) => {
+  await deliver();
+  expect(await feed.addNumbers(idOf('Ann'), person('Ann', change))).toBe(reason);
+});
+
+it('adds no number that another patient has to a scanned card', async () => {
+  await deliver();
+  const amina = (number) => person(number, { ...named('Warsame', 'Amina'), birthDate: '1950' });
+  expect(await feed.addNumbers(idOf('Y'), amina('Ann'))).toBe('several-patients');
+  expect(await feed.addNumbers(idOf('Y'), amina('Y'))).toBeUndefined();
 });
 
 it.each(['A43', 'A44', 'A45'])(

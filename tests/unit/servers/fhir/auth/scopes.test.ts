@@ -10,7 +10,7 @@ import {
 import { ClientError } from '#client/sdk';
 import type { ProviderSession } from '#node/api/openid.ts';
 import { clientWarnings } from '../../../../../servers/fhir/auth/registered-clients.ts';
-import { rightsUnder } from '../../../../../servers/fhir/auth/access-rules.ts';
+import { matchingRules, rightsUnder, throughClient } from '../../../../../servers/fhir/auth/access-rules.ts';
 import { approvalPage } from '../../../../../servers/fhir/auth/approval-page.ts';
 import { grantedScopes } from '../../../../../servers/fhir/auth/scopes.ts';
 import { StaffIdentity } from '../../../../../servers/fhir/auth/staff-identity.ts';
@@ -111,6 +111,46 @@ it.each([
 ])('narrows the category %s within %s to %s', (asked, most, granted) => {
   const prefix = 'user/Observation.rs?category=';
   expect(grantedScopes(prefix + asked, ['user'], prefix + most)[0]).toBe(granted && prefix + granted);
+});
+
+it.each([
+  ['system/Flag.r', ['user'], undefined],
+  ['user/Flag.r', ['patient', 'user'], 'patient/*.r'],
+])('does not grant %s at the levels %j within %s', (asked, levels, most) => {
+  expect(grantedScopes(asked, levels, most)).toEqual([]);
+  expect(grantedScopes(asked, ['system', 'user'], asked)).toEqual([asked]);
+});
+
+it('applies a rule only to its own subject or group', () => {
+  const access = [{ subject: 'ana' }, { subject: 'bo' }, { group: 'ward' }, { group: 'desk' }];
+  const rules = matchingRules({ access, groups_claim: 'groups' }, 'ana', { groups: ['ward', 'bo'] });
+  expect(rules).toEqual([{ subject: 'ana' }, { group: 'ward' }]);
+});
+
+it.each([
+  [['a', 'b'], ['b', 'c'], ['b']],
+  [['a'], undefined, ['a']],
+  ['all', ['c'], ['c']],
+  ['all', undefined, undefined],
+])('an app for the teams %j and a user of the teams %j reach %j', (own, teams, both) => {
+  expect(throughClient({ client_id: 'app', teams: own }, { scopes: [], teams }).teams).toEqual(both);
+});
+
+it('gives a caller nothing of another kind of caller with the same id', () => {
+  const system = new AccessScopes('', undefined, { kind: 'system', id: '1' });
+  const others = ['system 1', 'system 2', 'app 1', 'owner 1'].map((one) => one.split(' '));
+  expect(others.map(([kind, id]) => system.owns({ kind, id }))).toEqual([true, false, false, false]);
+});
+
+it("applies a category in the server's own limit, and keeps that limit for writes", () => {
+  const access = AccessScopes.whole.within(
+    new AccessScopes('system/Observation.rs?category=a system/Flag.c'),
+  );
+  const hides = (code: string) =>
+    access.hidesCategoryOf({ resourceType: 'Observation', category: [{ coding: [{ code }] }] });
+  expect([access.hasCategories, hides('a'), hides('b')]).toEqual([true, false, true]);
+  const writing = access.withoutCategories();
+  expect([writing.allows('Flag', 'c'), writing.allows('Observation', 'r')]).toEqual([true, false]);
 });
 
 it('does not blame the token for a limit of the server', () => {

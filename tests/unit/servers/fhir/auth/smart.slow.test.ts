@@ -176,6 +176,14 @@ describe('staff sign-in', () => {
     expect((await doctor.fetch(`${smart.base}/Patient`)).status).toBe(401);
   });
 
+  it('approves no app by a link alone, and signs out only one browser', async () => {
+    const url = smart.authorizeUrl('user/*.rs online_access');
+    expect((await doctor.fetch(url)).status).toBe(200);
+    const held = await smart.redeem(await submit(doctor, url));
+    await submit(await smart.signIn('gus', 'doctors'), smart.home, {}, `${smart.home}/sign-out`);
+    expect(await smart.status(held)).toBe(200);
+  });
+
   it('finds a patient by number or name, and lists no patients without a search', async () => {
     const namesFor = async (search: string) =>
       (await (await submit(doctor, smart.authorizeUrl('patient/*.rs'), { search })).text())

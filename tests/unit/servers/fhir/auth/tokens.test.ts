@@ -1,5 +1,8 @@
-import { beforeEach, expect, it } from 'vitest';
+import { createHash } from 'node:crypto';
+import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Approvals } from '../../../../../servers/fhir/auth/approvals.ts';
+import { identifyClient } from '../../../../../servers/fhir/auth/client-authentication.ts';
 import { RegisteredClients } from '../../../../../servers/fhir/auth/registered-clients.ts';
 import { Tokens } from '../../../../../servers/fhir/auth/tokens.ts';
 
@@ -47,3 +50,81 @@ it('accepts only one of two simultaneous uses of a refresh token', async () => {
     'invalid_grant',
   ]);
 });
+
+it.each([
+  ['as it was issued', {}, 'chart', true],
+  ['by another client', {}, 'other', false],
+  ['for another address', { redirect_uri: `${APP}/other` }, 'chart', false],
+  ['with another verifier', { code_verifier: 'other' }, 'chart', false],
+])('a code that is redeemed %s', async (_case, change, client, isValid) => {
+  const challenge = createHash('sha256').update('verifier').digest('base64url');
+  const code = tokens.codes.issue({ approval, redirectUri: APP, challenge });
+  const fields = { grant_type: 'authorization_code', code, redirect_uri: APP, code_verifier: 'verifier' };
+  const answer = await grant({ ...fields, ...change }, client);
+  expect(answer.token_type ?? answer).toBe(isValid ? 'Bearer' : 'invalid_grant');
+});
+
+it('adds no context scope at a refresh', async () => {
+  const scope = 'openid fhirUser offline_access user/Patient.r';
+  expect(await refresh(await redeem(), { scope })).toMatchObject({ scope: 'offline_access user/Patient.r' });
+});
+
+it('ends an approval when its own client replays a refresh token, but not when another does', async () => {
+  onTestFinished(() => void vi.useRealTimers());
+  const spent = await redeem();
+  const { access_token } = await refresh(spent);
+  vi.setSystemTime(Date.now() + 11_000);
+  await refresh(spent, {}, 'other');
+  expect(await tokens.accessOf(access_token)).toBeDefined();
+  await refresh(spent);
+  expect(await tokens.accessOf(access_token)).toBeUndefined();
+});
+
+it('reports no token of a revoked approval as active', async () => {
+  const { access_token } = await redeem();
+  const introspect = () => tokens.introspect(access_token, { id: 'chart', isPrivileged: false });
+  expect(await introspect()).toMatchObject({ active: true });
+  approvals.revoke(approval);
+  expect(await introspect()).toEqual({ active: false });
+});
+
+it.each([
+  [32, true],
+  [31, false],
+])('a registered secret of %i characters is accepted: %s', (length, isAccepted) => {
+  const secret = 's'.repeat(length);
+  const client = { client_secret_sha256: createHash('sha256').update(secret).digest('hex') };
+  expect(RegisteredClients.knowsSecret(client, secret)).toBe(isAccepted);
+});
+
+it.each([
+  ['http://localhost/fhir', false, 'jwt-bearer', 'lab'],
+  ['http://localhost/fhir', false, 'saml2-bearer', 'invalid_client'],
+  ['http://fhir.test/fhir', true, 'jwt-bearer', 'lab'],
+  ['http://fhir.test/fhir', false, 'jwt-bearer', 'invalid_client'],
+])(
+  'an assertion for %s (configured: %s) of the type %s gives %s',
+  async (base, hasFixedUrl, type, outcome) => {
+    const { privateKey, publicKey } = await generateKeyPair('ES384');
+    const jwks = { keys: [{ ...(await exportJWK(publicKey)), kid: 'k' }] };
+    const form = new URLSearchParams({
+      client_assertion_type: `urn:ietf:params:oauth:client-assertion-type:${type}`,
+      client_assertion: await new SignJWT({ iss: 'lab', sub: 'lab', aud: base, jti: '1' })
+        .setProtectedHeader({ alg: 'ES384', kid: 'k' })
+        .setExpirationTime('1m')
+        .sign(privateKey),
+    });
+    const request = { method: 'POST', base, publicBase: base, body: Buffer.from(String(form)), header() {} };
+    const identified = identifyClient(
+      new RegisteredClients([{ client_id: 'lab', jwks }]),
+      request,
+      hasFixedUrl,
+    );
+    expect(
+      await identified.then(
+        ({ id }) => id,
+        ({ code }) => code,
+      ),
+    ).toBe(outcome);
+  },
+);
