@@ -6,7 +6,11 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { deriveNodeKeys, sha256, toHex, utf8 } from '#crypto';
 import type { NotificationTarget } from '#node/services';
 import { diagnoseMail } from '../../../cli/commands/doctor/mail.ts';
-import { CODE_LIFETIME_MS, CODES_PER_HOUR } from '../../../dashboard/mail/address-verification.ts';
+import {
+  AddressVerification,
+  CODE_LIFETIME_MS,
+  CODES_PER_HOUR,
+} from '../../../dashboard/mail/address-verification.ts';
 import { ALERT_MAIL_GAP_MS, ESCALATE_AFTER_MS } from '../../../dashboard/mail/alert-schedule.ts';
 import { MAIL_DIGEST_DELAY_MS } from '../../../dashboard/mail/mail-notifier.ts';
 import { SubscriberStore } from '../../../dashboard/mail/subscriber-store.ts';
@@ -144,6 +148,31 @@ describe('an email address', () => {
     await ask(maria, 'DELETE', '/mail');
     expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, topics: [] });
     expect(stored()).not.toContain(row);
+  });
+
+  it('is refused by a node that sends no mail', async () => {
+    await served.dashboard.stop();
+    await start(false);
+    expect((await choose(maria, ADDRESS)).json()).toMatchObject({ error: { code: 'not-found' } });
+  });
+
+  it.each([
+    [4, ADDRESS],
+    [5, undefined],
+  ])('after %i wrong codes, the right one confirms %s', (count, address) => {
+    const verification = new AddressVerification(served.clock);
+    const code = verification.begin(maria.id, { address: ADDRESS });
+    for (let i = 0; i < count; i += 1) verification.finish(maria.id, 'wrong');
+    expect(verification.finish(maria.id, code)?.address).toBe(address);
+  });
+
+  it('waits for its code among at most 10,000', () => {
+    const verification = new AddressVerification(served.clock);
+    const begin = (at: number) => verification.begin(utf8(String(at)), { address: `${at}@mail.example` });
+    for (let at = 0; at < 10_000; at += 1) begin(at);
+    expect(() => begin(10_000)).toThrow(expect.objectContaining({ code: 'unavailable' }));
+    served.clock.advance(CODE_LIFETIME_MS);
+    expect(begin(10_000)).toMatch(/^\d{6}$/);
   });
 
   it('rejects input that is not exactly one address', async () => {

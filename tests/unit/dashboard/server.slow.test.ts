@@ -1,11 +1,14 @@
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
+import { pathToFileURL } from 'node:url';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { needsLinux } from '../../linux-only.ts';
 import { createDashboard, DashboardError, type DashboardOptions } from '#dashboard';
 import { PROGRESS_MEDIA_TYPE } from '#node/api';
 import { ServiceError, type NodeServices } from '#node/services';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { backend, FakeServices, hexOf, personOf } from './fake-services.ts';
 import {
   BLANK_PAGES,
@@ -109,6 +112,13 @@ describe('a dashboard', () => {
       expect(codeFor({ name })).toBe('name-invalid');
     },
   );
+
+  it('starts without a build of the pages, but not with a damaged one', async () => {
+    const assets = pathToFileURL(`${scratchDirectory()}/`);
+    expect((await (await serve({ options: { assets } })).ask({ path: '/api/v1/status' })).status).toBe(200);
+    writeFileSync(new URL('index.html', assets), '<script>inline()</script>');
+    await expect(serve({ options: { assets } })).rejects.toMatchObject({ code: 'assets-invalid' });
+  });
 
   it('accepts a public origin only with https and behind a proxy', async () => {
     const publicOrigin = 'https://phr.hospital.example';
@@ -272,6 +282,19 @@ describe('slow and broken clients', () => {
     const answer = await firstOf(served.port, `${head}\r\n\r\n${chunk.repeat(12)}`);
     expect(answer).toMatch(/^HTTP\/1\.1 413 /);
     expect(answer).toContain('"too-large"');
+  });
+
+  it('the server refuses a declared length beyond the limit before the body arrives', async () => {
+    const served = await serve();
+    const head = `POST /api/v1/unlock HTTP/1.1\r\nHost: ${served.host}\r\nContent-Type: application/json\r\nContent-Length: 20000000\r\n\r\n`;
+    expect(await raw(served.port, head)).toMatch(/^HTTP\/1\.1 413 /);
+  });
+
+  it('the server refuses a whole body beyond the limit that declares no length', async () => {
+    const served = await serve();
+    const head = `POST /api/v1/unlock HTTP/1.1\r\nHost: ${served.host}\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n`;
+    const body = `100000\r\n${' '.repeat(0x100000)}\r\n0\r\n\r\n`;
+    expect(await firstOf(served.port, head + body)).toMatch(/^HTTP\/1\.1 413 /);
   });
 
   it('the server drains the body of a refused request, because some clients read only after sending everything', async () => {

@@ -2,7 +2,8 @@
 import { beforeAll, expect, it } from 'vitest';
 import { deriveCompartment, linkOf, sealRecord, utf8, writerKit } from '#crypto';
 import { COPY_BYTES_MAX } from '#node/api';
-import { ArchiveService, ServiceError } from '#node/services';
+import { ArchiveService, createNodeServices, ServiceError } from '#node/services';
+import { StorageError } from '#storage';
 import { id32 } from '../ledger/consortium.ts';
 import { openHospital, type Hospital } from '../sdk/support/archive.ts';
 
@@ -68,6 +69,31 @@ it.each([
   });
   const sent = { archive, keyNumber: 1, box: utf8('box'), headers: [link], ...copy };
   await service.keep(doctor.keys.id, sent).catch(({ code }) => (result = code));
+  expect(result).toBe(outcome);
+});
+
+it.each([
+  ['room', 'kept', () => Promise.resolve()],
+  ['no room', 'storage-full', () => Promise.reject(new StorageError('disk-full'))],
+])('a node whose disk has %s: %s', async (_case, outcome, require) => {
+  const { network } = hospital;
+  let result = 'nothing';
+  const { archives } = createNodeServices({
+    nodeId: doctor.nodeId,
+    application: {
+      state: network.state,
+      head: () => ({ height: network.height, time: network.timeMs }),
+      onCommit() {},
+    },
+    network: { blocks: { getLocal: async (cid) => network.blocks.get(String(cid)) } },
+    retention: { seen() {} },
+    archiveCopies: { add: () => (result = 'kept') },
+    disk: { require },
+    backfill: {},
+    oracle: {},
+  } as never);
+  const sent = { archive, keyNumber: 1, box: utf8('box'), headers: [] };
+  await archives.keep(doctor.keys.id, sent).catch(({ code }) => (result = code));
   expect(result).toBe(outcome);
 });
 

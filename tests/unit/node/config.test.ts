@@ -193,6 +193,7 @@ describe('config', () => {
     expect(codeOf('/absent/config.json')).toBe('config-unreadable');
     expect(codeOf(fileOf('{'))).toBe('config-malformed');
     expect(codeOf(fileOf(`"${'x'.repeat(70_000)}"`))).toBe('config-malformed');
+    expect(() => loadConfig(fileOf(JSON.stringify(sound).padEnd(70_000)))).toThrow('longer than');
     expect(codeOf(fileOf('{}'))).toBe('config-invalid');
     expect(loadConfig(fileOf(JSON.stringify(sound)))).toMatchObject({ name: 'north' });
   });

@@ -6,17 +6,17 @@ import { directoryListKeys } from '#node/api';
 import { ReadScopes } from '#node/services';
 import { teamChange } from '../ledger/care-teams.ts';
 import { node, person, recordId } from '../ledger/consortium.ts';
-import { ENROLLED, idOf, sceneOf } from '../ledger/refusals/scene.ts';
+import { ENROLLED, idOf, REGISTERED, sceneOf } from '../ledger/refusals/scene.ts';
 import { TestChain } from './test-chain.ts';
 
 const MARIA = idOf('maria');
 const entry = (key: Uint8Array) => ({ kind: 'state', keys: [toHex(key)] });
 const logsOf = (patient: Uint8Array) => ({ kind: 'logs', patients: [toHex(patient)] });
 
-function outcomeOf(chain, name: string, read, block?): Promise<string> {
+function outcomeOf(chain, name: string, read, { block, isSuspended } = {}): Promise<string> {
   const clock = { now: () => 0, setTimeout: (run) => (queueMicrotask(run), () => undefined) };
   const scopes = new ReadScopes({ get: chain.get, head: () => chain, blockAt: () => block, clock });
-  return scopes.require(idOf(name), read, new AbortController().signal).then(
+  return scopes.require(idOf(name), read, new AbortController().signal, isSuspended).then(
     () => 'ok',
     ({ code }) => code,
   );
@@ -57,7 +57,7 @@ it('a block is only for the patients whom it concerns', async () => {
   await other.commit();
   const block = other.store.blockAt(1);
   other.store.close();
-  const read = (name) => outcomeOf(sceneOf().chain, name, { kind: 'block', height: 1 }, block);
+  const read = (name) => outcomeOf(sceneOf().chain, name, { kind: 'block', height: 1 }, { block });
   expect([await read('maria'), await read('father')]).toEqual(['ok', 'forbidden']);
 });
 
@@ -69,4 +69,29 @@ it('a suspended nurse reads her team’s patients only while she belongs to the 
   expect(await read()).toBe('ok');
   s.ok('north-admin-1', 'team.remove', { team: s.teams.practice, person: idOf('practice nurse') });
   expect(await read()).toBe('forbidden');
+});
+
+it('an applicant gains nothing by a session that may only object', async () => {
+  const { chain } = sceneOf();
+  chain.register('applicant', 'doctor', 'north');
+  const read = (name) => outcomeOf(chain, name, entry(STATE.person.key(idOf('gp'))), { isSuspended: true });
+  expect([await read('bob'), await read('applicant')]).toEqual(['ok', 'forbidden']);
+});
+
+it('a patient may list an institution’s doctors, but not its patients', async () => {
+  const { chain } = sceneOf();
+  const list = (role) =>
+    outcomeOf(chain, 'tom', {
+      kind: 'directory',
+      lists: [toHex(directoryListKeys.people(node('north').id, role))],
+    });
+  expect([await list('doctor'), await list('patient')]).toEqual(['ok', 'forbidden']);
+});
+
+it('after a merge is undone, the duplicate’s account is for its former survivor, and not for another patient', async () => {
+  const s = sceneOf();
+  s.close({ reason: 'duplicate', survivor: idOf(REGISTERED) });
+  s.close(null);
+  const read = (name) => outcomeOf(s.chain, name, entry(STATE.person.key(s.patient)));
+  expect([await read(REGISTERED), await read('tom')]).toEqual(['ok', 'forbidden']);
 });

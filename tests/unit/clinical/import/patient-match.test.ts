@@ -1,6 +1,14 @@
 import { expect, it } from 'vitest';
-import { buildImportOverview, openRecords, rejectText } from '#client/clinical';
+import { buildImportOverview, compareStated, openRecords, rejectText } from '#client/clinical';
 import { pid, potassium } from '../../servers/hl7/messages.ts';
+import { withAuthorship } from '../../../../client/clinical/identity/authorship.ts';
+import {
+  OWN_WISHES,
+  speakerOf,
+  withoutFalseClaim,
+} from '../../../../client/clinical/identity/own-statement.ts';
+import { comparePeople } from '../../../../client/clinical/identity/people.ts';
+import { matchPatient } from '../../../../client/clinical/import/patient-match.ts';
 
 const maria = {
   resourceType: 'Patient',
@@ -45,6 +53,49 @@ it("imports a file's only person if the patient's identity is unknown, and nobod
   const twice = [named('a', 'Nils', '2020-01-01'), named('b', 'Nils', '2020-01-01')];
   expect(await takenOf(twice, [])).toEqual(['a', 'b']);
   expect(await takenOf([...twice, named('c', 'Ida', '2020-01-01')], [])).toEqual([]);
+});
+
+it.each([
+  ['the same details', {}, {}, 'same'],
+  ['another birthday', {}, { birthDate: '1971-03-15' }, 'different'],
+  ['another place in the birth order', { multipleBirthInteger: 1 }, { multipleBirthInteger: 2 }, 'different'],
+  ['another given name', {}, named('a', 'Ana'), 'unsure'],
+  [
+    'another family name, and no birthday',
+    {},
+    { name: [{ family: 'Berg', given: ['José'] }], birthDate: undefined },
+    'unsure',
+  ],
+])('compares two people with %s', (_, hers, theirs, match) => {
+  expect(comparePeople({ ...maria, ...hers }, { ...maria, ...theirs })).toBe(match);
+});
+
+it.each([
+  [{ name: 'José Müller', born: '1971-01-01' }, 'same'],
+  [{ name: 'Peter Berg', born: '1971-01-01' }, 'unsure'],
+  [{ name: 'José Müller', born: '1972-03-14' }, 'different'],
+  [{ name: 'Peter Berg', isFullName: true }, 'unsure'],
+  [{ name: 'Papa' }, 'unknown'],
+])('compares the person of a table with a patient who was born on 1 January: %o', (stated, match) => {
+  expect(compareStated(stated, [{ ...maria, birthDate: '1971-01-01' }])).toBe(match);
+});
+
+it.each([
+  ['Mrs Müller', 'same'],
+  ['Mr Berg', 'unsure'],
+])('compares a person whom a reference only calls %s', (text, match) => {
+  expect(matchPatient({ name: [{ text }] }, [maria])).toBe(match);
+});
+
+it.each([
+  [{ kind: 'patient' }, 'patient', true],
+  [{ kind: 'patient', isImported: true, claimed: 'patient' }, 'patient', true],
+  [{ kind: 'doctor', isImported: true, claimed: 'patient' }, 'file', true],
+  [{ kind: 'doctor' }, 'doctor', false],
+])('takes wishes by %o for the words of: %s', (authorship, speaker, keepsHerName) => {
+  const wishes = withAuthorship({ resourceType: 'Consent', category: [OWN_WISHES] }, authorship);
+  expect(speakerOf(wishes)).toBe(speaker);
+  expect(withoutFalseClaim(wishes).category.includes(OWN_WISHES)).toBe(keepsHerName);
 });
 
 it('identifies a Patient by its full URL in the Bundle', async () => {

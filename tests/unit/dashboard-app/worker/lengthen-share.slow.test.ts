@@ -96,6 +96,29 @@ it('a share that is stopped while it is being lengthened stays stopped', async (
   expect((await maria.chart().shares()).map(({ state }) => state)).toEqual(['revoked', 'revoked']);
 });
 
+it('gives no second share for a time that is no time, for terms that are not exact, or after a stop', async () => {
+  const { network, maria, bob } = await openClinic();
+  const chart = maria.chart();
+  const { grant } = await chart.share({
+    delegate: bob.keys.id,
+    categories: ['allergy'],
+    months: ['all'],
+    expiresAtMs: network.timeMs + DAY_MS,
+  });
+  const lengthen = (days = 30) => chart.lengthenShare({ grant, expiresAtMs: network.timeMs + days * DAY_MS });
+  await expect(lengthen(Number.NaN)).rejects.toThrow('within the next five years');
+  await expect(lengthen(0.5)).rejects.toThrow('after the share’s present end');
+  const [share] = await maria.sharing.currentShares(maria.keys.id, {});
+  // Releases up to 0.3.0 recorded only the first and the last month.
+  vi.spyOn(maria.sharing, 'currentShares').mockResolvedValueOnce([
+    { ...share, terms: { ...share.terms, isExact: false } },
+  ]);
+  await expect(lengthen()).rejects.toThrow('not known exactly');
+  await chart.revoke(grant);
+  expect(await failureCode(lengthen())).toBe('not-found');
+  expect(await chart.shares()).toHaveLength(1);
+});
+
 it('stops a share whose extensions cannot be found, and stops those at the next attempt', async () => {
   const { network, maria, bob } = await openClinic();
   const chart = maria.chart();

@@ -16,7 +16,7 @@ import { GuestCredentials } from '../../../../dashboard/accounts/guest-credentia
 import { CallError } from '../../../../dashboard/app/worker/rpc/call-error.ts';
 import { serializeError } from '../../../../dashboard/app/worker/rpc/serialize-error.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
-import { fakeStatus, fetchUrl } from '../../sdk/support/fake-responses.ts';
+import { fakeStatus, fetchUrl, refusalResponse } from '../../sdk/support/fake-responses.ts';
 import { memoryReportStore } from '../../sdk/support/memory-report-store.ts';
 import { backend } from '../fake-services.ts';
 import { hardeningKeysOf as keysOf, HardeningServices } from '../hardening-services.ts';
@@ -35,7 +35,7 @@ describe('a passphrase hardened by other institutions', () => {
   let served: TestDashboard;
 
   /** Forged responses from a dishonest node, by path. */
-  let lies: Record<string, (body: string) => Response> = {};
+  let lies: Record<string, (body: string) => Response | undefined> = {};
   const wire: typeof fetch = async (input, init) => {
     const url = new URL(fetchUrl(input));
     const path = url.pathname.replace('/api/v1', '');
@@ -167,6 +167,36 @@ describe('a passphrase hardened by other institutions', () => {
     expect(right).toHaveProperty('root');
     expect(wrong.message).toMatch(/is incorrect\.$/);
     await client().account.removeWrap(lookup);
+  });
+
+  it('does not take the members of another network from its node', async () => {
+    const genesis = toBase64Url(new FakeNetwork(backend, 5).genesisBytes);
+    lies = { '/genesis': () => Response.json({ genesis }) };
+    await expect(unlockAccount(place(), { kind: 'passphrase', ...MINE })).rejects.toMatchObject({
+      code: 'proof-invalid',
+      facts: { what: 'genesis' },
+    });
+  });
+
+  it.each([
+    ['its own people', 0],
+    ['a guest', 1],
+  ])('tries no further institution at a stand-in after a refusal for %s', async (_, misses) => {
+    const standsInFor = [1, 2].map((at) => ({
+      member: toHex(network.nodes[at]!.id),
+      name: 'away',
+      url: 'https://away.example',
+      isActive: true,
+    }));
+    const evaluations = () => sent.filter(({ path }) => path === '/unlock/evaluations').length;
+    lies = {
+      '/status/details': () => Response.json({ ...fakeStatus(network, toHex(nodeId)), standsInFor }),
+      '/unlock/evaluations': () => (evaluations() > misses ? refusalResponse(403, 'forbidden') : undefined),
+    };
+    sent.length = 0;
+    const unlock = { kind: 'passphrase', ...MINE, name: 'a guest' } as const;
+    await expect(unlockAccount(place(), unlock)).rejects.toMatchObject({ api: { code: 'forbidden' } });
+    expect(evaluations()).toBe(misses + 1);
   });
 
   it('does not reveal the passphrase to a node that impersonates the other institutions', async () => {

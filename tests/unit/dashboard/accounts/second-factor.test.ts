@@ -1,6 +1,10 @@
 /** Each refusal of a wrapped root, with a fake node. The slow file beside it tries real clients and a real provider. */
-import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { toBase64Url, utf8 } from '#crypto';
+import { GuestLists } from '../../../../dashboard/accounts/guest-list.ts';
+import { accountHandlers } from '../../../../dashboard/accounts/handlers.ts';
+import { canGainHardeners } from '../../../../dashboard/accounts/pilot-passphrases.ts';
+import { requireSecondFactor } from '../../../../dashboard/accounts/second-factor.ts';
 import { hexOf, idOf, personOf } from '../fake-services.ts';
 import { startTestDashboard } from '../harness.ts';
 
@@ -18,8 +22,8 @@ const setAda = (more = {}) => services.addAccount(ada, 'active', { role: 'doctor
 const post = (path: string, json: object, token?: string) =>
   ask({ method: 'POST', path: `/api/v1${path}`, json, token });
 
-async function unlock(name: string): Promise<string> {
-  const answer = (await post('/unlock', { lookup: hexOf(name) })).json();
+async function unlock(name: string, token?: string): Promise<string> {
+  const answer = (await post('/unlock', { lookup: hexOf(name) }, token)).json();
   return answer.error?.code ?? (answer.box === toBase64Url(box) ? 'opens' : 'decoy');
 }
 
@@ -34,6 +38,91 @@ it('withholds a professional’s root from a passphrase, and anybody’s while h
   expect(await unlock('passphrase')).toBe('opens');
   services.accounts.clear();
   expect(await unlock('passphrase')).toBe('unavailable');
+});
+
+it('takes only the owner’s own session for a second factor', async () => {
+  const bea = personOf('bea');
+  setAda({ home: services.nodeId });
+  services.addAccount(bea);
+  await store('passphrase');
+  const unlockAs = async (person) => await unlock('passphrase', await signIn(person));
+  expect([await unlockAs(ada), await unlockAs(bea)]).toEqual(['opens', REFUSED]);
+});
+
+it.each([
+  ['her own sign-in', {}, { login: 'hers' }, 'met'],
+  ['a colleague’s sign-in', {}, { login: 'his' }, REFUSED],
+  ['her admission in an outage', {}, { admitted: 'hers' }, 'waived'],
+  ['a colleague’s admission', {}, { admitted: 'his' }, REFUSED],
+  ['her admission after a suspension', { state: 'suspended' }, { admitted: 'hers' }, REFUSED],
+  ['a kind of credential that this release does not know', {}, { kind: 'later' }, REFUSED],
+])('the second factor, with %s', (_, account, change, outcome) => {
+  const staff = { secondFactor: true, outageNetworks: ['192.0.2.1'] };
+  const owner = { role: 'doctor', state: 'active', home: services.nodeId, login: 'hers', ...account };
+  const attempt = { kind: 'passphrase', owner, provenIp: () => '192.0.2.1', ...change };
+  const decide = async () => requireSecondFactor({ services, staff }, attempt);
+  return expect(decide().catch(({ code }) => code)).resolves.toBe(outcome);
+});
+
+it.each([
+  ['a doctor without a passkey', {}, [1, 0]],
+  ['a linked one', { login: 'hers' }, [0, 1]],
+  ['a patient', { role: 'patient' }, [0, 0]],
+  ['a refused applicant', { state: 'refused' }, [0, 0]],
+])('the staff report counts %s as stopped or as linked: %o, %o', async (_, account, counts) => {
+  const cy = personOf('cy');
+  services.addAccount(cy, 'active', { home: services.nodeId });
+  const wrap = { lookup: hexOf('cy'), kind: 'passphrase', box: toBase64Url(box), label: 'AAAA' };
+  await post('/wraps', wrap, await signIn(cy));
+  services.addAccount(cy, 'active', { role: 'doctor', ...account });
+  const request = toBase64Url(services.selfSealer.seal(utf8(''), utf8(String(clock.now()))));
+  const { passphraseOnly, linkedOnly } = (await post('/staff/report', { request })).json();
+  expect([passphraseOnly, linkedOnly]).toEqual(counts);
+});
+
+describe('a client is asked to renew a passphrase', () => {
+  const PRESENT = { connected: true };
+
+  it.each([
+    ['that the stand-in can get no wrap of', {}, true],
+    ['of a patient', { account: { role: 'patient' } }, false],
+    ['of a guest', { account: { home: idOf('East Clinic') } }, false],
+    ['that is a passkey', { kind: 'passkey' }, false],
+    ['that nobody has hardened', { hardeners: 0 }, false],
+    ['that the stand-in has', { hardened: [{}] }, false],
+    ['while a member is away', { member: { connected: false } }, false],
+    ['while a member hangs', { member: { ...PRESENT, silence: 'unresponsive' } }, false],
+  ])(
+    '%s: %o',
+    (_, { account, kind = 'passphrase', hardeners = 1, hardened = [], member = PRESENT }, isAsked) => {
+      const lists = new GuestLists({
+        services: {
+          nodeId: services.nodeId,
+          account: () => ({ role: 'doctor', home: services.nodeId, ...account }),
+          standInFeed: { evaluators: () => [idOf('south')] },
+          status: () => ({ validators: [member] }),
+        },
+        wraps: {
+          describe: () => ({ kind }),
+          countHardeners: () => hardeners,
+          listHardenedBy: () => hardened,
+        },
+      });
+      expect(lists.wantsRenewal(idOf('lookup'))).toBe(isAsked);
+    },
+  );
+
+  it.each([
+    [PRESENT, 1, true],
+    [PRESENT, 0, false],
+    [PRESENT, 2, false],
+    [{ ...PRESENT, self: true }, 1, false],
+    [{ connected: false }, 1, false],
+    [{ ...PRESENT, silence: 'unresponsive' }, 1, false],
+  ])('in a pilot with a second member that is %o, if %i hardened it: %s', (member, hardeners, isAsked) => {
+    const status = { pilot: {}, validators: [PRESENT, member] };
+    expect(canGainHardeners(status, { countHardeners: () => hardeners }, idOf('lookup'))).toBe(isAsked);
+  });
 });
 
 describe('at the stand-in', () => {
@@ -72,6 +161,37 @@ describe('at the stand-in', () => {
   ])('a guest’s passphrase, when %s', async (_, change, outcome) => {
     arrange(change);
     expect(await unlock('guest')).toBe(outcome);
+  });
+
+  it('her institution’s newer policy needs a second factor that its list does not', async () => {
+    using _policy = vi.spyOn(services.staffPolicies, 'of').mockReturnValue({ secondFactor: true });
+    expect(await unlock('guest')).toBe(REFUSED);
+  });
+
+  it.each([
+    ['a guest whose node is back', {}, true],
+    ['a linked guest whose node is back', { login: 'hers' }, false],
+    ['a linked applicant', { login: 'hers', state: 'pending' }, true],
+    ['a linked researcher', { login: 'hers', role: 'researcher' }, true],
+  ])('%s may add a passphrase: %o, %s', (_, account, mayAdd) => {
+    const standIn = { isStandInOf: () => true, isStandingInFor: () => false };
+    const deps = {
+      services: { standIn },
+      sessions: { isFreshProgram: () => true },
+      wraps: { put: () => 'kept' },
+      guests: { passphrasesOf: () => [], added() {} },
+      guestLists: { isOwnStaff: () => false },
+      clock,
+    };
+    const actor = { kind: 'account', account: { role: 'doctor', state: 'active', ...account } };
+    const body = { lookup: hexOf('new'), kind: 'passphrase', box: 'AAAA', label: 'AAAA' };
+    const added = accountHandlers(deps)['POST /wraps']({ actor, body });
+    return expect(
+      added.then(
+        () => true,
+        ({ facts }) => facts.why !== 'set-at-home',
+      ),
+    ).resolves.toBe(mayAdd);
   });
 
   it('a guest can add a passkey, but no passphrase', async () => {

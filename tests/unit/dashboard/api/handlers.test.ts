@@ -1,6 +1,7 @@
 import { afterAll, beforeEach, expect, it, vi } from 'vitest';
 import { linkOf, toBase64Url, utf8 } from '#crypto';
 import { ServiceError } from '#node/services';
+import { accountOf, decodeBase64Field, linkFrom } from '../../../../dashboard/api/handler-types.ts';
 import { hexOf, personOf } from '../fake-services.ts';
 import { startTestDashboard, transactionOf, type TestResponse } from '../harness.ts';
 
@@ -65,4 +66,23 @@ it('does not answer for a missing script with a page', async () => {
 it('has no head before the first block', async () => {
   using _head = vi.spyOn(services, 'head').mockReturnValue(undefined);
   expect(outcomeOf(await ask({ path: '/api/v1/head', token }))).toBe('not-found');
+});
+
+it.each([
+  ['a caller without a session', () => accountOf({ kind: 'stranger' }), { code: 'unauthorized' }],
+  ['a field that is not base64url', () => decodeBase64Field('!', 'box'), { facts: { field: 'box' } }],
+  [
+    'a field of another length',
+    () => decodeBase64Field('AAAA', 'box', 4),
+    { facts: { field: 'box', bytes: 4 } },
+  ],
+  ['a link that is none', () => linkFrom('none'), { facts: { field: 'cid' } }],
+])('a handler refuses %s', (_, read, refusal) => {
+  expect(read).toThrow(expect.objectContaining(refusal));
+});
+
+it('names the encoding of a body that does not parse', async () => {
+  const headers = { 'content-type': 'application/json' };
+  const reply = await ask({ method: 'POST', path: '/api/v1/state', body: '{', headers, token });
+  expect(reply.json()).toMatchObject({ error: { code: 'malformed', facts: { encoding: 'json' } } });
 });

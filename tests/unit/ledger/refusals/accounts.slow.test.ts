@@ -4,6 +4,7 @@ import {
   CONSORTIUM,
   identityKeyBytes,
   LIST,
+  readNetworkRestarts,
   RECOVERY_WINDOW_MS,
   RULES_KNOWN,
   SEATS_MAX,
@@ -39,6 +40,12 @@ function applyWith({ chain }, change) {
   applicant.administrators[1] = change(...applicant.administrators);
   const signature = signAdmission(backend, chain.chainId, applicant, node('fifth').validator.secretKey);
   return chain.send('north-admin-1', 'membership.admit', { ...applicant, signature, fromHeight });
+}
+
+function publishIdentityKey({ chain }, publicKey = backend.group.generator, signer = 'north') {
+  const statement = identityKeyBytes(chain.chainId, node('north').id, publicKey);
+  const signature = signTagged(backend, DOMAIN.identityKey, statement, node(signer).validator.secretKey);
+  return chain.send('north-admin-1', 'identity.publish', { publicKey, signature });
 }
 
 testOutcomes([
@@ -83,15 +90,30 @@ testOutcomes([
   [
     'a second identity key',
     'identity-key-exists',
-    ({ chain }) => {
-      const [{ id, validator }, publicKey] = [node('north'), backend.group.generator];
-      const statement = identityKeyBytes(chain.chainId, id, publicKey);
-      const body = {
-        publicKey,
-        signature: signTagged(backend, DOMAIN.identityKey, statement, validator.secretKey),
-      };
-      chain.must('north-admin-1', 'identity.publish', body);
-      return chain.send('north-admin-1', 'identity.publish', body);
+    (s) => {
+      expect(publishIdentityKey(s)).toBe('ok');
+      return publishIdentityKey(s);
+    },
+  ],
+  [
+    'an identity key that another node signed',
+    'identity-key-invalid',
+    (s) => publishIdentityKey(s, undefined, 'east'),
+  ],
+  [
+    'an identity key that is no point',
+    'identity-key-invalid',
+    (s) => publishIdentityKey(s, new Uint8Array(32).fill(255)),
+  ],
+  [
+    'a veto by a suspended administrator',
+    'not-permitted',
+    (s) => {
+      const maria = { person: idOf('maria') };
+      s.ok('north-admin-1', 'recovery.start', { ...maria, ...s.chain.keyChange('maria', 'new keys') });
+      expect(s.chain.fork().send('north-admin-2', 'recovery.veto', maria)).toBe('ok');
+      s.suspend('north-admin-2');
+      return s.chain.send('north-admin-2', 'recovery.veto', maria);
     },
   ],
   [
@@ -130,13 +152,10 @@ testOutcomes([
   ],
 ]);
 
-/** A network that has just grown to five members. */
-function grown(rules) {
-  const chain = new Consortium(genesisOf('test', rules));
-  chain.agree(
-    chain.must('north-admin-1', 'membership.admit', chain.application('fifth', 20)),
-    ...INSTITUTIONS,
-  );
+/** A network that has just admitted one more member. */
+function grown(rules, founders = INSTITUTIONS) {
+  const chain = new Consortium(genesisOf('test', rules, founders));
+  chain.agree(chain.must('north-admin-1', 'membership.admit', chain.application('fifth', 20)), ...founders);
   chain.advance(20);
   return chain;
 }
@@ -150,6 +169,28 @@ test('of two removals that were proposed together, only one is decided if four m
   chain.agree(first, ...voters);
   chain.advance(chain.height + 50);
   expect(() => chain.agree(second, ...voters)).toThrow('too-few-members');
+});
+
+test.each([
+  [2, 'ok'],
+  [3, 'too-few-members'],
+])('a pilot of %i that has grown by one proposes a removal: %s', (size, outcome) => {
+  const chain = grown(RULES_KNOWN, INSTITUTIONS.slice(0, size));
+  expect(chain.send('north-admin-1', 'membership.remove', removal(chain, 'fifth'))).toBe(outcome);
+});
+
+test('one institution’s approval records no restart', () => {
+  const chain = new Consortium(genesisOf('test', RULES_KNOWN));
+  chain.advance(5);
+  const body = { term: 1, height: 5, hash: id32('hash'), journal: id32('journal') };
+  const restartsAfter = (...names) => {
+    const fork = chain.fork();
+    expect(fork.apply(...names.map((name) => fork.sign(`${name}-admin-1`, 'network.restart', body)))).toBe(
+      'ok',
+    );
+    return readNetworkRestarts(fork.get).length;
+  };
+  expect([restartsAfter('north'), restartsAfter('north', 'east', 'south')]).toEqual([0, 1]);
 });
 
 test('a removal waits until a quorum has reported, once each, that the shares have moved', () => {

@@ -4,6 +4,7 @@ import {
   CARE_PERIODS_MAX,
   DUPLICATES_MAX,
   MOVE_WINDOW_MS,
+  OBJECTION_WINDOW_MS,
   objectorsOf,
   readCare,
   readCount,
@@ -12,7 +13,7 @@ import {
   RULES_KNOWN,
   STATE,
 } from '#consensus/ledger';
-import { card, consented, enrolment, jobs, sealing, teamChange } from '../care-teams.ts';
+import { addTeam, card, consented, enrolment, jobs, sealing, teamChange } from '../care-teams.ts';
 import { addStandardActors, Consortium, DAY_MS, genesisOf, id32, node, person } from '../consortium.ts';
 import { ENROLLED, idOf, manyIds, REGISTERED, sceneOf, testOutcomes } from './scene.ts';
 
@@ -39,6 +40,14 @@ describe('care.open', () => {
     ],
     ['the whole record for a summary team', 'scope-too-wide', (s) => open(s, 'gp', 'pharmacy')],
     ['a narrower scope', 'wrong-status', (s) => open(s, 'gp', 'practice', SUMMARY)],
+    [
+      'a referral by a doctor who reads only the summary',
+      'not-permitted',
+      (s) => {
+        expect(open(s, 'gp', 'pharmacy', SUMMARY)).toBe('ok');
+        return open(s, 'pharmacist', 'ward');
+      },
+    ],
     ['a ward doctor without an emergency', 'not-permitted', (s) => open(s, 'consultant', 'ward', SUMMARY)],
     ['an emergency admission to another team', 'not-permitted', (s) => admitInEmergency(s, 'bob')],
     ['an emergency admission in full', 'scope-too-wide', (s) => admitInEmergency(s, 'consultant', {})],
@@ -93,6 +102,14 @@ describe('care.open', () => {
   testOutcomes(
     [
       ['the patient’s choice of a home team', 'ok', (s) => open(s, s.name, 'ward', HOME)],
+      [
+        'a referral by a doctor in charge who has no keys',
+        'not-permitted',
+        (s) => {
+          s.chain.assign(s.name, 'carol', 'north');
+          return open(s, 'carol', 'ward');
+        },
+      ],
       ['her doctor’s choice of a home team', 'not-permitted', (s) => open(s, 'gp', 'ward', HOME)],
       [
         'a home team for summaries',
@@ -110,6 +127,24 @@ describe('care.open', () => {
     ],
     REGISTERED,
   );
+
+  test.each([
+    ['a doctor and a team of her own institution', 'ok', {}],
+    ['the same, while that team is still there', 'not-permitted', { hasLeft: false }],
+    ['the same, once she has an account', 'not-permitted', { isClaimed: true }],
+    ['a doctor from elsewhere', 'not-permitted', { by: 'consultant' }],
+    ['a team from elsewhere', 'not-permitted', { team: 'ward' }],
+  ])('replacing a home team that has left, with %s: %s', (_case, outcome, change) => {
+    const { by = 'new gp', team = 'next', hasLeft = true, isClaimed = false } = change;
+    const s = sceneOf();
+    const teams = { ...s.teams, next: addTeam(s.chain, 'next', 'north', ['new gp', 'new nurse']) };
+    s.ok('new gp', 'care.open', s.admission('new gp', teams.next));
+    s.ok('consultant', 'care.open', s.admission('consultant', teams.ward));
+    if (hasLeft) s.chain.patch(STATE.team, [teams.practice], { home: node('former').id });
+    if (isClaimed) s.chain.patch(STATE.care, [s.patient], { enrolment: null });
+    const body = consented(s.chain, by, 'care.open', s.referral(teams[team], 0, HOME), s.name);
+    expect(s.send(by, 'care.open', body)).toBe(outcome);
+  });
 
   test('the referrals and shares of a doctor in charge outlast a bar on his team', () => {
     const s = sceneOf(REGISTERED);
@@ -177,6 +212,27 @@ describe('care.end', () => {
     REGISTERED,
   );
 
+  test.each([
+    ['its referrer', false, 'ok', 'gp'],
+    ['its referrer', true, 'not-permitted', 'gp'],
+    ['the team itself', false, 'ok', 'consultant'],
+    ['the team itself', true, 'not-permitted', 'consultant'],
+    ['another doctor', false, 'not-permitted', 'surgeon'],
+  ])('a referral is ended by %s, with a bar (%s): %s', (_who, bar, outcome, by) => {
+    const s = sceneOf(REGISTERED);
+    expect([open(s, 'gp', 'ward'), end(s, by, 'ward', bar)]).toEqual(['ok', outcome]);
+  });
+
+  test('a discharge ends no care that the team has referred her to', () => {
+    const s = sceneOf(REGISTERED);
+    expect([open(s, 'gp', 'ward'), open(s, 'consultant', 'clinic'), end(s, 'consultant', 'ward')]).toEqual([
+      'ok',
+      'ok',
+      'ok',
+    ]);
+    expect(periodsOf(s).map(({ team }) => team)).toEqual([s.teams.clinic]);
+  });
+
   test('a bar after a referral has run out does not revive the ground that it outranked', () => {
     const s = sceneOf(REGISTERED);
     expect(open(s, s.name, 'clinic')).toBe('ok');
@@ -191,6 +247,7 @@ describe('care.end', () => {
 describe('enrolment and cards', () => {
   const keys = card('first card').publicKeys;
   const seal = keys.seal.map(() => 255);
+  const block = (s, by) => s.send(by, 'card.block', { card: s.patient });
   const enrol = (s, more, kind = 'person.enrol') =>
     s.send('clerk', kind, { ...enrolment(s.teams.practice), ...more });
   testOutcomes([
@@ -203,6 +260,17 @@ describe('enrolment and cards', () => {
       'a stay that is over',
       'expiry-wrong',
       (s) => enrol(s, { untilMs: s.chain.timeMs }, 'person.enrol-stay'),
+    ],
+    ['a block by her institution’s clerk', 'ok', (s) => block(s, 'clerk')],
+    ['a block by one of its patients', 'not-permitted', (s) => block(s, 'maria')],
+    ['a block by another institution’s doctor', 'not-permitted', (s) => block(s, 'bob')],
+    [
+      'a block by a suspended clerk',
+      'not-permitted',
+      (s) => {
+        s.suspend('clerk');
+        return block(s, 'clerk');
+      },
     ],
     ['an unusable card', 'keys-invalid', (s) => s.send('gp', 'card.set', { card: { ...keys, seal } })],
     [
@@ -250,6 +318,44 @@ describe('person.close', () => {
   ]);
 
   test.each([
+    ['gp', 'north-admin-1', 'death'],
+    ['gp', 'consultant', undefined],
+    ['north-admin-1', 'north-admin-2', undefined],
+  ])('needs a doctor and an administrator: %s and %s record %s', (first, second, reason) => {
+    const s = sceneOf();
+    expect(open(s, 'gp', 'ward')).toBe('ok');
+    for (const by of [first, second])
+      s.ok(by, 'person.close', { patient: s.patient, closure: { reason: 'death', survivor: null } });
+    expect(readCare(s.chain.get, s.patient).closure?.reason).toBe(reason);
+  });
+
+  test.each([false, true])(
+    'a duplicate is erased with its survivor unless it has a guardian (%s)',
+    (hasGuardian) => {
+      const s = sceneOf();
+      const survivor = idOf(REGISTERED);
+      s.ok('west-admin-1', 'card.consent', { patient: s.patient, subject: idOf('father'), consent: null });
+      if (hasGuardian) s.appointFather();
+      s.close({ reason: 'duplicate', survivor });
+      expect(STATE.duplicates.read(s.chain.get, survivor)?.ids).toEqual(
+        hasGuardian ? undefined : [s.patient],
+      );
+    },
+  );
+
+  test('a duplicate’s bars pass to its survivor, but not against a team that cares for her', () => {
+    const s = sceneOf();
+    const survivor = s.other(REGISTERED);
+    expect([end(s, 'gp', 'ward', true), end(s, 'gp', 'clinic', true), open(survivor, 'gp', 'ward')]).toEqual([
+      'ok',
+      'ok',
+      'ok',
+    ]);
+    s.close({ reason: 'duplicate', survivor: survivor.patient });
+    expect(readCare(s.chain.get, survivor.patient).barred).toEqual([s.teams.clinic]);
+  });
+
+  test.each([
     [0, 1],
     [DUPLICATES_MAX, DUPLICATES_MAX],
   ])('an unlinked duplicate is linked once, if there is room: %i links become %i', (before, after) => {
@@ -291,6 +397,34 @@ describe('guardians and doctors in charge', () => {
     ],
     REGISTERED,
   );
+
+  test('a guardianship is accepted only after its confirmation, and only once', () => {
+    const s = sceneOf(REGISTERED);
+    const guardianKey = person('father').publicKeys.sign;
+    const accept = (by, confirmedHeight) =>
+      s.send(by, 'guardianship.accept', { guardian, guardianKey, confirmedHeight });
+    s.ok('north-admin-1', 'guardianship.create', {
+      patient: s.patient,
+      guardian,
+      untilMs: s.inDays(9),
+      reason: null,
+    });
+    expect(accept(s.name, s.chain.height)).toBe('wrong-status');
+    s.ok('north-admin-2', 'guardianship.confirm', { patient: s.patient, guardian });
+    const { height } = s.chain;
+    expect([accept(s.name, height), accept('gp', height)]).toEqual(['ok', 'wrong-status']);
+  });
+
+  test.each([
+    ['father', 'ok'],
+    [REGISTERED, 'erasure-not-requested'],
+  ])('a guardian erases an account on the request of %s: %s', (by, outcome) => {
+    const s = sceneOf(REGISTERED);
+    s.appointFather();
+    s.ok(by, 'erasure.request', { patient: s.patient, records: null });
+    s.chain.timeMs += OBJECTION_WINDOW_MS;
+    expect(s.send('father', 'person.erase', {})).toBe(outcome);
+  });
 
   test('a guardian cannot decline a request for the record until he has the keys', () => {
     const s = sceneOf(REGISTERED);
@@ -374,12 +508,46 @@ describe('a patient without an account', () => {
   const suspendFather = (s) =>
     s.ok('west-admin-1', 'person.suspend', { person: idOf('father'), reason: null });
 
+  const consentByCard = (s, subject) =>
+    s.ok(
+      'clerk',
+      'card.consent',
+      consented(s.chain, 'clerk', 'card.consent', { patient: s.patient, subject }, s.name),
+    );
+
+  test.each([
+    ['the patient', 'herself', 'ok', { consent: consentByCard }],
+    ['a stranger', 'the patient', 'not-permitted', { consent: consentByCard, by: 'bob' }],
+    ['the patient', 'her doctor', 'not-a-reader', { consent: consentByCard, to: 'carol' }],
+    ['a patient who claimed without the card', 'herself', 'not-a-reader', { consent: consentInWest }],
+  ])('after a claim, %s gives the keys to %s: %s', (_by, _to, outcome, { consent, by, to }) => {
+    const s = sceneOf();
+    const { chain, name, patient } = s;
+    const sendAsPatient = (kind, body) => chain.apply(chain.signWith('new keys', name, kind, body));
+    consent(s, person('new keys').publicKeys.sign);
+    chain.recover(name, 'new keys');
+    s.ok('north-admin-1', 'assignment.create', { patient, doctor: idOf('carol') });
+    expect(sendAsPatient('assignment.accept', { patient, doctor: idOf('carol') })).toBe('ok');
+    const gift = to ? chain.gift(name, to) : chain.gift(name, name, 'new keys');
+    expect(by ? chain.send(by, 'keyring.give', gift) : sendAsPatient('keyring.give', gift)).toBe(outcome);
+  });
+
   testOutcomes([
     ['a guardian', 'ok', (s) => appoint(s)],
     [
       'a guardian who was suspended since his proposal',
       'person-not-active',
       (s) => appoint(s, suspendFather),
+    ],
+    ['a guardian with the card’s consent', 'ok', (s) => appoint(s, () => consentByCard(s, idOf('father')))],
+    [
+      'a guardian with the consent of a card that was blocked since',
+      'consent-needed',
+      (s) =>
+        appoint(s, () => {
+          consentByCard(s, idOf('father'));
+          s.ok('clerk', 'card.block', { patient: s.patient, card: s.patient });
+        }),
     ],
     ['a guardian after her death', 'record-closed', (s) => appoint(s, die)],
     ['a claim', 'ok', (s) => claim(s)],

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { grantIdOf } from '#crypto';
 import { RULES, SHARES_OF_TEAM_MAX, STATE, TEAM_SHARES_MAX } from '#consensus/ledger';
 import { mayUnlockOwnBox } from '../../../../consensus/ledger/suspended-readers.ts';
-import { card, consented, enrolment, keyRequest, sealing } from '../care-teams.ts';
+import { card, consented, enrolment, keyRequest, sealing, teamStart } from '../care-teams.ts';
 import { id32, link, nameAccount, node, person, recordId, standardConsortium } from '../consortium.ts';
 import { signAsNode } from '../network-key.ts';
 import { ENROLLED, idOf, REGISTERED, sceneOf, testOutcomes } from './scene.ts';
@@ -71,6 +71,17 @@ describe('alerts', () => {
     ],
   ]);
 
+  test('only an urgent record opens a notice, and only its own acknowledgement closes it', () => {
+    const s = sceneOf();
+    s.ok('gp', 'alert.consent', { patient: s.patient, isOn: true });
+    const names = ['normal', 'high', 'higher'];
+    const anchor = s.chain.anchor(NURSE, s.name, Object.fromEntries(names.map((name) => [name, []])));
+    s.ok(NURSE, 'record.anchor', { ...anchor, urgent: [1, 2] });
+    const [, high, higher] = names.map((name) => recordId(name, NURSE, s.name));
+    s.ok('gp', 'alert.acknowledge', { patient: s.patient, records: [high] });
+    expect(STATE.notices.read(s.chain.get, s.patient).open).toMatchObject([{ record: higher }]);
+  });
+
   test('limits can be replaced only by newer ones', () => {
     const s = sceneOf();
     const [older, newer] = [write(s, 'gp', 'older'), write(s, 'gp', 'newer')];
@@ -85,6 +96,10 @@ describe('generations', () => {
   const linkTo = (serial) => ({ backLinks: [{ serial, full: id32('full'), summary: id32('summary') }] });
   const supplement = (s, kitSerial, after) =>
     s.send('gp', 'keyring.supplement', { kitSerial, supplement: { block: box, after } });
+  function startFirst(s, by, more) {
+    s.ok('clerk', 'person.enrol', enrolment(s.teams.practice));
+    return s.chain.send(by, 'keyring.start', { ...teamStart(s.chain, by, 0), ...more });
+  }
   const update = (s, kitSerial) =>
     s.send('gp', 'keyring.update', { ...s.chain.keyring(s.name, 'gp'), kitSerial });
   testOutcomes(
@@ -92,6 +107,18 @@ describe('generations', () => {
       ['the next generation', 'ok', (s) => start(s, linkTo(0))],
       ['the current generation again', 'kit-serial-wrong', (s) => start(s, { kitSerial: 0 })],
       ['a link to itself', 'kit-serial-wrong', (s) => start(s, linkTo(1))],
+      ['a first generation by the clerk who enrolled her', 'ok', (s) => startFirst(s, 'clerk')],
+      ['a first generation by a stranger', 'not-permitted', (s) => startFirst(s, 'bob')],
+      [
+        'a first generation with a box for that clerk',
+        'not-permitted',
+        (s) => startFirst(s, 'clerk', { entries: [{ recipient: idOf('clerk'), box }] }),
+      ],
+      [
+        'a box for another patient’s device',
+        'recipient-not-allowed',
+        (s) => s.send('gp', 'keyring.update', { ...s.chain.keyring(s.name, 'gateway'), kitSerial: 0 }),
+      ],
       ['the next supplement', 'ok', (s) => supplement(s, 0, 0)],
       ['a supplement out of turn', 'kit-serial-wrong', (s) => supplement(s, 0, 1)],
       ['a supplement of another generation', 'kit-serial-wrong', (s) => supplement(s, 1, 0)],
@@ -190,6 +217,13 @@ describe('boxes with two locks', () => {
     const s = sceneOf(REGISTERED, rules);
     prepare?.(s);
     expect(mayUnlockOwnBox(s.chain.get, s.patient, idOf(name), s.chain)).toBe(isUnlocked);
+  });
+
+  test('a team that reads only summaries seals boxes only to itself', () => {
+    const s = sceneOf();
+    s.ok('gp', 'care.open', s.referral(s.teams.pharmacy, 30, { scope: 'summary' }));
+    const bodies = [sealed(s), sealing(s.chain, s.teams.pharmacy, 'summary', s.patient)];
+    expect(bodies.map((body) => s.send('pharmacist', 'keyring.seal', body))).toEqual(['not-in-care', 'ok']);
   });
 
   test('a patient who claimed her account with the card can request the card’s box', () => {

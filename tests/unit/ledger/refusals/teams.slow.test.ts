@@ -72,6 +72,7 @@ describe.each([
   test.each([
     ['a member without the key', 'ok', {}],
     ['one member twice', 'duplicate', { copies: 2 }],
+    ['a member who has the key', isLead ? 'ok' : 'not-a-lead', {}, (s) => giveKey(s, 'gp')],
     ['an old revision', 'readers-changed', { revision: 1 }],
     ['keys that are not the member’s', 'readers-changed', { member: { signKey: id32('other') } }],
     ['an old team key', 'team-key-outdated', { keyNumber: 1 }],
@@ -146,13 +147,14 @@ describe('team.remove', () => {
     { rules: 5, isRecovered: false, isListed: true },
     { rules: 5, isRecovered: true, isListed: false },
     { rules: 4, isRecovered: false, isListed: false },
+    { rules: 5, isRecovered: false, isListed: false, by: 'gp' },
   ])(
-    'lists a removed doctor as an objector only from version 5, and not after a recovery: %o',
-    ({ rules, isRecovered, isListed }) => {
+    'lists a removed doctor as an objector only from version 5, and not after a recovery or his own departure: %o',
+    ({ rules, isRecovered, isListed, by = 'north-admin-1' }) => {
       const s = sceneOf(ENROLLED, rules);
       expect(giveKey(s, 'gp')).toBe('ok');
       if (isRecovered) s.chain.recover('gp', 'new keys');
-      expect(remove(s, 'north-admin-1', 'gp')).toBe('ok');
+      expect(remove(s, by, 'gp')).toBe('ok');
       expect(STATE.formerDoctors.read(s.chain.get, s.teams.practice) !== undefined).toBe(isListed);
     },
   );

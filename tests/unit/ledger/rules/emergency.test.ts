@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { toHex } from '#crypto';
 import {
   CONSORTIUM,
@@ -315,6 +315,16 @@ describe('emergencies', () => {
     const { chain, emergency, wires } = lastReviews(addStandardActors(new Consortium(genesisOf('test', 7))));
     expect(wires.map((wire) => chain.apply(wire))).toEqual(['ok', 'malformed']);
     expect(readEmergency(chain.get, emergency)?.reviews).toHaveLength(REVIEWS_MAX);
+  });
+
+  test('from version 7, it also refuses that review if the rule fails to read its own write', () => {
+    const { chain, wires } = lastReviews(addStandardActors(new Consortium(genesisOf('test', 7))));
+    const write = STATE.emergency.write.bind(STATE.emergency);
+    using _write = vi.spyOn(STATE.emergency, 'write').mockImplementation((state, id, emergency) => {
+      write(state, id, emergency);
+      readEmergency(state.get, id);
+    });
+    expect(wires.map((wire) => chain.apply(wire))).toEqual(['ok', 'malformed']);
   });
 
   test('one person’s repeated reviews leave room for the patient’s in the same block', () => {

@@ -175,6 +175,44 @@ describe('a stand-in', () => {
     expect(opensWhileNorthIsAway()).toBe(false);
   });
 
+  it('keeps its list while its home may lack accounts', async () => {
+    await standInOfNorth();
+    north.standInFeed.serve({ prepare: () => Promise.resolve(undefined), isOwnStaff: () => true });
+    expect((await standInOfNorth()).fault).toBe('starting');
+    expect(opensWhileNorthIsAway()).toBe(true);
+  });
+
+  it('keeps the visits that its home stopped too early to log', async () => {
+    await standInOfNorth();
+    east.standIn.record(idOf('north'), { event: 'second-factor-waived', person: ADA, ip: '192.0.2.1' });
+    const prepare = async () => {
+      north.standInFeed.serve(undefined);
+      return { list: LIST, staff: 1, ready: 1, unrenewed: 0 };
+    };
+    north.standInFeed.serve({ prepare, isOwnStaff: () => true });
+    expect((await standInOfNorth()).fault).toBe('starting');
+    expect(members.rowsOf('east', 'guest-visits')).toBe(1);
+  });
+
+  it('is never the home itself, and never hardens a wrap that it gets', async () => {
+    expect(north.standInFeed.evaluators()).toEqual(['south', 'west'].map(idOf));
+    startNorth('north');
+    expect([(await standInOfNorth()).fault, north.standInFeed.evaluators()]).toEqual(['not-a-member', []]);
+  });
+
+  it('applies a policy that a full disk keeps it from storing, but hides no other failure', async () => {
+    members.fullDisks.add('east');
+    const answerTo = (name: string) =>
+      members.start(name, { secondFactor: true }).staffPolicies.exchangeWith(idOf('east'));
+    expect(await answerTo('south')).toBe('applies');
+    expect(east.staffPolicies.of(idOf('south'))).toEqual({ secondFactor: true });
+    members.fullDisks.has = (name) => {
+      if (name === 'east') throw new TypeError('a bug');
+      return false;
+    };
+    expect(await answerTo('west')).toBe('silent');
+  });
+
   it('tolerates a full disk when it records a visit, but no other failure', async () => {
     startNorth('east', { logSignIns: true });
     await standInOfNorth();

@@ -1,6 +1,13 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createSharing, emergencySecret, equalBytes } from '#crypto';
-import { COUNTERSIGN_WINDOW_MS, hashTransaction, nodesOf, SEATS_MAX } from '#consensus/ledger';
+import {
+  COUNTERSIGN_WINDOW_MS,
+  hashTransaction,
+  nodesOf,
+  SEATS_MAX,
+  readCare,
+  STATE,
+} from '#consensus/ledger';
 import {
   decodeReleaseAnswer,
   encodeReleaseAnswer,
@@ -142,6 +149,12 @@ describe('a node asked to release its share', () => {
       'sharing-off',
       () => world.chain.must('maria', 'emergency.unshare', { patient: person('maria').id }),
     ],
+    ['the emergency’s expiry', 'emergency-over', () => (world.chain.timeMs += 3_600_000)],
+    [
+      'the departure of the doctor’s institution',
+      'delegate-not-active',
+      () => world.chain.patch(STATE.person, [person('bob').id], { home: node('former').id }),
+    ],
     ['a replacement deposit', 'sharing-off', () => deposit(4)],
     [
       'the doctor’s suspension',
@@ -156,6 +169,20 @@ describe('a node asked to release its share', () => {
     };
     expect(await ask('west', [itemOf('vital')])).toBe(code);
     expect(done).toBe(true);
+  });
+
+  test('from version 5, refuses a record whose closure under earlier rules left its deposit', async () => {
+    const { chain } = world;
+    const { id } = person('maria');
+    chain.patch(STATE.care, [id], {
+      ...readCare(chain.get, id),
+      closure: { reason: 'death', survivor: null },
+    });
+    expect(await ask('north', [])).toMatchObject({ id: emergency });
+    const fromHeight = chain.height + 20;
+    chain.agree(chain.must('north-admin-1', 'rules.propose', { version: 5, fromHeight }), ...INSTITUTIONS);
+    chain.advance(fromHeight);
+    expect(await ask('north', [])).toBe('emergency-over');
   });
 
   test('refuses a recovery whose deposit is replaced while the node is fetching data', async () => {

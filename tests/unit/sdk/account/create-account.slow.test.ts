@@ -3,6 +3,7 @@ import { createAccount } from '#node/client';
 import { newRecoveryCode } from '#client/sdk';
 import { FakeAccountNode, recoveryCodeUnlock } from '../support/account-node.ts';
 import { openClinic, type Clinic } from '../support/clinic.ts';
+import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
 
 let clinic: Clinic;
 let accountNode: FakeAccountNode;
@@ -54,6 +55,19 @@ describe('createAccount', () => {
     expect(await applications()).toBe(before);
   });
 
+  it('registers nobody under a credential that opens an account with a second factor', async () => {
+    const fetch = async (input, init) =>
+      fetchUrl(input).endsWith('/unlock')
+        ? refusalResponse(403, 'second-factor-required')
+        : await accountNode.fetch(input, init);
+    const credential = { name: 'noor', passphrase: 'a doctor’s long passphrase' };
+    const { height } = clinic.network;
+    await expect(create({ profile: { given: 'Eva', family: 'Roth' }, credential, fetch })).rejects.toThrow(
+      'the credential already opens an account',
+    );
+    expect(clinic.network.height).toBe(height);
+  });
+
   it.each(['/transactions', '/session', '/wraps'])(
     'resumes with the same account after the response to %s was lost',
     async (path) => {
@@ -98,7 +112,9 @@ describe('createAccount', () => {
     ['a profile has only family, given', { profile: { ...profile, gender: 'female' } }],
     ['role', { profile, role: 'nurse' }],
     ['account name', { profile, credential: { name: ' ', passphrase: 'long enough to be used' } }],
+    ['account name', { profile, credential: { name: 'a'.repeat(65), passphrase: 'long enough to be used' } }],
     ['passphrase', { profile, credential: { name: 'ann' } }],
+    ['The value of "passphrase"', { profile, credential: { name: 'ann', passphrase: '' } }],
     ['recovery', { profile, recoveryCode: 'not a code' }],
   ])('fails with "%s" before it registers anything', async (message, init) => {
     const { height } = clinic.network;

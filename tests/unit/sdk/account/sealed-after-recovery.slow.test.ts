@@ -1,7 +1,8 @@
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { derivePersonKeys, sha256, utf8 } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
-import { deviceAnswer, keysUnderId, type PhrClient } from '#client/sdk';
+import { ClientError, deviceAnswer, keysUnderId, type PhrClient } from '#client/sdk';
+import { Profiles } from '../../../../client/sdk/people/registration/profile.ts';
 import {
   failureCode,
   NOVEMBER,
@@ -102,12 +103,29 @@ describe('a record that is sealed to lost keys', () => {
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(2) });
     const again = await recover(clinic, maria);
-    expect(await failureCode(again.recoveries.regainWith(network.backend.random(32)))).toBe('record-invalid');
+    await expect(again.recoveries.regainWith(network.backend.random(32))).rejects.toMatchObject({
+      code: 'record-invalid',
+      reason: 'former-keys',
+    });
+    // A new record would lock her doctor out.
+    expect(await failureCode(again.recoveries.regainWith(maria.keys.root, { startAnew: true }))).toBe(
+      'contended',
+    );
     const { categories, height } = await again.recoveries.regainWith(maria.keys.root);
     expect(categories).toContain('vital-signs');
     expect(height).toBe((await again.head()).height);
     expect(await opened(again, patient)).toEqual(resourceTexts(wearableReadings(2)));
     expect(await again.recoveries.outdated([{ patient, holder: patient }])).toEqual([false]);
+  });
+
+  it('is recovered even if the profile cannot be sealed again, but a bug is not hidden', async () => {
+    const { network, maria, administrators } = clinic;
+    using profiles = vi.spyOn(Profiles.prototype, 'of');
+    const office = { ...clinic, administrators: administrators.map(({ keys }) => network.client(keys)) };
+    profiles.mockRejectedValueOnce(new ClientError('unreachable'));
+    await recover(office, maria);
+    profiles.mockRejectedValueOnce(new TypeError('a bug'));
+    await expect(recover(office, maria)).rejects.toThrow('a bug');
   });
 
   it('can be replaced by a new record if nobody has its keys', async () => {

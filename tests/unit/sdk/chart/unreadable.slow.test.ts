@@ -8,6 +8,7 @@ import {
   type PhrClient,
 } from '#client/sdk';
 import { environments } from '../../../../client/sdk/network/environment.ts';
+import { setAsideNote } from '../../../../client/sdk/reading/entries/unreadable-records.ts';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { Forger } from '../../../sim/faulty-writer/forge.ts';
 import { openScene, type Scene, type Stored } from '../../../sim/faulty-writer/scene.ts';
@@ -179,7 +180,9 @@ it('enters again the allergy that a damaged version replaced, when a doctor mark
   const path = `AllergyIntolerance/${toHex(penicillin.recordId)}`;
   for (const one of [path, `${path}/_history`]) expect(await served(gp, one)).toContain('cannot be read');
   expect(await outcomeOf(gp.chart.update(bad, allergy('Latex')))).toMatch(/^record-invalid/);
-  await gp.chart.update(bad, { ...allergy('Latex'), status: 'entered-in-error' });
+  const retract = () => gp.chart.update(bad, { ...allergy('Latex'), status: 'entered-in-error' });
+  await retract();
+  await expect(retract()).rejects.toMatchObject({ reason: 'entry-outdated' });
   const lines = expect.stringContaining(penicillin.word);
   for (const name of ['gp', 'bob']) expect(await allergiesOf(world, name)).toEqual({ lines, unreadable: [] });
   expect(await emergencyOf(world)).toMatchObject({ text: lines, complete: true });
@@ -265,6 +268,26 @@ it.each<[string, (world: World) => Promise<Stored>]>([
   });
   await gp.chart.setAside(bad);
   expect(await gp.client.worklist.list()).toMatchObject({ complete: true, unchecked: [] });
+});
+
+it('lets only a clinician set an entry aside, and only one of this chart that she cannot read', async () => {
+  using world = await World.open();
+  await world.assign('gp');
+  const { patient } = world;
+  const pat = await world.as('pat');
+  const bad = await (await damaging(world, 'pat', 'Procedure')).chart().create({ resourceType: 'Procedure' });
+  const good = await pat.chart().create(allergy('Latex'));
+  const chart = async () => (await world.fresh('gp')).chart({ patient });
+  const unreadable = async () => (await (await chart()).search()).missing.flatMap(({ records }) => records);
+  const [hit] = await unreadable();
+
+  await expect(pat.chart().setAside(bad)).rejects.toMatchObject({ reason: 'not-permitted' });
+  await pat.records.upload({ patient, records: [setAsideNote(hit!.compartment, [bad])] });
+  expect(await unreadable()).toHaveLength(1);
+  await expect((await chart()).setAside(patient)).rejects.toMatchObject({ code: 'not-found' });
+  await expect((await chart()).setAside(good)).rejects.toThrow('only an entry that cannot be read');
+  await (await chart()).setAside(bad);
+  expect(await unreadable()).toEqual([]);
 });
 
 it('names a damaged result among those to review, so that a doctor can take it off her list', async () => {

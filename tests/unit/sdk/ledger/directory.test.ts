@@ -1,8 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { toHex } from '#crypto';
+import { decodeHeader } from '#consensus';
+import { validatorsAt } from '#consensus/ledger';
+import { encode, toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import type { DirectoryLists } from '../../../../node/indexes/directory-lists.ts';
-import type { DirectoryResult } from '#node/services';
+import { DirectoryService, type DirectoryResult } from '#node/services';
 import { failureCode, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 import { MemoryRows } from '#testing/fake-record-log.ts';
 import type { Tampering } from '../support/fake-responses.ts';
@@ -150,5 +152,61 @@ describe('the directory', () => {
     const root = rootOf(network.directory.lists);
     expect(rootOf(network.directory.open(rows))).toBe(root);
     expect(rootOf(network.directory.open())).toBe(root);
+  });
+});
+
+describe('a node that serves the directory', () => {
+  const { signal } = new AbortController();
+
+  function serviceAt(at: number, change: object = {}): DirectoryService {
+    const { backend, nodes, directory, heads, state } = clinic.network;
+    while (directory.lists.newest() === undefined);
+    return new DirectoryService({
+      backend,
+      keys: nodes[at],
+      clock: { now: () => 0 },
+      lists: directory.lists,
+      validatorsAt: (height) => validatorsAt((key) => state.get(key), height),
+      certifiedHead: () => ({ ...heads.at(-1), decoded: decodeHeader(heads.at(-1)!.header) }),
+      request: (id, _, question) =>
+        serviceAt(nodes.findIndex((node) => toHex(node.id) === toHex(id))).answer(question, signal),
+      ...change,
+    });
+  }
+
+  it.each([
+    ['all is well', {}, 'served'],
+    [
+      'the lists are of another block',
+      { certifiedHead: () => ({ decoded: { height: 1 } }) },
+      'directory-not-written-yet',
+    ],
+    [
+      'the others send false signatures',
+      { request: async () => new Uint8Array(64) },
+      'directory-not-confirmed',
+    ],
+  ])('when %s', async (_, change, outcome) => {
+    const read = serviceAt(0, change).read({ lists: [{ list: homes[0]! }], lines: 1 });
+    expect(
+      await read.then(
+        () => 'served',
+        ({ facts }) => facts.reason,
+      ),
+    ).toBe(outcome);
+  });
+
+  it('signs only for a height that it has', async () => {
+    const { height } = clinic.network;
+    const signs = async (asked: unknown) => (await serviceAt(1).answer(encode(asked), signal)).length > 0;
+    expect(await Promise.all([height, String(height), -1].map(signs))).toEqual([true, false, false]);
+  });
+
+  it('lists no senders while its lists are being built', () => {
+    const building = { newest: () => undefined, read: () => ({ lines: [] }) };
+    expect([serviceAt(0), serviceAt(0, { lists: building })].map((one) => one.senders(homes[0]!))).toEqual([
+      [],
+      undefined,
+    ]);
   });
 });

@@ -1,11 +1,12 @@
 /** Administrators move a patient who has only a card, and nobody takes her over that way. */
-import { expect, it } from 'vitest';
-import { DAY_MS } from '#base';
+import { expect, it, vi } from 'vitest';
+import { DAY_MS, HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import { countLeftBehind } from '../../../../cli/commands/member/left-behind.ts';
 import { getMove } from '../../../../dashboard/app/worker/administrator/moves.ts';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
+import { refusalResponse } from '../support/fake-responses.ts';
 import { DEATH, refused, Scene } from './scene.ts';
 
 const ask = (by, { patient }, to) => by.admin.people.move({ patient, home: to.id });
@@ -131,6 +132,42 @@ it('lets two members rescue a patient who was left behind, once a team has his w
   await east.doctor.carePeriods.setHomeTeam({ patient, card, team: east.team });
   await west.doctor.carePeriods.admit({ card: await scene.replaceCard(patient, east), team: west.team });
   expect(await scene.read(west.doctor, patient)).toEqual(['Penicillin']);
+});
+
+it('receives a patient only at her destination, after three days by the ledger, and with an identity check', async () => {
+  const scene = await Scene.open();
+  const { network, north, east, west } = scene;
+  const profile = { given: 'Ada', family: 'Berg', birthDate: '1950-03-02' };
+  const { keys, people } = await scene.register('ada', 0, profile);
+  const onCheck = vi.fn();
+  const onSubmit = vi.fn();
+  const wire = async (url, init) => {
+    if (url.endsWith('/transactions')) await onSubmit();
+    return (url.endsWith('/identity/evaluations') && onCheck()) || (await network.fetchOf(1)(url, init));
+  };
+  const receiver = network.clientOver(east.admin.keys, wire, 1, { members: 'trust-node' });
+  const accept = (admin = receiver) => admin.people.accept(keys.id, { profile });
+  await refused('not-found', north.admin.people.moveOptions(north.doctor.keys.id));
+  await people.move({ home: east.id });
+  await refused('not-found', accept(west.admin));
+  await refused('move-not-due', accept());
+  scene.days(2.99);
+  await refused(
+    'move-not-due',
+    accept(network.client(east.admin.keys, { node: 1, now: () => network.timeMs + HOUR_MS })),
+  );
+  scene.days(0.01);
+  await north.admin.people.suspend(keys.id);
+  await refused('move-stopped', accept());
+  expect(onCheck).not.toHaveBeenCalled();
+
+  await north.admin.people.reinstate(keys.id);
+  onCheck.mockReturnValueOnce(refusalResponse(403, 'forbidden'));
+  await expect(accept()).rejects.toMatchObject({ api: { code: 'forbidden' } });
+  onSubmit.mockImplementationOnce(() => north.admin.people.suspend(keys.id));
+  await refused('person-not-active', accept());
+  await north.admin.people.reinstate(keys.id);
+  expect(await accept()).toMatchObject({ isFindable: true });
 });
 
 it("ends a thief's request when the account is recovered", async () => {

@@ -28,7 +28,7 @@ import {
   wearableReadings,
   type Clinic,
 } from '../support/clinic.ts';
-import { signReceipts } from '../support/fake-responses.ts';
+import { fetchUrl, refusalResponse, signReceipts } from '../support/fake-responses.ts';
 
 const NAME = { category: 'vital-signs', generation: 0, period: NOVEMBER };
 
@@ -47,7 +47,13 @@ describe('a custodian who anchors a forged record', () => {
   /** Seals a record as Alice, applies `change` to its header, and anchors the result with `nonce`. */
   const anchor = async (
     change: (header: RecordHeader) => RecordHeader,
-    init: { nonce?: Uint8Array; plaintext?: Uint8Array; sequence?: number; isVouchedFor?: boolean } = {},
+    init: {
+      nonce?: Uint8Array;
+      plaintext?: Uint8Array;
+      sequence?: number;
+      isVouchedFor?: boolean;
+      bytes?: Uint8Array;
+    } = {},
   ): Promise<Hit> => {
     const { network, maria, alice } = clinic;
     const { backend, chainId } = network;
@@ -69,7 +75,7 @@ describe('a custodian who anchors a forged record', () => {
       slots: [kit],
       plaintext: init.plaintext ?? new Uint8Array([1, 2, 3]),
     });
-    const bytes = encodeRecordHeader(change(decodeRecordHeader(sealed.header)));
+    const bytes = init.bytes ?? encodeRecordHeader(change(decodeRecordHeader(sealed.header)));
     const header: CID = linkOf('dag-cbor', bytes);
     await alice.put([
       { codec: 'dag-cbor', bytes },
@@ -130,6 +136,66 @@ describe('a custodian who anchors a forged record', () => {
     expect(await failureCode(clinic.maria.records.open(hit, { onUnavailable: () => undefined }))).toBe(
       'record-invalid',
     );
+  });
+
+  it('cannot anchor bytes that are no header', async () => {
+    const hit = await anchor((header) => header, { bytes: encode({}), isVouchedFor: true });
+    await expect(clinic.maria.records.open(hit)).rejects.toMatchObject({
+      code: 'record-invalid',
+      facts: { what: 'header' },
+    });
+  });
+
+  it('cannot list a record with another header or writer than its anchor has', async () => {
+    const { maria, alice } = clinic;
+    const hit = await anchor((header) => header, { plaintext });
+    for (const [change, what] of [
+      [{ header: own.header }, 'another record'],
+      [{ writer: maria.keys.id }, 'another record'],
+      [{ writer: own.recordId }, 'record'],
+    ] as const)
+      await expect(alice.records.open({ ...hit, ...change })).rejects.toMatchObject({ facts: { what } });
+    expect(await opening(hit)).toBe('nothing thrown');
+  });
+
+  it('leaves out a record only if it is erased, or unavailable and the caller allows that', async () => {
+    const { network, maria } = clinic;
+    const hit = await anchor((header) => header, { plaintext });
+    const skipped: Hit[] = [];
+    const skipping = { onUnavailable: (one: Hit) => void skipped.push(one) };
+    const refused = network.clientOver(maria.keys, async (url, init) =>
+      fetchUrl(url).includes(String(hit.header))
+        ? refusalResponse(403, 'forbidden')
+        : await network.fetchOf()(url, init),
+    );
+    expect(await failureCode(refused.records.openAll([hit], skipping))).toBe('forbidden');
+
+    network.blocks.delete(String(hit.header));
+    expect(await failureCode(maria.records.openAll([hit]))).toBe('block-unavailable');
+    expect([await maria.records.openAll([hit], skipping), skipped]).toEqual([[], [hit]]);
+    await maria.submit('record.erase', { patient: maria.keys.id, records: [hit.recordId] });
+    expect(await maria.records.openAll([hit])).toEqual([]);
+  });
+
+  it('calls a record invalid if its body is not the one that was sealed', async () => {
+    const { backend, blocks } = clinic.network;
+    const header = decodeRecordHeader(blocks.get(String(own.header))!);
+    const { seed } = clinic.maria.vault.keyrings[0]!.seeds.find(
+      ({ category }) => category === NAME.category,
+    )!;
+    const key = { kind: 'owner', compartment: deriveCompartment(backend, seed, own.compartment) };
+    const open = (change: (bytes: Uint8Array) => Uint8Array) =>
+      openContent(
+        { backend, blocks: { get: async (cid) => change(blocks.get(String(cid))!) } },
+        header,
+        key,
+        {},
+      );
+    await expect(open((bytes) => bytes.toReversed())).rejects.toMatchObject({
+      code: 'record-invalid',
+      facts: { what: 'does not open' },
+    });
+    expect(await open((bytes) => bytes.slice())).toHaveProperty('resource');
   });
 
   it('cannot pass off a header from another position in her lane', async () => {
