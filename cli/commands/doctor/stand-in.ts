@@ -3,7 +3,7 @@ import type { Config } from '#node/config';
 import { describeGuests, describeStandIn, isStandInRefused } from '#node/monitoring/stand-in-advice.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
-type Settings = Pick<Config, 'staff' | 'standIn'>;
+type Settings = Pick<Config, 'openid' | 'staff' | 'standIn'>;
 
 /**
  * Says whether this institution's stand-in is ready, and for how many staff.
@@ -37,10 +37,12 @@ export function diagnoseOwnStandIn(config: Settings, report: StaffReport | undef
     ];
   }
   const isEmpty = standIn.ready === 0 && standIn.staff > 0;
+  const remedy =
+    report.secondFactor === 'required' && !canWaive(config)
+      ? 'With the second factor, staff need their recovery codes there, or a passkey that they have added at that address: see STAND-IN.md.'
+      : 'Until some passphrase works there, staff need their recovery codes.';
   return [
-    isEmpty
-      ? warning(text, 'Until some passphrase works there, staff need their recovery codes.')
-      : okDiagnostic('stand-in', text),
+    isEmpty ? warning(text, remedy) : okDiagnostic('stand-in', text),
     ...limitDiagnostics(config, report, standIn),
   ];
 }
@@ -70,16 +72,17 @@ export function diagnoseConsents(
 }
 
 function* limitDiagnostics(
-  { staff }: Settings,
+  config: Settings,
   { secondFactor, members }: StaffReport,
   { name, unrenewed, trustsNetworks }: NonNullable<StaffReport['standIn']>,
 ): Generator<Diagnostic> {
+  const { staff } = config;
   if (unrenewed > 0)
     yield warning(
       `passphrases that ${name} cannot be given yet: ${unrenewed}`,
       'Each is renewed when its owner next signs in with it at this node, while all members are connected.',
     );
-  if (secondFactor === 'required' && staff?.standInNetworks === undefined)
+  if (secondFactor === 'required' && canWaive(config) && staff?.standInNetworks === undefined)
     yield warning(
       `with the second factor, ${name} accepts no passphrase without staff.standInNetworks`,
       'To let linked staff in from your own network, set it to the addresses from which they reach the stand-in: see STAND-IN.md.',
@@ -96,6 +99,9 @@ function* limitDiagnostics(
       'Ask them to update their nodes.',
     );
 }
+
+/** Only linked staff can go without the second factor. If there can be none, a node refuses `staff.standInNetworks`. */
+const canWaive = ({ openid }: Settings): boolean => (openid?.outageHours ?? 0) > 0;
 
 const warning = (text: string, mend: string): Diagnostic => ({
   part: 'stand-in',

@@ -267,9 +267,9 @@ describe('a stand-in', () => {
 });
 
 describe('phr doctor', () => {
-  const findings = async (staff?: object, older: string[] = []) =>
+  const findings = async (staff?: object, older: string[] = [], outageHours = 72) =>
     diagnoseOwnStandIn(
-      { standIn: 'east', staff } as never,
+      { standIn: 'east', staff, openid: outageHours > 0 ? { outageHours } : undefined } as never,
       {
         secondFactor: staff === undefined ? 'off' : 'required',
         members: older.map((name) => ({ name, answer: 'ignores' })),
@@ -284,6 +284,10 @@ describe('phr doctor', () => {
       expect.stringContaining('no passphrase without staff.standInNetworks'),
       expect.stringMatching(/no search by name.*: west$/),
     ]);
+  });
+
+  it('does not advise staff.standInNetworks without a provider, because the node would refuse to start', async () => {
+    expect((await findings({ secondFactor: true }, [], 0)).join()).not.toContain('standInNetworks');
   });
 
   it.each([
