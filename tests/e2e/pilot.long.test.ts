@@ -6,9 +6,11 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { connect, createAccount, type NodeStatus, type PhrClient } from '#client';
 import { finishCheck, listUntagged } from '../../dashboard/app/worker/administrator/untagged.ts';
+import { foundTeam } from '../../scripts/devnet/found-team.ts';
 import { benchWorkerContext } from '../bench/dashboard/worker-context.ts';
 import { ROOT, UserShell } from './support/installed-package.ts';
 import { OperatorShell } from './support/operator-shell.ts';
@@ -85,13 +87,19 @@ function commandAt(name: string, line: string): string {
     .replace(/^phr .*\.keystore.*/, '$& --passphrase-file passphrase');
 }
 
+/** Runs a line that must succeed, and returns its output. */
+async function outputOf(name: string, line: string): Promise<string> {
+  const { code, out, err } = await shellOf(name).run(line);
+  expect(code, `${name}: ${line}\n${out}${err}`).toBe(0);
+  return out;
+}
+
 async function run(name: string, line: string): Promise<void> {
-  const [shell, command] = [shellOf(name), commandAt(name, line)];
-  if (line === START) return shell.start(command);
+  const command = commandAt(name, line);
+  if (line === START) return shellOf(name).start(command);
   if (line.startsWith('phr status'))
     await expect.poll(() => statusOf(name), WAIT).toMatchObject({ isReady: true });
-  const { code, out, err } = await shell.run(command);
-  expect(code, `${name}: ${command}\n${out}${err}`).toBe(0);
+  const out = await outputOf(name, command);
   if (line.startsWith('phr keys')) recoveryCodes.get(name)!.push(/recovery code\s+(.+)/.exec(out)![1]!);
   if (line.startsWith('phr setup')) configure(name, { listen: [`/ip4/127.0.0.1/tcp/${portOf(name)}`] });
   if (line.startsWith('phr member apply')) words['FINGERPRINT'] = /fingerprint\s+(\S+)/.exec(out)![1]!;
@@ -237,6 +245,58 @@ it('the status warns until everything from the pilot is renewed', STEP, async ()
   for (const name of CLINICS) await expect.poll(pilotAt(name), WAIT).toEqual({ pending: [], passphrases: 0 });
   await follow('Finish the growth', { members: CLINICS });
   expect(await printedStatus('north')).not.toContain('cannot spare');
+});
+
+async function startAndWait(name: string): Promise<void> {
+  shellOf(name).start(START);
+  await expect.poll(() => statusOf(name), WAIT).toMatchObject({ isReady: true, voting: CLINICS.length });
+}
+
+it('with a second factor, a stand-in and an archive, north loses its disk but no entry', STEP, async () => {
+  const alice = await register('alice', 'doctor', 'north');
+  const [first, second] = await administratorsOf('north');
+  for (const administrator of [first!, second!]) await administrator.people.approve(alice.keys.id);
+  const ward = await foundTeam('Ward 4', [first!, second!], [alice], {});
+  const [patient, team] = [maria.keys.id, toHex(ward)];
+  await maria.carePeriods.open({ patient, team: ward });
+  const code = alice.account.recoveryCode();
+  shellOf('north').write('code', code);
+  const aliceAt = async (name: string) =>
+    (await connect({ ...nodeOf(name), unlock: { kind: 'recovery-code', code } })).chart({ patient });
+  const problem = (text: string) => ({ resourceType: 'Condition', code: { text } });
+  const archive = (words: string) => outputOf('north', `phr archive ${words} --recovery-code-file code`);
+
+  for (const [name, settings] of Object.entries({
+    east: { standsInFor: ['north'] },
+    north: { standIn: 'east' },
+  })) {
+    configure(name, settings);
+    await shellOf(name).stop();
+    await startAndWait(name);
+  }
+  await expect.poll(() => printedStatus('north'), WAIT).toContain('east is ready');
+  for (const i of [1, 2])
+    await run('north', `phr archive name ${team} ${team} --keystore admin-${i}.keystore`);
+  await archive(`agree ${team} ${team}`);
+  await (await aliceAt('north')).create(problem('Written at home'));
+  await run('north', 'phr backup create --config node/config.json --backup mnt/backup/last');
+
+  await shellOf('north').stop();
+  await run('north', 'rm -r node/data');
+  await expect.poll(() => statusOf('east'), WAIT).toMatchObject({ standsInFor: [{ isActive: true }] });
+  await expect(signIn('alice', 'east')).rejects.toMatchObject({ code: 'open-failed' });
+  await (await aliceAt('east')).create(problem('Written at the stand-in'));
+
+  await run('north', 'phr backup restore --config node/config.json --backup mnt/backup/last --yes');
+  await startAndWait('north');
+  await expect.poll(() => printedStatus('north'), WAIT).toMatch(/copies complete/);
+  await expect(signIn('alice', 'north')).rejects.toMatchObject({ reason: 'second-factor-required' });
+  expect((await (await aliceAt('north')).search({ type: 'Condition' })).entries).toHaveLength(2);
+  expect(await archive(`collect --team ${team} --out archive --stand-in ${urlOf('east')}`)).toContain(
+    'No version is missing',
+  );
+  const page = String(shellOf('north').read(`archive/patients/${toHex(patient)}/index.html`));
+  for (const text of ['Written at home', 'Written at the stand-in']) expect(page).toContain(text);
 });
 
 it("a pilot's passphrase, record and share work with the other founder switched off", STEP, async () => {

@@ -1,8 +1,10 @@
-/** Networks of the first and the last three releases keep working while their nodes are updated one at a time. */
+/** Networks of the first release, and of each since 0.4.0, keep working while their nodes are updated one at a time. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RULES_KNOWN } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
+import { ROOT } from '../../scripts/devnet/entry-points.ts';
 import { startDevnetNode, STOP_GRACE_MS } from '../../scripts/devnet/processes/lifecycle.ts';
 import { terminateProcesses } from '../../scripts/devnet/processes/process-table.ts';
 import { inspectNodes, waitReady } from '../../scripts/devnet/processes/readiness.ts';
@@ -18,6 +20,10 @@ import {
   releasedStatusOutput,
   unpackFirstPhr,
 } from './support/released-network.ts';
+
+const { version: CURRENT } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
+  version: string;
+};
 
 /**
  * Updates one node. A doctor sends one request while the node is down and another when it is back; all four nodes must
@@ -111,6 +117,11 @@ describe.each([
   const oldPhr = unpackReleasedPhr(release, join(network.scratch, 'installed'));
   const knownRules = async () =>
     (await inspectNodes(network.dataDir)).map((view) => view.answers && view.status.rules?.known);
+  /** The rules cannot tell two releases apart that know the same version. */
+  const releases = async () =>
+    (await inspectNodes(network.dataDir)).map(
+      (view) => view.answers && view.status.validators.find(({ self }) => self)?.release,
+    );
 
   beforeAll(() => network.start(oldPhr));
   afterAll(() => network.stop());
@@ -121,6 +132,7 @@ describe.each([
     await update(network, 'east', doctor, ['mei-tanaka', 'tomasz-nowak']);
     await update(network, 'south', doctor, ['grace-okafor', 'johnnie-hermiston']);
     expect(await knownRules()).toEqual([rules, RULES_KNOWN, RULES_KNOWN, rules]);
+    expect(await releases()).toEqual([release, CURRENT, CURRENT, release]);
     await expectProgramOutput(network);
   });
 
@@ -152,6 +164,7 @@ describe.each([
     const other = await network.signIn('noor-jansen', 2, 'keys');
     await update(network, 'north', other, ['amal-haddad', 'luna-mccullough']);
     await update(network, 'west', other, ['grace-okafor', 'johnnie-hermiston']);
+    expect(await releases()).toEqual([CURRENT, CURRENT, CURRENT, CURRENT]);
     await network.adoptRules(RULES_KNOWN);
     await expectPatientCanWrite(network);
     expect(await releasedStatusOutput(oldPhr, network, 'east')).toContain('working');

@@ -13,6 +13,8 @@ export function explainRefusal(error: CallError | undefined): CallError | undefi
   if (error?.code === 'second-factor-required' && error.facts['why'] === 'network')
     return new Refusal(error, 'network', away);
   if (error?.code === 'provider-elsewhere' && away.length > 0) return new Refusal(error, 'provider', away);
+  // A network that began as a pilot of two refuses an unknown passphrase with this reason.
+  if (error?.reason === 'passphrase-upgrade' && away.length > 0) return new Refusal(error, 'unknown', away);
   if (error?.code !== 'open-failed' || homes.length === 0) return error;
   if (away.length > 0) return new Refusal(error, 'unknown', away);
   return error.reason === undefined ? new Refusal(error, 'returned', homes) : error;

@@ -69,12 +69,13 @@ it.each([
 
 it.each([
   [true, 'open-failed', {}, 'Sign in with your recovery code instead'],
+  [true, 'unreachable', { what: 'passphrase-upgrade' }, 'Sign in with your recovery code instead'],
   [false, 'open-failed', {}, 'only while its system is down'],
   [true, 'second-factor-required', { why: 'network' }, 'only from your institution’s own network'],
   [true, 'provider-elsewhere', {}, 'hasn’t admitted you recently'],
 ])('explains a refusal at a stand-in (active: %s, %s)', async (isActive, code, facts, text) => {
   await settle(() => (networkStatus.value = { name: 'east', standsInFor: [{ ...NORTH, isActive }] }));
-  worker.fail('account.unlock', code, { facts });
+  worker.fail('account.unlock', code, { facts, reason: facts['what'] });
   const form = await show(UnlockForm);
   await fill('Account name', 'ada');
   await fill('Passphrase', 'nine lanterns');
