@@ -46,30 +46,6 @@ export const LONG_FILES_IN_CI: readonly string[] = [
   'tests/e2e/dashboard/journeys/doctor-away.long.test.ts',
 ];
 
-/** Slow files that only `npm run test:long` runs, because CI has no time for them. None is a claim's only test. */
-export const SLOW_FILES_OUTSIDE_CI: readonly string[] = [
-  'tests/e2e/dashboard/sign-in-after-join.test.ts',
-  'tests/e2e/other-machines.test.ts',
-  'tests/e2e/sdk-examples.test.ts',
-  'tests/e2e/side-parts.test.ts',
-  'tests/e2e/write-history.test.ts',
-  'tests/property/ledger/stored-states.slow.test.ts',
-  'tests/property/sdk/administrators-and-teams.slow.test.ts',
-  'tests/sim/consensus/restart.test.ts',
-  'tests/sim/lifetimes/lives.test.ts',
-  'tests/unit/cli/import-export.slow.test.ts',
-  'tests/unit/cli/import-routes.slow.test.ts',
-  'tests/unit/dashboard-app/worker/every-kind-of-care.slow.test.ts',
-  'tests/unit/dashboard-app/worker/reopening.slow.test.ts',
-  'tests/unit/sdk/moves/hand-over.slow.test.ts',
-  'tests/unit/sdk/planted-words/released-records.slow.test.ts',
-  'tests/unit/sdk/released-sdk.slow.test.ts',
-  'tests/unit/sdk/scale/share-costs.slow.test.ts',
-  'tests/unit/sdk/views/gateway-and-readers.slow.test.ts',
-  'tests/unit/sdk/workflows/two-clinicians.slow.test.ts',
-  'tests/unit/sdk/worklist/long-charts.slow.test.ts',
-];
-
 /** The tiers whose files each command runs. CI runs the middle two commands, so they do not overlap. */
 const INCLUDED: Record<Tier, readonly Tier[]> = {
   quick: ['quick'],
@@ -81,7 +57,7 @@ const INCLUDED: Record<Tier, readonly Tier[]> = {
 export function tierOf(file: string): Tier {
   if (CHOSEN_FILES.includes(file)) return 'standard';
   if (LONG_FILES_IN_CI.includes(file)) return 'slow';
-  if (file.endsWith('.long.test.ts') || SLOW_FILES_OUTSIDE_CI.includes(file)) return 'long';
+  if (file.endsWith('.long.test.ts')) return 'long';
   // Vite takes seconds to load a test's modules, however short the test is.
   if (/\.(?:slow|vite)\.test\.ts$/.test(file)) return 'slow';
   if (file.startsWith('tests/gates/')) return 'standard';

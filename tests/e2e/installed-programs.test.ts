@@ -118,7 +118,8 @@ async function useNewKinds(): Promise<void> {
   });
 }
 
-describe.each(INSTALLED_RELEASES)(
+// In CI, the oldest and the newest release stand for the one between them.
+describe.each(INSTALLED_RELEASES.filter((_, i, all) => IS_LONG || i === 0 || i === all.length - 1))(
   'a network with the newest rules and the programs of release %s',
   (release) => {
     beforeAll(async () => {
@@ -268,9 +269,6 @@ describe.each(INSTALLED_RELEASES)(
       const administrator = await network.signIn('south-admin-1', NODE.south, 'keys');
       expect(await administrator.people.find(id)).toMatchObject({ status: 'revoked' });
     });
-
-    // CI runs the remaining commands only with the newest release.
-    if (!IS_LONG && release !== INSTALLED_RELEASES.at(-1)) return;
 
     it('lets phr show the status and the members, export records, and save and verify an audit', async () => {
       // North reports that the devnet's OpenID provider is not running.

@@ -34,7 +34,7 @@ describe('the network stored by release 0.1.0', () => {
   });
 });
 
-// In CI, installed-programs.test.ts opens the networks of the last three releases, and `phr check` the older ones.
+// CI opens the networks of the first two releases with `phr check`, and two recent ones in installed-programs.test.ts.
 const RELEASES = byTier([], ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0']);
 
 describe.each(RELEASES)('the network stored by release %s', (release) => {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { byTier } from '../../tier.ts';
 import { play } from './play.ts';
 
-const SEEDS = Array.from({ length: byTier(8, 200) }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: byTier(2, 200) }, (_, i) => i + 1);
 /** Seeds that once failed. They draw other faults once a fault is added. */
 const REGRESSIONS = [60, 236, 255, 311];
 /** Seeds that fail if a reading does not report a damaged entry, or a damaged version. */

@@ -13,7 +13,7 @@ import { FileSpool } from '../../../cli/commands/export/spool.ts';
 import { openEmergencyAsDoctor } from '../../../dashboard/app/worker/doctor/emergency.ts';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import { readWardRows } from '../../../dashboard/app/worker/team/ward-banners.ts';
-import { firstRows, IS_LONG } from '../../tier.ts';
+import { IS_LONG } from '../../tier.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { createRouterCaller, createTestRouter } from '../servers/fhir/router-fixture.ts';
 import { letter } from '../sdk/withholding/letters.ts';
@@ -292,7 +292,7 @@ const PENICILLIN = {
   problem: { resourceType: 'Condition', code: { text: 'Penicillin allergy' } },
 };
 
-it.each(firstRows(['allergy', 'problem'], 1))(
+it.each(['allergy', 'problem'])(
   'does not say "none known" in another account that imports a share’s export without a withheld %s',
   async (kind) => {
     using scene = await openScene();

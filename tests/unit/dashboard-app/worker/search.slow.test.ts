@@ -9,7 +9,6 @@ import {
   searchTermsOf,
 } from '#client/clinical';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
-import { IS_LONG } from '../../../tier.ts';
 import { openClinic, registerAndApprove, type Clinic } from '../../sdk/support/clinic.ts';
 import { allergyFixture, fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
 
@@ -84,26 +83,23 @@ describe('a search for a word', () => {
     ]);
   });
 
-  it.runIf(IS_LONG)(
-    "tells the user when the search ran on the institution's node, which can see which records match",
-    async () => {
-      const { network } = clinic;
-      // Use only one category, since queries go through each of its months.
-      const patient = await registerAndApprove(network, 'quinn', 'patient');
-      const records = [uploadRecordFixture(allergyFixture('Peanut', { recordedDate: '2026-11-02' }))];
-      await patient.records.upload({ patient: patient.keys.id, records });
-      const search = async (keywords: string[]): Promise<boolean> => {
-        const again = fakeWorkerContext(network.client(patient.keys));
-        return (await recordCalls['record.buildRecordList'](again, { patient: '', keywords, count: 10 }))
-          .wasAsked;
-      };
-      expect(await search(['peanut'])).toBe(false);
-      network.tampering = { isWithoutLog: true };
-      try {
-        expect([await search(['peanut']), await search([])]).toEqual([true, false]);
-      } finally {
-        network.tampering = {};
-      }
-    },
-  );
+  it("tells the user when the search ran on the institution's node, which can see which records match", async () => {
+    const { network } = clinic;
+    // Use only one category, since queries go through each of its months.
+    const patient = await registerAndApprove(network, 'quinn', 'patient');
+    const records = [uploadRecordFixture(allergyFixture('Peanut', { recordedDate: '2026-11-02' }))];
+    await patient.records.upload({ patient: patient.keys.id, records });
+    const search = async (keywords: string[]): Promise<boolean> => {
+      const again = fakeWorkerContext(network.client(patient.keys));
+      return (await recordCalls['record.buildRecordList'](again, { patient: '', keywords, count: 10 }))
+        .wasAsked;
+    };
+    expect(await search(['peanut'])).toBe(false);
+    network.tampering = { isWithoutLog: true };
+    try {
+      expect([await search(['peanut']), await search([])]).toEqual([true, false]);
+    } finally {
+      network.tampering = {};
+    }
+  });
 });

@@ -39,13 +39,15 @@ async function approveChecked(name: string, home: number, identity: Identity): P
   return applicant;
 }
 
-beforeEach(async () => {
+async function openNetwork(): Promise<void> {
   network = new FakeNetwork(backend);
   administrators = network.administrators.map(([keys], node) => network.client(keys, { node }));
   for (const administrator of administrators) await administrator.identities.publishKey();
-});
+}
 
 describe('identity matching across institutions', () => {
+  beforeEach(openNetwork);
+
   test('finds a second registration at another institution, however the name is spelt', async () => {
     const pia = await approveChecked('pia', 0, PIA);
     const again = await apply('pia in the east', 1);
@@ -201,6 +203,7 @@ const isIn = (everything: readonly Buffer[], tag: Uint8Array): boolean =>
 describe('identity tags', () => {
   const identity: Identity = { ...PIA, number: NUMBER };
   const ALL = [0, 1, 2, 3];
+  beforeEach(openNetwork);
 
   test('identity tags cannot be matched on the ledger with only one institution’s key, even the home institution’s', async () => {
     await approveChecked('pia', 0, identity);
@@ -258,6 +261,8 @@ describe('identity tags', () => {
 });
 
 describe('protection against identity guessing', () => {
+  beforeEach(openNetwork);
+
   test('an attacker needs a new registration on the ledger for every few guesses, counted separately at each institution', async () => {
     const applicant = await apply('made up', 1);
     const guess = async (day: number): Promise<string[]> => {

@@ -259,23 +259,20 @@ describe('a save', () => {
     expect(await office.collect()).toMatchObject({ added: 0, missing: 1 });
   });
 
-  it.runIf(IS_LONG)(
-    'is missed if the offer lacks the profile of the team for which it was written',
-    async () => {
-      const second = await hospital.openWard(office.archive);
-      const locum = await hospital.join('doctor');
-      for (const { lead, team } of [ward, second]) await lead.teams.addMembers(team, [locum.keys.id]);
-      const { patient, write } = await hospital.admit(second);
-      const withOneProfile = changeOffer((text) => {
-        const offer = decode(fromBase64Url(text), 1e6);
-        return toBase64Url(encode({ ...offer, profiles: offer.profiles.slice(0, 1) }));
-      });
-      await write(intercepted(locum, '/receipts', withOneProfile), 'misled');
-      expect(await office.collect()).toMatchObject({ added: 0, missing: 1 });
-      await second.feed.archives.fill(patient, office.archive.id);
-      expect(await office.collect()).toMatchObject({ ...WHOLE, added: 1 });
-    },
-  );
+  it('is missed if the offer lacks the profile of the team for which it was written', async () => {
+    const second = await hospital.openWard(office.archive);
+    const locum = await hospital.join('doctor');
+    for (const { lead, team } of [ward, second]) await lead.teams.addMembers(team, [locum.keys.id]);
+    const { patient, write } = await hospital.admit(second);
+    const withOneProfile = changeOffer((text) => {
+      const offer = decode(fromBase64Url(text), 1e6);
+      return toBase64Url(encode({ ...offer, profiles: offer.profiles.slice(0, 1) }));
+    });
+    await write(intercepted(locum, '/receipts', withOneProfile), 'misled');
+    expect(await office.collect()).toMatchObject({ added: 0, missing: 1 });
+    await second.feed.archives.fill(patient, office.archive.id);
+    expect(await office.collect()).toMatchObject({ ...WHOLE, added: 1 });
+  });
 
   it('leaves a copy at the stand-in, and at no other node', async () => {
     const { patient, write } = await hospital.admit(ward);
@@ -370,7 +367,7 @@ describe('derived records', () => {
     await expectOnlyOurs(patient, from);
   });
 
-  it.runIf(IS_LONG)('keeps out the details that another institution’s desk took', async () => {
+  it('keeps out the details that another institution’s desk took', async () => {
     const profile = { ...emptyProfile, ...ERNA, contact: 'zqforeign' };
     const { patient } = await hospital.gp.cards.enrol({ profile, team: hospital.practice, emergency: false });
     await hospital.gp.carePeriods.open({ patient, team: ward.team });
@@ -380,7 +377,7 @@ describe('derived records', () => {
     await expectOnlyOurs(patient, from);
   });
 
-  it.runIf(IS_LONG)('keeps out the extracts of another institution’s letter', async () => {
+  it('keeps out the extracts of another institution’s letter', async () => {
     const { patient, write } = await hospital.admit(ward);
     await hospital.gp.chart({ patient }).create(LETTER);
     const from = network.height;
@@ -395,7 +392,7 @@ describe('derived records', () => {
     await expectOnlyOurs(patient, from);
   });
 
-  it.runIf(IS_LONG)('keeps out the entries that a set-aside restores, and its note', async () => {
+  it('keeps out the entries that a set-aside restores, and its note', async () => {
     const { patient, write } = await hospital.admit(ward);
     const [amends] = (await hospital.gp.records.search({ patient, categories: ['allergy'], keywords: '*' }))
       .hits;
@@ -414,7 +411,7 @@ describe('derived records', () => {
     await expectOnlyOurs(patient, from);
   });
 
-  it.runIf(IS_LONG)('keeps out a merged duplicate’s entries and files', async () => {
+  it('keeps out a merged duplicate’s entries and files', async () => {
     const [survivor, duplicate] = [await hospital.admit(ward), await hospital.admit(ward)];
     const scan = new File(['zqforeign '.repeat(200_000)], 'scan.bin', { type: 'application/octet-stream' });
     await hospital.gp.chart({ patient: duplicate.patient }).addDocument(scan, { title: 'zqforeign scan' });

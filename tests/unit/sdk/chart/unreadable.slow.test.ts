@@ -14,7 +14,6 @@ import { Forger } from '../../../sim/faulty-writer/forge.ts';
 import { openScene, type Scene, type Stored } from '../../../sim/faulty-writer/scene.ts';
 import { outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
-import { firstRows } from '../../../tier.ts';
 import { Tab } from '../views/tab.ts';
 import { newEntry, resourceOf } from '../views/entries.ts';
 
@@ -24,7 +23,6 @@ const FAULTS = {
   'does not decrypt': { ciphertext: (bytes: Uint8Array) => bytes.with(0, bytes[0]! ^ 1) },
   'is no JSON': undefined,
 };
-const FAULT_NAMES = Object.keys(FAULTS) as (keyof typeof FAULTS)[];
 
 async function damage(
   world: World,
@@ -62,7 +60,7 @@ const served = async ({ fhir }: Tab, path: string): Promise<string> => JSON.stri
 
 const penicillinOf = ({ entries }: Scene) => entries.find(({ kind }) => kind === 'allergy')!;
 
-describe.each(firstRows(FAULT_NAMES, 1))('an allergy that %s', (fault) => {
+describe.each(Object.keys(FAULTS) as (keyof typeof FAULTS)[])('an allergy that %s', (fault) => {
   it('is reported to every reader until a doctor sets it aside', async () => {
     const scene = await openScene();
     using world = scene.world;

@@ -6,7 +6,6 @@ import { dueMerges } from '../../../../client/sdk/teamwork/worklist/merges.ts';
 import { resourceOf } from '../../../sim/lifetimes/entries.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
-import { firstRows } from '../../../tier.ts';
 import { useLiveTimers } from '../support/live.ts';
 import { openScene } from './scene.ts';
 
@@ -178,7 +177,7 @@ it('copies once when two distant doctors resume a merge together, after an inter
   expect(resources.map(({ code }) => code.text).toSorted()).toEqual(['zqlate', 'zqpenicillin']);
 });
 
-it.each(firstRows(['before', 'after'], 1))(
+it.each(['before', 'after'])(
   "a doctor's client merges by itself if it starts %s the closure",
   async (when) => {
     using scene = await openScene();

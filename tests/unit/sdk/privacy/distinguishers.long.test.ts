@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { derivePersonKeys, keywordKey, laneIndexKey, searchTag, SHORT_TAG_BYTES, toHex } from '#crypto';
 import { readRunningGrant, readWriters, stateKeys } from '#consensus/ledger';
 import { deviceAnswer, type PhrClient, type UploadRecord } from '#client/sdk';
-import { IS_LONG } from '../../../tier.ts';
 import { NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 import { ClinicDays, DIABETES, HIV, recordAbout } from './clinic-day.ts';
 import {
@@ -247,7 +246,7 @@ describe('a search', () => {
     expect(await guessed(TRIALS, ['medication'], ['2026-10'])).toBeLessThan(chanceBound(TRIALS));
     // For a search of all months, the node's index first reveals which compartments are in use. After that,
     // the requests look like those of any other search.
-    if (IS_LONG) expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceBound(TRIALS));
+    expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceBound(TRIALS));
     const years = Array.from({ length: 100 }, (_, i) => `${2026 - i}`);
     expect(await guessed(FEW, ['condition'], [NOVEMBER, ...years])).toBeGreaterThan(chanceBound(FEW));
   });

@@ -23,6 +23,8 @@ export interface Conversion extends ReimportCase {
   readonly show: (resource: Resource) => unknown;
   /** What `show` gives, in any order, after an import into an empty chart. */
   readonly shown: readonly unknown[];
+  /** The last release that converted it wrongly, if that is later than 0.6.0. */
+  readonly changedAfter?: string;
 }
 
 const TIME = '2024-04-12T10:15:00Z';
@@ -39,6 +41,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   },
   {
     name: 'a table with a fraction in a comment',
+    changedAfter: '0.7.0',
     file: 'results.csv',
     content: `Date,Test,Result,Unit,Comment\n${TIME},INR,3.9,,Reduce warfarin to 2½ mg\n`,
     show: ({ valueQuantity, note }) => valueQuantity && note[0].text,
@@ -46,6 +49,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   },
   {
     name: 'a table with powers and fractions in its names',
+    changedAfter: '0.7.0',
     file: 'results.csv',
     content: `Date,Test,Result\n${TIME},WBC (10⁹/L),5\n${TIME},Glucose 1½ h (mmol/L),7\n${TIME},Colonies (10⁵ CFU/mL),2\n`,
     show: ({ code, valueQuantity }) => valueQuantity && [code.text, valueQuantity.unit].join(),
@@ -53,6 +57,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   },
   {
     name: 'a table with dates of collection and of the result',
+    changedAfter: '0.7.0',
     file: 'results.csv',
     content: `Test,Value,Unit,Collected Date,Result Date\nPotassium,6.9,mmol/L,04/17/2024 11:18 AM,04/23/2024\nPotassium,4.2,mmol/L,04/20/2024 09:00 AM,04/20/2024\n`,
     show: ({ valueQuantity, effectiveDateTime }) =>
@@ -61,6 +66,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   },
   {
     name: 'two reports with dates of collection and of issue',
+    changedAfter: '0.7.0',
     file: 'results.csv',
     content: ['03', '04']
       .map(
@@ -241,6 +247,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   },
   {
     name: 'a table in degrees C',
+    changedAfter: '0.8.0',
     file: 'diary.csv',
     content: `Date,Temperature (degrees C)\n${TIME},38.5\n`,
     options: { columns: { 'Temperature (degrees C)': 'temperature' } },
@@ -249,6 +256,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   },
   {
     name: 'an ECG with symptoms',
+    changedAfter: '0.8.0',
     file: 'ecg.csv',
     content:
       'Recorded Date,2024-04-12 10:15:00 +0000\nClassification,Sinus Rhythm\nSymptoms,Fainting,Fatigue\nSample Rate,512 hertz\n\n1.5\n2.5\n',

@@ -5,7 +5,7 @@ import { formatImportReport, reportJson } from '../../../../cli/commands/import/
 import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
 import { diagonal, IS_LONG } from '../../../tier.ts';
 import { openClinic, type Clinic } from '../support/clinic.ts';
-import { CONVERSIONS, FIXTURES, resultMessage, type ReimportCase } from './corpus.ts';
+import { CONVERSIONS, FIXTURES, resultMessage, type Conversion, type ReimportCase } from './corpus.ts';
 
 const RELEASES = INSTALLED_RELEASES.slice(INSTALLED_RELEASES.indexOf('0.6.0'));
 
@@ -129,13 +129,17 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
     expect(await importInto(doctor, sent(92, 13))).toMatchObject({ stored: 3 });
   });
 
-  // CI tries the acts only after the oldest and the newest release.
-  if (!IS_LONG && RELEASES.slice(1, -1).includes(release)) return;
+  // CI tries each conversion after the oldest release, and after the last one that got it wrong.
+  const isTried = ({ changedAfter }: Conversion): boolean =>
+    IS_LONG || column === 0 || changedAfter === release;
 
-  describe.each(Object.keys(ACTS))('leaves an entry %s', (act) => {
-    const inputs = CONVERSIONS.filter((_, row) => diagonal(Object.keys(ACTS), row + column).includes(act));
+  const inputsOf = (act: string) =>
+    CONVERSIONS.filter(
+      (input, row) => isTried(input) && diagonal(Object.keys(ACTS), row + column).includes(act),
+    );
 
-    it.each(inputs)('of $name', (input) =>
+  describe.each(Object.keys(ACTS).filter((act) => inputsOf(act).length > 0))('leaves an entry %s', (act) => {
+    it.each(inputsOf(act))('of $name', (input) =>
       expectNothingUndone(release, input, act, (resource) => input.show(resource) !== undefined),
     );
 

@@ -141,26 +141,23 @@ async function openChart() {
 
 const FIRST = ['29463-7 70 71', 'Sodium 140 139.9', 'eGFR 24 31'];
 
-it.runIf(IS_LONG)(
-  'names the period first, then walks, and lists its result for the next device, also after 0.5.0',
-  async () => {
-    const { read, list, renew, released, patient } = await openChart();
-    const recent = await read({ isRecent: true });
-    expect([recent.lines, recent.periods?.results.since]).toEqual([FIRST.slice(0, 2), expect.any(String)]);
-    expect(await list()).toBeUndefined();
+it('names the period first, then walks, and lists its result for the next device, also after 0.5.0', async () => {
+  const { read, list, renew, released, patient } = await openChart();
+  const recent = await read({ isRecent: true });
+  expect([recent.lines, recent.periods?.results.since]).toEqual([FIRST.slice(0, 2), expect.any(String)]);
+  expect(await list()).toBeUndefined();
 
-    expect(await read()).toMatchObject({ lines: FIRST, periods: { results: {} }, hasUnopenedResults: true });
-    expect((await list())?.entries).toHaveLength(6);
-    expect(await read()).toMatchObject({ lines: FIRST, opened: recent.opened + 2, hasUnopenedResults: true });
+  expect(await read()).toMatchObject({ lines: FIRST, periods: { results: {} }, hasUnopenedResults: true });
+  expect((await list())?.entries).toHaveLength(6);
+  expect(await read()).toMatchObject({ lines: FIRST, opened: recent.opened + 2, hasUnopenedResults: true });
 
-    const installed = await released();
-    expect((await installed.chart({ patient }).keyInformation({ isWhole: true })).complete).toBe(true);
-    expect(await renew(installed)).toBe(true);
-    expect(await list()).toBeUndefined();
-    expect((await read()).lines).toEqual(FIRST);
-    expect(await list()).toBeDefined();
-  },
-);
+  const installed = await released();
+  expect((await installed.chart({ patient }).keyInformation({ isWhole: true })).complete).toBe(true);
+  expect(await renew(installed)).toBe(true);
+  expect(await list()).toBeUndefined();
+  expect((await read()).lines).toEqual(FIRST);
+  expect(await list()).toBeDefined();
+});
 
 it('replaces a list of 0.8.0, which lacks a test filed as a vital sign, and 0.8.0 then keeps ours', async () => {
   const { network, alice, patient, result, write, read, list, renew, pass } = await openChart();

@@ -5,7 +5,7 @@ import type { Chart, ShareInit } from '#client/sdk';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
-import { diagonal, firstRows, IS_LONG } from '../../../tier.ts';
+import { diagonal } from '../../../tier.ts';
 import { letter, RESTRICTED_CODE } from './letters.ts';
 import {
   allergy,
@@ -234,7 +234,7 @@ it('follows a later import, which is no correction on the ledger', async () => {
   expect(await extracted(shared)).toBe('zqfull');
 });
 
-it.runIf(IS_LONG)('stops showing what release 0.4.0 erased, and erases it at the next repair', async () => {
+it('stops showing what release 0.4.0 erased, and erases it at the next repair', async () => {
   using scene = await openScene();
   const old = (await releasedClient('0.4.0', scene.world, 'pat')).chart();
   await old.import(PENICILLIN);
@@ -324,7 +324,7 @@ it('tells both people before the vote that a list lacks what an excluded letter 
   expect(await own.previewShare({ categories: ['allergy'] })).toMatchObject({ incompleteLists: [] });
 });
 
-it.each(firstRows(['program', 'clinician'] as const, 1))(
+it.each(['program', 'clinician'] as const)(
   "follows what a ward's %s writes for a patient with a card, while her doctor is away and a study runs",
   async (job) => {
     using world = await World.open();

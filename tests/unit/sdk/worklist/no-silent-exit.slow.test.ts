@@ -8,7 +8,6 @@ import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient, releasedSdk } from '../../../support/released-programs.ts';
 import { until } from '../../../until.ts';
-import { firstRows, IS_LONG } from '../../../tier.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { communication } from '../workflows/resources.ts';
 import {
@@ -45,15 +44,10 @@ async function replace(world: World, by: string, id: string, resource: object): 
 }
 
 describe('the carer who remains', () => {
-  it.each(
-    firstRows(
-      [
-        ['doctor', ['alice']],
-        ['practice', ['gp', 'partner']],
-      ],
-      1,
-    ),
-  )('inherits at once when her %s is suspended', async (own, doctors) => {
+  it.each([
+    ['doctor', ['alice']],
+    ['practice', ['gp', 'partner']],
+  ])('inherits at once when her %s is suspended', async (own, doctors) => {
     using world = await World.open();
     await (own === 'doctor' ? world.assign('alice') : joinHomeTeam(world, 'practice'));
     const result = results(await add(world, 'pat', potassium(5.4)));
@@ -127,18 +121,13 @@ describe('the carer who remains', () => {
 });
 
 describe('a new version', () => {
-  it.each(
-    firstRows(
-      [
-        ['nurse', 'pat'],
-        ['pat', 'pat'],
-        ['laboratory', 'pat'],
-        ['nurse', 'trainee'],
-        ['trainee', 'trainee'],
-      ],
-      2,
-    ),
-  )('leaves a result of %s open when %s, who is no clinician, writes it', async (writer, replacer) => {
+  it.each([
+    ['nurse', 'pat'],
+    ['pat', 'pat'],
+    ['laboratory', 'pat'],
+    ['nurse', 'trainee'],
+    ['trainee', 'trainee'],
+  ])('leaves a result of %s open when %s, who is no clinician, writes it', async (writer, replacer) => {
     using world = await World.open();
     await joinHomeTeam(world, 'ward');
     await hireProgram(world);
@@ -238,33 +227,30 @@ describe('a new version', () => {
 });
 
 describe('the update', () => {
-  it.runIf(IS_LONG)(
-    'does not rely on a team’s check by release 0.4.0, which passes all but urgent values',
-    async () => {
-      using world = await World.open();
-      await joinHomeTeam(world, 'ward');
-      world.wait(20);
-      await expectListed(world, 'chief');
-      const items = [results(await add(world, 'pat', potassium(5.4))), await ask(world)];
-      world.wait(30);
-      const [old, team] = [await releasedClient('0.4.0', world, 'night'), await world.team('ward')];
-      const oldMs = Date.parse(ago(7));
-      await old.alerts.recordTeamCheck(team, oldMs);
-      world.wait(1);
-      await expectListed(world, 'nurse', items[0]);
-      await expectListed(world, 'chief', ...items);
+  it('does not rely on a team’s check by release 0.4.0, which passes all but urgent values', async () => {
+    using world = await World.open();
+    await joinHomeTeam(world, 'ward');
+    world.wait(20);
+    await expectListed(world, 'chief');
+    const items = [results(await add(world, 'pat', potassium(5.4))), await ask(world)];
+    world.wait(30);
+    const [old, team] = [await releasedClient('0.4.0', world, 'night'), await world.team('ward')];
+    const oldMs = Date.parse(ago(7));
+    await old.alerts.recordTeamCheck(team, oldMs);
+    world.wait(1);
+    await expectListed(world, 'nurse', items[0]);
+    await expectListed(world, 'chief', ...items);
 
-      const chief = await world.as('chief');
-      const checkedMs = () => STATE.teamCheck.read((key) => world.network.state.get(key), team)?.throughMs;
-      expect(checkedMs()).toBe(oldMs);
-      await chief.alerts.acknowledge(
-        world.patient,
-        items.map(([, id]) => fromHex(id)),
-      );
-      await expectListed(world, 'chief');
-      await until(() => expect(checkedMs()).toBeGreaterThan(oldMs));
-    },
-  );
+    const chief = await world.as('chief');
+    const checkedMs = () => STATE.teamCheck.read((key) => world.network.state.get(key), team)?.throughMs;
+    expect(checkedMs()).toBe(oldMs);
+    await chief.alerts.acknowledge(
+      world.patient,
+      items.map(([, id]) => fromHex(id)),
+    );
+    await expectListed(world, 'chief');
+    await until(() => expect(checkedMs()).toBeGreaterThan(oldMs));
+  });
 
   it('does not rely on a saved list from which a page of 0.4.0 has dropped a result', async () => {
     using world = await World.open();
