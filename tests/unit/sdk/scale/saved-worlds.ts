@@ -80,6 +80,8 @@ async function openWorld(name: string, build: () => Promise<RealisticWorld>): Pr
   }
   const network = new FakeNetwork(await createNativeBackend());
   network.load(saved.network);
+  // The first request waits until the nodes have read the whole chain, which can outlast a client's timeout.
+  await network.fetchOf()('http://node.test/api/v1/status');
   return { network, ward: saved.ward, patients: saved.patients };
 }
 
