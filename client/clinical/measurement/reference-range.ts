@@ -54,13 +54,13 @@ const boundOf = (side: unknown, part: JsonObject): number | undefined =>
 
 /**
  * Whether `referenceRanges` has guessed, so that its ranges may mark a value but cannot clear it. It leaves an unreadable
- * bound open, ignores an unknown unit in a text, and takes one sex's range for a patient whose sex is unknown.
+ * bound open, ignores unknown words in a text, and takes one sex's range for a patient whose sex is unknown.
  */
 export function hasGuessedRange(part: JsonObject, patient: PatientDemographics): boolean {
   const sexes = Object.hasOwn(SEXES, patient.sex ?? '') ? [patient.sex] : Object.keys(SEXES);
   const isUnread = ({ low, high, text }: JsonObject): boolean =>
     low === undefined && high === undefined
-      ? hasUnknownUnit(textOf(text) ?? '', part)
+      ? hasUnreadWords(textOf(text) ?? '', part)
       : [low, high].some((side) => (at(side, 'value') ?? '') !== '' && boundOf(side, part) === undefined);
   return sexes.some((sex) => {
     const ranges = objectsOf(part['referenceRange']).filter(
@@ -139,11 +139,11 @@ function splitRangeText(written: string, part: JsonObject): RangeText {
   return { sides, rest, unit };
 }
 
-/** Whether a range's text goes on with what looks like a unit, but is neither one that we know nor the value's. */
-function hasUnknownUnit(written: string, part: JsonObject): boolean {
+/** Whether a range's numbers are followed by anything but a unit that we know, or the value's own. */
+function hasUnreadWords(written: string, part: JsonObject): boolean {
   const { rest, unit } = splitRangeText(written, part);
   const own = textOf(at(part, 'valueQuantity', 'unit')) ?? unitOf(part['valueQuantity']) ?? '';
-  return unit === undefined && /[/%]/.test(rest) && !rest.toLowerCase().startsWith(own.toLowerCase());
+  return unit === undefined && rest !== '' && rest.toLowerCase() !== own.toLowerCase();
 }
 
 /**

@@ -501,7 +501,7 @@ it.each([
 
 it('does not clear a value by a range of abnormal values', () => {
   const level = (text: string) => outcome(result('Amikacin', [30, 'mg/L'], range(text)));
-  expect(['>20 toxic', '>20 mg/L (positive)', '<35 non-toxic'].map(level)).toEqual([
+  expect(['>20 toxic', '>20 mg/L (positive)', '<35 mg/L'].map(level)).toEqual([
     'test, review',
     'test, review',
     'test',
