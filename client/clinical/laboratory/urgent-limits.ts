@@ -268,12 +268,13 @@ export const LIMITS_RECORD = {
  */
 export function areValidLimits(limits: PatientLimits): boolean {
   return Object.entries(limits).every(
-    ([code, { low, high }]) =>
-      urgentMeasureOf(code)?.code === code &&
-      [low, high].every((limit) => limit === null || (Number.isFinite(limit) && limit >= 0)) &&
-      (low === null || high === null || low < high),
+    ([code, range]) => urgentMeasureOf(code)?.code === code && Boolean(range) && isValidRange(range),
   );
 }
+
+const isValidRange = ({ low, high }: UrgentRange): boolean =>
+  [low, high].every((limit) => limit === null || (Number.isFinite(limit) && limit >= 0)) &&
+  (low === null || high === null || low < high);
 
 /** A patient's own limits as a FHIR Goal with one target for each measure. */
 export function limitsResource(

@@ -302,6 +302,13 @@ it('checks the charts that other calls return, and the other entries of the pack
   expect(() => directoryStore()).toThrow('directory must be a string');
 });
 
+it('refuses null for the limits of one measure', async () => {
+  await expect(offline.alerts.setLimits(patient, { limits: { '8867-4': null } })).rejects.toMatchObject({
+    code: 'input-invalid',
+    facts: { what: 'limits' },
+  });
+});
+
 it('keeps what worked by accident', async () => {
   const person = await plain.people.find(patient);
   expect(await Promise.all([patient, Buffer.from(patient), [...patient]].map(maria.people.find))).toEqual([
