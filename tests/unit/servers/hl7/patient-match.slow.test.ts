@@ -17,14 +17,18 @@ for (const [number, more] of Object.entries({
   I: named('Berg', 'Twin I'),
   M: named('Hassan', 'Mohamed Ali'),
   Nina: {},
+  Two: { identifier: [mrn('Two'), { system: 'urn:nhs', value: '1' }] },
   Y: { ...named('Warsame', 'Amina'), birthDate: '1950', identifier: undefined },
 }))
   accounts[number] = await ward.create(person(number, more));
 
 const onFailure = (error) => expect.unreachable(String(error));
-const repository = { account: new PersonAccount(ward.alice, onFailure), numberSystems: ['urn:mrn'] };
+const repository = {
+  account: new PersonAccount(ward.alice, onFailure),
+  numberSystems: ['urn:mrn', 'urn:nhs'],
+};
 const router = new FhirRouter({ ...repository, version: '1', onFailure });
-const settings = { zone: 0, authorities: new Map([['EAST', 'urn:mrn']]) };
+const settings = { zone: 0, authorities: new Map(Object.entries({ EAST: 'urn:mrn', 'NHS:NH': 'urn:nhs' })) };
 let inbox: Inbox, feed: Hl7Feed;
 let serial = 0;
 
@@ -100,6 +104,17 @@ it('tells twins of the same name apart by their birth order', async () => {
   expect(await deliver(result(pid('Ben', { 25: '1' })), result(pid('Ben', { 25: '2' })))).toEqual([
     'details-differ',
   ]);
+});
+
+it('holds a result with one of her numbers, if its number in another system is not hers', async () => {
+  const sent = (value: string) => result(pid('Two', { 3: `Two^^^EAST^MR~${value}^^^NHS^NH` }));
+  expect(await deliver(sent('1'), sent('2'))).toEqual(['details-differ']);
+  expect(feed.counts.filed).toBe(1);
+});
+
+it('compares a message with the details that the one before it has just brought', async () => {
+  const twin = (order: string) => pid('Two', { 25: order });
+  expect(await deliver(adt(1, 'A01', twin('1')), result(twin('2')))).toEqual(['details-differ']);
 });
 
 it('files by a retired number only with the patient’s details', async () => {
