@@ -253,10 +253,14 @@ async function startAndWait(name: string): Promise<void> {
 }
 
 it('with a second factor, a stand-in and an archive, north loses its disk but no entry', STEP, async () => {
-  const alice = await register('alice', 'doctor', 'north');
+  const [alice, omar] = [
+    await register('alice', 'doctor', 'north'),
+    await register('omar', 'doctor', 'north'),
+  ];
   const [first, second] = await administratorsOf('north');
-  for (const administrator of [first!, second!]) await administrator.people.approve(alice.keys.id);
-  const ward = await foundTeam('Ward 4', [first!, second!], [alice], {});
+  for (const { keys } of [alice, omar])
+    for (const administrator of [first!, second!]) await administrator.people.approve(keys.id);
+  const ward = await foundTeam('Ward 4', [first!, second!], [alice, omar], {});
   const [patient, team] = [maria.keys.id, toHex(ward)];
   await maria.carePeriods.open({ patient, team: ward });
   const code = alice.account.recoveryCode();

@@ -187,6 +187,7 @@ describe('a passphrase hardened by other institutions', () => {
       name: 'away',
       url: 'https://away.example',
       isActive: true,
+      hasPassphrases: true,
     }));
     const evaluations = () => sent.filter(({ path }) => path === '/unlock/evaluations').length;
     lies = {

@@ -236,6 +236,7 @@ describe('updating a patient', () => {
     expect((await app.put({ ...ann, gender: 'female' })).status).toBe(200);
     const refusal = { status: 403, text: expect.stringContaining('cannot add a patient number or an alias') };
     expect(await app.put({ ...ann, id: 'next' })).toMatchObject(refusal);
+    expect(await app.put({ ...ann, id: 'next', identifier: undefined })).toMatchObject({ status: 422 });
     expect(await app.put({ ...ann, identifier: [mrn('Ann'), mrn('next')] })).toMatchObject(refusal);
     expect(await app.post(person('Zed'))).toMatchObject({
       status: 422,
