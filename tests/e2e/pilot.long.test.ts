@@ -288,7 +288,8 @@ it('with a second factor, a stand-in and an archive, north loses its disk but no
   await shellOf('north').stop();
   await run('north', 'rm -r node/data');
   await expect.poll(() => statusOf('east'), WAIT).toMatchObject({ standsInFor: [{ isActive: true }] });
-  await expect(signIn('alice', 'east')).rejects.toMatchObject({ code: 'open-failed' });
+  // A network that began as a pilot refuses an unknown passphrase with this reason.
+  await expect(signIn('alice', 'east')).rejects.toMatchObject({ reason: 'passphrase-upgrade' });
   await (await aliceAt('east')).create(problem('Written at the stand-in'));
 
   await run('north', 'phr backup restore --config node/config.json --backup mnt/backup/last --yes');

@@ -166,7 +166,7 @@ it('knows every caller of the rules that say "none known"', () => {
         readFileSync(path, 'utf8'),
       ),
     );
-  expect(callers.toSorted()).toEqual(Object.keys(CALLERS));
+  expect(callers.toSorted()).toEqual(Object.keys(CALLERS).toSorted());
   expect([null, 'key information', ...Object.keys(OUTPUTS)]).toEqual(
     expect.arrayContaining(Object.values(CALLERS)),
   );
