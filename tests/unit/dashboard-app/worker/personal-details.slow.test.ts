@@ -286,7 +286,7 @@ it('a result from paper stands beside the laboratory’s, also in release 0.6.0,
     ]),
   ).toEqual([
     ['7.2 mmol/L', '', '5 mmol/L', 5.1],
-    ['4.1 mmol/L', 'stated by the patient', '4.2 mmol/L', 9],
+    ['4.1 mmol/L', 'stated by the patient, could not be compared with its range', '4.2 mmol/L', 9],
   ]);
   expect((await alice.alerts.list({ patient: id })).alerts).toHaveLength(1);
   const lastN = `Observation/$lastn?patient=${patient}&category=laboratory`;
