@@ -49,19 +49,22 @@ export function referenceRanges(
     .filter(([low, high]) => low !== undefined || high !== undefined);
 }
 
+const hasValue = (side: unknown): boolean => (at(side, 'value') ?? '') !== '';
+
 const boundOf = (side: unknown, part: JsonObject): number | undefined =>
   inValueUnit(decimalOf(at(side, 'value')), unitOf(side), part);
 
 /**
  * Whether `referenceRanges` has guessed, so that its ranges may mark a value but cannot clear it. It leaves an unreadable
- * bound open, ignores unknown words in a text, and takes one sex's range for a patient whose sex is unknown.
+ * bound open, ignores unknown words in a text and any text beside bounds, includes the limit of "<5.7", and takes one
+ * sex's range for a patient whose sex is unknown.
  */
 export function hasGuessedRange(part: JsonObject, patient: PatientDemographics): boolean {
   const sexes = Object.hasOwn(SEXES, patient.sex ?? '') ? [patient.sex] : Object.keys(SEXES);
-  const isUnread = ({ low, high, text }: JsonObject): boolean =>
-    low === undefined && high === undefined
-      ? hasUnreadWords(textOf(text) ?? '', part)
-      : [low, high].some((side) => (at(side, 'value') ?? '') !== '' && boundOf(side, part) === undefined);
+  const isUnread = (range: JsonObject): boolean =>
+    hasUnreadText(range, part) ||
+    isOnExcludedLimit(range, part) ||
+    [range['low'], range['high']].some((side) => hasValue(side) && boundOf(side, part) === undefined);
   return sexes.some((sex) => {
     const ranges = objectsOf(part['referenceRange']).filter(
       (range) => typeOf(range) !== '' && appliesToPatient(range, { ...patient, sex }),
@@ -95,7 +98,7 @@ function inValueUnit(
 
 const NUMBER = String.raw`[-+]?\d+(?:[.,'’]\d+| \d{3}(?!\d))*`;
 const RANGE_TEXT = new RegExp(
-  String.raw`^(?:(${NUMBER}) ?(?:[-–—~]|to|bis|tot|à|a) ?(${NUMBER})|([<>≤≥])=? ?(${NUMBER})) ?(.*)$`,
+  String.raw`^(?:(${NUMBER}) ?(?:[-–—~]|to|bis|tot|à|a) ?(${NUMBER})|([<>≤≥]=?) ?(${NUMBER})) ?(.*)$`,
   'i',
 );
 /** Words that stand for `<` and `>` in English, German, French, Spanish, Italian and Dutch. */
@@ -103,6 +106,10 @@ const UP_TO =
   /^(up to|below|under|less than|max(\.|imum|imal)?|bis( zu)?|unter|kleiner( als)?|jusqu['’]à|inf[ée]rieure? à|hasta|menor (de|que|a)|fino a|tot) ?(?=[-+]?\d)/i;
 const AT_LEAST =
   /^(at least|above|over|(more|greater) than|min(\.|imum|destens)?|ab|über|größer( als)?|sup[ée]rieure? à|mayor (de|que|a)|oltre|vanaf) ?(?=[-+]?\d)/i;
+/** Those of these words that include the limit itself. */
+const INCLUSIVE = /^(up to|max|bis|jusqu|hasta|fino|tot|at least|min|ab\b|vanaf)/i;
+/** A text that only names the range. */
+const RANGE_LABEL = /^((normal|ref(erence|\.)?)( range| interval)?:?)?$/i;
 /** In "bis 12 Jahre" or "over 18 years" the number is an age. */
 const AGE =
   /^(y(ea)?rs?|months?|weeks?|days?|j|lj|jahren?|monaten?|wochen?|tagen?|ans?|mois|años?|meses|anni|mesi|jaar)\b/i;
@@ -114,6 +121,8 @@ const RANGE_TEXT_LENGTH_MAX = 200;
 
 interface RangeText {
   readonly sides: readonly (string | undefined)[];
+  /** Whether the limit itself is outside the range, as in "<5.7". */
+  readonly isExclusive: boolean;
   /** What follows the numbers. */
   readonly rest: string;
   /** The same text, if it is a unit that we know. */
@@ -127,23 +136,45 @@ function splitRangeText(written: string, part: JsonObject): RangeText {
     .trim()
     .replace(/^(normal|ref(erence|\.)?)( range)?:? /i, '')
     .replace(/^[([] ?([^()[\]]+?) ?[)\]]/, '$1')
-    .replace(/^([<>]) ?or ?=/i, '$1')
+    .replace(/^([<>]) ?or ?=/i, '$1=')
     .replaceAll(/(?<=^|[ <>=≤≥–-])\.(?=\d)/g, '0.')
     .replace(REPEATED_UNIT, '$1$3')
-    .replace(UP_TO, '<')
-    .replace(AT_LEAST, '>');
+    .replace(UP_TO, (words) => (INCLUSIVE.test(words) ? '≤' : '<'))
+    .replace(AT_LEAST, (words) => (INCLUSIVE.test(words) ? '≥' : '>'));
   const [, from, to, comparator = '', bound, rest = ''] = RANGE_TEXT.exec(text) ?? [];
   const factor = convertUnit(1, ucumOf(rest), ucumOf(unitOf(part['valueQuantity']) ?? ''));
   const unit = rest !== '' && (parseLabUnit(rest) ?? factor) !== undefined ? rest : undefined;
   const sides = bound === undefined ? [from, to] : /[<≤]/.test(comparator) ? [undefined, bound] : [bound];
-  return { sides, rest, unit };
+  return { sides, isExclusive: /^[<>]$/.test(comparator), rest, unit };
 }
 
-/** Whether a range's numbers are followed by anything but a unit that we know, or the value's own. */
-function hasUnreadWords(written: string, part: JsonObject): boolean {
-  const { rest, unit } = splitRangeText(written, part);
+/**
+ * Whether a range's text says more than we have read. It may hold numbers, followed by a unit that we know or the
+ * value's own. Beside bounds only those are used, so the text must not have a further limit.
+ */
+function hasUnreadText({ low, high, text }: JsonObject, part: JsonObject): boolean {
+  const written = textOf(text)?.trim() ?? '';
+  if (RANGE_LABEL.test(written)) return false;
+  const { sides, rest, unit } = splitRangeText(written, part);
+  if (sides.every((side) => side === undefined)) return true;
+  const lacksBound = [low, high].some((bound, i) => !hasValue(bound) && /[1-9]/.test(sides[i] ?? ''));
+  if (lacksBound && (low ?? high) !== undefined) return true;
   const own = textOf(at(part, 'valueQuantity', 'unit')) ?? unitOf(part['valueQuantity']) ?? '';
-  return unit === undefined && rest !== '' && rest.toLowerCase() !== own.toLowerCase();
+  return unit === undefined && !['', plainUnit(own)].includes(plainUnit(rest));
+}
+
+const plainUnit = (text: string): string => text.toLowerCase().replaceAll(/^\(|\)?[.;]?$/g, '');
+
+/** Whether a value is the limit that its range's text excludes. An HbA1c of 5.7 is not "<5.7", but "<5.7" is. */
+function isOnExcludedLimit({ text }: JsonObject, part: JsonObject): boolean {
+  const written = textOf(text) ?? '';
+  const value = decimalOf(at(part, 'valueQuantity', 'value'));
+  return (
+    value !== undefined &&
+    at(part, 'valueQuantity', 'comparator') === undefined &&
+    splitRangeText(written, part).isExclusive &&
+    rangesInText(written, part).some((range) => range.includes(value))
+  );
 }
 
 /**

@@ -26,6 +26,8 @@ const linesOf = (view, ...resources) => view(contextOf(...resources), ENGLISH_DI
 const VIEWS = [resourceListLines, latestValueLines, trendLines, patientSummaryLines];
 const potassium = (value, ...more) => result('2823-3', [value, 'mmol/L'], ...more);
 const between = (low, high, more?) => ({ low: { value: low }, high: { value: high }, ...more });
+const withRanges = (code, value, ...referenceRange) => result(code, value, { referenceRange });
+const hba1c = (text, comparator?) => result('4548-4', [5.7, '%', comparator], range(text));
 const UNKNOWN_FOCUS = { focus: [{ reference: 'urn:uuid:1' }] };
 
 it.each([
@@ -54,6 +56,50 @@ it.each([
   ['the same after the value’s unit', true, result('718-7', [125, 'g/L'], range('120-150 g/L (women)'))],
   ['a range with a remark, and the flag N', false, potassium(4.2, range('3.5-5.1 (serum)'), flag('N'))],
   ['a range in the value’s unit', false, potassium(4.2, range('3.5-5.1 mmol/l'))],
+  ['the same in brackets', false, potassium(4.2, range('3.5 - 5.1 (mmol/L)'))],
+  ['another unit in brackets', true, result('718-7', [8, 'g/dL'], range('7.5-10 (mmol/L)'))],
+  ['a range with a full stop', false, potassium(4.2, range('3.5-5.1.'))],
+  [
+    'bounds with a remark',
+    true,
+    withRanges('718-7', [125, 'g/L'], between(120, 150, { text: '120-150 (women)' })),
+  ],
+  [
+    'bounds of abnormal values',
+    true,
+    withRanges('4548-4', [6, '%'], between(5.7, 6.4, { text: 'Prediabetes' })),
+  ],
+  [
+    'one bound of the two in the text',
+    true,
+    withRanges('2276-4', [900, 'ug/L'], { low: { value: 30 }, text: '30-400' }),
+  ],
+  [
+    'one bound, and zero in the text',
+    false,
+    withRanges('1988-5', [2, 'mg/L'], { high: { value: 5 }, text: '0-5' }),
+  ],
+  [
+    'bounds that the text repeats',
+    false,
+    withRanges('2823-3', [4.2, 'mmol/L'], between(3.5, 5.1, { text: '3.5 - 5.1 mmol/L' })),
+  ],
+  [
+    'bounds that the text names',
+    false,
+    withRanges('2823-3', [4.2, 'mmol/L'], between(3.5, 5.1, { text: 'Normal range' })),
+  ],
+  [
+    'a second range that cannot be read',
+    true,
+    withRanges('718-7', [125, 'g/L'], { text: '120-150' }, { text: 'Men: 130-170' }),
+  ],
+  ['a value on an excluded limit', true, hba1c('<5.7')],
+  ['the same in words', true, hba1c('below 5.7')],
+  ['the same with a bound', true, withRanges('4548-4', [5.7, '%'], { high: { value: 5.7 }, text: '<5.7' })],
+  ['a value below that limit', false, hba1c('<5.7', '<')],
+  ['a value on an included limit', false, hba1c('< OR = 5.7')],
+  ['a value on a limit that words include', false, hba1c('up to 5.7')],
   ['a range from zero, where a low is urgent', true, potassium(3, range('0-5.1'))],
   ['a range from zero, where it is not', false, result('1988-5', [2, 'mg/L'], range('0-5'))],
   [
