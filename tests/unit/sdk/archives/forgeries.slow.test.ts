@@ -141,7 +141,7 @@ it('a fill skips a record whose body is lost, but fails if the node only refuses
   const refusing = network.clientOver(
     lead.keys,
     async (url, init) =>
-      `${fetchUrl(url)} ${init?.body}`.includes(body)
+      [fetchUrl(url), init?.body].some((text) => typeof text === 'string' && text.includes(body))
         ? new Response('', { status: 400 })
         : await network.fetchOf(1)(url, init),
     1,

@@ -192,13 +192,13 @@ it('notifies each subscriber only of what it may read', async () => {
   router.startNotifying({ owner: AccessScopes.whole, remaining: (granted) => granted });
   const flags = 'system/Subscription.cr system/Flag.rs';
   const subscribers = [
-    ['/team', { principal: { teams: [toHex(theatre)] } }],
-    ['/patient', {}, ann.reference],
-    ['/read', { scopes: `${flags} system/Observation.r` }],
-    ['/search', { scopes: `${flags} system/Observation.s` }],
-    ['/whole', {}],
+    { path: '/team', principal: { teams: [toHex(theatre)] } },
+    { path: '/patient', patient: ann.reference },
+    { path: '/read', scopes: `${flags} system/Observation.r` },
+    { path: '/search', scopes: `${flags} system/Observation.s` },
+    { path: '/whole' },
   ];
-  for (const [path, init, patient] of subscribers) {
+  for (const { path, patient, ...init } of subscribers) {
     const channel = { type: 'rest-hook', endpoint: `http://127.0.0.1:${receiver.address().port}${path}` };
     const body = { criteria: 'urn:phr-mesh:topic:record-changed', channel };
     await createFhirClient(router, patient).call('POST', 'Subscription', { ...init, body });
