@@ -195,9 +195,13 @@ const METRICS: readonly MetricDefinition[] = [
   ],
   [
     'phr_stand_in_ready',
-    '0 while the member in standIn cannot stand in for any of the staff',
+    '0 while the member in standIn has a fault, or has no passphrase although the settings allow them',
     ({ standIn }) =>
-      standIn && flag(standIn.fault === undefined && (standIn.ready > 0 || standIn.staff === 0)),
+      standIn &&
+      flag(
+        standIn.fault === undefined &&
+          (standIn.ready > 0 || standIn.staff === 0 || standIn.refusesPassphrases === true),
+      ),
   ],
   [
     'phr_certificate_start_seconds',

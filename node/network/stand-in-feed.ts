@@ -72,6 +72,7 @@ export class StandInFeed {
   #fault: StandInFault | undefined = 'starting';
   #pages: StandInReply['pages'];
   #counts = { staff: 0, ready: 0, unrenewed: 0 };
+  #refusesPassphrases = false;
   #rounds = Promise.resolve();
   #queued: Promise<void> | undefined;
   #timer: { readonly ms: number; readonly cancel: () => void } | undefined;
@@ -128,6 +129,7 @@ export class StandInFeed {
         ...(fault && { fault }),
         staff,
         ready: fault ? 0 : ready,
+        ...(this.#refusesPassphrases && { refusesPassphrases: true }),
       },
     };
   }
@@ -179,6 +181,7 @@ export class StandInFeed {
     if (prepared === undefined) return 'starting';
     const { list, ...counts } = prepared;
     this.#counts = counts;
+    this.#refusesPassphrases = list.networks?.length === 0;
     const bytes = encode(list);
     const digest = sha256(bytes);
     const hasList = (reply: StandInReply): boolean =>

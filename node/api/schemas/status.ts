@@ -65,7 +65,8 @@ export const basicStatusSchema = z.object({
 
 /**
  * The member at which staff sign in while this node is away, and the origin of its pages. `fault` is the reason why it is
- * not ready. Of the `staff`, `ready` people could use their passphrase there.
+ * not ready. Of the `staff`, `ready` people could use their passphrase there. `refusesPassphrases` means that this node's
+ * settings allow none there.
  */
 export const standInSchema = z.object({
   name: z.string(),
@@ -73,6 +74,7 @@ export const standInSchema = z.object({
   fault: z.optional(z.string()),
   staff: integer,
   ready: integer,
+  refusesPassphrases: z.optional(z.boolean()),
 });
 
 /** The answer of `GET /status/details`. New fields of the status go here. */

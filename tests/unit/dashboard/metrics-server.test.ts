@@ -151,6 +151,15 @@ describe('metrics', () => {
     expect(lines.filter((line) => line.startsWith('phr_records'))).toEqual([]);
   });
 
+  it.each([
+    ['has no passphrase', {}, 0],
+    ['may take no passphrase', { refusesPassphrases: true }, 1],
+    ['may take no passphrase, and is silent', { refusesPassphrases: true, fault: 'silent' }, 0],
+  ])('says whether a stand-in that %s is ready', async (_, fields, ready) => {
+    services.current = services.statusWith(4, { standIn: { name: 'east', staff: 2, ready: 0, ...fields } });
+    expect(await linesAt('/metrics')).toContain(`phr_stand_in_ready ${ready}`);
+  });
+
   it('counts responses by route and refusals by code', async () => {
     monitor.answered({ route: 'GET /head', durationMs: 7 });
     monitor.answered({ route: '', code: 'not-found', durationMs: 1 });

@@ -59,6 +59,11 @@ beforeEach(() => {
 });
 
 describe('a stand-in', () => {
+  it('is reported to refuse passphrases if its home allows them from no network', async () => {
+    startNorth('east', { networks: [] });
+    expect(await standInOfNorth()).toMatchObject({ refusesPassphrases: true });
+  });
+
   it('finds a wrap only while its home is away, also after a restart', async () => {
     expect(await standInOfNorth()).toEqual({ name: 'east', url: PAGES.url, staff: 3, ready: 1 });
     expect(east.standIn.find(LOOKUP)).toBeUndefined();
