@@ -207,7 +207,7 @@ it('notifies each subscriber only of what it may read', async () => {
   // The round that brings the second flag began after the result was written, and has ended when it brings the third.
   for (const id of ['first', 'second', 'third']) {
     await put({ resourceType: 'Flag', id, status: 'active', code: { text: id }, subject: to(ann.reference) });
-    await until(() => subscribers.forEach(([path]) => expect(heard.get(path)).toContain(`Flag/${id}`)));
+    await until(() => subscribers.forEach(({ path }) => expect(heard.get(path)).toContain(`Flag/${id}`)));
   }
   expect([...heard].flatMap(([path, all]) => (all.includes('Observation/late') ? path : []))).toEqual([
     '/whole',
