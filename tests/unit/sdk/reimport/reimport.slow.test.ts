@@ -99,7 +99,8 @@ it('counts no stored letter as rejected', async () => {
 describe.each(RELEASES)('importing again what %s imported', (release) => {
   let clinic: Clinic | undefined;
   const column = RELEASES.indexOf(release);
-  const fixtures = FIXTURES.filter((_, row) => diagonal(RELEASES, row).includes(release));
+  // CI gives each release a different tenth of the fixtures.
+  const fixtures = FIXTURES.filter((_, row) => IS_LONG || row % 10 === column);
 
   it.each(fixtures)('looks for every record of the fixture $name', async (input) => {
     const { network, maria } = (clinic ??= await openClinic());
@@ -129,9 +130,9 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
     expect(await importInto(doctor, sent(92, 13))).toMatchObject({ stored: 3 });
   });
 
-  // CI tries each conversion after the oldest release, and after the last one that got it wrong.
+  // CI tries each conversion after the last release that got it wrong.
   const isTried = ({ changedAfter }: Conversion): boolean =>
-    IS_LONG || column === 0 || changedAfter === release;
+    IS_LONG || release === (changedAfter ?? RELEASES[0]);
 
   const inputsOf = (act: string) =>
     CONVERSIONS.filter(
