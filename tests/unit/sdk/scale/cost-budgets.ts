@@ -327,6 +327,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     team.proposeTeam team.approveAct team.barTeam team.blockCard desk.enrol desk.issueCard desk.blockCard
     desk.barTeam desk.setEmergency desk.admitArrival desk.wakeDormantTeam desk.endEmergency
     desk.setChartName desk.closeRecord desk.disconnectDevices desk.requestClaim desk.consent desk.claimKeys`,
+  'opens a bounded number of one test’s newest results': 'record.getLastRange',
   'opens one entry, and the device records of its day': 'entry.getReadingCopies',
   'plans a share as patient.share does, and writes nothing': 'share.previewShare share.listLeftOut',
   'repairs the chart and gives a grant, as patient.share does': 'share.shareLateEntries share.lengthenShare',
