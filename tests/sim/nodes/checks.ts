@@ -1,6 +1,7 @@
 /** The checks at the end of a schedule, once every fault is over. Each returns its first failure. */
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { HOUR_MS } from '#base';
 import { EXIT } from '#cli';
 import { connect, TRUST_NODE, type PhrClient } from '#client/sdk';
 import { CryptoError, toHex } from '#crypto';
@@ -16,6 +17,7 @@ import type { Passkey, SavedRecord } from './history.ts';
 import { backend, type Member } from './member.ts';
 import type { Failure, Property } from './outcome.ts';
 import { bypassingDisks } from './platform/disk.ts';
+import { wallClockMs } from './platform/event-loop.ts';
 import type { Person } from './person.ts';
 import { describeError } from './trace.ts';
 import { CATEGORY } from './workload.ts';
@@ -77,6 +79,8 @@ function isExpected(cluster: Cluster, member: Member, { part, state, text }: Pro
   // "Records that are on the ledger but in no surviving disk or backup are counted under LOST."
   const mayLackRecords = hadDisaster && history.records.some(({ state }) => state === 'excused');
   if (part === 'copies') return mayLackRecords;
+  // "A job that ran while the clock was wrong counts as late until it runs again, within an hour."
+  if (part === 'backup' && text.includes('daily backup') && hasMisdatedBackup(member)) return true;
   if (state === 'failed') return false;
   // Warnings that outlast their cause, or that describe a pilot or the simulated machine.
   if (part === 'damage') return member.wasDamaged;
@@ -85,6 +89,11 @@ function isExpected(cluster: Cluster, member: Member, { part, state, text }: Pro
   if (part === 'network') return cluster.spare === 0;
   if (part === 'backup') return text.includes('own disk') || (hadDisaster && text.includes('lacks records'));
   return part === 'line' || part === 'pilot';
+}
+
+function hasMisdatedBackup(member: Member): boolean {
+  const atMs = member.status()?.backup?.jobs?.find(({ name }) => name === 'daily')?.atMs;
+  return member.mayBlameClock && typeof atMs === 'number' && Math.abs(wallClockMs() - atMs) > HOUR_MS;
 }
 
 const checkSavingEverywhere: Check = async (scene) => {
