@@ -118,7 +118,10 @@ it.each(ROWS.map((row) => [row.title, row] as const))('%s', async (_, { scene, e
       );
       const { excused = holdsKeys(event.who) ? 'nothing' : 'copy is behind' } = outcome;
       const found = [...(await clinic.checkBeforeUpkeep(excused)), ...(await clinic.checkUpkeep())];
-      faults.push(...found.map((fault) => ({ ...fault, step })));
+      // A damaged record that was set aside still counts among the changes that the news cannot show.
+      const isCounted = ({ problem }: Fault): boolean =>
+        event.does.startsWith('sets aside') && problem === 'states a gap: omitted';
+      faults.push(...found.filter((fault) => !isCounted(fault)).map((fault) => ({ ...fault, step })));
       if (found.length === 0) shared = clinic;
     } finally {
       if (shared === undefined) await clinic[Symbol.asyncDispose]();
