@@ -7,7 +7,7 @@ const entry = {
   id: 'a1',
   category: 'allergy',
   author: { kind: 'doctor', name: 'Bob Adeyemi' },
-  timeMs: Date.UTC(2026, 2, 14, 12),
+  timeMs: new Date(2026, 2, 14, 12).getTime(),
   replaced: { id: 'a0', title: 'Penicillin' },
 };
 
