@@ -9,7 +9,7 @@ import { committedTransactions } from '../support/generations.ts';
 import { linesOf, note, PART } from './scene.ts';
 
 const NOTICE = (section) => new RegExp(`^${section}: .*documents that are not shared with you`, 'm');
-const ANAPHYLAXIS = note('Anaphylaxis after penicillin');
+const anaphylaxis = () => note('Anaphylaxis after penicillin');
 const composition = (title, text) => ({
   resourceType: 'Composition',
   status: 'final',
@@ -63,7 +63,7 @@ it.each([
   ],
   [
     'a corrected note',
-    async ({ erik }) => erik.update(await erik.create(note('Eats well')), ANAPHYLAXIS),
+    async ({ erik }) => erik.update(await erik.create(note('Eats well')), anaphylaxis()),
     'allergies',
   ],
 ])('warns another colleague of %s at once', async (_, write, section) => {
@@ -80,7 +80,7 @@ it('anchors a note with its notice, returns the note alone, and shows a research
   const study = await scene.share('rosa', { purpose: 'HRESCH' });
   const audit = await scene.share('gp', { purpose: 'HRESCH' });
   const { length } = scene.writes();
-  const written = await erik.create(ANAPHYLAXIS);
+  const written = await erik.create(anaphylaxis());
   expect(
     scene
       .writes()
@@ -117,7 +117,7 @@ it.each(
   const { world, erik, bob, patient } = scene;
   await (await world.as('pat')).emergencies.allow(patient);
   await bob.create(note('Allergy to latex?'));
-  await erik.create(ANAPHYLAXIS);
+  await erik.create(anaphylaxis());
   await erik.create(composition('Code status', 'DNR'));
   expect(await scene.repair(first)).toBeGreaterThan(0);
   expect(await overview(bob)).toMatch(/^directives: .*DNR/m);
