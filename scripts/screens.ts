@@ -205,7 +205,7 @@ const browser = await chromium.launch({
 try {
   if (scratch !== undefined) {
     await ensureBuilt();
-    const plan = planDevnet({ seed: 'screens', nodes: 4, basePort: await findFreeBasePort(4, 19_000) });
+    const plan = planDevnet({ seed: 'screens', nodes: 4, basePort: await findFreeBasePort(4, 20_000) });
     await startDevnet(dataDir, plan, { fresh: true, io, hasHospital: true });
     const signingIn = [
       ...SCREENSHOTS.flatMap(({ who }) => who ?? []),

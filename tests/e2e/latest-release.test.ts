@@ -5,15 +5,15 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { expectPatientCanWrite, expectProgramOutput, ReleasedNetwork } from './support/released-network.ts';
 
-describe('the network stored by release 0.8.0', () => {
+describe('the network stored by release 0.9.0', () => {
   let network: ReleasedNetwork;
   beforeAll(async () => {
-    network = new ReleasedNetwork('0.8.0');
+    network = new ReleasedNetwork('0.9.0');
     await network.start();
   });
   afterAll(() => network.stop());
 
-  it('the 0.8.0 CLI prints the same output against current nodes as it did originally', async () => {
+  it('the 0.9.0 CLI prints the same output against current nodes as it did originally', async () => {
     await expectProgramOutput(network);
   });
 

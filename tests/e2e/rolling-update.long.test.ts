@@ -112,6 +112,7 @@ describe.each([
   { release: '0.6.0', rules: 6 },
   { release: '0.7.0', rules: 6 },
   { release: '0.8.0', rules: 7 },
+  { release: '0.9.0', rules: 7 },
 ] as const)('a network of release $release', ({ release, rules }) => {
   const network = new ReleasedNetwork(release);
   const oldPhr = unpackReleasedPhr(release, join(network.scratch, 'installed'));

@@ -121,7 +121,7 @@ export class ReleasedNetwork {
 /**
  * A stored network cannot move to other ports, because its genesis contains the nodes' addresses. Test files that start
  * the same network therefore take turns. The lock is the spare port that `findFreeBasePort` reserves until its process
- * ends, so no other test may search for ports between 12,000 and 19,000.
+ * ends, so no other test may search for ports between 12,000 and 20,000.
  */
 async function lockPorts(basePort: number): Promise<Server> {
   const port = basePort + PORTS_PER_NODE - 1;

@@ -2,12 +2,12 @@ import { describe, expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { CATEGORIES } from '#client/clinical';
 import { formatImportReport, reportJson } from '../../../../cli/commands/import/report.ts';
-import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
+import { INSTALLED_RELEASES, PACKED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
 import { diagonal, IS_LONG } from '../../../tier.ts';
 import { openClinic, type Clinic } from '../support/clinic.ts';
 import { CONVERSIONS, FIXTURES, resultMessage, type Conversion, type ReimportCase } from './corpus.ts';
 
-const RELEASES = INSTALLED_RELEASES.slice(INSTALLED_RELEASES.indexOf('0.6.0'));
+const RELEASES = PACKED_RELEASES.slice(PACKED_RELEASES.indexOf('0.6.0'));
 
 const ACTS = {
   erased: ({ patient }, { id }) => patient.erase(id),
@@ -99,8 +99,8 @@ it('counts no stored letter as rejected', async () => {
 describe.each(RELEASES)('importing again what %s imported', (release) => {
   let clinic: Clinic | undefined;
   const column = RELEASES.indexOf(release);
-  // CI gives each release a different tenth of the fixtures.
-  const fixtures = FIXTURES.filter((_, row) => IS_LONG || row % 10 === column);
+  // CI gives each of the last three releases a different tenth of the fixtures.
+  const fixtures = FIXTURES.filter((_, row) => IS_LONG || row % 10 === INSTALLED_RELEASES.indexOf(release));
 
   it.each(fixtures)('looks for every record of the fixture $name', async (input) => {
     const { network, maria } = (clinic ??= await openClinic());

@@ -53,7 +53,7 @@ const alsoSentOn = async (client, chart: object, id: Uint8Array) =>
   (await recordCalls['record.recordView'](benchWorkerContext(client), { ...chart, record: toHex(id) }))
     .alsoSent;
 
-it.each(INSTALLED_RELEASES.filter((release) => IS_LONG || release !== '0.7.0'))(
+it.each(INSTALLED_RELEASES.filter((release) => IS_LONG || release !== '0.8.0'))(
   'stores nothing again of what %s imported, even after a confirmation or an erasure',
   async (release) => {
     using scene = await openScene();
