@@ -10,6 +10,7 @@ import {
   KEYWORDS_MAX,
   keywordsOf,
   MORE_WORDS_KEYWORD,
+  originOf,
   parseResource,
   withDocumentWords,
   withOrigin,
@@ -37,14 +38,21 @@ export interface ResourceRecordInit extends Pick<UploadRecord, 'labels'> {
 }
 
 /**
- * Prepares a FHIR resource for `records.upload`. It derives the category, the month and the search keywords, so
- * every program files and finds a resource the same way.
+ * Prepares a FHIR resource for `records.upload`. It derives the category, the month and the search keywords from
+ * the bytes that will be stored, so every program files and finds a resource the same way.
  *
  * @example
  * const records = resources.map((resource) => resourceRecord(resource));
  * await client.records.uploadOnce({ patient, records });
  */
 export function resourceRecord(resource: unknown, init: ResourceRecordInit = {}): UploadRecord {
+  const bytes = init.bytes ?? utf8(JSON.stringify(resource));
+  // The caller's object may hold what no reader will see: a `Date`, or a decimal such as 5.0 as raw JSON.
+  const stored = tryParseResource({ resource: bytes, origin: originOf(resource) });
+  return recordOf(stored ?? resource, bytes, init);
+}
+
+function recordOf(resource: unknown, bytes: Uint8Array, init: ResourceRecordInit): UploadRecord {
   const {
     category = categoryOf(resource),
     month = filingMonthOf(resource, { nowMs: Date.now() }),
@@ -70,7 +78,6 @@ export function resourceRecord(resource: unknown, init: ResourceRecordInit = {})
     keywordsMax,
     init.isImported,
   );
-  const bytes = init.bytes ?? utf8(JSON.stringify(resource));
   return {
     resource: bytes,
     category,

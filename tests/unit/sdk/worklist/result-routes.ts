@@ -1,0 +1,110 @@
+/** Sends a result by each route, and says where it ends up on a doctor's worklist. */
+import { toHex } from '#crypto';
+import { CATEGORIES, parseResource, type Resource } from '#client/clinical';
+import { blobSource, resourceRecord } from '#client/sdk';
+import type { World } from '../../../sim/lifetimes/world.ts';
+import { hl7Time, openHospital } from '../support/hospital.ts';
+import { blankDevice } from './support.ts';
+
+export const ROUTES = ['HL7', 'FHIR', 'pull', 'file', 'createResource', 'upload'] as const;
+export type Route = (typeof ROUTES)[number];
+export type Outcome = 'urgent' | 'review' | 'none';
+
+/** One fact, as a FHIR resource and as the segments of an HL7 message. */
+export interface Fact {
+  fhir(date: string): object;
+  hl7?(date: string): string[];
+}
+
+/** A number with the digits that a laboratory wrote. */
+const exact = (digits: string): unknown =>
+  (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(digits);
+
+const isNumber = (text: string): boolean => /^\d+(\.\d+)?$/.test(text);
+
+/** @param range two bounds, or a text */
+export function result(
+  [code, name]: readonly [string, string],
+  value: string,
+  unit: string,
+  range: string | readonly [string, string],
+  flag = '',
+): Fact {
+  const bound = (digits: string) => ({ value: exact(digits), unit });
+  const written = typeof range === 'string' ? range : range.join('-');
+  return {
+    fhir: (date) => ({
+      resourceType: 'Observation',
+      status: 'final',
+      category: [{ coding: [{ code: 'laboratory' }] }],
+      code: { coding: [{ system: 'http://loinc.org', code, display: name }] },
+      effectiveDateTime: date,
+      ...(isNumber(value) ? { valueQuantity: bound(value) } : { valueString: value }),
+      ...(flag && { interpretation: [{ coding: [{ code: flag }] }] }),
+      ...(written && {
+        referenceRange: [
+          typeof range === 'string' ? { text: range } : { low: bound(range[0]), high: bound(range[1]) },
+        ],
+      }),
+    }),
+    hl7: (date) => [
+      `OBR|||A${hl7Time(date)}|P^Panel|||${hl7Time(date)}`,
+      `OBX|1|${isNumber(value) ? 'NM' : 'ST'}|${code}^${name}^LN||${value}|${unit}|${written}|${flag}|||F`,
+    ],
+  };
+}
+
+export async function openRoutes(world: World) {
+  const profile = { given: 'pat', family: 'Example', birthDate: '1961-04-12' };
+  const team = await world.team('practice');
+  const { patient } = await (await world.as('desk')).cards.enrol({ profile, team, emergency: true });
+  world.people.set('pat', { id: patient, home: 0 });
+  const gp = await world.as('gp');
+  const hospital = await openHospital(gp, patient);
+  const startMs = Math.floor(world.now / 1000) * 1000;
+  /** A fact is recognised by its time. */
+  const names = new Map<number, string>();
+
+  const send = async (route: Route, facts: Readonly<Record<string, Fact>>): Promise<void> => {
+    const dated = Object.entries(facts).map(([name, fact]) => {
+      const timeMs = startMs - (names.size + 1) * 60_000;
+      names.set(timeMs, name);
+      const date = new Date(timeMs).toISOString();
+      const resource = {
+        ...fact.fhir(date),
+        id: `r${names.size}`,
+        subject: hospital.subject,
+      } as unknown as Resource;
+      return { date, fact, resource };
+    });
+    const resources = dated.map(({ resource }) => resource);
+    if (route === 'HL7')
+      for (const { date, fact } of dated) await hospital.send('ORU^R01', date, ...fact.hl7!(date));
+    if (route === 'FHIR') for (const resource of resources) await hospital.create(resource);
+    if (route === 'pull') await hospital.pull(resources);
+    if (route === 'createResource') for (const one of resources) await gp.createResource(one, { patient });
+    if (route === 'upload')
+      await gp.records.upload({ patient, records: resources.map((one) => resourceRecord(one)) });
+    if (route === 'file') {
+      const text = resources.map((one) => JSON.stringify(one)).join('\n');
+      await gp.chart({ patient }).import(blobSource(new File([text], 'results.ndjson')));
+    }
+  };
+
+  /** The outcome of each fact that was sent, on a colleague's new device. */
+  const outcomes = async (): Promise<Record<string, Outcome>> => {
+    const partner = await blankDevice(world, 'partner');
+    const { items } = await partner.worklist.list();
+    const kinds = new Map(items.flatMap(({ kind, records = [] }) => records.map((id) => [toHex(id), kind])));
+    const { hits } = await partner.records.search({ patient, categories: CATEGORIES, keywords: '*' });
+    const found = Object.fromEntries([...names.values()].map((name): [string, Outcome] => [name, 'none']));
+    const listed = hits.filter(({ recordId }) => kinds.has(toHex(recordId)));
+    for await (const { hit, resource } of partner.records.openEach(listed)) {
+      const name = names.get(Date.parse(String(parseResource(resource)['effectiveDateTime']))) ?? 'unknown';
+      if (found[name] !== 'urgent')
+        found[name] = kinds.get(toHex(hit.recordId)) === 'results' ? 'review' : 'urgent';
+    }
+    return found;
+  };
+  return { hospital, send, outcomes, [Symbol.asyncDispose]: () => hospital[Symbol.asyncDispose]() };
+}
