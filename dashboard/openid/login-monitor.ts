@@ -183,10 +183,10 @@ export class LoginMonitor {
   }
 
   /** Redeems the login's token. It acts on an acceptance, and leaves a failure to the caller. */
-  async #ask(id: string, login: Login): Promise<OpenIdError | undefined> {
+  async #ask(id: string, login: Login, isFresh?: boolean): Promise<OpenIdError | undefined> {
     const session = this.#sessionOf(id, login);
     const { refreshToken } = session;
-    const failure = await failureOf(session.recheck());
+    const failure = await failureOf(session.recheck(isFresh));
     if (failure === undefined) this.#init.health.accepted();
     if (this.#logins.get(id) !== login) return failure;
     if (session.refreshToken !== refreshToken) this.#save(id, login);

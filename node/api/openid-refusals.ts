@@ -9,8 +9,8 @@ import { OpenIdError } from './openid.ts';
 export const COLLEAGUES_MAX = 8;
 export const EVERYBODY_REFUSED = new OpenIdError('unreachable', 'everybody_refused');
 
-/** Asks the provider about one user. Undefined means that it accepts her. */
-export type Recheck = () => Promise<OpenIdError | undefined>;
+/** Asks the provider about one user. Undefined means that it accepts her. For `isFresh`, see `ProviderSession.recheck`. */
+export type Recheck = (isFresh?: boolean) => Promise<OpenIdError | undefined>;
 
 /**
  * Compares a refusal with the provider's answers about other users.
@@ -26,7 +26,8 @@ export async function corroborate(
 ): Promise<OpenIdError | undefined> {
   // Ask about one colleague first, which usually settles it. The rest go together, because each may time out.
   for (const batch of [colleagues.slice(0, 1), colleagues.slice(1, COLLEAGUES_MAX)]) {
-    const failures = await Promise.all(batch.map((recheck) => recheck()));
+    // An acceptance from before the refusal does not show that the provider still works.
+    const failures = await Promise.all(batch.map((recheck) => recheck(true)));
     const accepted = batch.find((_, index) => failures[index] === undefined);
     if (accepted !== undefined) return await recheckBetween(refusal, user, accepted);
     if (failures.some(isThrottling)) return refusal;

@@ -3,7 +3,7 @@
  * It is not exported from `index.ts`, so that the pages and the SDK do not load `openid-client`.
  */
 import * as oidc from 'openid-client';
-import { CodedError } from '#base';
+import { CodedError, sleep } from '#base';
 import { sha256, toHex, utf8 } from '#crypto';
 
 const PROVIDER_TIMEOUT_SECONDS = 10;
@@ -287,19 +287,36 @@ export class ProviderSession {
   /**
    * Asks whether the user is still enabled, and updates the claims. It uses the refresh grant, because a provider may
    * honour an access token until it expires. Concurrent calls share one request: a refresh token may be single-use.
+   *
+   * @param isFresh waits out Microsoft's pause, instead of repeating an acceptance from before this call
    */
-  recheck(): Promise<void> {
+  async recheck(isFresh = false): Promise<void> {
+    if (isFresh) await this.#outwaitPause();
     this.#rechecking ??= this.#refresh().finally(() => {
       this.#rechecking = undefined;
     });
-    return this.#rechecking;
+    await this.#rechecking;
+  }
+
+  async #outwaitPause(): Promise<void> {
+    const confirmedMs = this.#confirmedMs;
+    const pauseMs = this.#pauseMs(await this.#discover());
+    if (pauseMs === 0) return;
+    await sleep(pauseMs);
+    // An acceptance that came meanwhile is fresh enough.
+    if (this.#confirmedMs === confirmedMs) this.#confirmedMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** How much longer the last acceptance is repeated without asking the provider. */
+  #pauseMs(configuration: oidc.Configuration): number {
+    const leftMs = MICROSOFT_RECHECK_MS_MIN - Math.abs(Date.now() - this.#confirmedMs);
+    return leftMs > 0 && isMicrosoft(configuration.serverMetadata()) ? leftMs : 0;
   }
 
   async #refresh(): Promise<void> {
     if (this.refreshToken === undefined) throw new OpenIdError('refused', 'no_refresh_token');
     const configuration = await this.#discover();
-    const isTooSoon = Math.abs(Date.now() - this.#confirmedMs) < MICROSOFT_RECHECK_MS_MIN;
-    if (isTooSoon && isMicrosoft(configuration.serverMetadata())) return;
+    if (this.#pauseMs(configuration) > 0) return;
     const tokens = await oidc
       .refreshTokenGrant(configuration, this.refreshToken)
       .catch(async (error: unknown) => {

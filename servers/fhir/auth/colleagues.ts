@@ -39,8 +39,8 @@ export class Colleagues {
     return failure;
   }
 
-  async #ask(session: ProviderSession): Promise<OpenIdError | undefined> {
-    const failure = await failureOf(session.recheck());
+  async #ask(session: ProviderSession, isFresh?: boolean): Promise<OpenIdError | undefined> {
+    const failure = await failureOf(session.recheck(isFresh));
     if (failure === undefined) this.accepted(session);
     return failure;
   }

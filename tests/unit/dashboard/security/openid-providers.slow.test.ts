@@ -8,8 +8,12 @@ import { text } from 'node:stream/consumers';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { Provider } from 'oidc-provider';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { RelyingParty } from '#node/api/openid.ts';
+import { failureOf, RelyingParty } from '#node/api/openid.ts';
+import { LoginMonitor } from '../../../../dashboard/openid/login-monitor.ts';
+import { ProviderHealth } from '../../../../dashboard/openid/provider-health.ts';
 import { hasTooManyGroups } from '../../../../servers/fhir/auth/access-rules.ts';
+import { Colleagues } from '../../../../servers/fhir/auth/colleagues.ts';
+import { ManualClock, recordingLogger } from '../harness.ts';
 import { CookieJar, locationOf } from '../../../support/openid.ts';
 
 const CALLBACK = 'http://127.0.0.1/callback';
@@ -103,6 +107,7 @@ async function imitate(metadata = {}, settings = {}) {
     claims: {},
     refreshes: 0,
     refusal: undefined,
+    hasIdToken: true,
     asked: undefined,
   };
   const endpoints = Object.fromEntries(
@@ -118,9 +123,11 @@ async function imitate(metadata = {}, settings = {}) {
       id_token_signing_alg_values_supported: ['ES256'],
     };
     if (request.url !== '/token') return [200, { ...discovery, ...endpoints, ...metadata }];
-    const isRefresh = (await text(request)).includes('grant_type=refresh_token');
-    state.refreshes += Number(isRefresh);
+    const body = await text(request);
+    state.refreshes += Number(body.includes('grant_type=refresh_token'));
+    if (body.includes('refresh_token=disabled')) return [400, { error: 'invalid_grant' }];
     if (state.refusal) return [400, state.refusal];
+    if (!state.hasIdToken) return [200, { access_token: 'a', token_type: 'Bearer' }];
     const claims = {
       ...state.claims,
       auth_time: Math.floor(Date.now() / 1000),
@@ -213,6 +220,50 @@ describe('Entra ID', () => {
     await expect(second.recheck()).rejects.toMatchObject({ code: 'unreachable' });
     state.refusal = { error: 'invalid_grant', error_description: 'AADSTS50057: the account is disabled' };
     await expect(second.recheck()).rejects.toMatchObject({ code: 'refused' });
+  });
+
+  /** Each of these checks its last user, after it has accepted the others. */
+  const CHECKERS = {
+    async 'the node'(sessions) {
+      const [clock, logger] = [new ManualClock(), recordingLogger()];
+      const monitor = new LoginMonitor({
+        health: new ProviderHealth({ party: {}, clock, logger }),
+        store: { list: () => [], put: () => undefined },
+        sessions: { endUnless: () => undefined },
+        clock,
+        logger,
+      });
+      for (const [i, session] of sessions.entries()) monitor.signedIn(String(i), session);
+      for (const id of ['0', '1']) await monitor.check(id);
+      return () => monitor.check('2');
+    },
+    async 'the FHIR server'(sessions) {
+      const colleagues = new Colleagues();
+      for (const session of sessions.slice(0, 2)) await colleagues.recheck(session);
+      return async () => (await failureOf(colleagues.recheck(sessions[2])))?.code;
+    },
+  };
+
+  describe.each(Object.entries(CHECKERS))('while %s must not ask about her colleagues', (_, start) => {
+    it.each([
+      ['an outage that has just begun locks nobody out', 'unreachable'],
+      ['a leaver is locked out', 'refused'],
+    ])('%s', async (_name, verdict) => {
+      vi.useFakeTimers({ toFake: ['Date'] });
+      onTestFinished(() => void vi.useRealTimers());
+      const { state, signIn } = await imitate(ENTRA_ID);
+      const sessions = [];
+      for (const subject of ['a', 'b', 'c']) {
+        state.subject = subject;
+        sessions.push(await signIn());
+      }
+      state.hasIdToken = false;
+      const check = await start(sessions);
+      if (verdict === 'refused') sessions[2].refreshToken = 'disabled';
+      else state.refusal = { error: 'invalid_grant' };
+      vi.setSystemTime(Date.now() + 29_950);
+      expect([await check(), state.refreshes]).toEqual([verdict, 5]);
+    });
   });
 
   it('the node detects that Entra ID omitted the groups of a user who has too many', () => {
