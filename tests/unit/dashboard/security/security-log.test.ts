@@ -151,6 +151,24 @@ describe('the pseudonyms of a log', () => {
     expect(pseudonymsOf('another key', ['maria'])).not.toContain(one);
   });
 
+  it.each([true, false])(
+    'a line with a doctor’s address does not reveal that of a patient who shares it (sign-ins are named: %s)',
+    (isNamed) => {
+      const logger = recordingLogger();
+      const [doctor, patient] = [idOf('doctor'), idOf('patient')];
+      const log = new SecurityLog(logger, new ManualClock(), idOf('key'), (id) => isNamed && id === doctor);
+      const from = (account: Uint8Array) => ({ request: 1, address: '192.0.2.7', ip: '192.0.2.7', account });
+      for (const name of ['second-factor-waived', 'signed-in', 'unlock-missed', 'openid-signed-in'])
+        log.note({ name }, from(doctor));
+      log.refused({ route: 'POST /state', status: 403, code: 'forbidden' }, from(doctor));
+      log.note({ name: 'signed-in' }, from(patient));
+      const lines = logger.lines.map(({ facts }) => facts);
+      const located = new Set(lines.flatMap(({ ip, account }) => (ip && account ? [account] : [])));
+      expect(lines.filter((line) => line['from'] && located.has(line['account']))).toEqual([]);
+      expect([lines[0]['ip'], lines.at(-1)['from']]).toEqual(['192.0.2.7', expect.any(String)]);
+    },
+  );
+
   it('each log entry stays on one line of JSON, whatever its values contain', () => {
     const written: string[] = [];
     const logger = createLogger(
