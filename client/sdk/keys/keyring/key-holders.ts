@@ -2,6 +2,7 @@
 import { equalBytes } from '#crypto';
 import {
   hasBoxSince,
+  inChargeOf,
   peopleWith,
   readCustodians,
   readFormerKeys,
@@ -38,6 +39,16 @@ export function readKeyHolders(
     standing(get, patient, id, block).grounds.some((one) => one === 'home-doctor' || one === 'team-doctor');
   return uniqueIds([...entitled, ...returning]).filter(
     (id) => !equalBytes(id, recipient) && (canOpen(id) || isByTeam(id)),
+  );
+}
+
+/** Whether a doctor or guardian could give a patient her keys back, but for a suspension. */
+export function hasSuspendedHolder(get: Get, patient: Uint8Array, timeMs: number): boolean {
+  return inChargeOf(get, patient, timeMs).some(
+    (id) =>
+      !equalBytes(id, patient) &&
+      readPerson(get, id)?.status === 'suspended' &&
+      hasPresentBox(get, patient, id),
   );
 }
 

@@ -25,7 +25,7 @@ import {
   type KeyChange,
   hasUsableDeposit,
 } from './key-change-state.ts';
-import { readKeyHolders } from '../../keys/keyring/key-holders.ts';
+import { hasSuspendedHolder, readKeyHolders } from '../../keys/keyring/key-holders.ts';
 
 /**
  * Something that is left to do after a change of keys. `helpers` are the people who can do it.
@@ -49,6 +49,8 @@ export type KeyChangeTask = { readonly helpers: readonly Uint8Array[] } & (
       readonly canUseCard: boolean;
       /** True if nobody has the keys and no team cares for the patient, so `recoveries.startAnew` works. */
       readonly canStartAnew: boolean;
+      /** @internal */
+      readonly hasSuspendedHolder: boolean;
     }
   | { readonly kind: 'record' | 'newer-records'; readonly patient: Uint8Array }
   | { readonly kind: 'team' | 'team-key'; readonly team: Uint8Array }
@@ -113,13 +115,14 @@ type TaskFinder = (client: PhrClient, change: KeyChange, options: CallOptions) =
 
 const ownRecordTasks: TaskFinder = async (client, change, options) => {
   const { id } = client.keys;
-  const { hasDeposit, isUsable, canUseCard, hasTeam } = await followState(
+  const { hasDeposit, isUsable, canUseCard, hasTeam, isHeld } = await followState(
     client,
     (get, { timeMs }) => ({
       // An outdated deposit counts here, because it may still open the older records.
       hasDeposit: readRecoverySharing(get, id)?.endedHeight === null,
       isUsable: hasUsableDeposit(get, id),
       canUseCard: isClaimedByCard(get, id),
+      isHeld: change.isOwnRecordLocked && hasSuspendedHolder(get, id, timeMs),
       hasTeam: runningPeriods(readCare(get, id), timeMs).some(({ scope }) => scope === 'full'),
     }),
     options,
@@ -127,9 +130,8 @@ const ownRecordTasks: TaskFinder = async (client, change, options) => {
   if (!change.isOwnRecordLocked)
     return hasDeposit && !isUsable ? [{ kind: 'recovery-deposit', helpers: [id] }] : [];
   const helpers = await client.recoveries.helpers(id, options);
-  return [
-    { kind: 'own-record', helpers, hasDeposit, canUseCard, canStartAnew: helpers.length === 0 && !hasTeam },
-  ];
+  const canStartAnew = helpers.length === 0 && !isHeld && !hasTeam;
+  return [{ kind: 'own-record', helpers, hasDeposit, canUseCard, canStartAnew, hasSuspendedHolder: isHeld }];
 };
 
 const recordTasks: TaskFinder = async (client, change, options) => {

@@ -3,7 +3,6 @@ import { useState } from 'preact/hooks';
 import { Button, Link, Literal, Notice, PageLayout, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SealedView } from '../../worker/patient/unseal.ts';
-import { dateText } from '../../i18n/format.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
@@ -66,7 +65,7 @@ export function Page() {
 
 function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () => void }) {
   const { view, onDone, onRefresh } = props;
-  const { recoveredMs, shares, canStartAnew } = view;
+  const { shares, canStartAnew } = view;
   if (view.claim !== null)
     return (
       <>
@@ -86,9 +85,7 @@ function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () =>
   return (
     <>
       <Notice tone="halt" title={t('sealed.what')}>
-        <p>
-          {recoveredMs === null ? t('sealed.why') : t('sealed.why.date', { date: dateText(recoveredMs) })}
-        </p>
+        <p>{t('sealed.why')}</p>
         <p>{t('sealed.safe')}</p>
         {shares === 0 ? null : <p>{t('sealed.shares', { count: shares })}</p>}
       </Notice>
@@ -101,6 +98,12 @@ function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () =>
 }
 
 function Helpers({ view, onRefresh }: { view: SealedView; onRefresh: () => void }) {
+  if (view.helpers.length === 0 && view.hasSuspendedHolder)
+    return (
+      <Panel title={t('sealed.helpers')}>
+        <p>{t('sealed.helpers.suspended')}</p>
+      </Panel>
+    );
   if (view.helpers.length === 0) {
     return (
       <Panel title={t('sealed.helpers')}>

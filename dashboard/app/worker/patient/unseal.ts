@@ -10,37 +10,36 @@ import { ownChartAccess } from '../record/chart-access.ts';
 export interface SealedView {
   isSealed: boolean;
   claim: ClaimStep;
-  /** The earliest finish time of the recovery that gave the account its keys; null if there was none. */
-  recoveredMs: number | null;
   /** The doctors, team doctors, guardians and covering doctors who have the patient's keys. */
   helpers: { id: string; name: string; home: string }[];
   /** Whether the institutions hold shares of the former root key. */
   hasDeposit: boolean;
   /** Whether a new record can be started: nobody has the keys, and no team cares for the patient. */
   canStartAnew: boolean;
+  /** Whether a doctor or guardian has the keys, but is suspended. */
+  hasSuspendedHolder: boolean;
   /** The number of active shares, whose recipients keep their access whatever happens to the keys. */
   shares: number;
 }
 
 export async function getSealedStatus(context: WorkerContext): Promise<SealedView> {
   const { client, patient, options } = ownChartAccess(context);
-  const [remaining, recovery, grants, head, claim] = await Promise.all([
+  const [remaining, grants, head, claim] = await Promise.all([
     client.rotation.remaining(options),
-    client.recoveries.find(patient, options),
     client.sharing.currentGrantsOf(patient, options),
     client.head(options),
     getClaimStep(context),
   ]);
   const task = remaining.find((one) => one.kind === 'own-record');
-  const { helpers = [], hasDeposit = false, canStartAnew = false } = task ?? {};
+  const { helpers = [], hasDeposit = false, canStartAnew = false, hasSuspendedHolder = false } = task ?? {};
   const who = await lookUpPeople(client, helpers, options);
   return {
     isSealed: task !== undefined,
     claim,
-    recoveredMs: recovery?.status === 'finished' ? recovery.finishFromMs : null,
     helpers: helpers.map(who).flatMap(({ role, ...helper }) => (role === '' ? [] : [helper])),
     hasDeposit,
     canStartAnew,
+    hasSuspendedHolder,
     shares: onePerShare(await usableGrants(client, grants, options, head.time)).length,
   };
 }

@@ -76,7 +76,6 @@ async function showLockedRecord(): Promise<void> {
   const status = {
     isSealed: true,
     claim: null,
-    recoveredMs: null,
     shares: 0,
     helpers: [],
     canStartAnew: true,

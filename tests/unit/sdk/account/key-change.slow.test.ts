@@ -146,6 +146,29 @@ it('lets the ward’s doctor restore the keys of an inpatient whose account was 
   expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
 });
 
+it.each(['reinstated', 'dismissed'])(
+  'offers no new record while her only doctor is suspended, until he is %s',
+  async (ending) => {
+    using world = await World.open();
+    await world.assign('alice');
+    await world.write('pat', 'allergy', 'zqpenicillin');
+    const pat = await world.recover('pat');
+    await world.suspend('alice');
+    const task = async () => (await pat.rotation.remaining())[0];
+    expect(await task()).toMatchObject({ helpers: [], hasSuspendedHolder: true, canStartAnew: false });
+    expect(await outcomeOf(pat.recoveries.startAnew())).toBe('contended: somebody has the keys');
+    const alice = await world.id('alice');
+    if (ending === 'reinstated') {
+      await world.reinstate('alice');
+      expect(await task()).toMatchObject({ helpers: [alice], hasSuspendedHolder: false });
+    } else {
+      await pat.care.endAssignment(world.patient, alice, { allowKeyLoss: true });
+      expect(await task()).toMatchObject({ canStartAnew: true });
+      await pat.recoveries.startAnew();
+    }
+  },
+);
+
 it('does not let a recovered inpatient start a new record under rules version 4', async () => {
   using world = await World.open(4);
   await world.write('pat', 'allergy', 'zqpenicillin');
