@@ -1,11 +1,20 @@
 /**
  * A doctor's pager. It prints her worklist and each new item, and sends her answers: type an item's number and a text.
  * Run: `node pager.ts <node> <genesis file> <account> <passphrase file> [members]`. pager.test.ts needs no server.
+ * With a second factor, give a keystore, whose name ends in `.keystore`, in place of the account.
  */
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Resource } from '@medplum/fhirtypes';
-import { connect, type PhrClient, type TypedClient, type WorkItem } from 'phr-mesh';
+import {
+  connect,
+  derivePersonKeys,
+  nobleBackend,
+  unwrapRoot,
+  type PhrClient,
+  type TypedClient,
+  type WorkItem,
+} from 'phr-mesh';
 import { directoryStore } from 'phr-mesh/node';
 
 export class Pager {
@@ -87,10 +96,13 @@ export class Pager {
 if (process.argv[1] === import.meta.filename) {
   const [node = '', genesisFile = '', name = '', passphraseFile = '', members] = process.argv.slice(2);
   const [passphrase = ''] = new TextDecoder().decode(readFileSync(passphraseFile)).split(/\r?\n/);
+  const root = name.endsWith('.keystore') && (await unwrapRoot({ wrapped: readFileSync(name), passphrase }));
   const doctor = await connect({
     node,
     genesis: readFileSync(genesisFile), // from a source that you trust
-    unlock: { kind: 'passphrase', name, passphrase },
+    ...(root
+      ? { keys: derivePersonKeys(nobleBackend, root) }
+      : { unlock: { kind: 'passphrase', name, passphrase } }),
     members, // needed once institutions have joined or left: see docs/SDK.md
     offlineStore: directoryStore('pager-data'),
   });

@@ -1,26 +1,32 @@
 /**
  * A researcher's export: what each patient shares with her for research, as a file of de-identified lines.
  * Run: `node research-export.ts <folder> <node> <genesis file> <account> <passphrase file> [members]`.
+ * With a second factor, give a keystore, whose name ends in `.keystore`, in place of the account.
  * It needs `phr` on the path, as in an npm script.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect, parseCoveringLetter, toHex } from 'phr-mesh';
+import { connect, derivePersonKeys, parseCoveringLetter, toHex, unwrapRoot } from 'phr-mesh';
 import { createNativeBackend } from 'phr-mesh/native';
 
 const [folder = '', node = '', genesisFile = '', account = '', passphraseFile = '', members] =
   process.argv.slice(2);
 const [passphrase = ''] = new TextDecoder().decode(readFileSync(passphraseFile)).split(/\r?\n/);
+const backend = await createNativeBackend();
+const root =
+  account.endsWith('.keystore') && (await unwrapRoot({ wrapped: readFileSync(account), passphrase }));
 const client = await connect({
   node,
   genesis: new Uint8Array(readFileSync(genesisFile)),
-  unlock: { kind: 'passphrase', name: account, passphrase },
+  ...(root
+    ? { keys: derivePersonKeys(backend, root) }
+    : { unlock: { kind: 'passphrase', name: account, passphrase } }),
   members, // needed once institutions have joined or left: see docs/SDK.md
-  backend: await createNativeBackend(),
+  backend,
 });
 
-const person = ['--node', node, '--genesis', genesisFile, '--account', account];
+const person = ['--node', node, '--genesis', genesisFile, root ? '--keystore' : '--account', account];
 if (members !== undefined) person.push('--members', members);
 for (const { id, patient, expiresAtMs, revokedHeight } of await client.sharing.received()) {
   if (revokedHeight !== null || expiresAtMs < Date.now()) continue;

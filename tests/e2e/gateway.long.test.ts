@@ -3,7 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Aedes } from 'aedes';
-import { toHex } from '#crypto';
+import { toHex, wrapRoot } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runGatewayLoad, simulateSource } from '#servers/gateway';
@@ -164,5 +164,12 @@ describe('the examples', () => {
     await example('research-export.ts', folder, ...person);
     expect(readdirSync(folder)).toEqual([`${grant}.ndjson`]);
     expect(readFileSync(join(folder, `${grant}.ndjson`), 'utf8')).toContain('4548-4');
+
+    const [keystore, again] = [join(devnet.scratch, 'researcher.keystore'), join(folder, 'again')];
+    const [passphrase] = readFileSync(devnet.passphraseFile, 'utf8').split('\n');
+    writeFileSync(keystore, await wrapRoot({ root: researcher.keys.root, passphrase }), { mode: 0o600 });
+    mkdirSync(again);
+    await example('research-export.ts', again, ...person.with(2, keystore));
+    expect(readdirSync(again)).toEqual([`${grant}.ndjson`]);
   });
 });

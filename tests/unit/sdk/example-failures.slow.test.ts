@@ -30,6 +30,7 @@ install(
   `export const toHex = String, parseCoveringLetter = () => ({ partOf: '' });
   export function createNativeBackend() {}
   export function directoryStore() {}
+  export let derivePersonKeys, nobleBackend, unwrapRoot;
   export const connect = () => ({
     people: { find() {} },
     sharing: {
