@@ -83,9 +83,20 @@ describe('phr replace-keys', () => {
     expect([await opens('second'), await opens('third')]).toEqual([false, true]);
   });
 
-  it("warns that a replacement at another member leaves the credentials at the person's own node", async () => {
+  it('refuses a doctor at another member, before it makes a code', async () => {
     writeFileSync(join(cwd, 'guest'), clinic.bob.account.recoveryCode());
-    expect(await replace('--recovery-code-file guest --new-account bob --code-out guest-2')).toMatchObject({
+    const { code, err } = await replace('--recovery-code-file guest --new-account bob --code-out guest-2');
+    expect([code, existsSync(join(cwd, 'guest-2')), await opens('guest')]).toEqual([2, false, true]);
+    expect(err).toContain("only at your own institution's node");
+    expect(err).not.toContain('may have changed');
+  });
+
+  it('warns a patient at another member that her credentials stay at her own node', async () => {
+    const visitor = await registerAndApprove(clinic.network, 'visitor', 'patient', 1);
+    writeFileSync(join(cwd, 'guest'), visitor.account.recoveryCode());
+    expect(
+      await replace('--recovery-code-file guest --new-account visitor --code-out guest-2'),
+    ).toMatchObject({
       code: 0,
       err: expect.stringContaining("not your own institution's node"),
     });
