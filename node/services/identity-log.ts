@@ -14,6 +14,7 @@ import {
 } from '#consensus/ledger';
 import { IDENTITY_LIST_MAX } from '#node/api';
 import type { LedgerStore, PrivateRow } from '#storage';
+import { requireOwnAdministrator } from './own-administrator.ts';
 import { ServiceError } from './service-types.ts';
 
 const SEARCHES = 'identity-emergency-searches';
@@ -109,8 +110,7 @@ export class IdentityLog {
   /** Newest first. @throws ServiceError `forbidden` unless an administrator of this institution asks */
   untagged(reader: Reader): Uint8Array[] {
     const { nodeId, rows } = this.#init;
-    if (reader.role !== 'administrator' || !equalBytes(reader.home, nodeId))
-      throw new ServiceError('forbidden');
+    requireOwnAdministrator(reader, nodeId);
     const listed = rows.range(UNTAGGED, EVERY_KEY, IDENTITY_LIST_MAX);
     const { open = [], settled = [] } = Object.groupBy(listed, ([id]) =>
       this.#isUntagged(id) ? 'open' : 'settled',

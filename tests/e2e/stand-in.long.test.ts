@@ -444,6 +444,25 @@ describe('while a node without the second factor hangs', { timeout: STEP }, () =
   });
 });
 
+describe('when the stand-in was down during a change of passphrase', { timeout: STEP }, () => {
+  it('it accepts the former passphrase, as KNOWN-ISSUES.md says, until a suspension', async () => {
+    await network.signal('east', 'SIGKILL');
+    const sam = network.client('sam', 'south');
+    await sam.account.changePassphrase({ name: 'sam', passphrase: `${PASSPHRASE} and more` }, LONG_RETRY);
+    await network.signal('south', 'SIGKILL');
+    network.start('east');
+    await network.untilWorking(['north', 'east', 'west']);
+    await untilEastStandsInFor(['south']);
+    const thief = await typed('sam', 'east');
+    await network.administrators('south', 'east')[0].people.suspend(sam.keys.id, LONG_RETRY);
+    expect(await outcomeOf(textsOf(thief.chart({ patient: south.patient })))).toBe('forbidden');
+    expect(await outcomeOf(typed('sam', 'east'))).toBe('forbidden');
+    network.start('south');
+    await network.untilWorking();
+    await untilEastStandsInFor([]);
+  });
+});
+
 describe('while a healthy node is cut off from its stand-in', { timeout: STEP }, () => {
   it('the stand-in opens to the same people, inside only, and the other members answer no search', async () => {
     network.lines.north.cutFrom(network.lines.east);

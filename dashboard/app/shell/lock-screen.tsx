@@ -3,6 +3,7 @@ import { Button, Icon, Literal, Notice } from '../design/index.ts';
 import { UnlockForm } from '../pages/public/unlock-form.tsx';
 import { navigate } from '../router/location.ts';
 import { endSession } from '../state/end-session.ts';
+import { networkStatus } from '../state/network.ts';
 import { homePath, lastPerson, session } from '../state/session.ts';
 import { lockedUpdates } from '../state/tasks.ts';
 import { alertCountAtLock } from '../state/worklist.ts';
@@ -17,6 +18,10 @@ export function LockScreen({ reason }: { reason: LockReason }) {
   const box = useRef<HTMLDialogElement>(null);
   const previous = useRef(lastPerson.peek()).current;
   const isSwitch = reason === 'switch';
+  // At a stand-in, the next user of a member of staff's computer may be a guest too.
+  const isStandingIn = networkStatus.value?.standsInFor?.some(({ isActive }) => isActive) === true;
+  const takesCode =
+    previous?.guest !== undefined || (isSwitch && isStandingIn && previous?.role !== 'patient');
   // Put the initial focus in the form. If the sign-out button had the focus, typing a space in the passphrase
   // would press it.
   useLayoutEffect(() => {
@@ -62,6 +67,7 @@ export function LockScreen({ reason }: { reason: LockReason }) {
       <UnlockForm
         key={isSwitch}
         account={isSwitch ? undefined : previous?.account}
+        takesCode={takesCode}
         submitLabel={t(isSwitch ? 'shell.sign-in' : 'shell.locked.action')}
       />
       <div class="actions lock-exits">

@@ -43,6 +43,7 @@ export function Page() {
             0;
           return (
             <>
+              {now.isAway ? <Notice text={t('administrator.home.away')} /> : null}
               <RefusedLoginsNotice count={now.refusedLogins} />
               {now.untagged === 0 ? null : (
                 <Notice
@@ -52,7 +53,11 @@ export function Page() {
                   <Link to="/administrator/people/duplicate-checks">{t('administrator.untagged.open')}</Link>
                 </Notice>
               )}
-              {isQuiet && now.refusedLogins + now.untagged === 0 && tiles?.length === 0 && !isPartial ? (
+              {isQuiet &&
+              !now.isAway &&
+              now.refusedLogins + now.untagged === 0 &&
+              tiles?.length === 0 &&
+              !isPartial ? (
                 <Notice tone="good" {...titleAndText('administrator.home.quiet')} />
               ) : null}
               <StatTiles

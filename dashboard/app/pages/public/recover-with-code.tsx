@@ -12,7 +12,7 @@ import {
   TextField,
   type FieldError,
 } from '../../design/index.ts';
-import { navigate } from '../../router/location.ts';
+import { currentQuery, navigate } from '../../router/location.ts';
 import { openIdStatus } from '../../state/openid.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { RecoveryCodeResult } from '../../worker/account/key-replacement.ts';
@@ -21,6 +21,7 @@ import { guestHome } from '../../state/guest.ts';
 import { FirstPassphrase } from '../account/passphrase.tsx';
 import { openReplaceKeysPage } from '../account/pending-replacement.ts';
 import { redirectAfterSignIn } from './after-sign-in.ts';
+import { keepingNext } from './next-path.ts';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 
 type CodeResult = Exclude<RecoveryCodeResult, { kind: 'replace' }>;
@@ -117,7 +118,11 @@ function CodeForm({
         </Notice>
       )}
       <SubmitRow label={t('public.recover.action')} isBusy={unlock.isRunning}>
-        <Button kind="quiet" disabled={unlock.isRunning} onClick={() => navigate('/recover')}>
+        <Button
+          kind="quiet"
+          disabled={unlock.isRunning}
+          onClick={() => navigate(keepingNext('/recover', currentQuery.value))}
+        >
           {t('design.cancel')}
         </Button>
       </SubmitRow>

@@ -8,6 +8,8 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { redirectAfterSignIn } from './after-sign-in.ts';
 import { linkedAccountName } from './sample-accounts.tsx';
 import { UnlockForm } from './unlock-form.tsx';
+import { currentQuery } from '../../router/location.ts';
+import { keepingNext } from './next-path.ts';
 
 const BENEFITS = [
   ['record', 'record'],
@@ -49,7 +51,7 @@ export function Page() {
         <Panel title={t('public.sign-in.title')}>
           <UnlockForm />
           <div class="actions">
-            <Link to="/recover">{t('public.start.recover')}</Link>
+            <Link to={keepingNext('/recover', currentQuery.value)}>{t('public.start.recover')}</Link>
           </div>
         </Panel>
         <Panel title={t('public.start.new')}>

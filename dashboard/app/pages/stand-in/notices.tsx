@@ -2,7 +2,7 @@
 import './notices.css';
 import { useEffect, useState } from 'preact/hooks';
 import { sleep } from '#base';
-import { Button, Icon, Literal, Notice } from '../../design/index.ts';
+import { Button, Icon, Link, Literal, Notice } from '../../design/index.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { currentPath, currentQuery } from '../../router/location.ts';
 import { endSession } from '../../state/end-session.ts';
@@ -12,7 +12,7 @@ import { lastPerson, session } from '../../state/session.ts';
 import { openingFragment, STAND_IN } from '../../state/stand-in-memory.ts';
 import { unsavedWrites } from '../../state/unsaved-writes.ts';
 import { WORK_FRAGMENT } from '../../worker/browser-store/database.ts';
-import { safeNextPath } from '../public/next-path.ts';
+import { keepingNext, safeNextPath } from '../public/next-path.ts';
 import { hasHadGuests, packWork, rememberGuest, unpackWork } from './unfinished-work.ts';
 
 export { explainRefusal } from './refusals.ts';
@@ -25,6 +25,7 @@ const MISSING = ['names', 'mail', 'notes', 'waiting', 'account'] as const;
 interface StandIn {
   name: string;
   url: string;
+  refusesPassphrases?: boolean;
 }
 
 const rememberedStandIn = (): StandIn | null =>
@@ -59,13 +60,16 @@ export function StandInBanner() {
 }
 
 /** Above the sign-in form, also on the lock screen, which covers the banner. */
-export function SignInNotice() {
+export function SignInNotice({ hasCodeField }: { hasCodeField: boolean }) {
   const standIn = neededStandIn();
   const homes = networkStatus.value?.standsInFor ?? [];
   return (
     <>
       {standIn === null ? null : (
-        <Notice title={t('stand-in.go', { name: standIn.name })} text={t('stand-in.go.text')}>
+        <Notice
+          title={t('stand-in.go', { name: standIn.name })}
+          text={t(standIn.refusesPassphrases === true ? 'stand-in.go.code' : 'stand-in.go.text')}
+        >
           <p>{t('stand-in.go.waiting')}</p>
           <StandInLink {...standIn} />
         </Notice>
@@ -78,7 +82,11 @@ export function SignInNotice() {
             text={t(home.hasPassphrases ? 'stand-in.welcome.text' : 'stand-in.lapsed.text', {
               home: home.name,
             })}
-          />
+          >
+            {hasCodeField ? null : (
+              <Link to={keepingNext('/recover/code', currentQuery.value)}>{t('stand-in.code.confirm')}</Link>
+            )}
+          </Notice>
         ) : hasHadGuests(home.member) ? (
           <Notice key={home.member} tone="good" title={t('stand-in.back', { home: home.name })}>
             <p>{t('stand-in.back.sign-in')}</p>

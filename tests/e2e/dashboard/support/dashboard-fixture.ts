@@ -32,14 +32,19 @@ async function startNetwork(
   seed: string,
   fromPort: number,
   rules?: number,
-  { recordTraffic = false, hasStandIn = false } = {},
+  { recordTraffic = false, hasStandIn = false, hasSecondFactor = false } = {},
 ): Promise<void> {
   await ensureBuilt();
   const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
-  const isPrepared = rules !== undefined || hasStandIn;
+  const isPrepared = rules !== undefined || hasStandIn || hasSecondFactor;
   if (isPrepared) await prepareDevnet(dataDir, plan);
   if (rules !== undefined) writeFileSync(genesisFile(dataDir), await devnetGenesis(plan, rules));
   if (hasStandIn) configureStandIn(dataDir, plan);
+  if (hasSecondFactor) {
+    const { config } = nodeFiles(dataDir, 'north');
+    const settings = JSON.parse(readFileSync(config, 'utf8')) as object;
+    writeFileSync(config, JSON.stringify({ ...settings, staff: { secondFactor: true } }));
+  }
   await startDevnet(dataDir, plan, {
     fresh: !isPrepared,
     recordTraffic,
@@ -72,7 +77,7 @@ export class DashboardFixture {
     seed: string,
     fromPort: number,
     rules?: number,
-    options: { recordTraffic?: boolean; hasStandIn?: boolean } = {},
+    options: { recordTraffic?: boolean; hasStandIn?: boolean; hasSecondFactor?: boolean } = {},
   ): Promise<DashboardFixture> {
     const dataDir = join(mkdtempSync(join(tmpdir(), 'phr-dashboard-e2e-')), 'devnet');
     await startNetwork(dataDir, seed, fromPort, rules, options);

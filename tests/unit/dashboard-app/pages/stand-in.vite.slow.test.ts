@@ -68,6 +68,18 @@ it.each([
 });
 
 it.each([
+  [false, 'with your usual account name and passphrase, or with your recovery code'],
+  [true, 'Your passphrase won’t work'],
+])(
+  'a dead node’s page says how to sign in (passphrases are refused: %s)',
+  async (refusesPassphrases, text) => {
+    networkStatus.value = { standIn: { ...EAST, refusesPassphrases } };
+    connectionState.value = 'lost';
+    expect((await show(SignInNotice)).text()).toContain(text);
+  },
+);
+
+it.each([
   [true, 'open-failed', {}, 'Sign in with your recovery code instead'],
   [true, 'unreachable', { what: 'passphrase-upgrade' }, 'Sign in with your recovery code instead'],
   [false, 'open-failed', {}, 'only while its system is down'],
