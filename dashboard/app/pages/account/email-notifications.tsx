@@ -132,15 +132,14 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
 /** Asks for the code that was sent by e-mail, which proves that the user owns the address. */
 function Code(props: { address: string; onConfirmed: () => void; onBack: () => void }) {
   const [code, setCode] = useState('');
-  const [isWrong, setWrong] = useState(false);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const confirm = useAction('mail.confirm');
   const submit = async (): Promise<void> => {
     const digits = plainText(code).replaceAll(/\D/g, '');
     const isRight = digits.length === 6 ? await confirm.run({ code: digits }) : false;
-    setWrong(isRight === false);
+    setProblems(fieldErrorIf(isRight === false, 'mail-code', t('account.mail.code.wrong')));
     if (isRight === true) props.onConfirmed();
   };
-  const problems = fieldErrorIf(isWrong, 'mail-code', t('account.mail.code.wrong'));
   return (
     <Form onSubmit={submit} problems={problems}>
       <p>

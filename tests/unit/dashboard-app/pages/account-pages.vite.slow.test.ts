@@ -176,3 +176,20 @@ it('keeps the other details of an administrator who sets her name', async () => 
   await submit();
   expect(worker.inputs('administrator.correctDetails')[0].profile).toEqual(profile);
 });
+
+it('keeps the focus in the field while a wrong e-mail code is corrected', async () => {
+  worker.answer('mail.getSettings', { isOffered: true });
+  worker.answer('mail.saveSettings', false);
+  worker.answer('mail.confirm', false);
+  await signIn();
+  await show(EmailNotificationsPanel);
+  await press(t('account.mail.open'));
+  await fill(t('account.mail.address'), 'erna@example.org');
+  await submit();
+  await fill(t('account.mail.code'), '111111');
+  await submit();
+  const code = document.getElementById('mail-code');
+  code.focus();
+  await fill(code, '11111');
+  expect(document.activeElement.id).toBe('mail-code');
+});
