@@ -52,15 +52,23 @@ export function Link({
   kind,
   icon,
   label,
+  onClick,
 }: {
   to: string;
+  /** Runs before the link is followed. */
+  onClick?: () => void;
   children: ComponentChildren;
   kind?: ButtonKind;
   icon?: IconName;
   label?: string;
 }) {
   return (
-    <a href={to} class={kind === undefined ? undefined : `button is-${kind}`} aria-label={label}>
+    <a
+      href={to}
+      class={kind === undefined ? undefined : `button is-${kind}`}
+      aria-label={label}
+      onClick={onClick}
+    >
       {icon === undefined ? null : <Icon name={icon} />}
       {children}
     </a>

@@ -1,7 +1,8 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { Button, Dialog, Link, Literal, Notice, Time } from '../design/index.ts';
-import { t, titleAndText } from '../i18n/translate.ts';
+import { t, titleAndText, withDeferredTexts } from '../i18n/translate.ts';
+import { currentPath } from '../router/location.ts';
 import { endSession } from '../state/end-session.ts';
 import { isOutboxUnread, outbox } from '../state/outbox.ts';
 import {
@@ -11,6 +12,7 @@ import {
   type Exit,
   type ShownWrite,
 } from '../state/unsaved-writes.ts';
+import type * as DraftsModule from './drafts-notice.tsx';
 
 const isAllSaved = (): boolean =>
   unsavedWrites.value.length + outbox.value.length === 0 && !isOutboxUnread.value;
@@ -21,8 +23,13 @@ export function leave(exit: Exit): void {
   else askedExit.value = exit;
 }
 
-/** Lists the unconfirmed writes whose forms have closed. An open form shows its own progress and error. */
+/** Lists the unconfirmed writes and the drafts whose forms have closed. An open form shows its own progress and error. */
 export function UnsavedNotice() {
+  const [drafts, setDrafts] = useState<typeof DraftsModule>();
+  // If the script cannot be fetched, the next page tries again.
+  useEffect(() => {
+    if (!drafts) withDeferredTexts(import('./drafts-notice.tsx')).then(setDrafts, () => undefined);
+  }, [currentPath.value]);
   const writes = unsavedWrites.value.filter(({ isFormOpen }) => !isFormOpen?.());
   const failed = writes.filter(({ isRunning }) => !isRunning);
   const running = writes.filter(({ isRunning }) => isRunning);
@@ -34,7 +41,7 @@ export function UnsavedNotice() {
             <div key={write.id} class="unsaved-write">
               <Description {...write} />
               <div class="actions">
-                <Link to={write.path} kind="secondary">
+                <Link to={write.path} kind="secondary" onClick={() => drafts?.wantDraft(write.draft)}>
                   {t('unsaved.open')}
                 </Link>
                 <Button kind="quiet" onClick={() => void dismissWrite(write.id)}>
@@ -52,6 +59,7 @@ export function UnsavedNotice() {
           ))}
         </Notice>
       )}
+      {drafts && <drafts.DraftsNotice />}
     </>
   );
 }

@@ -7,6 +7,23 @@ import type { DraftValues } from '../worker/browser-store/drafts.ts';
  */
 const JSON_SUFFIX = ' json';
 
+/**
+ * Keys that are stored alongside the fields while a submission is unconfirmed. The id is the key's own name if
+ * the form has been edited since, and in the drafts of early releases.
+ */
+export const SENT_ID = ' sent';
+export const SENT_AT = ' sent at';
+/** The key of the time at which the oldest value was typed. */
+export const TYPED_AT = ' typed at';
+/** The field that confirms a warning. */
+export const CONFIRMATION = 'confirmedWarning';
+
+/** The fields that a person can read without their form: no ids, flags or bookkeeping. */
+export const typedTexts = (stored: DraftValues): [field: string, text: string][] =>
+  Object.entries(stored).filter(
+    ([field, text]) => !field.includes(' ') && field !== CONFIRMATION && !/^(?:[\da-f]{64})?$/.test(text),
+  );
+
 /** Encodes the fields that differ from `initial`, so that an untouched default is computed afresh on restore. */
 export function encodeDraft<V extends object>(values: V, initial: V): DraftValues {
   return Object.fromEntries(

@@ -72,8 +72,9 @@ async function endInThisTab(kind: SessionEnd['kind']): Promise<UnsentDrafts | un
     await call('account.lock', undefined).catch(() => undefined);
     return undefined;
   }
-  const left = call('account.signOut', undefined).catch(() => undefined);
+  // Open forms store their last keystrokes as the session changes, which needs the keys.
   session.value = { kind: 'signed-out' };
+  const left = call('account.signOut', undefined).catch(() => undefined);
   navigate('/', 'replace');
   return await left;
 }

@@ -1,3 +1,4 @@
+import type { FormDraft } from '../worker/browser-store/drafts.ts';
 import { call } from '../worker/rpc/call.ts';
 import { requestPersistentStorage } from './persist-storage.ts';
 
@@ -24,9 +25,13 @@ const TEXTS = ['title', 'date', 'name', 'file'] as const;
 const NUMBERS = ['size', 'stored', 'atMs'] as const;
 
 /** The unfinished uploads by id, oldest first. Empty if this browser has no storage. */
-export async function rememberedUploads(): Promise<Map<string, UnfinishedUpload>> {
-  const draft = await call('draft.load', { form: FORM });
-  const entries = Object.entries(draft?.values ?? {}).flatMap(([id, text]): [string, UnfinishedUpload][] => {
+export const rememberedUploads = async (): Promise<Map<string, UnfinishedUpload>> =>
+  uploadsIn(await call('draft.load', { form: FORM }));
+
+/** @param drafts there are several after a return from a stand-in */
+function uploadsIn(drafts: readonly FormDraft[]): Map<string, UnfinishedUpload> {
+  const texts = drafts.flatMap(({ values }) => Object.entries(values));
+  const entries = texts.flatMap(([id, text]): [string, UnfinishedUpload][] => {
     const one = parse(text);
     return one === undefined ? [] : [[id, one]];
   });
@@ -69,14 +74,17 @@ async function write(): Promise<void> {
 }
 
 async function apply(changes: readonly [string, UnfinishedUpload | undefined][]): Promise<void> {
-  const all = await rememberedUploads();
+  const drafts = await call('draft.load', { form: FORM });
+  const all = uploadsIn(drafts);
   for (const [id, one] of changes) {
     all.delete(id);
     if (one !== undefined) all.set(id, one);
   }
   const kept = [...all].slice(-REMEMBERED_MAX).map(([id, one]) => [id, JSON.stringify(one)]);
-  if (kept.length > 0) requestPersistentStorage();
-  await (kept.length === 0
-    ? call('draft.drop', { form: FORM })
-    : call('draft.save', { form: FORM, values: Object.fromEntries(kept) }));
+  if (kept.length > 0) {
+    requestPersistentStorage();
+    const values = Object.fromEntries(kept);
+    if (!(await call('draft.save', { form: FORM, id: crypto.randomUUID(), values, label: null }))) return;
+  }
+  for (const { id } of drafts) await call('draft.drop', { id });
 }

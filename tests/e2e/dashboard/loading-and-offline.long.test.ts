@@ -234,6 +234,8 @@ describe('an unsent form', () => {
       await opened.goto(note);
       return opened;
     };
+    // A draft belongs to one form at a time.
+    await navigateInApp(page, '/doctor');
     const second = await tab(0);
     await second.getByText(/^Draft restored from/).waitFor();
     await second.close();

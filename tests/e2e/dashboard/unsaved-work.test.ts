@@ -1,4 +1,4 @@
-/** Work that is submitted on a failing connection is either stored or visibly unsaved. */
+/** Work that is interrupted, or submitted on a failing connection, is either stored or visibly unsaved. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
@@ -79,6 +79,42 @@ afterEach(async ({ task }) => {
     process.stderr.write(`The page says:\n${await page.innerText('body')}\n`);
 });
 afterAll(() => fixture?.close());
+
+describe('notes in two tabs', () => {
+  const [FIRST, SECOND] = ['Chest pain on exertion since Friday.', 'Her son phoned about the tablets.'];
+  const text = (tab: Page) => tab.locator('#note-text');
+  const lines = (tab: Page) => tab.locator('.drafts-notice .unsaved-write');
+
+  it('each has its own draft, and the one whose tab was closed is named until it is discarded', async () => {
+    const first = await page.context().newPage();
+    await first.goto(`${chart}?form=note`);
+    await first.getByRole('button', { name: uiText('clinical.add'), exact: true }).waitFor();
+    await text(first).fill(FIRST);
+    await lines(page).getByText(uiText('drafts.other-tab')).waitFor();
+    await page.bringToFront();
+    await navigateInApp(page, `${chart}?form=note`);
+    await text(page).pressSequentially(SECOND);
+    expect(await text(page).inputValue()).toBe(SECOND);
+    await navigateInApp(page, '/doctor');
+    await expect.poll(() => lines(page).count()).toBe(2);
+    await inspect(page, 'drafts-home');
+    await first.close();
+    const resume = lines(page).filter({ hasText: 'LINDQVIST, Ove · Add a note' }).getByRole('link');
+    await expect.poll(() => resume.count()).toBe(2);
+    await resume.first().click();
+    await expect.poll(() => text(page).inputValue()).toBe(FIRST);
+    await inspect(page, 'drafts-chart');
+    await press('clinical.draft.discard');
+    await navigateInApp(page, '/doctor');
+    await page.reload();
+    await page.getByRole('button', { name: uiText('drafts.view') }).click();
+    await page.getByRole('dialog').getByText(SECOND).waitFor();
+    await inspect(page, 'drafts-dialog');
+    await press('clinical.draft.discard');
+    await lines(page).waitFor({ state: 'detached' });
+    expect(await countRows(page, 'drafts')).toBe(0);
+  });
+});
 
 describe('on a failing connection', () => {
   it('a doctor who stops a medicine and moves on is told that it is unsaved', async () => {

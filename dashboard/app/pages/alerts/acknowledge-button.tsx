@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { Button, ErrorMessage, type ButtonKind } from '../../design/index.ts';
 import { shellDialog } from '../../state/shell-dialog.ts';
+import { useWantedDraft } from '../../state/unsaved-drafts.ts';
 import { useAction } from '../../state/use-action.ts';
 import { refreshWorklist } from '../../state/worklist.ts';
 import { t, withStaffTexts } from '../../i18n/translate.ts';
@@ -39,11 +40,14 @@ export function AcknowledgeButton(props: AcknowledgeButtonProps) {
     setBusy(false);
   };
   const [hasLoadFailed, setLoadFailed] = useState(false);
+  // A comment belongs to exactly these results, and must not become the draft for others.
+  const draft = `comment:${patient}:${records.toSorted().join()}`;
   const comment = async (): Promise<void> => {
     const loaded = await withStaffTexts(import('./comment-dialog.tsx')).catch(() => undefined);
     setLoadFailed(loaded === undefined);
-    if (loaded) shellDialog.value = <loaded.CommentDialog {...props} />;
+    if (loaded) shellDialog.value = <loaded.CommentDialog {...props} draft={draft} />;
   };
+  useWantedDraft(draft, () => void comment());
   if (isReadOnly) return <p class="soft small">{t('urgent.read-only')}</p>;
   return (
     <div>

@@ -15,10 +15,12 @@ import { SavedNotice } from '../entry/saved-notice.tsx';
 import type { AcknowledgeButtonProps } from './acknowledge-button.tsx';
 
 /** It keeps the `records` with which it was opened, so that a later value is not acknowledged unseen. */
-export function CommentDialog(props: AcknowledgeButtonProps) {
+export function CommentDialog(props: AcknowledgeButtonProps & { draft: string }) {
   const { chart, records, text, about, subject, onDone } = props;
   const { patient, grant } = chart;
-  const form = useDraft(`comment:${patient}:${subject.kind}`, { comment: '' });
+  // The title names no test or value, because a note reaches shares that the result is kept out of.
+  const title = t(`urgent.comment.about.${subject.kind}`, { time: minuteText(subject.timeMs) });
+  const form = useDraft(props.draft, { comment: '' }, { label: { title, patient } });
   const { comment } = form.values;
   const [written, setWritten] = useState<FormResult>();
   const action = useAction('alerts.acknowledge', { title: `${text}: ${about}` });
@@ -35,8 +37,6 @@ export function CommentDialog(props: AcknowledgeButtonProps) {
     onDone?.();
     if (!('pending' in note)) close();
   };
-  // The title names no test or value, because a note reaches shares that the result is kept out of.
-  const title = t(`urgent.comment.about.${subject.kind}`, { time: minuteText(subject.timeMs) });
   return (
     <Dialog isOpen title={text} onClose={close} closeLabel={t(written ? 'entry.close' : 'design.cancel')}>
       <p>

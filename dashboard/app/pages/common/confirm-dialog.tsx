@@ -54,13 +54,13 @@ export function ConfirmDialog<N extends CallName>(props: {
 }) {
   const { title, onClose, reason, hasSubmission = false, closeLabel = t('design.cancel') } = props;
   const Guard = props.guard ?? Fragment;
+  const { patient = '' } = (props.input ?? {}) as { patient?: string };
   const form = useDraft(
     reason === undefined && !hasSubmission ? null : `${props.call}:${JSON.stringify(props.input)}`,
-    {
-      reason: '',
-    },
+    { reason: '' },
+    { label: reason === undefined ? null : { title, patient } },
   );
-  const act = useAction(props.call, { title, draft: form.name });
+  const act = useAction(props.call, { title, draft: form.id });
   const why = form.values.reason;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   // The call was refused with a warning. Repeating it confirms the warning.
@@ -76,19 +76,20 @@ export function ConfirmDialog<N extends CallName>(props: {
     const found = fieldErrorIf(missing !== undefined && why.trim() === '', 'reason', missing ?? '');
     setProblems(found);
     if (found.length > 0) return;
-    const answers = {
-      ...(reason && { reason: why }),
-      ...(hasSubmission && { submission: (await form.sending()).id }),
-      ...Object.assign(confirmed.current, confirmation),
-    };
-    const done = await act.run(
-      Object.keys(answers).length === 0
-        ? props.input
-        : ({ ...(props.input as object), ...answers } as InputOf<N>),
-      props.recheck && mayProceed,
-    );
+    const done = await form.send(({ id }) => {
+      const answers = {
+        ...(reason && { reason: why }),
+        ...(hasSubmission && { submission: id }),
+        ...Object.assign(confirmed.current, confirmation),
+      };
+      return act.run(
+        Object.keys(answers).length === 0
+          ? props.input
+          : ({ ...(props.input as object), ...answers } as InputOf<N>),
+        props.recheck && mayProceed,
+      );
+    });
     if (done === undefined) return;
-    form.clear();
     onClose();
     props.onDone?.(done);
   };
@@ -96,7 +97,7 @@ export function ConfirmDialog<N extends CallName>(props: {
     <Dialog isOpen title={title} onClose={onClose} closeLabel={closeLabel}>
       {props.recheck && <ErrorSummary problems={problems} />}
       {props.children}
-      {form.restored && <DraftNotice restored={form.restored} onDiscard={form.clear} />}
+      {form.id !== null && <DraftNotice of={form} onDiscard={form.clear} />}
       {reason === undefined ? null : (
         <TextArea
           {...form.bind('reason')}

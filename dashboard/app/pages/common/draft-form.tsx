@@ -1,14 +1,11 @@
 import { useContext, useRef, useState } from 'preact/hooks';
-import { createContext, type ComponentChildren } from 'preact';
+import type { ComponentChildren } from 'preact';
 import { DraftNotice, Form, SubmitRow, type ButtonKind, type FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
-import type { FormState } from '../../state/use-draft.ts';
+import { FormSubject, type FormState } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { ActionStatus } from './action-status.tsx';
 import { dateErrors } from './date-errors.ts';
-
-/** The heading of the panel around a form. */
-export const FormHeading = createContext<string | undefined>(undefined);
 
 interface DraftFormProps<N extends CallName, V> {
   /** From `useDraft`. */
@@ -41,8 +38,8 @@ export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
   const { form } = props;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const element = useRef<HTMLFormElement>(null);
-  const heading = useContext(FormHeading);
-  const send = useAction(props.call, { title: props.title ?? heading ?? props.action, draft: form.name });
+  const heading = useContext(FormSubject).title;
+  const send = useAction(props.call, { title: props.title ?? heading ?? props.action, draft: form.id });
   const mayProceed = async (): Promise<boolean> => {
     const late = (await props.recheck?.()) ?? [];
     setProblems(late);
@@ -56,16 +53,16 @@ export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
     ];
     setProblems(found);
     if (found.length > 0) return;
-    const { id, nowMs } = await form.sending();
-    const input = props.input(id, nowMs);
-    const sent = await send.run(input, props.recheck && mayProceed);
-    if (sent === undefined) return;
-    form.clear();
-    props.onSent(sent, input);
+    const sent = await form.send(async ({ id, nowMs }) => {
+      const input = props.input(id, nowMs);
+      const output = await send.run(input, props.recheck && mayProceed);
+      return output === undefined ? undefined : { input, output };
+    });
+    if (sent !== undefined) props.onSent(sent.output, sent.input);
   };
   return (
-    <Form isCompact hasDraft={form.name !== null} element={element} onSubmit={submit} problems={problems}>
-      <DraftNotice restored={form.restored} onDiscard={form.clear} />
+    <Form isCompact hasDraft={form.id !== null} element={element} onSubmit={submit} problems={problems}>
+      <DraftNotice of={form} onDiscard={form.clear} />
       {props.children}
       <ActionStatus of={send} working={props.working} />
       <SubmitRow label={props.action} kind={props.kind ?? 'primary'} isBusy={send.isRunning}>

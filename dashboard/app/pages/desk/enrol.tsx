@@ -12,6 +12,7 @@ import {
 } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { tabDrafts } from '../../state/unsaved-drafts.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -70,6 +71,12 @@ export function HandOver({
   const [done, setDone] = useState<OutputOf<'desk.enrol'>>();
   const send = (): void => void enrol.run(enrolment).then(setDone);
   useEffect(send, []);
+  // The notice of unsaved work leaves out the card that this page shows.
+  useEffect(() => {
+    const id = `card ${enrolment.startedAtMs}`;
+    void tabDrafts.hold(id);
+    return () => void tabDrafts.refresh().then(() => tabDrafts.release(id));
+  }, []);
   const finish = async (): Promise<void> => {
     if (await forget.run(enrolment)) onLeave(false);
   };

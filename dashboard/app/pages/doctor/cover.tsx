@@ -161,7 +161,11 @@ function CoverForm(props: {
   onStart: (terms: Terms) => Promise<void>;
 }) {
   const recipients = useCall('doctor.listShareRecipients', { role: 'doctor' });
-  const form = useDraft('cover', { doctor: '', until: calendarDay(Date.now(), DEFAULT_DAYS) });
+  const form = useDraft(
+    'cover',
+    { doctor: '', until: calendarDay(Date.now(), DEFAULT_DAYS) },
+    { label: null },
+  );
   const { doctor, until } = form.values;
   const choices = recipients.kind === 'ready' ? recipients.value : { people: [], search: null };
   const { people, finder } = useOfferedPeople(choices, [doctor]);
@@ -183,7 +187,7 @@ function CoverForm(props: {
       <CallResult state={recipients}>
         {() => (
           <Form onSubmit={submit} problems={problems}>
-            <DraftNotice restored={form.restored} onDiscard={form.clear} />
+            <DraftNotice of={form} onDiscard={form.clear} />
             <p>{t('doctor.cover.patients', { patients: props.patients })}</p>
             <SelectField
               name="cover"

@@ -174,6 +174,7 @@ function DelegationItem({ one, unread, onEnd, onLengthened }: ItemProps & { one:
             name={personNameText(one.delegateName, one.delegate)}
             isRunning={one.state === 'running'}
             record={one.patient}
+            label={{ patient: one.patient }}
             unread={unread[id]}
           />
         ))}

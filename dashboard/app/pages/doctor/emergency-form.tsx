@@ -15,11 +15,11 @@ import {
   TextArea,
   type FieldError,
 } from '../../design/index.ts';
-import { currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useIsUnchanged } from '../../state/use-check.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
+import { useLinkedPatient } from './use-linked-patient.ts';
 import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
@@ -48,14 +48,24 @@ interface Values {
  * unattended window.
  */
 export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }) {
-  const [patient, setPatient] = useState(() => new URLSearchParams(currentQuery.value).get('patient') ?? '');
-  const form = useDraft<Omit<Values, 'patient'>>(patient === '' ? null : `emergency:${patient}`, {
-    name: '',
-    reason: null,
-    text: '',
-    hours: '4',
-  });
+  const [patient, setPatient] = useLinkedPatient();
   const [pickedName, setPickedName] = useState('');
+  const label = {
+    title: t('doctor.emergency.form'),
+    patient,
+    name: pickedName,
+    path: `/doctor/emergency?patient=${patient}`,
+  };
+  const form = useDraft<Omit<Values, 'patient'>>(
+    patient === '' ? null : `emergency:${patient}`,
+    {
+      name: '',
+      reason: null,
+      text: '',
+      hours: '4',
+    },
+    { label },
+  );
   const values = { ...form.values, patient, name: pickedName || form.values.name };
   const change = ({ patient: next, ...part }: Partial<Values>): void => {
     if (part.name !== undefined) setPickedName('');
@@ -70,10 +80,8 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
   const { reason, hours } = values;
   const run = async (): Promise<void> => {
     if (reason === null) return;
-    const asked = await ask.run({ ...values, reason, hours: Number(hours) });
-    if (asked === undefined) return;
-    form.clear();
-    onAsked(asked.height);
+    const asked = await form.send(() => ask.run({ ...values, reason, hours: Number(hours) }));
+    if (asked !== undefined) onAsked(asked.height);
   };
   return (
     <Panel title={t('doctor.emergency.form')}>
@@ -94,7 +102,7 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
         </>
       ) : (
         <>
-          <DraftNotice restored={form.restored} onDiscard={form.clear} />
+          <DraftNotice of={form} onDiscard={form.clear} />
           <Questions values={values} onChange={change} onChecked={setAbout} />
         </>
       )}

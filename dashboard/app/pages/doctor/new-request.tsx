@@ -11,10 +11,10 @@ import {
   TextArea,
   type FieldError,
 } from '../../design/index.ts';
-import { currentQuery } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
+import { useLinkedPatient } from './use-linked-patient.ts';
 import type { RequestRecipient } from '../../worker/doctor/requests.ts';
 import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -57,7 +57,7 @@ const Sent = () => (
 );
 
 function NewRequest() {
-  const [patient, setPatient] = useState(() => new URLSearchParams(currentQuery.value).get('patient') ?? '');
+  const [patient, setPatient] = useLinkedPatient();
   const [name, setName] = useState('');
   const [height, setHeight] = useState<number>();
   if (height !== undefined) {
@@ -100,7 +100,19 @@ function Asked(about: About) {
 }
 
 function AskForm(props: About & { asked: RequestRecipient[] }) {
-  const form = useDraft(`request:${props.patient}`, { to: '', message: '' });
+  const { patient, name } = props;
+  const form = useDraft(
+    `request:${patient}`,
+    { to: '', message: '' },
+    {
+      label: {
+        title: t('doctor.request.title'),
+        patient,
+        name,
+        path: `/doctor/requests/new?patient=${patient}`,
+      },
+    },
+  );
   const { message } = form.values;
   const to = props.asked.find(
     ({ id }) => id === (form.values.to || props.proposed) || props.asked.length === 1,

@@ -50,7 +50,14 @@ function Share({ share, frame }: { share: SharedChartView; frame: PageProps }) {
   const categories = [...new Set([share, ...others].flatMap((one) => one.categories))];
   const isRunning = share.state === 'running';
   const count = useUnreadConsults()[grant] ?? 0;
-  const consultPanel = () => <ConsultPanel grant={grant} name={issuerText(share)} isRunning={isRunning} />;
+  const consultPanel = () => (
+    <ConsultPanel
+      grant={grant}
+      name={issuerText(share)}
+      isRunning={isRunning}
+      label={{ patient, name: share.person.name, path: `${chart.base}?tab=advice` }}
+    />
+  );
   const label = count === 0 ? t('doctor.granted.reply') : t('clinical.unread', { count });
   const opened = useOpenings(grant, isRunning);
   const proxies = proxiesOf(opened);

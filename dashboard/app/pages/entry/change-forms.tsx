@@ -15,7 +15,7 @@ import { useDraft, type FormState } from '../../state/use-draft.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
-import { dateOrToday, isNowOrPast, NowField, timeOrNow } from '../common/now-field.tsx';
+import { dateOrToday, NowField, nowFieldErrors, timeOrNow } from '../common/now-field.tsx';
 import { resourceTitleText, resourceValueText } from '../record/resource-text.ts';
 import type { ChartFormProps } from './chart-forms.ts';
 import { writesAsClinician } from './writer.ts';
@@ -86,7 +86,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         ...fieldErrorIf(entry === undefined && name.trim() === '', 'name', t('entry.name.missing')),
         ...fieldErrorIf(action === 'dose' && isSameDose, 'dose', t('entry.change.dose.missing')),
         ...fieldErrorIf(isMedicine && reason.trim() === '', 'reason', t('entry.change.reason.missing')),
-        ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.change.date.wrong')),
+        ...nowFieldErrors(form, 'when', when, t('entry.change.date.wrong')),
         ...allergyCheck.problems,
       ]}
       recheck={allergyCheck.recheck}
@@ -135,6 +135,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         lengthMax={400}
       />
       <NowField
+        form={form}
         name="when"
         label={t('entry.change.date')}
         value={when}

@@ -6,7 +6,7 @@ import { fieldErrorIf, RadiosField, SelectField, TextField, type FieldError } fr
 import { t } from '../../i18n/translate.ts';
 import { useDraft, type FormState } from '../../state/use-draft.ts';
 import { DraftForm } from '../common/draft-form.tsx';
-import { dateOrToday, isNowOrPast, NowField, timeOrNow } from '../common/now-field.tsx';
+import { dateOrToday, NowField, nowFieldErrors, timeOrNow } from '../common/now-field.tsx';
 import { parseErrors, type Parsed } from '../common/typed-text.ts';
 import type { ChartFormProps } from './chart-forms.ts';
 import { LastRange } from './last-range.tsx';
@@ -115,7 +115,7 @@ export function ResultForm(props: ChartFormProps) {
     ...parseErrors('low', limits.low),
     ...parseErrors('high', limits.high),
     ...fieldErrorIf(!((low ?? -Infinity) <= (high ?? Infinity)), 'low', t('entry.result.range.wrong')),
-    ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.date.wrong')),
+    ...nowFieldErrors(form, 'when', when, t('entry.date.wrong')),
     ...(day ? dayErrors(day) : []),
   ];
   const entry = (nowMs: number): ChartEntry => ({
@@ -221,6 +221,7 @@ function ReportFields({
         />
       ) : (
         <NowField
+          form={form}
           name="when"
           label={t('entry.result.when')}
           value={values.when}
@@ -239,7 +240,7 @@ export function VaccinationForm(props: ChartFormProps) {
   const { values, set, bind } = form;
   const check = (): FieldError[] => [
     ...fieldErrorIf(isBlank(values.vaccine), 'vaccine', t('entry.name.missing')),
-    ...fieldErrorIf(!isNowOrPast(values.date), 'date', t('entry.date.wrong')),
+    ...nowFieldErrors(form, 'date', values.date, t('entry.date.wrong')),
   ];
   return (
     <EntryForm
@@ -256,6 +257,7 @@ export function VaccinationForm(props: ChartFormProps) {
         lengthMax={200}
       />
       <NowField
+        form={form}
         name="date"
         label={t('entry.vaccination.date')}
         value={values.date}

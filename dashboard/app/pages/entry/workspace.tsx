@@ -2,13 +2,13 @@
 import './workspace.css';
 import { signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { Button, FocusOnMount, Literal, Loading, Notice } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { currentPath, currentQuery, frameLinks, navigate } from '../../router/location.ts';
 import { connectionState } from '../../state/network.ts';
+import { FormSubject } from '../../state/use-draft.ts';
 import { NotLoaded } from '../common/load-failure.tsx';
-import { FormHeading } from '../common/draft-form.tsx';
 import type { ChartLocation } from '../record/chart-location.ts';
 import {
   CHART_FORMS,
@@ -120,6 +120,8 @@ export function Workspace(props: {
   const isSheet = form.isFullPage === true || !isWideScreen.value;
   const plainTitle = writesAsClinician(chart) ? undefined : form.plainTitle;
   const title = t(plainTitle ?? (record === '' ? form.title : (form.editTitle ?? form.title)));
+  const { patient } = chart.chartRef;
+  const subject = useMemo(() => ({ title, patient, name }), [title, patient, name]);
   const Heading = isSheet ? 'h1' : 'h2';
   const heading = useRef<HTMLHeadingElement>(null);
   useLayoutEffect(() => {
@@ -159,9 +161,9 @@ export function Workspace(props: {
         </div>
         {isSheet ? props.banner : null}
         {mayUseForm(form, chart) ? (
-          <FormHeading.Provider value={title}>
+          <FormSubject.Provider value={subject}>
             <Content chart={chart} open={open} />
-          </FormHeading.Provider>
+          </FormSubject.Provider>
         ) : (
           <Notice tone="wait" title={t('entry.unavailable')} />
         )}

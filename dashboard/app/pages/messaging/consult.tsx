@@ -2,11 +2,12 @@ import { useEffect, useState } from 'preact/hooks';
 import { Button, fieldErrorIf, Tag, TextArea } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useWantedDraft } from '../../state/unsaved-drafts.ts';
 import { useDraft } from '../../state/use-draft.ts';
+import type { DraftLabel } from '../../worker/browser-store/drafts.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
-import { useKeepUnsent } from './keep-unsent.ts';
 import type { FormResult } from '../../worker/record/write-records.ts';
 import { PendingWriteNotice } from '../common/pending-write.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -24,7 +25,11 @@ interface ConsultProps {
   isRunning: boolean;
   /** The patient's hex id, if the user is the patient's doctor and may save a reply to the record. */
   record?: string;
+  /** How the notice of unsaved work names a reply. */
+  label: Partial<DraftLabel>;
 }
+
+const draftName = (grant: string): string => `advice:${grant}`;
 
 /** The number of unread notes by share; shares without notes are absent. */
 export type UnreadByShare = Readonly<Record<string, number>>;
@@ -40,9 +45,10 @@ export function useUnreadConsults(): UnreadByShare {
  */
 export function ConsultReplies({ unread, ...consult }: ConsultProps & { unread: number | undefined }) {
   const [isOpen, setOpen] = useState(false);
+  useWantedDraft(draftName(consult.grant), () => setOpen(true));
   if (unread === undefined) return null;
   return (
-    <details class="answers" onToggle={(event) => setOpen(event.currentTarget.open)}>
+    <details class="answers" open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
         {t('contact.advice.answers', { name: consult.name })} <UnreadTag unread={unread} />
       </summary>
@@ -55,7 +61,7 @@ export const UnreadTag = ({ unread = 0 }: { unread: number | undefined }) =>
   unread === 0 ? null : <Tag tone="wait">{t('clinical.unread', { count: unread })}</Tag>;
 
 /** The notes between a share's issuer and its recipient, for either of them. */
-export function ConsultPanel({ grant, name, isRunning, record }: ConsultProps) {
+export function ConsultPanel({ grant, name, isRunning, record, label }: ConsultProps) {
   const state = useCall('contact.getConsult', { grant });
   const newest = state.kind === 'ready' ? (state.value.notes.at(-1)?.id ?? '') : undefined;
   useEffect(() => {
@@ -75,17 +81,22 @@ export function ConsultPanel({ grant, name, isRunning, record }: ConsultProps) {
         )}
       </CallResult>
       {isRunning ? (
-        <ConsultForm grant={grant} name={name} after={newest ?? ''} onSent={state.reload} />
+        <ConsultForm {...{ grant, name, label }} after={newest ?? ''} onSent={state.reload} />
       ) : null}
     </div>
   );
 }
 
-function ConsultForm(props: { grant: string; name: string; after: string; onSent: () => void }) {
+function ConsultForm(
+  props: Pick<ConsultProps, 'grant' | 'name' | 'label'> & { after: string; onSent: () => void },
+) {
   const { grant, name, after } = props;
-  const form = useDraft(`advice:${grant}`, { text: '' });
+  const form = useDraft(
+    draftName(grant),
+    { text: '' },
+    { prose: 'text', label: { title: t('drafts.reply', { name }), ...props.label } },
+  );
   const { text } = form.values;
-  const keepUnsent = useKeepUnsent(form);
   const [isSent, setSent] = useState(false);
   const field = `advice-${grant.slice(0, 16)}`;
   return (
@@ -94,8 +105,7 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
       form={form}
       check={() => fieldErrorIf(text.trim() === '', field, t('contact.text.missing'))}
       input={(submission) => ({ grant, text, after, submission })}
-      onSent={(_, input) => {
-        keepUnsent(input.text);
+      onSent={() => {
         setSent(true);
         props.onSent();
       }}

@@ -3,7 +3,6 @@ import { CommitNotice, fieldErrorIf, TextArea } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import { DraftForm } from '../common/draft-form.tsx';
-import { useKeepUnsent } from './keep-unsent.ts';
 
 /** Maximum length of a message, in characters. */
 const LENGTH_MAX = 4_000;
@@ -19,9 +18,12 @@ export function MessageForm(props: {
   onSent: () => void;
 }) {
   const { person, patient, role, answers } = props;
-  const form = useDraft(`message:${patient}${person}`, { text: '' });
+  const form = useDraft(
+    `message:${patient}${person}`,
+    { text: '' },
+    { prose: 'text', label: { title: t('drafts.message'), patient: patient || person } },
+  );
   const { text } = form.values;
-  const keepUnsent = useKeepUnsent(form);
   const [height, setHeight] = useState<number>();
   const type = (typed: string): void => {
     form.set({ text: typed });
@@ -34,8 +36,7 @@ export function MessageForm(props: {
         form={form}
         check={() => fieldErrorIf(text.trim() === '', 'message', t('contact.text.missing'))}
         input={(submission) => ({ person, patient, text, answers, submission })}
-        onSent={(sent, input) => {
-          keepUnsent(input.text);
+        onSent={(sent) => {
           setHeight(sent.height);
           props.onSent();
         }}

@@ -13,7 +13,7 @@ import { startUpload } from '../../state/uploads.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { dateOrToday, NowField } from '../common/now-field.tsx';
+import { dateOrToday, NowField, nowFieldErrors } from '../common/now-field.tsx';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { UploadList } from './upload-list.tsx';
 
@@ -66,6 +66,7 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
       ...titles.flatMap((title, i) =>
         fieldErrorIf(title.trim() === '', fieldOf(i), t('patient.document.wrong.name')),
       ),
+      ...(date === null ? nowFieldErrors(form, 'date', date, '') : []),
       ...fieldErrorIf(date === '', 'date', t('patient.document.wrong.date')),
     ];
     setProblems(found);
@@ -81,7 +82,7 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
   };
   return (
     <Form isCompact onSubmit={send} problems={problems}>
-      <DraftNotice restored={form.restored} onDiscard={discard} />
+      <DraftNotice of={form} onDiscard={discard} />
       <FileField
         key={round}
         name="file"
@@ -96,6 +97,7 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
         onChange={(i, title) => form.set({ titles: { ...typed, [i]: title } })}
       />
       <NowField
+        form={form}
         name="date"
         label={t('patient.document.date')}
         value={date}

@@ -134,7 +134,11 @@ function Facts({ request }: { request: RequestView }) {
 }
 
 function Answer({ request, onRefused }: { request: RequestView; onRefused: OnCommitted }) {
-  const form = useDraft(`refusal:${request.id}`, { reason: '' });
+  const form = useDraft(
+    `refusal:${request.id}`,
+    { reason: '' },
+    { label: { title: t('sharing.request.refuse'), patient: request.ward } },
+  );
   const { reason } = form.values;
   const isStudy = request.fromRole === 'researcher';
   const check = (): FieldError[] =>

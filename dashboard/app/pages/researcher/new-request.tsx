@@ -71,11 +71,15 @@ function RequestForm({ known, choices }: { known: readonly Study[]; choices: Peo
   const linked = known.find(
     ({ protocol }) => protocol === new URLSearchParams(currentQuery.value).get('study'),
   );
-  const form = useDraft<RequestValues>(`invitation:${linked?.protocol ?? ''}`, {
-    ...termsValues(linked, colleagues),
-    cards: '',
-    doctor: null,
-  });
+  const form = useDraft<RequestValues>(
+    `invitation:${linked?.protocol ?? ''}`,
+    {
+      ...termsValues(linked, colleagues),
+      cards: '',
+      doctor: null,
+    },
+    { label: null },
+  );
   const offered = useOfferedPeople(choices, [form.values.second, form.values.third]);
   // The draft keeps account numbers only, because a scanned line may be a card's secret.
   const keep = (values: RequestValues): void =>
@@ -93,7 +97,8 @@ function RequestForm({ known, choices }: { known: readonly Study[]; choices: Peo
       managers: [values.second, values.third].filter((id) => offered.people.some((one) => one.id === id)),
     };
     const same = { study, to: doctor?.id ?? '' };
-    void form.sending();
+    // `SendRequests` sends them, and clears the form.
+    void form.send(() => Promise.resolve(undefined));
     setRequests(parseScannedCards(cards).patients.map((patient) => ({ ...same, patient })));
   };
   if (requests !== undefined)
@@ -104,7 +109,7 @@ function RequestForm({ known, choices }: { known: readonly Study[]; choices: Peo
     );
   return (
     <>
-      <DraftNotice restored={form.restored} onDiscard={form.clear} />
+      <DraftNotice of={form} onDiscard={form.clear} />
       <FormWizard<RequestValues>
         // The wizard starts again when a draft is restored or discarded.
         key={form.restored?.atMs ?? 0}

@@ -57,7 +57,7 @@ function LengthenForm({ patient, name, onDone, ...props }: LengthenProps) {
   const [{ id: grant, expiresAtMs, isWholeHistory, includesNew, mayTreat }] = useState(props.share);
   const [min, max] = [calendarDay(expiresAtMs, 1), calendarDay(Date.now(), DAYS_MAX)];
   const proposed = calendarDay(expiresAtMs, DAYS_PROPOSED);
-  const form = useDraft(`lengthen:${grant}`, { until: proposed < max ? proposed : max });
+  const form = useDraft(`lengthen:${grant}`, { until: proposed < max ? proposed : max }, { label: null });
   const { until } = form.values;
   const date = dateText(expiresAtMs);
   return (

@@ -80,11 +80,8 @@ export function ShareForm(props: ShareFormProps) {
   const request = query.get('request') ?? undefined;
   const named = listed.find(({ id }) => id === query.get('to'));
   const [nowMs] = useState(Date.now);
-  const form = useDraft<FormValues>(`share:${props.patient}:${request ?? named?.id ?? ''}`, {
-    ...withRecipient(defaultShare(nowMs), listed, named?.id ?? '', nowMs),
-    chosenUntil: '',
-    widening: null,
-  });
+  const first = withRecipient(defaultShare(nowMs), listed, named?.id ?? '', nowMs);
+  const form = useShareDraft(props.patient, request ?? named?.id ?? '', first);
   const [errors, setErrors] = useState<readonly FieldError[]>([]);
   const { values, set, bind } = form;
   const { people: recipients, finder } = useOfferedPeople(props.recipients, [values.delegate]);
@@ -103,8 +100,10 @@ export function ShareForm(props: ShareFormProps) {
   };
   const submit = async (): Promise<void> => {
     if (!check()) return;
-    const { id: submission } = await form.sending();
-    if (await props.onShare({ ...input, submission }, recipient?.name ?? '')) form.clear();
+    await form.send(
+      async ({ id }) =>
+        (await props.onShare({ ...input, submission: id }, recipient?.name ?? '')) || undefined,
+    );
   };
   const cancel = (): void => {
     form.clear();
@@ -112,7 +111,7 @@ export function ShareForm(props: ShareFormProps) {
   };
   return (
     <Form onSubmit={submit} problems={errors}>
-      <DraftNotice restored={form.restored} onDiscard={form.clear} />
+      <DraftNotice of={form} onDiscard={form.clear} />
       {request === undefined ? null : <RequestMessage id={request} />}
       <div class="share-form">
         <div class="stack">
@@ -280,4 +279,16 @@ function recipientText({ name, id, speciality, home, role }: PersonChoice): stri
       ? t('shell.role.researcher')
       : currentLocale().speciality(speciality) || t('shell.role.doctor');
   return listText([personNameText(name, id), `(${listText([what, home])})`], ' ');
+}
+
+/** Only a share with a message counts as unsaved clinical work. */
+function useShareDraft(patient: string, about: string, first: Omit<FormValues, 'chosenUntil' | 'widening'>) {
+  return useDraft<FormValues>(
+    `share:${patient}:${about}`,
+    { ...first, chosenUntil: '', widening: null },
+    {
+      label: { title: t('drafts.share'), patient },
+      isClinical: ({ message }) => message.trim() !== '',
+    },
+  );
 }

@@ -5,7 +5,7 @@
  */
 import { DAY_MS } from '#base';
 import type { StoreStep } from '#client/sdk';
-import { spareSlot, WORK_FRAGMENT, type SealedRow } from '../../worker/browser-store/database.ts';
+import { WORK_FRAGMENT, type SealedRow } from '../../worker/browser-store/database.ts';
 import { pageRequest } from '../../worker/browser-store/page-database.ts';
 import type { Guest } from '../../worker/rpc/protocol.ts';
 
@@ -14,8 +14,8 @@ const GUESTS = 'phr-guests';
 const SENT = 'phr-parcels-sent';
 /** The storage key, at home, of the ids of the parcels that have arrived. */
 const RECEIVED = 'phr-parcels-received';
-/** A link may never arrive, so a parcel goes with every later one. Its drafts do so only for as long as a draft is kept. */
-const RESEND_MS = 14 * DAY_MS;
+/** A link may never arrive, so a parcel goes with every later one. After this time it may make room for others. */
+const RECENT_MS = 14 * DAY_MS;
 /** Firefox refuses an address of more than a million characters. */
 const FRAGMENT_LENGTH_MAX = 900_000;
 const RECEIVED_MAX = 200;
@@ -68,8 +68,14 @@ export async function unpackWork(fragment: string): Promise<boolean> {
   if (parcels.length > RECEIVED_MAX || !parcels.every(isWellFormed)) throw new TypeError('damaged link');
   const fresh = parcels.filter(({ id }) => !stored<string>(RECEIVED).includes(id));
   for (const { id, drafts, reports } of fresh) {
-    for (const { slot, owner, savedAtMs, box } of drafts)
-      await keepDraft({ slot, owner, savedAtMs: Math.min(savedAtMs, Date.now()), box: fromText(box) });
+    for (const { slot, owner, savedAtMs, box, expires } of drafts)
+      await keepDraft({
+        slot,
+        owner,
+        savedAtMs: Math.min(savedAtMs, Date.now()),
+        box: fromText(box),
+        ...(expires && { expires: true }),
+      });
     for (const { name, box } of reports)
       if ((await pageRequest('reports', [{ kind: 'get', key: name }])) === undefined)
         await pageRequest('reports', [{ kind: 'put', row: { name, box: fromText(box) } }], DURABLE);
@@ -93,36 +99,25 @@ async function readParcel(home: string, guests: readonly Guest[]): Promise<Parce
   return parcel;
 }
 
-/** Takes a free spare slot, because the form's own slot belongs to any tab that has had it open since before the outage. */
+/** Replaces no row. A key without a draft's id is never taken, because an open tab may store its own draft there. */
 async function keepDraft(arrived: SealedRow): Promise<void> {
   const rows = await pageRequest<SealedRow[]>('drafts', [
     { kind: 'range', first: arrived.slot, last: `${arrived.slot}0` },
   ]);
   if (rows.some(({ box }) => toText(box) === toText(arrived.box))) return;
   const taken = new Set(rows.map(({ slot }) => slot));
-  let slot = spareSlot(arrived.slot);
-  while (taken.has(slot)) slot = spareSlot(slot);
+  let { slot } = arrived;
+  while (taken.has(slot) || !/[-/]/.test(slot)) slot += '/spare';
   await pageRequest('drafts', [{ kind: 'put', row: { ...arrived, slot } }], DURABLE);
 }
 
-/** Any site can make a link, so it must not bring a row that never expires, or an id that fills the storage. */
+/** Any site can make a link, so it must not bring a row without a time, or an id that fills the storage. */
 const isWellFormed = ({ id, drafts, reports }: Parcel): boolean =>
   new Set(drafts.map(({ slot }) => slot)).size === drafts.length &&
   drafts.every(({ savedAtMs }) => Number.isFinite(savedAtMs)) &&
   [id, ...drafts.flatMap(({ slot, owner }) => [slot, owner]), ...reports.map(({ name }) => name)].every(
     (key: unknown) => typeof key === 'string' && STORAGE_KEY.test(key),
   );
-
-/** Deletes the drafts that have expired, and returns what is left. Outbox entries and audit lines do not expire. */
-function sentParcels(): Parcel[] {
-  const all = stored<Parcel>(SENT);
-  const kept = all.flatMap((parcel) => {
-    if (isRecent(parcel)) return parcel;
-    return parcel.reports.length > 0 ? { ...parcel, drafts: [] } : [];
-  });
-  if (!all.every(isRecent)) localStorage.setItem(SENT, JSON.stringify(kept));
-  return kept;
-}
 
 /** Old parcels have probably arrived, so they make room for recent ones. @param parcels oldest first */
 function fitIntoLink(parcels: Parcel[]): Parcel[] {
@@ -131,7 +126,8 @@ function fitIntoLink(parcels: Parcel[]): Parcel[] {
   return fitIntoLink(parcels.slice(1));
 }
 
-const isRecent = ({ atMs }: Parcel): boolean => Date.now() - atMs < RESEND_MS;
+const sentParcels = (): Parcel[] => stored<Parcel>(SENT);
+const isRecent = ({ atMs }: Parcel): boolean => Date.now() - atMs < RECENT_MS;
 const fragmentOf = (parcels: readonly Parcel[]): string =>
   parcels.length === 0 ? '' : WORK_FRAGMENT + encodeURIComponent(JSON.stringify(parcels));
 const stored = <Item>(key: string): Item[] => JSON.parse(localStorage.getItem(key) ?? '[]') as Item[];

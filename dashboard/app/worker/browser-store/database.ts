@@ -10,15 +10,14 @@ export interface SealedRow {
   owner: string;
   box: Uint8Array;
   savedAtMs: number;
+  /** Set for a draft without clinical content, which may be deleted unseen. */
+  expires?: true;
   /** Set if the box holds a patient's keys: her id and the keys' scope, sealed like the box. */
   label?: Uint8Array;
 }
 
 /** The start of the fragment in which a stand-in's page hands back unfinished work. */
 export const WORK_FRAGMENT = '#work=';
-
-/** The slot of another draft of one form, after a return from a stand-in. The drafts open in turn, newest first. */
-export const spareSlot = (slot: string): string => `${slot}/spare`;
 
 export interface StoredHeightRow {
   /** Chain id, hex. */

@@ -16,7 +16,7 @@ export interface UnsavedWrite {
   atMs: number;
   /** The patient's name; empty if it is unknown, or the write is not about another person's record. */
   name: string;
-  /** The name of the form's draft; empty if it has none. */
+  /** The id of the form's draft; empty if it has none. */
   draft: string;
   /** See `FormInput.submission`. */
   submission: string;

@@ -2,18 +2,15 @@
  * Enrolment at the desk. Each enrolment is kept as an encrypted draft in this browser until the card is
  * handed over.
  */
-import { DAY_MS } from '#base';
 import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
 import { ClientError, hasReason, type IdentityLimit, type Profile } from '#client/sdk';
-import { draftCalls, ENROLMENTS_DRAFT } from '../browser-store/drafts.ts';
+import { keysOf } from '../browser-store/drafts.ts';
+import { updateKeptCards } from '../browser-store/kept-cards.ts';
 import { institutionNames, ownPerson, parseHexId } from '../directory.ts';
 import { limitOfFailure } from '../identity-limit.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { canTakePatients } from '../team/teams.ts';
 import { describeTeams, teamIdsAt } from '../team/team-choices.ts';
-
-/** How long a saved enrolment is kept. It must expire because it contains the card's secret. */
-const KEPT_MS = 7 * DAY_MS;
 
 /** Everything needed to finish an enrolment and print its card again. Ids and the root are hex. */
 export interface Enrolment {
@@ -93,7 +90,7 @@ export async function enrol(
 ): Promise<{ card: string; isKept: boolean; isNamed: boolean }> {
   const { client, options } = callerOf(context);
   const { cardRoot, profile, team, stay = false, emergency, identifiers } = enrolment;
-  const { isKept } = await updateKept(context, (kept) => [
+  const { isKept } = await updateKeptCards(keysOf(context), (kept) => [
     ...kept.filter((one) => one.cardRoot !== cardRoot),
     enrolment,
   ]);
@@ -121,36 +118,12 @@ export async function enrol(
 }
 
 export const listKeptEnrolments = async (context: WorkerContext): Promise<Enrolment[]> =>
-  (await updateKept(context, (kept) => kept)).enrolments;
+  (await updateKeptCards(keysOf(context), (kept) => kept)).cards;
 
 export async function forgetEnrolment(
   context: WorkerContext,
   { cardRoot }: { cardRoot: string },
 ): Promise<true> {
-  await updateKept(context, (kept) => kept.filter((one) => one.cardRoot !== cardRoot));
+  await updateKeptCards(keysOf(context), (kept) => kept.filter((one) => one.cardRoot !== cardRoot));
   return true;
-}
-
-/**
- * Updates the saved enrolments and drops expired ones. The lock stops two tabs from overwriting each other's
- * changes.
- */
-function updateKept(context: WorkerContext, change: (kept: Enrolment[]) => Enrolment[]) {
-  const update = async () => {
-    const draft = await draftCalls['draft.load'](context, { form: ENROLMENTS_DRAFT }).catch(() => undefined);
-    // An unread draft may hold the only copy of a card, so it must not be replaced.
-    if (draft === undefined) return { enrolments: [] as Enrolment[], isKept: false };
-    const kept = JSON.parse(draft?.values['enrolments'] ?? '[]') as Enrolment[];
-    const enrolments = change(kept.filter(({ startedAtMs }) => Date.now() < startedAtMs + KEPT_MS));
-    if (enrolments.length === 0) {
-      await draftCalls['draft.drop'](context, { form: ENROLMENTS_DRAFT });
-      return { enrolments, isKept: false };
-    }
-    const values = { enrolments: JSON.stringify(enrolments) };
-    return {
-      enrolments,
-      isKept: await draftCalls['draft.save'](context, { form: ENROLMENTS_DRAFT, values }),
-    };
-  };
-  return 'locks' in navigator ? navigator.locks.request(ENROLMENTS_DRAFT, update) : update();
 }

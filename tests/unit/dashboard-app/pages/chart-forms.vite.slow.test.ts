@@ -24,7 +24,7 @@ it.each([
   ['20255-03-04T10:30', false, true],
 ])('a form with the date %j, half typed: %s, is refused: %s', async (value, badInput, isRefused) => {
   await show(DraftForm, {
-    form: { sending: async () => ({}) },
+    form: { send: (deliver) => deliver({}) },
     call: 'entry.saveAppointment',
     check: () => [],
     input: () => ({}),

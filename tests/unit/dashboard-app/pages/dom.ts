@@ -13,8 +13,9 @@ export { screen, within };
 
 /** Calls that every form makes to keep its draft and its reminder. */
 const HOUSEKEEPING = {
-  'draft.load': () => null,
-  'draft.save': () => undefined,
+  'draft.load': () => [],
+  'draft.list': () => [],
+  'draft.save': () => true,
   'draft.drop': () => undefined,
   'outbox.beginWrite': (write) => write,
   'outbox.keepWrite': () => true,

@@ -99,7 +99,7 @@ it('takes back what treatment added to a share that is restored from its draft',
   const reading = await first.share();
   await choose(t('sharing.access.treat'));
   await first.unmount();
-  worker.answer('draft.load', { values: worker.inputs('draft.save').at(-1).values, savedAtMs: 0 });
+  worker.answer('draft.load', [{ ...worker.inputs('draft.save').at(-1), savedAtMs: 0 }]);
   const second = await showShareForm();
   expect(field(t('sharing.access.treat')).checked).toBe(true);
   await choose(t('sharing.access.read'));
@@ -155,7 +155,7 @@ const card = 'a'.repeat(64);
 async function showInvitation(more: object = {}): Promise<void> {
   const study = { protocol: 'P-1', title: 'Pulse', summary: 'Resting pulse', categories: ['vital-signs'] };
   const values = encodeDraft({ ...study, until: calendarDay(Date.now(), 30), cards: card, ...more }, {});
-  worker.answer('draft.load', { values, savedAtMs: 1 });
+  worker.answer('draft.load', [{ id: crypto.randomUUID(), values, savedAtMs: 1 }]);
   worker.answer('researcher.listStudies', { studies: [] });
   worker.answer('patient.listShareRecipients', {
     people: [{ id: 'shown', name: 'Ada', home: 'North' }],

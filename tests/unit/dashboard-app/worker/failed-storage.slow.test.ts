@@ -105,11 +105,18 @@ it('does not replace an undo journal that it cannot read', async () => {
   await expect(openBrowserJournal(maria, 'export.zip', true)).rejects.toThrow('storage');
 });
 
+const keepCards = (page, id: string, cards: object[]) =>
+  draftCalls['draft.save'](page, {
+    form: 'desk/enrolments',
+    id,
+    values: { enrolments: JSON.stringify(cards) },
+  });
+
 it('keeps the cards of enrolments that it cannot read', async () => {
   using _ = useBrowserStorage(new Map());
   const page = fakeWorkerContext((await openClinic()).alice, 'doctor');
-  const [form, kept] = ['desk/enrolments', [{ cardRoot: '01', startedAtMs: Date.now() }]];
-  await draftCalls['draft.save'](page, { form, values: { enrolments: JSON.stringify(kept) } });
+  const kept = [{ cardRoot: '01', startedAtMs: Date.now() }];
+  await keepCards(page, 'a', kept);
   {
     using _failure = failReads();
     await listKeptEnrolments(page);
@@ -117,26 +124,22 @@ it('keeps the cards of enrolments that it cannot read', async () => {
   expect(await listKeptEnrolments(page)).toEqual(kept);
 });
 
-it('deletes a draft after 14 days, even if its author never returns', async () => {
-  const aged = (days: number) => ({
-    slot: `${days}`,
-    owner: 'ab',
-    savedAtMs: Date.now() - days * 86_400_000,
-  });
-  const drafts = new Map([13, 15].map((days) => [`${days}`, aged(days)]));
+it('deletes a draft without clinical content after 14 days, even if its author never returns', async () => {
+  const aged = (slot: string, days: number, expires?: true) =>
+    [slot, { slot, owner: 'ab', savedAtMs: Date.now() - days * 86_400_000, expires }] as const;
+  const drafts = new Map([aged('new share', 13, true), aged('old share', 15, true), aged('old note', 15)]);
   using _ = useBrowserStorage(new Map([['drafts', drafts]]));
   await deleteExpiredRows();
-  expect([...drafts.keys()]).toEqual(['13']);
+  expect([...drafts.keys()]).toEqual(['new share', 'old note']);
 });
 
-it('keeps the cards of enrolments when other drafts are evicted', async () => {
+it('keeps the cards of enrolments from home and from a stand-in', async () => {
   using _ = useBrowserStorage(new Map());
   const page = fakeWorkerContext((await openClinic()).alice, 'doctor');
-  const [form, kept] = ['desk/enrolments', [{ cardRoot: '01', startedAtMs: Date.now() }]];
-  await draftCalls['draft.save'](page, { form, values: { enrolments: JSON.stringify(kept) } });
-  using _later = vi.spyOn(Date, 'now').mockReturnValue(kept[0].startedAtMs + 3_600_000);
-  for (let i = 0; i < 32; i += 1) await draftCalls['draft.save'](page, { form: `note ${i}`, values: {} });
-  expect(await listKeptEnrolments(page)).toEqual(kept);
+  const kept = ['01', '02'].map((cardRoot) => ({ cardRoot, startedAtMs: Date.now() }));
+  for (const card of kept) await keepCards(page, card.cardRoot, [card]);
+  for (let reads = 0; reads < 2; reads += 1)
+    expect(new Set(await listKeptEnrolments(page))).toEqual(new Set(kept));
 });
 
 it('does not replace the names of requested patients that it cannot fetch', async () => {

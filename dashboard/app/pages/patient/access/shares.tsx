@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { listText } from '../../../i18n/locale.ts';
 import { patientBase } from '../../../router/profile-paths.ts';
 import { areTasksCounted, taskCounts } from '../../../state/tasks.ts';
+import { actingFor } from '../../../state/profile.ts';
 import { refreshTaskCounts } from '../../../state/watch-tasks.ts';
 import { call } from '../../../worker/rpc/call.ts';
 import { Button, Panel, SummaryList, Tag } from '../../../design/index.ts';
@@ -165,7 +166,14 @@ function Terms({ row, unread }: { row: GrantRow & { earlier?: GrantRow[] }; unre
         ]}
       />
       {[...(row.earlier ?? []), row].map(({ id }) => (
-        <ConsultReplies key={id} grant={id} name={nameOf(row)} isRunning={isRunning} unread={unread[id]} />
+        <ConsultReplies
+          key={id}
+          grant={id}
+          name={nameOf(row)}
+          isRunning={isRunning}
+          unread={unread[id]}
+          label={{ patient: actingFor.value }}
+        />
       ))}
     </>
   );

@@ -1,0 +1,114 @@
+import { useEffect, useState } from 'preact/hooks';
+import { Button, Dialog, Link, Literal, Notice, Time } from '../design/index.ts';
+import { minuteText } from '../i18n/format.ts';
+import { t } from '../i18n/translate.ts';
+import { personNameText } from '../pages/common/name-text.ts';
+import { SENT_ID, typedTexts } from '../state/draft-encoding.ts';
+import type { ShownDraft } from '../state/tab-drafts.ts';
+import { tabDrafts } from '../state/unsaved-drafts.ts';
+import { unsavedWrites } from '../state/unsaved-writes.ts';
+
+/** Other tabs change the store too. */
+const REFRESH_MS = 2_000;
+
+/** Names the user's drafts whose forms are not open in this tab. */
+export function DraftsNotice() {
+  useEffect(watchDrafts, []);
+  const [viewed, setViewed] = useState<string>();
+  // The notice of an unconfirmed write names its draft already.
+  const writes = new Set(unsavedWrites.value.map(({ draft }) => draft));
+  const drafts = tabDrafts.unsaved.value.filter(({ id }) => !writes.has(id));
+  if (drafts.length === 0) return null;
+  const shown = drafts.find(({ id, isInOtherTab }) => id === viewed && !isInOtherTab);
+  return (
+    <div class="drafts-notice no-print">
+      <Notice tone="wait" title={t('drafts.title')}>
+        <ul>
+          {drafts.map((draft) => (
+            <li key={draft.id} class="unsaved-write">
+              <Description {...draft} />
+              {draft.isInOtherTab ? null : <Actions draft={draft} onView={() => setViewed(draft.id)} />}
+            </li>
+          ))}
+        </ul>
+      </Notice>
+      {shown && <DraftDialog draft={shown} onClose={() => setViewed(undefined)} />}
+    </div>
+  );
+}
+
+function watchDrafts(): () => void {
+  const refresh = (): void => void (document.hidden || tabDrafts.refresh());
+  const timer = window.setInterval(refresh, REFRESH_MS);
+  document.addEventListener('visibilitychange', refresh);
+  refresh();
+  return () => {
+    window.clearInterval(timer);
+    document.removeEventListener('visibilitychange', refresh);
+  };
+}
+
+/** Makes the next form of this draft open it, and not a newer one. */
+export function wantDraft(id: string): void {
+  const draft = tabDrafts.unsaved.peek().find((one) => one.id === id);
+  tabDrafts.wanted.value = draft && { ...draft };
+}
+
+function headingOf({ patient, name, title, card }: ShownDraft): string {
+  const what = card ? t('drafts.card') : title || t('drafts.untitled');
+  return patient + name === '' ? what : `${personNameText(name, patient)} · ${what}`;
+}
+
+function stateOf({ isInOtherTab, values, card, path }: ShownDraft): string {
+  if (isInOtherTab) return t('drafts.other-tab');
+  if (card?.expiresAtMs !== undefined)
+    return t('drafts.card.expires', { time: minuteText(card.expiresAtMs) });
+  if (SENT_ID in values) return t('drafts.sent');
+  return path === '' ? t('drafts.earlier') : '';
+}
+
+function Description(draft: ShownDraft) {
+  const state = stateOf(draft);
+  return (
+    <p class="outbox-text">
+      <strong>
+        <Literal>{headingOf(draft)}</Literal>
+      </strong>
+      {' · '}
+      <Time atMs={draft.savedAtMs} />
+      {state && ` · ${state}`}
+    </p>
+  );
+}
+
+const Actions = ({ draft, onView }: { draft: ShownDraft; onView: () => void }) => (
+  <div class="actions">
+    {draft.path === '' ? null : (
+      <Link to={draft.path} kind="secondary" onClick={() => wantDraft(draft.id)}>
+        {t('drafts.open')}
+      </Link>
+    )}
+    {draft.card ? null : (
+      <Button kind="quiet" onClick={onView}>
+        {t('drafts.view')}
+      </Button>
+    )}
+  </div>
+);
+
+/** Shows the text itself, because its form may be out of reach by now, as after a discharge. */
+function DraftDialog({ draft, onClose }: { draft: ShownDraft; onClose: () => void }) {
+  return (
+    <Dialog isOpen title={headingOf(draft)} onClose={onClose} closeLabel={t('drafts.keep')}>
+      {typedTexts(draft.values).map(([field, text]) => (
+        <p key={field} class="outbox-text">
+          <Literal>{text}</Literal>
+        </p>
+      ))}
+      <p class="soft">{t('drafts.discard.text')}</p>
+      <Button kind="danger" onClick={() => void tabDrafts.discard(draft.id).then(onClose)}>
+        {t('clinical.draft.discard')}
+      </Button>
+    </Dialog>
+  );
+}

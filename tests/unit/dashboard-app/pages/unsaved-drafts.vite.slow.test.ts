@@ -1,0 +1,303 @@
+// @vitest-environment happy-dom
+/** The forms and the notice of unsaved work, on the worker's real store of drafts. */
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
+import { draftKeys, toHex, utf8 } from '#crypto';
+import { lastSeenIdentities } from '#client/sdk';
+import {
+  field,
+  fill,
+  lock,
+  press,
+  screen,
+  settle,
+  show,
+  signIn,
+  submit,
+  textOf,
+  visit,
+  worker,
+} from './dom.ts';
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
+import { AcknowledgeButton } from '../../../../dashboard/app/pages/alerts/acknowledge-button.tsx';
+import { CHART_FORMS } from '../../../../dashboard/app/pages/entry/chart-forms.ts';
+import { Workspace } from '../../../../dashboard/app/pages/entry/workspace.tsx';
+import { MessageForm } from '../../../../dashboard/app/pages/messaging/message-form.tsx';
+import { UnsavedNotice } from '../../../../dashboard/app/shell/unsaved-notice.tsx';
+import { shellDialog } from '../../../../dashboard/app/state/shell-dialog.ts';
+import { tabDrafts } from '../../../../dashboard/app/state/unsaved-drafts.ts';
+import { deleteExpiredDrafts, draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
+import { updateKeptCards } from '../../../../dashboard/app/worker/browser-store/kept-cards.ts';
+import { putRow, sealRow } from '../../../../dashboard/app/worker/browser-store/sealed-rows.ts';
+import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
+
+const PATIENT = 'ab'.repeat(32);
+const BASE = `/doctor/patients/${PATIENT}`;
+const SAVED = { id: 'r', height: 1, records: ['r'] };
+const NOTE = 'Chest pain on exertion.';
+const [ada, ben] = [1, 2].map((seed) => ({
+  keys: { id: new Uint8Array(32).fill(seed), root: new Uint8Array(32).fill(seed) },
+}));
+const adasKeys = draftKeys(ada.keys.root, ada.keys.id);
+let client;
+
+async function signInAs(person): Promise<void> {
+  client = person;
+  await signIn({ id: toHex(person.keys.id), role: 'doctor', state: 'active' });
+}
+
+beforeEach(async () => {
+  vi.useFakeTimers({ toFake: ['Date'] });
+  const storage = useBrowserStorage(new Map());
+  const context = { signedIn: () => ({ client, person: { role: 'doctor' } }) };
+  for (const [name, handler] of Object.entries(draftCalls))
+    worker.answer(name, (input) => handler(context, input));
+  lastSeenIdentities(ada).set(PATIENT, { name: 'KELLER, Maria', born: '' });
+  await signInAs(ada);
+  await show(UnsavedNotice);
+  return () => storage[Symbol.dispose]();
+});
+afterEach(() => void vi.useRealTimers());
+
+async function openForm(kind: string) {
+  await visit(`${BASE}?form=${kind}`);
+  const chart = { reader: 'doctor', chartRef: { patient: PATIENT }, base: BASE };
+  const open = { key: kind, form: CHART_FORMS[kind], record: '', row: '', close() {} };
+  const form = await show(Workspace, { chart, open, banner: null });
+  await vi.waitUntil(() => document.querySelector('.workspace form'));
+  await settle();
+  return form;
+}
+
+async function leave(kind: string, values: Record<string, string>): Promise<void> {
+  const form = await openForm(kind);
+  await type(values);
+  await form.unmount();
+  await visit('/doctor');
+}
+
+async function type(values: Record<string, string>): Promise<void> {
+  for (const [id, value] of Object.entries(values)) await fill(document.getElementById(id), value);
+}
+
+/** The heading of each line of the notice, as of the next time that it reads the store. */
+async function named(): Promise<string[]> {
+  await tabDrafts.refresh();
+  await settle();
+  return [...document.querySelectorAll('.drafts-notice strong')].map((line) => textOf(line));
+}
+
+const links = () => screen.getAllByRole('link', { name: /^Resume/ });
+const valueOf = (id: string): string => document.getElementById(id).value;
+
+describe('the notice', () => {
+  it.each([
+    ['note', { 'note-text': NOTE }],
+    ['reading', { pulse: '72' }],
+    ['result', { value: '4.2' }],
+    ['drug', { name: 'Ramipril' }],
+    ['stop', { name: 'Ramipril' }],
+    ['allergy', { name: 'Latex' }],
+    ['condition', { name: 'Asthma' }],
+    ['vaccination', { vaccine: 'Tetanus' }],
+  ])('names a %s that was left, with its patient and a link, until it is discarded', async (kind, values) => {
+    await leave(kind, values);
+    expect(await named()).toEqual([`KELLER, Maria · ${t(CHART_FORMS[kind].title)}`]);
+    expect(links()[0].getAttribute('href')).toBe(`${BASE}?form=${kind}`);
+    const form = await openForm(kind);
+    expect([await named(), Object.keys(values).map(valueOf)]).toEqual([[], Object.values(values)]);
+    await press(t('clinical.draft.discard'));
+    await form.unmount();
+    expect(await named()).toEqual([]);
+  });
+
+  it('names nothing after a note was saved, or typed and deleted again', async () => {
+    worker.answer('doctor.addNote', SAVED);
+    await leave('note', { 'note-text': NOTE });
+    await leave('note', { 'note-text': '' });
+    expect(await named()).toEqual([]);
+    const form = await openForm('note');
+    await type({ 'note-text': NOTE });
+    await submit();
+    await form.unmount();
+    expect([await named(), worker.inputs('doctor.addNote').length]).toEqual([[], 1]);
+  });
+
+  it('still names a note after a year and 40 newer drafts, but only to its author', async () => {
+    await leave('note', { 'note-text': NOTE });
+    for (let i = 0; i < 40; i += 1) {
+      vi.advanceTimersByTime(9 * DAY_MS);
+      const share = { form: `share ${i}`, id: `${i}`, values: {}, label: null };
+      await draftCalls['draft.save']({ signedIn: () => ({ client }) }, share);
+      await deleteExpiredDrafts();
+    }
+    await lock('switch');
+    expect(textOf()).not.toContain('KELLER');
+    await signInAs(ben);
+    expect(await named()).toEqual([]);
+    await signInAs(ada);
+    expect(await named()).toEqual(['KELLER, Maria · Add a note']);
+  });
+
+  it('opens the draft whose link was followed, and keeps the one that the form had', async () => {
+    const first = await openForm('note');
+    await type({ 'note-text': NOTE });
+    await settle(() => document.dispatchEvent(new Event('visibilitychange')));
+    const second = await openForm('note');
+    const [, text] = screen.getAllByRole('textbox').filter(({ id }) => id === 'note-text');
+    expect(text.value).toBe('');
+    vi.advanceTimersByTime(MINUTE_MS);
+    await fill(text, 'Her son phoned.');
+    for (const form of [first, second]) await form.unmount();
+    await openForm('note');
+    expect(valueOf('note-text')).toBe('Her son phoned.');
+    await named();
+    await press(links()[0]);
+    expect([valueOf('note-text'), (await named()).length]).toEqual([NOTE, 1]);
+  });
+
+  it('shows the text of a draft before it discards it', async () => {
+    await leave('note', { 'note-text': NOTE });
+    await named();
+    await press(/^View or discard/);
+    expect(textOf(screen.getByRole('dialog'))).toContain(NOTE);
+    await press(t('clinical.draft.discard'));
+    expect(await named()).toEqual([]);
+  });
+
+  it('names and opens what 0.9.0 stored, however old it is', async () => {
+    const store = (form, values) => putRow('drafts', sealRow(adasKeys, form, utf8(JSON.stringify(values))));
+    await store(`reading:${PATIENT}`, { pulse: '72' });
+    await store('advice:cd', { text: 'Halve the dose.' });
+    await store('uploads', { a: '{}' });
+    vi.advanceTimersByTime(20 * DAY_MS);
+    await deleteExpiredDrafts();
+    expect(await named()).toEqual(['KELLER, Maria · Draft', 'Draft']);
+    expect(links().map((link) => link.getAttribute('href'))).toEqual([`${BASE}?form=reading`]);
+    await openForm('reading');
+    expect(['pulse', 'when'].map(valueOf)).toEqual(['72', '']);
+    await press(/^View or discard/);
+    expect(textOf(screen.getByRole('dialog'))).toContain('Halve the dose.');
+  });
+
+  it('names a card that was not handed over, and keeps its secret for a day after naming it late', async () => {
+    const card = { cardRoot: '01', profile: { family: 'Vogel', given: 'Erna' }, startedAtMs: Date.now() };
+    await updateKeptCards(adasKeys, () => [card]);
+    for (const days of [0, 30, 0.9]) {
+      vi.advanceTimersByTime(days * DAY_MS);
+      await deleteExpiredDrafts();
+      expect(await named()).toEqual(['VOGEL, Erna · Card not handed over']);
+    }
+    expect(textOf()).toContain('This browser keeps it until');
+    vi.advanceTimersByTime(0.2 * DAY_MS);
+    expect([await named(), (await updateKeptCards(adasKeys, (kept) => kept)).cards]).toEqual([[], []]);
+  });
+});
+
+describe('a form', () => {
+  it('stores the last keystrokes as the user changes', async () => {
+    const form = await openForm('note');
+    await type({ 'note-text': NOTE });
+    await lock('switch');
+    await signInAs(ben);
+    await form.unmount();
+    expect(await named()).toEqual([]);
+    await signInAs(ada);
+    await openForm('note');
+    expect(valueOf('note-text')).toBe(NOTE);
+  });
+
+  it('says so if the browser cannot keep its draft', async () => {
+    worker.answer('draft.save', false);
+    await openForm('note');
+    await type({ 'note-text': NOTE });
+    await expect.poll(() => textOf()).toContain(t('clinical.draft.unkept'));
+  });
+
+  it('keeps what is typed while a message is being sent, without the part that was sent', async () => {
+    const answer = worker.hold('contact.sendChatMessage');
+    const props = { person: PATIENT, patient: '', role: 'doctor', answers: null, onSent() {} };
+    const form = await show(MessageForm, props);
+    await type({ message: 'Hello.' });
+    await submit();
+    await type({ message: 'Hello. Any pain?' });
+    await form.unmount();
+    await answer(SAVED);
+    expect(await named()).toEqual(['KELLER, Maria · Message']);
+    await show(MessageForm, props);
+    expect(valueOf('message')).toBe('Any pain?');
+  });
+
+  it('offers a cancelled comment only for its own result, and opens it from the notice', async () => {
+    const about = { chart: { patient: PATIENT }, text: 'Acknowledge', subject: { kind: 'value', timeMs: 0 } };
+    await show(() => shellDialog.value);
+    for (const name of ['sodium', 'INR'])
+      await show(AcknowledgeButton, { ...about, about: name, records: [name] });
+    await press('Add a comment: sodium');
+    await type({ comment: 'Fluids restricted.' });
+    await press(t('design.cancel'));
+    await press('Add a comment: INR');
+    expect(valueOf('comment')).toBe('');
+    await press(t('design.cancel'));
+    await named();
+    await press(links()[0]);
+    await expect.poll(() => document.getElementById('comment')?.value).toBe('Fluids restricted.');
+    await press(t('design.cancel'));
+  });
+});
+
+describe.each([
+  ['reading', 'patient.addObservations', 'when', { pulse: '72' }],
+  ['result', 'entry.addChartEntry', 'when', { test: 'other', name: 'Ferritin', value: '40' }],
+  ['vaccination', 'entry.addChartEntry', 'date', { vaccine: 'Tetanus' }],
+  ['stop', 'entry.changeEntry', 'when', { name: 'Ramipril', reason: 'Cough' }],
+])('the time of a %s', (kind, call, time, values) => {
+  const interruptions = {
+    'in a restored draft': async (ms: number) => {
+      await leave(kind, values);
+      vi.advanceTimersByTime(ms);
+      await openForm(kind);
+    },
+    'behind the lock screen': async (ms: number) => {
+      await openForm(kind);
+      await type(values);
+      await lock();
+      vi.advanceTimersByTime(ms);
+      await signInAs(ada);
+    },
+    'after the computer has slept': async (ms: number) => {
+      await openForm(kind);
+      await type(values);
+      vi.advanceTimersByTime(ms);
+    },
+  };
+
+  it('is now if the values were typed two minutes ago', async () => {
+    await interruptions['in a restored draft'](2 * MINUTE_MS);
+    await submit();
+    expect(worker.inputs(call)).toHaveLength(1);
+  });
+
+  it.each(Object.keys(interruptions))('must be chosen after 20 hours %s', async (interruption) => {
+    await interruptions[interruption](20 * HOUR_MS);
+    await submit();
+    expect([worker.inputs(call), textOf(screen.getByRole('alert'))]).toEqual([
+      [],
+      expect.stringContaining(t('drafts.stale.missing')),
+    ]);
+    // A new value does not make the old ones new.
+    const [[id, value]] = Object.entries(values).slice(-1);
+    await type({ [id]: `${value} ` });
+    expect(valueOf(time)).toBe('');
+    await press(/^Use (?:the current time|today’s date)/);
+    await submit();
+    expect(worker.inputs(call)).toHaveLength(1);
+  });
+});
+
+it('gives a document no default date once its title is old', async () => {
+  await leave('document', { title: 'Discharge letter' });
+  vi.advanceTimersByTime(20 * HOUR_MS);
+  await openForm('document');
+  expect(field(t('patient.document.date')).value).toBe('');
+});
