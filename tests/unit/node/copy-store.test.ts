@@ -6,7 +6,7 @@ import { utf8 } from '#crypto';
 import { openLedgerStore } from '#storage';
 import { findProblems } from '../../../node/monitoring/problems.ts';
 import { SECURE_DELETE_PENDING } from '../../../node/retention/block-retention.ts';
-import { CopyStore } from '../../../node/services/copy-store.ts';
+import { COPY_OVERHEAD_BYTES, CopyStore } from '../../../node/services/copy-store.ts';
 import { filesBelow } from '../../support/file-damage.ts';
 import { FakeServices } from '../dashboard/fake-services.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -42,7 +42,10 @@ it('pages an archive’s own copies, oldest first, and keeps a repeated one once
 
 it('limits each sender and each archive, also after a restart, until copies are deleted', () => {
   const rows = openRows();
-  const quota = { archiveBytes: 300, senderBytes: 200 };
+  const quota = {
+    archiveBytes: 3 * (100 + COPY_OVERHEAD_BYTES),
+    senderBytes: 2 * (100 + COPY_OVERHEAD_BYTES),
+  };
   for (const timeMs of [1, 2]) new CopyStore(rows, quota).add(office, copyOf(alice, timeMs));
   const store = new CopyStore(rows, quota);
   expect(() => store.add(office, copyOf(alice, 3))).toThrow(full);
@@ -51,6 +54,12 @@ it('limits each sender and each archive, also after a restart, until copies are 
   store.add(practice, copyOf(bob, 6));
   store.delete(office, [store.page(office, undefined)[0].id]);
   expect(() => store.add(office, copyOf(alice, 7))).not.toThrow();
+});
+
+it('bounds the number of tiny copies', () => {
+  const store = new CopyStore(openRows(), { archiveBytes: 3_000, senderBytes: 3_000 });
+  for (const timeMs of [1, 2]) store.add(office, copyOf(alice, timeMs, ''));
+  expect(() => store.add(office, copyOf(alice, 3, ''))).toThrow(full);
 });
 
 it('asks for a scrub after a deletion, which leaves no byte of the copy on the disk', () => {
