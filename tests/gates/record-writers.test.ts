@@ -20,7 +20,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'reading/emergency/deposit/emergency-deposit.ts': 'own+keyword+refiled',
   'reading/emergency/summary-writer.ts': 'keyword',
   'reading/extracts/update-extracts.ts': 'keyword',
-  'records/duplicates/flag.ts': 'own own',
+  'records/duplicates/flag.ts': 'keyword own',
   'records/files/documents.ts': 'own',
   'records/files/restore-file.ts': 'own',
   'records/files/upload.ts': 'own',

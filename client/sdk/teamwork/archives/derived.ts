@@ -9,6 +9,7 @@ import { at } from '#client/clinical';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { SET_ASIDE_KEYWORD } from '../../reading/entries/unreadable-records.ts';
+import { isDuplicateFlagKeyword } from '../../records/duplicates/flag.ts';
 import { listAttachedFiles } from '../../records/files/attachments.ts';
 import { ERASED_KEYWORD, EXTRACT_KEYWORD, FILE_KEYWORD } from '../../records/search/tag-match.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -24,13 +25,17 @@ const DERIVED_KEYWORDS: ReadonlySet<string> = new Set([
   ERASED_KEYWORD,
 ]);
 
+/** A merge ends the alert about a duplicate with a derived version, so in an archive that alert would never end. */
+const isDerivedKeyword = (keyword: string): boolean =>
+  DERIVED_KEYWORDS.has(keyword) || isDuplicateFlagKeyword(keyword);
+
 /** Whether a record that is being written is derived. Everything that a merge writes is. */
 export function isDerived(record: QueuedRecord, { isMerging }: CallOptions): boolean {
   const { amends, nonce, keywords } = record;
   return (
     isMerging === true ||
     record.isDerived === true ||
-    keywords.some((keyword) => DERIVED_KEYWORDS.has(keyword)) ||
+    keywords.some(isDerivedKeyword) ||
     (amends !== undefined && nonce !== undefined && equalBytes(nonce, amends.recordId))
   );
 }
@@ -68,7 +73,7 @@ export function factsOf(record: OpenedRecord, previous: Uint8Array | null): Stor
     hit,
     isDerived:
       isMerged ||
-      keywords.some((keyword) => DERIVED_KEYWORDS.has(keyword)) ||
+      keywords.some(isDerivedKeyword) ||
       isRefiled({ ...hit, id: hit.recordId }) ||
       repeatsAnotherAuthor(keywords, previous),
     isSetAsideNote: keywords.includes(SET_ASIDE_KEYWORD),
