@@ -24,7 +24,7 @@ export const archiveCommand: Command = {
   summary: 'keep what your teams wrote, as ordinary files',
   description: `
 A care team loses its own entries when its access ends. It can name an archive: itself, or another team of its institution,
-which then gets a copy of everything that its members write.`,
+which then gets a copy of the entries that its members write. Replies to a share are not kept.`,
   subcommands: [
     {
       name: 'list',
@@ -37,7 +37,7 @@ which then gets a copy of everything that its members write.`,
       summary: "name a team's archive, as an administrator",
       description: `
 Two administrators run the same command, and a lead of the team runs "phr archive agree". The archive's leads and programs
-can then read everything that the team's members write, and patients do not see when they do.`,
+can then read the entries that the team's members write, and patients do not see when they do.`,
       arguments: { ...TEAM, '<archive>': 'the team that keeps them, which can be the same, or "none"' },
       options: OPTIONS,
       run: asPerson(ARCHIVE_ACTIONS.name),

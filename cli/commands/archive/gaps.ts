@@ -30,7 +30,9 @@ programs and from other nodes, and copies that a node has lost. Each patient see
 "phr archive collect" saves what was sent.
 
 Exit codes: 0 everything was sent; 3 some records or entries could not be sent.`,
-  arguments: { '[patients...]': 'account numbers; sends all that the teams wrote for them' },
+  arguments: {
+    '[patients...]': "account numbers; sends their names, and what the teams' present members wrote for them",
+  },
   options: {
     ...ARCHIVE_OPTION,
     '--missing <file>': "the folder's missing.csv; sends only the versions that it lists",
@@ -88,6 +90,9 @@ async function fill(args: CommandArgs): Promise<ExitCode> {
   const lines = [
     `Versions sent: ${report.sent}.${report.sent > 0 ? ' The next "phr archive collect" saves them.' : ''}`,
     ...(report.left > 0 ? [`Versions that you cannot open or send: ${report.left}.`] : []),
+    ...(report.left > 0 && list === undefined
+      ? ['What a former member wrote is sent only with --missing.']
+      : []),
     ...report.failed.map(({ patient, code }) => `Patient ${patient} could not be filled (${code}).`),
   ];
   printResult(args, report, `${lines.join('\n')}\n`);

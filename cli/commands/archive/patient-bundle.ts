@@ -8,9 +8,12 @@ import {
   documentReference,
   EntryLinker,
   EXPORT_BASE,
+  objectsOf,
+  parseJsonKeepingDecimals,
   PERSON_SYSTEM,
   RECORD_SYSTEM,
   RESOURCE_BYTES_MAX,
+  withExactDecimals,
   type ExportEntry,
   type Resource,
 } from '#client/clinical';
@@ -22,7 +25,7 @@ import { digestOf } from './private-files.ts';
 const CURRENT = `successor IS NULL AND mediaType NOT IN ('${FILE_PART_TYPE}', '${FILE_MANIFEST_TYPE}')`;
 const OPERATIONS = 'http://terminology.hl7.org/CodeSystem/v3-DataOperation';
 
-const encoded = (resource: object): Uint8Array => utf8(JSON.stringify(resource));
+const encoded = (resource: unknown): Uint8Array => utf8(JSON.stringify(resource));
 
 /** The patient as her writers knew her. Lists name people as `KELLER, Maria`. */
 export function patientResource({ id, name, born, number }: PatientRow): Resource {
@@ -48,7 +51,11 @@ function* entriesOf(directory: PatientDirectory, known: Resource): Generator<Exp
     if (entry) linker.note(entry);
     hasPatient ||= entry !== undefined && row.key === `Patient/${patient}`;
   }
-  if (!hasPatient) yield linker.link({ bytes: encoded(known), fullUrl: `${EXPORT_BASE}/Patient/${patient}` });
+  if (!hasPatient)
+    yield linker.link({
+      bytes: withMerges(directory, encoded(known)),
+      fullUrl: `${EXPORT_BASE}/Patient/${patient}`,
+    });
   const urls = new Set<string>();
   for (const row of catalogue.versionsOf(patient, CURRENT)) {
     const entry = entryOf(directory, row);
@@ -69,10 +76,28 @@ function entryOf(directory: PatientDirectory, row: VersionRow): ExportEntry | un
   if (bytes === undefined || bytes.length === 0) return undefined;
   const { record, mediaType: contentType, path: url } = row;
   if (contentType === FHIR_JSON && bytes.length <= RESOURCE_BYTES_MAX)
-    return { bytes, record, origin: originIn(row) };
+    return {
+      bytes: row.key === `Patient/${directory.id}` ? withMerges(directory, bytes) : bytes,
+      record,
+      origin: originIn(row),
+    };
   const date = new Date(row.timeMs).toISOString();
   const about = { id: record.slice(0, 32), subject: `Patient/${directory.id}`, date, title: 'Document' };
   return { bytes: encoded(documentReference({ ...about, contentType, url, size: bytes.length })), record };
+}
+
+/** Links her Patient to the accounts that it was merged with. They are in other Bundles, so each is named by its number. */
+function withMerges({ catalogue, id }: PatientDirectory, bytes: Uint8Array): Uint8Array {
+  const links = (side: 'survivor' | 'duplicate', type: string): object[] =>
+    catalogue
+      .mergedWith(id, side)
+      .map((value) => ({ other: { type: 'Patient', identifier: { system: PERSON_SYSTEM, value } }, type }));
+  const survivors = links('survivor', 'replaced-by');
+  const added = [...survivors, ...links('duplicate', 'replaces')];
+  if (added.length === 0) return bytes;
+  const patient = parseJsonKeepingDecimals(new TextDecoder().decode(bytes)) as Resource;
+  const link = [...objectsOf(patient['link']), ...added];
+  return encoded(withExactDecimals({ ...patient, ...(survivors.length > 0 && { active: false }), link }));
 }
 
 function* provenancesOf(

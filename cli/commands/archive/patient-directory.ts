@@ -32,7 +32,7 @@ export class PatientDirectory {
     return `${PATIENTS}/${this.id}/${name}`;
   }
 
-  /** A version's bytes. If its file is gone or has changed, the version is missing again. */
+  /** A version's bytes. If its file is gone, cannot be read or has changed, the version is missing again. */
   read(row: VersionRow): Uint8Array | undefined {
     if (row.isLost) return undefined;
     const bytes = this.files.read(this.pathOf(row.path), row.fileDigest);

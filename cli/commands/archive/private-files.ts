@@ -29,6 +29,16 @@ type Piece = Uint8Array | string;
 
 export const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
+/** The failures of a reading that say nothing about its file. */
+const SHORTAGES = ['EMFILE', 'ENFILE', 'ENOMEM'];
+
+/** Passes on any error but the system's refusal to read one file, such as a bad sector, which must not end a collection. */
+export function skipUnreadable(error: unknown): undefined {
+  const { syscall, code = '' } = error as NodeJS.ErrnoException;
+  if (syscall === undefined || SHORTAGES.includes(code)) throw error;
+  return undefined;
+}
+
 /**
  * Creates the folder, or checks that it is an archive's, and closes it to other users. Its parent must exist, so that an
  * unmounted disk is noticed.
@@ -76,13 +86,16 @@ export class PrivateFiles {
     return join(this.#root, ...names);
   }
 
-  /** Undefined if the file is gone or has changed. */
+  /** Undefined if the file is gone, cannot be read or has changed. */
   read(path: string, digest: string): Uint8Array | undefined {
-    if (!existsSync(this.pathOf(path))) return undefined;
-    const bytes = readFileSync(this.pathOf(path));
-    return digestOf(bytes) === digest
-      ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
-      : undefined;
+    try {
+      const bytes = readFileSync(this.pathOf(path));
+      return digestOf(bytes) === digest
+        ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
+        : undefined;
+    } catch (error) {
+      return skipUnreadable(error);
+    }
   }
 
   /** Returns the file's SHA-256. */
@@ -127,6 +140,9 @@ export class PrivateFiles {
         flush();
         fsyncSync(handle);
         mkdirSync(this.pathOf(dirname(path)), { recursive: true, mode: 0o700 });
+        // A file cannot replace a directory, which a repaired file system may have left under its name.
+        if (statSync(this.pathOf(path), { throwIfNoEntry: false })?.isDirectory())
+          renameSync(this.pathOf(path), this.pathOf(`${path}.damaged-${Date.now()}`));
         renameSync(partial, this.pathOf(path));
         // A run that crashed may have created any directory above without syncing it.
         for (let at = path; at !== '.'; at = dirname(at)) this.#unsynced.add(dirname(at));

@@ -3,6 +3,7 @@
  * in full: a dose that was corrected later must stay legible.
  */
 import {
+  at,
   attachedLetter,
   attachedText,
   attachmentsIn,
@@ -39,6 +40,8 @@ export interface ShownVersion {
   readonly html: string;
   /** The ids of the uploads that it refers to, which may arrive later. */
   readonly uploads: readonly string[];
+  /** False while it needs an entry that the archive lacks, which may arrive later too. */
+  readonly isFinal: boolean;
 }
 
 const REFERENCES_MAX = 64;
@@ -46,6 +49,7 @@ const NAMESAKES_MAX = 16;
 const BUNDLE_DEPTH_MAX = 2;
 /** Longer texts are only linked, or one of them would fill hundreds of sheets. */
 const INLINE_CHARACTERS_MAX = 200_000;
+const MEDICINE_ELSEWHERE = 'a medicine named in an entry that is not in this archive';
 
 /** Users' text, isolated so that its direction marks cannot reorder what surrounds it. */
 export const literal = (text: string): string =>
@@ -57,9 +61,9 @@ export const fileLink = (path: string): string =>
 /** Also writes the files that the version has inline, under their own types. */
 export function showVersion(directory: PatientDirectory, row: VersionRow, known: Resource): ShownVersion {
   if (row.mediaType === FILE_PART_TYPE || row.mediaType === FILE_MANIFEST_TYPE)
-    return { html: '', uploads: [] };
+    return { html: '', uploads: [], isFinal: true };
   const resource = directory.resourceOf(row);
-  if (resource === undefined) return { html: otherContent(directory, row), uploads: [] };
+  if (resource === undefined) return { html: otherContent(directory, row), uploads: [], isFinal: true };
   const contained = resourcesIn(resource);
   const attachments = contained.flatMap((one) => (one.resourceType === 'Binary' ? one : attachmentsIn(one)));
   const links = attachments.flatMap(({ contentType, data }, i) => {
@@ -68,15 +72,25 @@ export function showVersion(directory: PatientDirectory, row: VersionRow, known:
     directory.files.write(directory.pathOf(path), [Buffer.from(data, 'base64')]);
     return fileLink(path);
   });
-  const targets = targetsOf(directory, row, resource);
+  const direct = targetsOf(directory, row, resource);
+  // A medicine may be named only by its ingredients.
+  const ingredients = direct.flatMap((one) =>
+    one.resourceType === 'Medication' ? targetsOf(directory, row, one) : [],
+  );
+  const targets = [...direct, ...ingredients];
   const uploads = attachments.flatMap(({ url }) => fileInUrl(textOf(url) ?? '') ?? []);
   try {
     const context = createRecordContext([...targets, ...contained], { known, nowMs: row.timeMs });
     const texts = contained.map((one) => resourceHtml(one, context));
-    return { html: [...texts, ...attachments.map(attachmentHtml), ...links].join(''), uploads };
+    const isFinal = !contained.some((one) => lacksMedicine(one, context) || lacksMembers(one, context));
+    return { html: [...texts, ...attachments.map(attachmentHtml), ...links].join(''), uploads, isFinal };
   } catch {
     // One entry that the display rules cannot read must not keep the rest of the archive from being written.
-    return { html: `<p>This entry cannot be shown here.</p>${fileLink(row.path)}${links.join('')}`, uploads };
+    return {
+      html: `<p>This entry cannot be shown here.</p>${fileLink(row.path)}${links.join('')}`,
+      uploads,
+      isFinal: true,
+    };
   }
 }
 
@@ -145,9 +159,28 @@ const resourcesIn = (resource: Resource, depth = 0): Resource[] =>
 
 const wordsOf = (phrase: Phrase): string => renderPhrase(phrase, ENGLISH_DISPLAY_MESSAGES);
 
+/** Whether a medicine has no name here, because an entry that it refers to is absent. That name is another writer's. */
+function lacksMedicine(resource: Resource, context: RecordContext): boolean {
+  const reference = resource['medicationReference'];
+  if (textOf(at(reference, 'reference'))?.startsWith('#') !== false) return false;
+  if (wordsOf(displayResource(resource, context).statement) !== ENGLISH_DISPLAY_MESSAGES.unnamed)
+    return false;
+  const medication = context.resolve(reference, resource);
+  return (
+    medication === undefined || referencesIn(medication).some((one) => !context.resolve(one, medication))
+  );
+}
+
+/** Whether a report, a panel or a list consists of entries that cannot be found for it. */
+const lacksMembers = (resource: Resource, context: RecordContext): boolean =>
+  [resource['result'], resource['hasMember'], objectsOf(resource['entry']).map(({ item }) => item)]
+    .flatMap((some) => objectsOf(some))
+    .some((member) => context.candidatesFor(member, resource).length === 0);
+
 function resourceHtml(resource: Resource, context: RecordContext): string {
   if (resource.resourceType === 'Binary') return '';
-  const display = displayResource(resource, context);
+  const whole = displayResource(resource, context);
+  const display = lacksMedicine(resource, context) ? { ...whole, statement: MEDICINE_ELSEWHERE } : whole;
   const [value, time] = [wordsOf(notedValuePhrase(display)), wordsOf(timePhrase(display.time))];
   const letter = resource.resourceType === 'Composition' ? compositionLetter(resource) : undefined;
   const rest = unshownElements(resource, resource, context).map(
@@ -160,6 +193,9 @@ function resourceHtml(resource: Resource, context: RecordContext): string {
     '</p>',
     value === '' ? '' : textHtml(value),
     letter ? letterHtml(letter) : '',
+    lacksMembers(resource, context)
+      ? '<p>It lists entries that are not shown here, or not in this archive.</p>'
+      : '',
     rest.length === 0 ? '' : `<p class="more">${rest.join(' · ')}</p>`,
   ].join('');
 }

@@ -402,6 +402,63 @@ it('names lost and changed files as missing, until they are back', async () => {
   expect(contentsOf(path)).toEqual(contentsOf(whole));
 });
 
+it.each([false, true])(
+  'lists a file that cannot be read as missing, and takes its next copy; verifying: %s',
+  async (isVerifying) => {
+    const path = newFolder();
+    using folder = new ArchiveFolder(path, ARCHIVE);
+    folder.save([gout]);
+    await folder.publish();
+    // A directory in its place stands for a bad sector.
+    fs.rmSync(own(path, `versions/${gout.record}.json`));
+    fs.mkdirSync(own(path, `versions/${gout.record}.json`));
+    folder.save([daily]);
+    if (isVerifying) await folder.verify();
+    await folder.publish();
+    expect(folder.count()).toMatchObject({ missing: 1 });
+    expect(pageOf(path)).toMatch(/15 mg daily.*cannot be read.*Gout/s);
+    folder.save([gout]);
+    expect(folder.count()).toMatchObject({ missing: 0 });
+  },
+);
+
+it.each([[[gout]], [[gout, daily]]])(
+  'forgets a deleted patient whose lost file was acknowledged before: %#',
+  async (versions) => {
+    const path = newFolder();
+    {
+      using folder = new ArchiveFolder(path, ARCHIVE);
+      folder.save(versions);
+      await folder.publish();
+      fs.rmSync(own(path, `versions/${gout.record}.json`));
+      await folder.verify();
+      folder.acknowledge({ record: gout.record }, 'Bad disk');
+      fs.rmSync(own(path), { recursive: true });
+      await folder.publish();
+      folder.acknowledge({ patient: PATIENT }, 'Retention has ended');
+      await folder.publish();
+    }
+    expect(filesIn(path).filter((name) => /Gout|KELLER/.test(textIn(join(path, name))))).toEqual([]);
+  },
+);
+
+it('forgets a merge that a restart of the network has abandoned, and links only to a page that exists', async () => {
+  const path = newFolder();
+  using folder = new ArchiveFolder(path, ARCHIVE);
+  const range = { expected: [], events: [], cursor: 'end' };
+  const survivor = idOf('survivor');
+  folder.save([gout]);
+  folder.compare({ ...range, closures: [{ patient: PATIENT, survivor, height: 500 }] });
+  await folder.publish();
+  expect(pageOf(path)).toMatch(/closed as a duplicate.*has no page for that account/);
+  folder.save([{ ...daily, patient: survivor }]);
+  await folder.publish();
+  expect(pageOf(path)).toContain(`href="../${survivor}/index.html"`);
+  folder.compare({ ...range, abandonedAfter: 499 });
+  await folder.publish();
+  expect(pageOf(path)).not.toContain('duplicate');
+});
+
 it('keeps what a restart of the network lost, and both contents of a record that it wrote again', async () => {
   const path = newFolder();
   await collect(path);

@@ -98,7 +98,7 @@ it('bundles only the newest of its versions, also if another institution’s lie
     ({ recordId } = await client.chart({ patient }).update(recordId, version(text)));
   expect(await collect()).toMatchObject({ missing: 0 });
   expect(fileOf('fhir.json').match(/zv\w+/g)).toEqual(['zvlast']);
-  expect(fileOf('index.html')).toMatch(/Replaced by.*Changed in the shared record.*zvfirst.*zvlast/s);
+  expect(fileOf('index.html')).toMatch(/Replaced by.*A later version was written.*zvfirst.*zvlast/s);
 });
 
 it('misses what a member wrote for another team as soon as that team has the archive too', async () => {
