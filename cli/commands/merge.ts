@@ -1,4 +1,5 @@
 import { fromHex, toHex } from '#crypto';
+import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
 import type { PhrClient } from '#client/sdk';
 import {
   EXIT,
@@ -10,6 +11,7 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
+import { oneLine } from './member/proposal-text.ts';
 
 const CHOICES = {
   shares: ['end', 'keep'],
@@ -57,18 +59,33 @@ export async function merge(client: PhrClient, args: CommandArgs): Promise<ExitC
     limits: options.choice('limits', CHOICES.limits),
     devices: options.choice('devices', CHOICES.devices),
   };
+  const { signal } = io;
+  const despite = options.choice('despite', CHOICES.despite);
   const { left, survivor, ...result } = await client.cards.merge(fromHex(duplicate), {
-    signal: io.signal,
+    signal,
     dryRun: options.flag('dry-run'),
-    despite: options.choice('despite', CHOICES.despite),
+    despite,
     ...((options.flag('confirm') || Object.values(decisions).some(Boolean)) && { decisions }),
   });
   const { hasLimits, studies: refused, ...ids } = { ...left, shares: left.shares.map(({ grant }) => grant) };
   const studies = refused.map(({ grant }) => toHex(grant));
   const lists = Object.entries(ids).map(([kind, some]) => [kind, some.map((id) => toHex(id))] as const);
+  const hasReturned = despite === 'unreadable' && !options.flag('dry-run');
+  const earlier =
+    result.obstacle === 'unreadable' || despite === 'unreadable'
+      ? await client.cards.listReturning(fromHex(duplicate), { signal })
+      : [];
+  const returning = earlier.map(
+    ({ title, isMedicine }) =>
+      `${oneLine(renderPhraseInline(title, ENGLISH_DISPLAY_MESSAGES))}${isMedicine ? ' (may have been stopped)' : ''}`,
+  );
   const lines = [
     `The merge into ${toHex(survivor)} is ${result.isFinished ? '' : 'not '}finished. Entries copied now: ${result.copied}.`,
     ...(result.obstacle ? [OBSTACLES[result.obstacle]] : []),
+    ...returning.map(
+      (entry) =>
+        `${hasReturned ? 'This earlier version is current again' : '"--despite unreadable" makes this earlier version current again'}: ${entry}`,
+    ),
     ...lists.flatMap(([kind, some]) =>
       some.length > 0 ? `Left with the duplicate, ${kind}: ${some.join(' ')}` : [],
     ),
@@ -77,6 +94,7 @@ export async function merge(client: PhrClient, args: CommandArgs): Promise<ExitC
   ];
   const json = {
     ...result,
+    ...(returning.length > 0 && { returning }),
     survivor: toHex(survivor),
     left: { ...Object.fromEntries(lists), studies, hasLimits },
   };

@@ -1,22 +1,46 @@
 /** Sets unreadable entries aside; see `../reading/entries/unreadable-records.ts`. Loaded on demand. */
+import { DAY_MS } from '#base';
 import { toHex, utf8 } from '#crypto';
 import { ClientError, errorFor } from '#node/api';
-import { chunks } from '../network/collections.ts';
-import type { CallOptions } from '../network/transport/call-options.ts';
+import { chunks, uniqueBy } from '../network/collections.ts';
+import { withView } from '../network/ledger/proven-view.ts';
+import { unlogged, type CallOptions } from '../network/transport/call-options.ts';
 import { bestEffort } from '../reading/emergency/summary-updater.ts';
 import type { ChartRecords } from '../reading/entries/chart-records.ts';
 import { requireClinician, type ChartContext } from '../reading/entries/context.ts';
-import { SET_ASIDE_RECORDS_MAX, setAsideNote } from '../reading/entries/unreadable-records.ts';
+import type { RecordQuery } from '../reading/entries/source.ts';
+import {
+  SET_ASIDE_RECORDS_MAX,
+  setAsideNote,
+  UnreadableRecords,
+} from '../reading/entries/unreadable-records.ts';
 import { isWithheld } from '../records/marks/marks.ts';
 import { isOwner } from '../records/patient/owner-resource.ts';
+import { periodsAround } from '../records/search/search-compartments.ts';
 import type { Hit } from '../records/search/search.ts';
 import type { OpenedRecord } from '../records/store/open-record.ts';
 import { resourceRecord, tryParseResource } from '../records/store/resource-record.ts';
 import type { UploadedRecord, UploadRecord } from '../records/store/seal-and-upload.ts';
-import { correctionChains, isReplaced } from '../records/store/versions.ts';
+import {
+  buildDisplayContext,
+  correctionChains,
+  isReplaced,
+  parseRecordResource,
+} from '../records/store/versions.ts';
 import type { ChartClient } from './chart-client.ts';
 import { isSummary } from '../reading/emergency/summary-document.ts';
-import { parseJsonKeepingDecimals, parseResource, withExactDecimals, type Resource } from '#client/clinical';
+import {
+  CATEGORIES,
+  displayResource,
+  headPhrase,
+  parseJsonKeepingDecimals,
+  parseResource,
+  withExactDecimals,
+  type Phrase,
+  type Resource,
+} from '#client/clinical';
+
+const YEAR_MS = 366 * DAY_MS;
 
 /** See `Chart.setAside`. */
 export async function setAside(
@@ -34,12 +58,13 @@ export async function setAside(
   if (!hits.every((hit) => chart.unreadable.has(hit)))
     throw new ClientError('input-invalid', { what: 'only an entry that cannot be read can be set aside' });
   const open = await chart.unreadable.outstanding(hits, options);
-  if (open.length === 0) return [];
+  const notes = await planNotes(context, hits, options);
+  if (notes.length === 0) return [];
 
   const marks = await client.records.marks({ patient, withEvidence: true }, options);
   const displaced = [...(await findDisplaced(chart, all, open, options)).values()];
   // The unreadable version may have stopped the medicine.
-  const hasMedicine = displaced.some(({ hit }) => hit.compartment.category === 'medication');
+  const hasMedicine = displaced.some(isMedicine);
   if (hasMedicine && (await client.people.find(client.keys.id, options))?.role !== 'doctor')
     throw errorFor('not-permitted', { what: 'only a doctor can enter a medicine again' });
   const restored: UploadRecord[] = [];
@@ -48,10 +73,6 @@ export async function setAside(
       ...copyOf(earlier, client.keys.id),
       ...(isWithheld(marks, earlier.hit.recordId) && { mark: 'restricted' }),
     });
-  const places = Map.groupBy(open, ({ compartment }) => `${compartment.category} ${compartment.period}`);
-  const notes = [...places.values()]
-    .flatMap((same) => chunks(same, SET_ASIDE_RECORDS_MAX))
-    .flatMap((some) => (some[0] ? setAsideNote(some[0].compartment, some) : []));
   // The notes go last, so that the warning stays until everything is restored.
   const written = await client.records.upload(
     { patient, records: [...restored, ...notes], through: chart },
@@ -59,6 +80,42 @@ export async function setAside(
   );
   if (options.summary !== 'later') await bestEffort(client.emergencies.refresh(patient, options));
   return written.slice(restored.length);
+}
+
+/**
+ * The notes that these records lack. A reader looks for one only where she has found the record, which can be filed under
+ * several categories and months. The months that are read by themselves are those of the last year.
+ */
+async function planNotes(
+  { records: chart, now }: ChartContext,
+  hits: readonly Hit[],
+  given: CallOptions,
+): Promise<UploadRecord[]> {
+  const options = withView(unlogged(given));
+  const ids = new Set(hits.map(({ recordId }) => toHex(recordId)));
+  const find = async (query: RecordQuery): Promise<Hit[]> =>
+    (await chart.source.search(query, options)).hits.filter(({ recordId }) => ids.has(toHex(recordId)));
+  const filed = [...hits];
+  for (const category of hits.length === 0 ? [] : CATEGORIES) {
+    const found = await find({ categories: [category] });
+    filed.push(...found);
+    for (const month of found.length === 0 ? [] : periodsAround(now() - YEAR_MS, now()))
+      filed.push(...(await find({ categories: [category], months: [month] })));
+  }
+  const notes: UploadRecord[] = [];
+  for (const same of Map.groupBy(
+    filed,
+    ({ compartment }) => `${compartment.category} ${compartment.period}`,
+  ).values()) {
+    // The chart's own list would answer with a note from another category.
+    const unnoted = await new UnreadableRecords(chart.source).outstanding(
+      uniqueBy(same, ({ recordId }) => toHex(recordId)),
+      options,
+    );
+    for (const some of chunks(unnoted, SET_ASIDE_RECORDS_MAX))
+      if (some[0]) notes.push(setAsideNote(some[0].compartment, some));
+  }
+  return notes;
 }
 
 /**
@@ -81,6 +138,34 @@ export async function findDisplaced(
   }
   return displaced;
 }
+
+/** A version that becomes current again, as a dialog names it. */
+export interface ReturningEntry {
+  /** Its record's hex id. */
+  readonly id: string;
+  readonly title: Phrase;
+  /** The unreadable version may have stopped it. */
+  readonly isMedicine: boolean;
+}
+
+/** Names displaced versions. A prescription's drug may be another record. */
+export async function describeReturning(
+  chart: ChartRecords,
+  versions: readonly OpenedRecord[],
+  options: CallOptions,
+): Promise<ReturningEntry[]> {
+  const query = { keywords: ['type:Medication'], isByPeople: true };
+  const needsDrugs = versions.some((one) => parseRecordResource(one)?.['medicationReference'] !== undefined);
+  const hits = needsDrugs ? (await chart.find(query, options)).hits : [];
+  const context = buildDisplayContext((await chart.openAvailable(hits, options)).records, undefined);
+  return versions.map((record) => ({
+    id: toHex(record.hit.recordId),
+    title: headPhrase(displayResource(parseRecordResource(record), context)),
+    isMedicine: isMedicine(record),
+  }));
+}
+
+const isMedicine = ({ hit }: OpenedRecord): boolean => hit.compartment.category === 'medication';
 
 /** A new entry with a version's content. With the same id, it could supersede the unreadable one for those who can read that. */
 function copyOf(record: OpenedRecord, author: Uint8Array): UploadRecord {

@@ -7,6 +7,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { shortId } from '../common/person-name.tsx';
+import { ReturningEntries } from '../record/returning-entries.tsx';
 import { DeskAction } from './desk-action.tsx';
 
 type Decisions = NonNullable<InputOf<'desk.copyDuplicate'>['decisions']>;
@@ -44,7 +45,11 @@ export function Merge({ isElsewhere = false, ...props }: MergeProps & { isElsewh
           ) : (
             <Unfinished
               {...props}
-              merge={{ ...merge, obstacle: merge.obstacle ?? result?.obstacle ?? null }}
+              merge={
+                merge.obstacle || !result
+                  ? merge
+                  : { ...merge, obstacle: result.obstacle, returning: result.returning }
+              }
               onDone={onDone}
             />
           )
@@ -98,7 +103,9 @@ function Unfinished(
             call="desk.copyDuplicate"
             input={{ ...input, despite: merge.obstacle }}
             {...action}
-          />
+          >
+            <ReturningEntries text={t('desk.merge.returning')} entries={merge.returning} />
+          </DeskAction>
         )}
       </div>
     </>

@@ -14,6 +14,7 @@ import type { UnreadableEntry } from '../../worker/record/unreadable-entries.ts'
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { EraseRecord, ErasureOutcome } from './erase-record.tsx';
+import { ReturningEntries } from './returning-entries.tsx';
 
 /** The hex ids of the unreadable entries that the top of the page lists. */
 export const ListedUnreadable = createContext<readonly string[]>([]);
@@ -135,17 +136,7 @@ function SetAsideDialog(props: {
       onClose={onClose}
     >
       <p>{t('record.unreadable.action.text')}</p>
-      {replaced.length === 0 ? null : (
-        <Notice tone="wait" text={t('record.unreadable.action.restores')}>
-          <ul class="bullets">
-            {replaced.map(({ id, title }) => (
-              <li key={id}>
-                <Literal>{formatPhrase(title)}</Literal>
-              </li>
-            ))}
-          </ul>
-        </Notice>
-      )}
+      <ReturningEntries text={t('record.unreadable.action.restores')} entries={replaced} />
     </ConfirmDialog>
   );
 }

@@ -21,6 +21,7 @@ export async function getMerge(context: WorkerContext, { duplicate }: { duplicat
   return {
     isFinished: isFinished && complete,
     obstacle,
+    returning: await listReturning(context, duplicate, obstacle),
     teams: left.teams.map(teamOf),
     bars: left.bars.map(teamOf),
     people: left.people.map(who),
@@ -37,5 +38,15 @@ export async function runMerge(context: WorkerContext, { patient, ...answers }: 
     ...options,
     ...answers,
   });
-  return { copied, present, complete, obstacle };
+  return { copied, present, complete, obstacle, returning: await listReturning(context, patient, obstacle) };
+}
+
+/** The earlier versions that would return if the doctor finished despite this obstacle. */
+async function listReturning(
+  context: WorkerContext,
+  duplicate: string,
+  obstacle: MergeOptions['despite'] | null,
+) {
+  const { client, options } = callerOf(context);
+  return obstacle === 'unreadable' ? await client.cards.listReturning(parseHexId(duplicate), options) : [];
 }

@@ -1,7 +1,7 @@
 /** The entries of a chart that cannot be read: who wrote them, and setting them aside. */
 import { fromHex, toHex } from '#crypto';
-import { displayResource, headPhrase, type LineAuthor, type Phrase } from '#client/clinical';
-import { parseRecordResource, readAuthors, type Hit } from '#client/sdk';
+import type { LineAuthor, Phrase } from '#client/clinical';
+import { readAuthors, type Hit } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { entryRights, type EntryRights } from './authorship.ts';
@@ -21,7 +21,7 @@ export interface UnreadableEntry extends Signed {
   id: string;
   category: string;
   /** The newest readable version that it has replaced. */
-  replaced?: { id: string; title: Phrase };
+  replaced?: { id: string; title: Phrase; isMedicine: boolean };
   setAside?: Signed;
 }
 
@@ -47,12 +47,11 @@ export async function listUnreadableEntries(
   };
   const entries = hits.map((hit) => {
     const [earlier, note] = [displaced.get(hit), noteOf(hit)];
-    const title = earlier && headPhrase(displayResource(parseRecordResource(earlier)));
     return {
       id: toHex(hit.recordId),
       category: hit.compartment.category,
       ...signed(hit),
-      ...(earlier && { replaced: { id: toHex(earlier.hit.recordId), title: title ?? '' } }),
+      ...(earlier && { replaced: earlier }),
       ...(note && { setAside: signed(note) }),
     };
   });

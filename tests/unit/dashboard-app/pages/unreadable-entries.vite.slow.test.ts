@@ -1,5 +1,6 @@
 // @vitest-environment happy-dom
 import { expect, it } from 'vitest';
+import { Merge } from '../../../../dashboard/app/pages/desk/merge.tsx';
 import { UnreadableEntries } from '../../../../dashboard/app/pages/record/unreadable-entries.tsx';
 import { press, screen, show, signIn, textOf, within, worker } from './dom.ts';
 
@@ -29,6 +30,26 @@ it('tells a doctor what setting the entry aside restores', async () => {
   expect(textOf(screen.getByRole('dialog'))).toMatch(/entered again under your name.*Penicillin/);
   await press(within(screen.getByRole('dialog')).getByRole('button', { name: 'Set aside' }));
   expect(worker.inputs('record.setAside')).toEqual([{ patient: 'p', records: [entry.id] }]);
+});
+
+const WARFARIN = { id: 'm0', title: 'Warfarin', isMedicine: true };
+
+it('warns that a medicine may have been stopped, before a merge brings it back', async () => {
+  await signIn({ role: 'doctor' });
+  const lists = { teams: [], people: [], bars: [], shares: [], studies: [] };
+  const returning = [entry.replaced, WARFARIN];
+  worker.answer('desk.getMerge', {
+    ...lists,
+    devices: 0,
+    isFinished: false,
+    obstacle: 'unreadable',
+    returning,
+  });
+  await show(Merge, { duplicate: 'd', name: '' });
+  await press('Finish without these entries');
+  expect(textOf(screen.getByRole('dialog'))).toMatch(
+    /will be copied.*Penicillin ?Warfarin.*may have stopped it/,
+  );
 });
 
 it('tells the patient that erasing it erases the earlier versions too', async () => {
