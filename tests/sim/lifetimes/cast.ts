@@ -34,6 +34,8 @@ export const CAST: Readonly<Record<string, Part>> = {
 /** Each team's initial membership. */
 export const TEAMS: Readonly<Record<string, { leads: readonly string[]; members: readonly string[] }>> = {
   practice: { leads: ['gp', 'partner'], members: [] },
+  // Its member is in the practice too, so that a doctor can have two archives.
+  clinic: { leads: ['locum'], members: ['gp'] },
   ward: { leads: ['chief'], members: ['nurse', 'night'] },
   casualty: { leads: ['erik'], members: ['bob'] },
 };

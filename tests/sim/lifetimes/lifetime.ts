@@ -2,6 +2,7 @@
 import { ClientError } from '#client/sdk';
 import { ACTS } from './acts/index.ts';
 import { DOCTORS, FAMILY } from './cast.ts';
+import { copiesOf } from './checks/copies.ts';
 import { Failure, mustWork } from './checks/failure.ts';
 import { Hoards } from './checks/secrecy.ts';
 import { withFault } from './faults.ts';
@@ -40,6 +41,7 @@ export async function play(
     steps.push(step);
     onStep?.(step, before);
     await mustWork(perform(world, before, after, step), `${step.name} is refused`);
+    copiesOf(world).follow(before, after);
     model = after;
     hoards.collect(model);
     hoards.check(model);

@@ -61,6 +61,8 @@ export interface Team {
   readonly members: Map<string, Job>;
   /** Members who may lack the team's newest key, because it was made while they were suspended. */
   readonly behind: Set<string>;
+  /** The step at which each member joined. */
+  readonly since: Map<string, number>;
 }
 
 /** One legal basis for a team's care of the patient. The home team's period has no end. */
@@ -113,7 +115,7 @@ export class Model {
   readonly registered = new Set<string>();
   readonly suspended = new Set<string>();
   readonly teams = new Map<string, Team>();
-  /** The teams that are their own archive, with the tokens that each must keep. */
+  /** The teams that are their own archive, with the texts that each must keep. */
   readonly archives = new Map<string, string[]>();
 
   patient: 'unknown' | 'card-only' | 'account' | 'erased' = 'unknown';
@@ -373,8 +375,11 @@ export class Model {
     return `zq${kind}${this.entriesWritten + 1}`;
   }
 
-  /** @param writer undefined for a wearable or a treating colleague */
-  addEntry(kind: EntryKind, writer?: string): void {
+  /**
+   * @param writer undefined for a wearable or a treating colleague
+   * @param copier whose archives must keep it; null for a merge's copy
+   */
+  addEntry(kind: EntryKind, writer?: string, copier: string | null | undefined = writer): void {
     if (writer !== undefined && this.readsAll(writer)) this.keysRenewedBy(writer);
     this.entries.push({
       token: this.nextToken(kind),
@@ -384,18 +389,28 @@ export class Model {
       rules: this.rules,
       writer,
     });
-    if (writer !== undefined) this.#archive(writer);
+    if (copier) this.archive(copier, this.entries.at(-1)!.token);
     if (writer !== undefined) this.summaryMayLag = !this.readsAll(writer) || this.isBehind(writer);
   }
 
-  /** The newest entry goes to the archives of the writer's teams that care for the patient, or of all if none does. */
-  #archive(writer: string): void {
-    const own = [...this.teams.keys()].filter((team) => this.jobOf(writer, team));
-    const caring = own.filter((team) =>
-      this.periods.some((one) => one.team === team && one.until > this.day),
-    );
-    for (const team of caring.length > 0 ? caring : own)
-      this.archives.get(team)?.push(this.entries.at(-1)!.token);
+  /** Notes a text that the writer's archives must keep. */
+  archive(writer: string, text: string): void {
+    for (const team of this.keepersOf(writer)) this.archives.get(team)!.push(text);
+  }
+
+  /**
+   * The archives that get what this person writes for the patient now ("Who gets a copy" in ARCHIVE.md).
+   * @param named the model that says which teams have an archive
+   */
+  keepersOf(writer: string, named: Model = this): string[] {
+    const own = [...this.teams]
+      .filter(([, { members }]) => members.has(writer))
+      .toSorted(([, a], [, b]) => a.since.get(writer)! - b.since.get(writer)!)
+      .map(([team]) => team);
+    const archived = own.filter((team) => named.archives.has(team));
+    if (!own.some((team) => this.periodOf(team))) return archived.slice(0, 1);
+    const inFull = archived.filter((team) => this.periodOf(team)?.scope === 'full');
+    return inFull.length > 0 ? inFull : archived.filter((team) => this.periodOf(team));
   }
 
   /**

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
 import { RULES_KNOWN } from '#consensus/ledger';
+import { releasedClient } from '../../support/released-programs.ts';
 import { byTier, IS_LONG } from '../../tier.ts';
 import { play } from './lifetime.ts';
 import { NEWEST_RULES } from './model.ts';
@@ -98,6 +99,40 @@ describe('the simulator’s self-checks', () => {
       void vi.spyOn(network.copies, 'withOffer').mockImplementation(async (receipts) => receipts);
     const script = 'register; found ward; archive ward; refer pat ward full; write nurse allergy';
     expect(await failureOf(script, dropCopies)).toBe('an archive lacks an entry');
+  });
+
+  const TWO_TEAMS = 'register; found practice; found clinic; archive clinic; assign pat gp';
+
+  it('the checks detect that 0.9.0 sends a doctor’s own work to both of her archives', async () => {
+    const writeAsBefore = (world: World): void => {
+      const write = world.write.bind(world);
+      vi.spyOn(world, 'write').mockImplementation(async (by, ...rest) =>
+        write(await releasedClient('0.9.0', world, by as string), ...rest),
+      );
+    };
+    const script = `${TWO_TEAMS}; archive practice; write gp allergy`;
+    expect(await failureOf(script, writeAsBefore)).toBe('an archive has an entry that is not its own');
+  });
+
+  it('the checks detect an archive that is told to leave an entry to a team without one', async () => {
+    const excuseCopies = (world: World): void =>
+      void vi.spyOn(world.archives, 'set').mockImplementation(function (team, archive) {
+        const collect = archive.collect.bind(archive);
+        const excused = (record) => ({
+          ...record,
+          content: undefined,
+          writtenFor: [world.teams.get('practice')],
+        });
+        archive.collect = ({ archives }) =>
+          collect({
+            archives: {
+              compare: (...args) => archives.compare(...args),
+              collect: (id, save) => archives.collect(id, (records) => save(records.map(excused))),
+            },
+          });
+        return Map.prototype.set.call(this, team, archive);
+      });
+    expect(await failureOf(`${TWO_TEAMS}; write gp allergy`, excuseCopies)).toBe('an archive lacks an entry');
   });
 
   it('the shrinker reduces a failing script to the steps that cause the failure', async () => {

@@ -89,7 +89,9 @@ function drawSwarm(
 
   const enrolling = [names.has('enrol') && 'practice', names.has('enrol-stay') && 'ward'];
   const teamChance = random.pick([0.1, 0.5, 0.8])!;
-  const teams = TEAM_NAMES.filter((team) => enrolling.includes(team) || random.chance(teamChance));
+  // An archive can get a wrong entry only from a doctor who is in two teams.
+  const needed = [...enrolling, ...(names.has('archive') ? ['practice', 'clinic'] : [])];
+  const teams = TEAM_NAMES.filter((team) => needed.includes(team) || random.chance(teamChance));
   const founders = teams.flatMap((team) => [...TEAMS[team]!.leads, ...TEAMS[team]!.members]);
   const absent = new Set([
     ...TEAM_NAMES.filter((team) => !teams.includes(team)),

@@ -1,7 +1,8 @@
 /** A team becomes its own archive, and collects what its members wrote. */
 import { toHex } from '#crypto';
 import { MemoryArchive } from '../../../unit/sdk/support/archive.ts';
-import { CAST, homeOfTeam, TEAM_NAMES } from '../cast.ts';
+import { CAST, DOCTORS, homeOfTeam, TEAM_NAMES } from '../cast.ts';
+import { copiesOf } from '../checks/copies.ts';
 import { must } from '../checks/failure.ts';
 import type { Model } from '../model.ts';
 import type { Acts } from './act.ts';
@@ -11,9 +12,9 @@ const ableLeadOf = (model: Model, team: string): string | undefined =>
 
 export const ARCHIVE_ACTS: Acts = {
   archive: {
-    weight: 3,
+    weight: 12,
     args: [TEAM_NAMES],
-    needs: ['found'],
+    needs: ['found', 'assign', 'refer'],
     isGeneral: true,
     isFaultless: true,
     when: (model, team) => !model.archives.has(team) && ableLeadOf(model, team),
@@ -28,6 +29,21 @@ export const ARCHIVE_ACTS: Acts = {
       await world.approvePending(world.administratorOf(lead, 1));
       await (await world.as(lead)).archives.agree(team, team);
       world.archives.set(name, new MemoryArchive(team));
+    },
+  },
+
+  /** A member sends the archive all of the patient's entries that it may have. */
+  fill: {
+    weight: 2,
+    args: [DOCTORS, TEAM_NAMES],
+    needs: ['archive'],
+    isFaultless: true,
+    when: (model, by, team) =>
+      model.archives.has(team) && model.jobOf(by, team) && model.readsAll(by) && !model.isBehind(by),
+    apply: () => undefined,
+    async run(world, model, by, team) {
+      copiesOf(world).allowFill(team, model);
+      await (await world.as(by)).archives.fill(world.patient, await world.team(team));
     },
   },
 
@@ -51,6 +67,7 @@ export const ARCHIVE_ACTS: Acts = {
         const isNamed = world.hadFault && (id ? missing.has(toHex(id)) : missing.size > 0);
         must(new RegExp(`${token}\\b`).test(text) || isNamed, 'an archive lacks an entry', token);
       }
+      copiesOf(world).check(team);
       for (const { writer } of archive.records.values()) {
         const [name = ''] = [...world.people].find(([, { id }]) => toHex(id) === toHex(writer)) ?? [];
         const isStaff = ['doctor', 'staff'].includes(CAST[name]?.role ?? '');

@@ -120,6 +120,7 @@ export const CARE_ACTS: Acts = {
   wake: {
     weight: 6,
     args: [DOCTORS],
+    needs: ['block-card', 'discharge'],
     isFaultless: true,
     when: (model, by) =>
       model.dormantTeam &&

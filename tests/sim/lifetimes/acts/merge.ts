@@ -115,7 +115,7 @@ export const MERGE_ACTS: Acts = {
       }
       model.keysRenewedBy(by);
       for (const token of merge.uncopied.splice(0)) {
-        model.addEntry('allergy', by);
+        model.addEntry('allergy', by, null);
         Object.assign(model.entries.at(-1)!, { token });
       }
       merge.stage = 'merged';

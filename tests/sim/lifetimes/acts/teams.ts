@@ -17,7 +17,8 @@ const canSpare = (model: Model, team: string, name: string): boolean =>
   model.cliniciansOf(team).filter((other) => other !== name && model.isActive(other)).length >= 2;
 
 function joinTeam(model: Model, lead: string, team: string, name: string, job: Job): void {
-  const { members, behind } = model.teams.get(team)!;
+  const { members, behind, since } = model.teams.get(team)!;
+  if (!members.has(name)) since.set(name, model.step);
   members.set(name, job);
   if (behind.has(lead) && job !== 'receptionist') behind.add(name);
   model.teamKeyCheckedBy(lead, team);
@@ -37,7 +38,8 @@ export const TEAM_ACTS: Acts = {
       model.rules >= 4 && !model.teams.has(team) && foundersOf(team).every((name) => model.isActive(name)),
     apply(model, team) {
       const members = new Map(foundersOf(team).map((name) => [name, 'clinician'] as const));
-      model.teams.set(team, { leads: new Set(TEAMS[team]!.leads), members, behind: new Set() });
+      const since = new Map(foundersOf(team).map((name) => [name, model.step]));
+      model.teams.set(team, { leads: new Set(TEAMS[team]!.leads), members, behind: new Set(), since });
       for (const name of members.keys()) model.registered.add(name);
     },
     run: (world, _model, team) => world.team(team),

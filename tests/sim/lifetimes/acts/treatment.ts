@@ -66,7 +66,7 @@ export const TREATMENT_ACTS: Acts = {
     when: (model, by) => canTreat(model, by) && !model.readsAll(by),
     apply(model, by, kind) {
       // Like a wearable, he holds no seed and renews no key.
-      model.addEntry(kind as TreatedKind);
+      model.addEntry(kind as TreatedKind, undefined, by);
       model.entries.at(-1)!.author = by;
       model.summaryMayLag = true;
     },
@@ -86,6 +86,7 @@ export const TREATMENT_ACTS: Acts = {
     apply(model, by, change) {
       const entry = currentMedicine(model)!;
       Object.assign(entry, change === 'stop' ? { isStopped: true } : { dose: nextDose(model) });
+      model.archive(by, change === 'stop' ? entry.token : nextDose(model));
       if (model.readsAll(by)) model.keysRenewedBy(by);
       entry.versionNumber = ++model.entriesWritten;
       model.summaryMayLag = !model.readsAll(by);

@@ -62,6 +62,11 @@ export class MemoryArchive {
     return { ...comparison, ...left, added: this.records.size - before, missing: this.missing.length };
   }
 
+  /** Whether a copy has brought this record, or has called it derived. */
+  hasHeardOf(id: string): boolean {
+    return this.#heardOf.has(id);
+  }
+
   /** Accepts the present gaps for good. */
   acknowledge(): void {
     for (const id of this.expected.keys()) this.#heardOf.add(id);
