@@ -152,7 +152,7 @@ it('two administrators name the archive, and a lead agrees', async () => {
     .getByRole('dialog')
     .getByRole('button', { name: uiText('archive.agree') })
     .click();
-  await see(page, /It gets a copy of what/);
+  await see(page, /It gets a copy of the entries/);
 });
 
 it('the ward writes in Chromium, through a feed and with 0.8.0, and others write too', async () => {
@@ -163,7 +163,7 @@ it('the ward writes in Chromium, through a feed and with 0.8.0, and others write
   await see(page, 'Note added to the record');
   await page.getByRole('tab', { name: uiText('team.care.title') }).click();
   await page.getByRole('button', { name: /^Discharge: Ward 4/ }).click();
-  await page.getByText(uiText('team.discharge.archived')).waitFor();
+  await page.getByText(uiText('team.discharge.copy')).waitFor();
   await inspect(page, 'discharge');
   await page.close();
 

@@ -233,7 +233,6 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['then', 'desk.getPatientDetails', HERS, 20, 110],
   ['then', 'team.getMembers', TEAM, 20, 110],
   ['then', 'team.getArchive', TEAM, 20, 110],
-  ['then', 'team.areArchived', { teams: [''] }, 20, 110],
   ['then', 'team.countMissingNames', TEAM, 20, 110],
   ['then', 'team.renewKeys', NONE, 20, 70],
   ['then', 'doctor.addNote', { ...HERS, title: 'Round', text: 'Slept well.' }, 30, 150],
