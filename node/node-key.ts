@@ -102,6 +102,7 @@ export function createNodeKeyFile(file: string, key: NodeKey): void {
     chmodSync(file, 0o600);
     writeFileSync(descriptor, `${text}\n`);
     fsyncSync(descriptor);
+    syncDirectoryNow(dirname(file));
   } catch (cause) {
     // A partial file would block the next attempt.
     unlinkSync(file);

@@ -40,7 +40,7 @@ export { DAMAGED_DATABASE_FILE, rebuildLedgerDatabase } from './ledger/ledger-re
 export { findLastBlock, salvageLedger, salvageRows } from './ledger/ledger-salvage.ts';
 export { createRowVerifier, maintainChecksums, RowDamage } from './sqlite/table-checksums.ts';
 export { compactDatabase } from './ledger/compaction.ts';
-export { replaceFile, syncDirectoryNow } from './files/durable-file.ts';
+export { replaceFile, replaceFileNow, syncDirectoryNow } from './files/durable-file.ts';
 export { copyFileDurably, hashFile } from './files/copy-file.ts';
 export { LOCK_FILE, lockDirectory, lockHolderPid } from './files/directory-lock.ts';
 export { DISK_RESERVE_BYTES, DiskSpace } from './files/disk-space.ts';

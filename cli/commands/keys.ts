@@ -1,5 +1,6 @@
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { randomBytes } from 'node:crypto';
+import { dirname } from 'node:path';
 import {
   derivePersonKeys,
   nobleBackend,
@@ -8,6 +9,7 @@ import {
   toHex,
   wrapRoot,
 } from '#crypto';
+import { syncDirectoryNow } from '#storage';
 import {
   EXIT,
   JSON_OPTION,
@@ -74,8 +76,9 @@ export async function createKeys({ options, io }: CommandContext, passphrase: st
       ? new Uint8Array(randomBytes(ROOT_BYTES))
       : rootFromRecoveryCode(readFirstLine(codeFile));
   const keys = derivePersonKeys(nobleBackend, root);
-  writeFileSync(keystoreFile, await wrapRoot({ root, passphrase }), { flag: 'wx', mode: 0o600 });
+  writeFileSync(keystoreFile, await wrapRoot({ root, passphrase }), { flag: 'wx', mode: 0o600, flush: true });
   try {
+    syncDirectoryNow(dirname(keystoreFile));
     writeFileSync(publicFile, `${JSON.stringify(publicKeysToText(keys.publicKeys), undefined, 2)}\n`);
   } catch (error) {
     rmSync(keystoreFile);

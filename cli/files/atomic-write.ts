@@ -12,6 +12,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { syncDirectoryNow } from '#storage';
 import { UsageError } from '../command.ts';
 
 /** @throws UsageError if the path exists, or its directory does not */
@@ -54,6 +55,7 @@ export async function writeFileAtomically<T>(
     requireUnusedPath(file);
     if (!isOwn()) throw new UsageError(`another command has replaced or removed ${basename(part)}`);
     renameSync(part, file);
+    syncDirectoryNow(dirname(file));
     return result;
   } catch (error) {
     if ((keptBytes === undefined || end === 0) && isOwn()) rmSync(part, { force: true });

@@ -1,6 +1,7 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { decodeTextFileLeniently, parseJsonFile } from '#base';
+import { syncDirectoryNow } from '#storage';
 import { UsageError } from '../command.ts';
 
 const TEXT_BYTES_MAX = 64 * 1024;
@@ -45,6 +46,7 @@ export function readSmallFile(file: string, bytesMax: number, called: string): U
 export function writeNewPrivateFile(file: string, contents: string | Uint8Array): void {
   try {
     writeFileSync(file, contents, { flag: 'wx', mode: 0o600, flush: true });
+    syncDirectoryNow(dirname(file));
   } catch {
     throw new UsageError(`${basename(file)} cannot be written, or already exists`);
   }

@@ -1,7 +1,6 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { readFileSync } from 'node:fs';
 import type * as z from 'zod/mini';
-import { syncDirectoryNow } from '#storage';
+import { replaceFileNow } from '#storage';
 
 /** The contents of a small JSON file; undefined if it is absent, unreadable or does not match. */
 export function tryReadJson<T>(file: string, schema: z.ZodMiniType<T>): T | undefined {
@@ -17,8 +16,5 @@ export function tryReadJson<T>(file: string, schema: z.ZodMiniType<T>): T | unde
  * node even if root wrote it.
  */
 export function writeJson(file: string, value: unknown): void {
-  const temporary = `${file}.new`;
-  writeFileSync(temporary, `${JSON.stringify(value, undefined, 2)}\n`, { mode: 0o644, flush: true });
-  renameSync(temporary, file);
-  syncDirectoryNow(dirname(file));
+  replaceFileNow(file, `${JSON.stringify(value, undefined, 2)}\n`, 0o644);
 }

@@ -1,4 +1,4 @@
-import { closeSync, fsyncSync, openSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, renameSync, unlinkSync, writeFileSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
@@ -14,14 +14,19 @@ export async function syncDirectory(directory: string): Promise<void> {
   }
 }
 
-/** `syncDirectory` for code that opens a store synchronously. */
+/** `syncDirectory` for synchronous code. */
 export function syncDirectoryNow(directory: string): void {
   if (process.platform === 'win32') return;
-  const fd = openSync(directory, 'r');
+  let fd: number | undefined;
   try {
+    fd = openSync(directory, 'r');
     fsyncSync(fd);
+  } catch (error) {
+    // A folder that a user names may be write-only, or on a share that cannot sync folders.
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== 'EACCES' && code !== 'EINVAL') throw error;
   } finally {
-    closeSync(fd);
+    if (fd !== undefined) closeSync(fd);
   }
 }
 
@@ -45,4 +50,21 @@ export async function replaceFile(path: string, temporary: string, bytes: Uint8A
     throw error;
   }
   await syncDirectory(dirname(path));
+}
+
+/** `replaceFile` for synchronous code, by way of `<path>.new`. */
+export function replaceFileNow(path: string, contents: string | Uint8Array, mode = 0o600): void {
+  const temporary = `${path}.new`;
+  try {
+    writeFileSync(temporary, contents, { mode, flush: true });
+    renameSync(temporary, path);
+  } catch (error) {
+    try {
+      unlinkSync(temporary);
+    } catch {
+      // The first error says more.
+    }
+    throw error;
+  }
+  syncDirectoryNow(dirname(path));
 }

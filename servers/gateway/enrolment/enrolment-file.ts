@@ -1,15 +1,4 @@
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  linkSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, linkSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
   CryptoError,
@@ -50,6 +39,7 @@ import {
   ENROLMENTS_MAX,
   removeLeftovers,
 } from './folders.ts';
+import { syncDirectoryNow } from '../durable-files.ts';
 import { GatewayError } from '../gateway-error.ts';
 import { DEFAULT_ENROLMENT } from '../intake/source-secrets.ts';
 
@@ -179,15 +169,7 @@ export function writeEnrolmentFile(directory: string, contents: z.infer<typeof e
     rmSync(draft, { force: true });
   }
   // Readings are useless without these keys, so the new names must survive a power cut too.
-  if (process.platform === 'win32') return;
-  for (const folder of [directory, dirname(directory)]) {
-    const descriptor = openSync(folder, 'r');
-    try {
-      fsyncSync(descriptor);
-    } finally {
-      closeSync(descriptor);
-    }
-  }
+  for (const folder of [directory, dirname(directory)]) syncDirectoryNow(folder);
 }
 
 /** Reads an enrolment's file. Undefined if it is out of reach or malformed. */

@@ -1,5 +1,6 @@
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFileNow, syncDirectoryNow } from '../durable-files.ts';
 import { DEFAULT_ENROLMENT, isSourceName } from '../intake/source-secrets.ts';
 import { equalBytes, sha256 } from '#crypto';
 
@@ -57,9 +58,7 @@ export function readWithdrawalMode(own: string): WithdrawalMode | null {
 }
 
 export function markWithdrawn(own: string, how: WithdrawalMode): void {
-  const file = join(own, WITHDRAWAL_FILE);
-  writeFileSync(`${file}.new`, how, { mode: 0o600, flush: true });
-  renameSync(`${file}.new`, file);
+  replaceFileNow(join(own, WITHDRAWAL_FILE), how);
 }
 
 /**
@@ -69,6 +68,8 @@ export function markWithdrawn(own: string, how: WithdrawalMode): void {
 export function removeEnrolment(directory: string, name: string): void {
   const own = enrolmentDirectory(directory, name);
   rmSync(join(own, ENROLMENT_FILE), { force: true });
+  // A power cut must not bring the keys back without their revocations and their withdrawal.
+  if (existsSync(own)) syncDirectoryNow(own);
   removeLeftovers(own);
   if (name !== DEFAULT_ENROLMENT) rmSync(own, { recursive: true, force: true });
 }

@@ -1,7 +1,8 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DOMAIN, equalBytes, fromBase64Url, kdf, prf, toBase64Url, utf8 } from '#crypto';
 import { z } from 'zod';
+import { replaceFileNow } from '../durable-files.ts';
 import { SOURCE_INDEX_FOLDER } from '../enrolment/folders.ts';
 import { GatewayError } from '../gateway-error.ts';
 
@@ -54,8 +55,7 @@ export class SourceEpochs {
     const next = new Map(this.#epochs).set(source, (this.#epochs.get(source) ?? 0) + 1);
     const epochs = JSON.stringify([...next]);
     const text = JSON.stringify({ version: 1, epochs, mac: toBase64Url(this.#mac(epochs)) });
-    writeFileSync(`${this.#file}.new`, text, { mode: 0o600, flush: true });
-    renameSync(`${this.#file}.new`, this.#file);
+    replaceFileNow(this.#file, text);
     this.#mark();
   }
 

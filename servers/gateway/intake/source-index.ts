@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { replaceFileNow, syncDirectoryNow } from '../durable-files.ts';
 import { SOURCE_INDEX_FOLDER } from '../enrolment/folders.ts';
 import { DiskCipher } from '../queue/disk-encryption.ts';
 import type { SourceSecrets } from './source-secrets.ts';
@@ -29,7 +30,8 @@ export class SourceIndex {
   add(source: string): void {
     const file = join(this.#folder, this.#keyOf(source));
     mkdirSync(this.#folder, { recursive: true });
-    writeFileSync(file, this.#cipher.seal('source', source), { flush: true });
+    syncDirectoryNow(dirname(this.#folder));
+    replaceFileNow(file, this.#cipher.seal('source', source));
   }
 
   /** Whether the source's current secret was added. Secrets of early releases work without that. */
