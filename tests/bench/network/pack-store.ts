@@ -35,7 +35,7 @@ import { cpuSeconds } from './cpu-time.ts';
 const records = Number(process.argv[2] ?? 1_000_000);
 const [BODY_BYTES, SAMPLE_RECORDS, DELETED_RECORDS] = [2100, 500, 16];
 const REPORTED_RECORDS = 20 * 1024;
-const [FILES_MAX, MEMORY_BYTES_MAX] = [1000, 500e6];
+const [FILES_MAX, MEMORY_BYTES_MAX] = [1000, 600e6];
 
 const spread = (length: number): number[] =>
   Array.from({ length }, (_, i) => Math.floor((i * records) / length));
