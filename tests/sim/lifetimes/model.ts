@@ -52,6 +52,8 @@ export interface Appointment {
    * to appoint one.
    */
   readonly namedBy?: string;
+  /** The cover had lapsed, and a client has ended it, so it does not return with that person. */
+  hasEnded?: true;
 }
 
 export type Job = 'clinician' | 'program' | 'receptionist';
@@ -188,9 +190,22 @@ export class Model {
   /** A person's appointed role, regardless of suspension or keys. */
   roleOf(name: string): Appointment['role'] | undefined {
     const appointment = this.appointments.get(name);
-    if (!appointment || appointment.until <= this.day) return undefined;
+    if (!appointment || appointment.until <= this.day || appointment.hasEnded) return undefined;
     const { role, namedBy } = appointment;
     return namedBy === undefined || this.#backsCover(namedBy) ? role : undefined;
+  }
+
+  /** What the client of `by` does before it accepts a doctor or a guardian. A suspension only pauses cover. */
+  endLapsedCovers(by: string): void {
+    const isPatientAbsent = !this.patientHasKeys || this.suspended.has('pat');
+    if (!this.isHerSide(by) && !(this.rules >= 5 && isPatientAbsent)) return;
+    const homeTeams = [...this.teams.keys()].filter((team) => this.#isHome(this.periodOf(team)));
+    const isInCharge = (name: string): boolean =>
+      name === 'pat' ||
+      (this.appointments.get(name)?.role !== 'cover' && this.roleOf(name) !== undefined) ||
+      homeTeams.some((team) => this.cliniciansOf(team).includes(name));
+    for (const one of this.appointments.values())
+      if (one.namedBy !== undefined && !isInCharge(one.namedBy)) one.hasEnded = true;
   }
 
   #backsCover(name: string): boolean {
@@ -217,9 +232,12 @@ export class Model {
    * counts as her home team while it cares for her.
    */
   isInHomeTeam(name: string): boolean {
-    return this.periodsOf(name).some(
-      ({ team, scope, until }) => until === Infinity || (team === this.dormantTeam && scope === 'full'),
-    );
+    return this.periodsOf(name).some((period) => this.#isHome(period));
+  }
+
+  #isHome(period: Period | undefined): boolean {
+    if (period === undefined) return false;
+    return period.until === Infinity || (period.team === this.dormantTeam && period.scope === 'full');
   }
 
   isHomeDoctor(name: string): boolean {

@@ -65,6 +65,8 @@ const SCRIPTS = {
     'found practice; found ward; enrol; share gp bob; duplicate; refer-duplicate gp; write-duplicate gp; close-duplicate gp; ' +
     'write partner urgent; check bob new; merge gp ! lose-answer 3; write nurse lab; write-duplicate partner; ' +
     'check nurse warm; merge partner',
+  'cover does not return with the doctor who named it':
+    'register; assign pat alice; cover alice bob; unassign pat alice; assign pat alice; check bob warm',
   'a patient writes after a cover that began and ended since her last write':
     'found practice; register; assign pat alice; cover alice bob; end-cover alice bob; refer pat practice full',
   'an archive has its team’s entries after a lost answer and an erasure':

@@ -19,8 +19,10 @@ export const APPOINTMENT_ACTS: Acts = {
     args: [FAMILY, ['alice', 'carl', 'gp', 'erik']],
     afterRestart: 'lost',
     when: (model, by, doctor) => model.isHerSide(by) && canBeAppointed(model, doctor),
-    apply: (model, _by, doctor) =>
-      model.appointments.set(doctor, { role: 'doctor', until: Infinity, hasKeys: true }),
+    apply(model, by, doctor) {
+      model.endLapsedCovers(by);
+      model.appointments.set(doctor, { role: 'doctor', until: Infinity, hasKeys: true });
+    },
     run: (world, _model, by, doctor) => world.assign(doctor, by),
   },
 
@@ -87,8 +89,10 @@ export const APPOINTMENT_ACTS: Acts = {
       (canBeAppointed(model, guardian) || canBeRenewed(model, guardian)) &&
       (model.consortium !== 'left' || model.registered.has(guardian) || guardian !== 'mum') &&
       (by === 'pat' ? model.isKeyHolder(by) : model.isHerDoctor(by)),
-    apply: (model, _by, guardian) =>
-      model.appointments.set(guardian, { role: 'guardian', until: model.day + GUARDIAN_DAYS, hasKeys: true }),
+    apply(model, by, guardian) {
+      model.endLapsedCovers(by);
+      model.appointments.set(guardian, { role: 'guardian', until: model.day + GUARDIAN_DAYS, hasKeys: true });
+    },
     run: (world, _model, by, guardian) => world.appoint(guardian, by, GUARDIAN_DAYS),
   },
 
