@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
@@ -95,10 +95,13 @@ it('INSTALL.md uses the same install commands as the README', () => {
   expect(commandsOf('docs/INSTALL.md').slice(0, 2)).toEqual(commandsOf('README.md').slice(0, 2));
 });
 
-it("SDK.md's steps create a project from a git URL that imports the SDK", async () => {
+it("SDK.md's steps create a project from a git URL that imports the SDK, and keeps its own Node", async () => {
   const shell = openShell('system');
-  writeFileSync(join(shell.folder, 'package.json'), '{ "name": "app", "private": true, "type": "module" }\n');
   for (const command of commandsOf('docs/SDK.md')) await shell.run(command);
+  const manifest = { name: 'app', private: true, type: 'module', scripts: { which: 'command -v node' } };
+  writeFileSync(join(shell.folder, 'package.json'), JSON.stringify(manifest));
+  await shell.run(/^npm install phr-mesh@.*/m.exec(readFileSync(join(ROOT, 'docs/SDK.md'), 'utf8'))![0]);
+  expect(await shell.run('npm run -s which')).toBe(await shell.run('command -v node'));
   writeFileSync(
     join(shell.folder, 'app.js'),
     'import { connect } from "phr-mesh"; console.log(typeof connect);',

@@ -78,7 +78,7 @@ describe('the standalone SDK', () => {
   const sdk = join(app, 'node_modules/phr-mesh');
 
   beforeAll(async () => {
-    await shell.run(/```sh\n(tar [^`]*)```/.exec(read(ROOT, 'docs/SDK.md'))[1]);
+    await shell.run(installCommands('docs/SDK.md').slice(1).join(' && '));
     mkdirSync(app);
     writeFileSync(join(app, 'package.json'), '{ "type": "module" }');
     await shell.run(

@@ -13,6 +13,7 @@ import { namedFiles } from '../backup/key.ts';
 import { nginxSite } from './nginx-site.ts';
 import { PROMETHEUS_CONFIG, prometheusConfig } from './prometheus.ts';
 import { PRIVILEGED_PORT_MAX, systemdUnits, type Program } from './systemd-units.ts';
+import { namesBundledNode } from './unit-file.ts';
 
 export const NGINX_SITE = 'phr-nginx.conf';
 
@@ -76,4 +77,9 @@ export function writeServiceFiles(
         `${file} was kept, but differs from what this command writes; to renew it, move it away first\n`,
       );
   }
+  if (Object.values(files).some(namesBundledNode))
+    io.out(
+      'Warning: these units would run a third party\'s copy of Node.js, which came with the package. For a real server, see "Update Node.js" in OPERATING.md.\n',
+      'yellow',
+    );
 }
