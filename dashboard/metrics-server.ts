@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from '@prometheus-io/client';
+import { HOUR_MS } from '#base';
 import type { NodeStatus } from '#node/api';
 import {
   findProblems,
@@ -19,6 +20,14 @@ import { DEFAULT_LIMITS, type Dashboard, type ResponseMetric } from './options.t
  */
 const LATENCIES = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 const SERVED_MAX = 16;
+/** Default metrics that break Prometheus's naming rules, by ending in the name of a type or in a counter's suffix. */
+const MISNAMED_DEFAULTS = [
+  'nodejs_active_handles_total',
+  'nodejs_active_requests_total',
+  'nodejs_active_resources_total',
+  'nodejs_eventloop_utilization_histogram',
+  'nodejs_eventloop_utilization_summary',
+];
 const LONG_POLLS: ReadonlySet<string> = new Set(['POST /watch', 'GET /watched', 'POST /gateway/answers']);
 
 export interface MetricsServerOptions {
@@ -326,11 +335,9 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
 function createRegistry(options: MetricsServerOptions): Registry {
   const { services, freeBytes, mailFigures, clock } = options;
   const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
-  // Remove the gauges that end in `_total`, a suffix that Prometheus reserves for counters. Their per-type
-  // equivalents remain.
-  for (const kind of ['handles', 'requests', 'resources'])
-    registry.removeSingleMetric(`nodejs_active_${kind}_total`);
+  // The sampler of the event loop's utilization cannot be turned off, so it runs rarely.
+  collectDefaultMetrics({ register: registry, eventLoopUtilizationTimeout: HOUR_MS });
+  for (const name of MISNAMED_DEFAULTS) registry.removeSingleMetric(name);
   for (const [name, help, of] of MEMBER_METRICS)
     new Gauge({
       name,

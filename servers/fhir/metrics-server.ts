@@ -3,7 +3,8 @@
  * node. They contain no patient data.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
+import { collectDefaultMetrics, Counter, Gauge, Registry } from '@prometheus-io/client';
+import { HOUR_MS } from '#base';
 import { readAccountHead, type PhrClient } from '#client/sdk';
 import { LocalServer } from '../local-server.ts';
 
@@ -11,6 +12,14 @@ const CONNECTIONS_MAX = 16;
 const REQUEST_TIMEOUT_MS = 10_000;
 /** Timeout for the query to the node. It is shorter than Prometheus's default scrape timeout. */
 const NODE_ANSWER_MS_MAX = 5_000;
+/** Default metrics that break Prometheus's naming rules, by ending in the name of a type or in a counter's suffix. */
+const MISNAMED_DEFAULTS = [
+  'nodejs_active_handles_total',
+  'nodejs_active_requests_total',
+  'nodejs_active_resources_total',
+  'nodejs_eventloop_utilization_histogram',
+  'nodejs_eventloop_utilization_summary',
+];
 
 /**
  * A metric whose name ends in `_total` is a counter. A metric with a label returns one value for each label
@@ -48,10 +57,9 @@ export class MetricsServer extends LocalServer {
     super({ ...init, connectionsMax: CONNECTIONS_MAX, requestTimeoutMs: REQUEST_TIMEOUT_MS });
     this.#init = init;
     const register = this.#registry;
-    collectDefaultMetrics({ register });
-    // Remove the default gauges that end in `_total`, because Prometheus reserves that suffix for counters.
-    for (const kind of ['handles', 'requests', 'resources'])
-      register.removeSingleMetric(`nodejs_active_${kind}_total`);
+    // The sampler of the event loop's utilization cannot be turned off, so it runs rarely.
+    collectDefaultMetrics({ register, eventLoopUtilizationTimeout: HOUR_MS });
+    for (const name of MISNAMED_DEFAULTS) register.removeSingleMetric(name);
     this.#ready = new Gauge({
       name: `phr_${init.kind ?? 'fhir'}_ready`,
       help: '1 while /readyz answers 200',
@@ -110,7 +118,7 @@ export class MetricsServer extends LocalServer {
 
 function registerMetrics(registry: Registry, metrics: readonly Metric[]): void {
   for (const [name, help, read, label] of metrics) {
-    function collect(this: Pick<Counter, 'reset' | 'inc'>): void {
+    function collect(this: Pick<Counter<string>, 'reset' | 'inc'>): void {
       const values = read();
       this.reset();
       if (typeof values === 'number') this.inc(values);
