@@ -49,6 +49,7 @@ export async function runCommandLine(
   const io = sanitizedIo(terminal, terminal.hasColors === true && !isJson);
   let exitCode: ExitCode = EXIT.ok;
   const program = buildProgram(line, async (command, parsed) => {
+    if (command.isService) terminal.startServiceLog?.();
     checkSiblingOptions(parsed, io);
     const options = new Options(optionValues(command, parsed, argv, io.cwd), io.cwd);
     exitCode = (await command.run?.({ options, positionals: parsed.args, io })) ?? EXIT.ok;
@@ -286,5 +287,6 @@ function sanitizedIo(io: CliIo, hasColors: boolean): CliIo {
     cwd: io.cwd,
     signal: io.signal,
     killAtExit: io.killAtExit,
+    droppedLines: io.droppedLines,
   };
 }

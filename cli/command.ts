@@ -1,4 +1,5 @@
 import { CodedError } from '#base';
+import type { DroppedLines } from '#node/runtime/logger.ts';
 import type { Options } from './options.ts';
 
 /** The exit codes of `phr`. */
@@ -31,6 +32,10 @@ export interface CliIo {
   signal: AbortSignal;
   /** Makes the process end by SIGKILL. An ordinary exit waits for every thread, even one that a disk has blocked. */
   readonly killAtExit?: (() => void) | undefined;
+  /** Turns both outputs into a log, which drops the lines that it cannot write. */
+  readonly startServiceLog?: (() => void) | undefined;
+  /** What that log has dropped, if anything. */
+  readonly droppedLines?: (() => DroppedLines | undefined) | undefined;
 }
 
 export interface Command {
@@ -47,6 +52,8 @@ export interface Command {
   readonly options?: Readonly<Record<string, string | OptionSpec>>;
   /** Passes all arguments to the command unparsed, as positionals. */
   readonly passThrough?: true;
+  /** The command runs until it is stopped, so an output that fails must not end it or hold it up. */
+  readonly isService?: true;
   /** A command has either subcommands or `run`. */
   readonly subcommands?: readonly Command[];
   readonly run?: (args: CommandArgs) => Promise<ExitCode> | ExitCode;

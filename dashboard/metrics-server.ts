@@ -371,6 +371,18 @@ function createRegistry(options: MetricsServerOptions): Registry {
       for (const { setting } of services.status().unusableSettings ?? []) this.set({ setting }, 1);
     },
   });
+  new Counter({
+    name: 'phr_log_lines_dropped_total',
+    help: 'log lines that this program could not write',
+    labelNames: ['program'],
+    registers: [registry],
+    collect() {
+      const { droppedLogLines, backup } = services.status();
+      this.reset();
+      this.inc({ program: 'node' }, droppedLogLines?.lines ?? 0);
+      this.inc({ program: 'backup' }, backup?.droppedLogLines?.lines ?? 0);
+    },
+  });
   const figures: readonly MetricDefinition[] = [
     ...METRICS,
     [

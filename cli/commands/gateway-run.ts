@@ -19,6 +19,7 @@ import {
   backupMonitor,
   certificateMonitor,
   gatewayMonitor,
+  logMonitor,
   readMetricsAddress,
 } from '../servers/monitoring.ts';
 import { serverOfflineStore } from '../servers/offline-store.ts';
@@ -98,6 +99,7 @@ export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Prom
     gatewayMonitor(institution, listener.tls),
     certificateMonitor('--tls-cert', listener.tls),
     backupMonitor('gateway', backup),
+    logMonitor('gateway', io),
   ];
   const metrics =
     metricsAddress &&

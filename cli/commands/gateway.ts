@@ -225,6 +225,7 @@ apps by itself, and needs a directory of its own. Without --tls-cert it listens 
     ...PERSON_OPTIONS,
     ...OTHER_NODE_OPTION,
   },
+  isService: true,
   run: (args) => asServer('gateway', serveApps)(atOtherNode(args)),
 };
 
@@ -284,6 +285,7 @@ phr/<source>/answers. docs/DEVICES.md describes both.`,
         '--members <fingerprint>': MEMBERS_OPTION,
         ...OTHER_NODE_OPTION,
       },
+      isService: true,
       run: runGateway,
     },
     gatewayServeCommand,

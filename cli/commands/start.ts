@@ -42,6 +42,7 @@ export function startCommand(startNode: StartNode): Command {
 Runs the node until SIGINT or SIGTERM, and logs JSON lines to standard output. A development network's genesis or key is
 accepted only if the configuration says devnet: true, and a real one only if it does not.`,
     options: CONFIG_OPTION,
+    isService: true,
     async run({ options, io }) {
       const parts = readNodeStartInputs(options.requiredPath('config'));
       requireNodeUser(parts.config);

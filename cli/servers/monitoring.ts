@@ -3,7 +3,8 @@ import { isIP } from 'node:net';
 import type { Metric, Monitored } from '#servers/fhir';
 import type { InstitutionGateway } from '#servers/gateway';
 import type { ServedCertificate } from '#node/services/served-certificate.ts';
-import { UsageError } from '../command.ts';
+import { droppedLinesWarning } from '#node/monitoring/log-advice.ts';
+import { UsageError, type CliIo } from '../command.ts';
 import type { Options } from '../options.ts';
 import type { ServerKind } from './layout.ts';
 import type { ServerBackup } from './server-backup.ts';
@@ -73,6 +74,24 @@ export function certificateMonitor(
       if (certificate?.fault === undefined) return [];
       const text = `The files of ${option} cannot be used (${certificate.fault}). The server keeps its certificate, but cannot start again until they are repaired.`;
       return [{ state: 'warning', text }];
+    },
+  };
+}
+
+/** Reports dropped log lines, under the name of a node's metric. */
+export function logMonitor(kind: ServerKind, { droppedLines }: Pick<CliIo, 'droppedLines'>): Monitored {
+  return {
+    metrics: () => [
+      [
+        'phr_log_lines_dropped_total',
+        'log lines that this program could not write',
+        () => ({ [kind]: droppedLines?.()?.lines ?? 0 }),
+        'program',
+      ],
+    ],
+    problems() {
+      const text = droppedLinesWarning('server', droppedLines?.(), Date.now());
+      return text === undefined ? [] : [{ state: 'warning', text }];
     },
   };
 }

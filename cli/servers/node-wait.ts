@@ -10,7 +10,7 @@ import { EXIT, jsonLine, UsageError, type CommandArgs, type ExitCode } from '../
 import { parseNodeOrigin, type Retry } from '../connect.ts';
 import { fetchNodeStatus } from '../fetch-status.ts';
 import type { ServerKind } from './layout.ts';
-import { readMetricsAddress } from './monitoring.ts';
+import { logMonitor, readMetricsAddress } from './monitoring.ts';
 
 const STATUS_TIMEOUT_MS = 10_000;
 const PAUSE_MS_FIRST = 250;
@@ -47,7 +47,8 @@ async function waitForNode<T>(
         if (io.signal.aborted) break;
         if (obstacle === undefined) throw error;
         if (address !== undefined && metrics === undefined) {
-          metrics = new (await import('#servers/fhir')).MetricsServer({ ...address, kind, parts: [] });
+          const parts = [logMonitor(kind, io)];
+          metrics = new (await import('#servers/fhir')).MetricsServer({ ...address, kind, parts });
           metricsPort = await metrics.start();
         }
         const { reason, pauseMsMax } = obstacle;

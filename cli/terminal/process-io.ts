@@ -5,19 +5,29 @@ import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { styleText } from 'node:util';
 import type { CliIo } from '../command.ts';
+import { ServiceLog } from './service-log.ts';
+
+interface ProcessIo extends CliIo {
+  /** Waits for the output. A pipe takes 64 KiB at a time, and the rest would be lost at exit. */
+  flush(): Promise<void>;
+}
 
 /**
  * The standard streams of this process. Ctrl-C or Ctrl-D at a prompt aborts `stop`.
  *
  * @param onOutputError replaces exiting, for a program that must clean up first
  */
-export function createProcessIo(stop: AbortController, onOutputError = exitIfReaderLeft): CliIo {
+export function createProcessIo(stop: AbortController, onOutputError = exitIfReaderLeft): ProcessIo {
   const { stdin, stdout, stderr } = process;
   stdout.on('error', onOutputError);
   const isInteractive = stdin.isTTY && stderr.isTTY;
+  let log: ServiceLog | undefined;
   return {
-    out: (text) => void stdout.write(text),
-    err: (text) => void stderr.write(text),
+    out: (text) => void (log?.out ?? stdout).write(text),
+    err: (text) => void (log?.err ?? stderr).write(text),
+    startServiceLog: () => void (log ??= new ServiceLog()),
+    droppedLines: () => log?.dropped,
+    flush: async () => void (await (log?.flush() ?? Promise.all([stdout, stderr].map(drained)))),
     get columns() {
       return stderr.isTTY ? stderr.columns : undefined;
     },
@@ -32,6 +42,8 @@ export function createProcessIo(stop: AbortController, onOutputError = exitIfRea
     killAtExit: () => void process.once('exit', () => process.kill(process.pid, 'SIGKILL')),
   };
 }
+
+const drained = (stream: Writable): Promise<unknown> => new Promise((done) => stream.write('', done));
 
 /** In `phr status | head`, the reader may close the pipe early. */
 function exitIfReaderLeft(error: NodeJS.ErrnoException): void {

@@ -187,6 +187,12 @@ groups:
         annotations:
           summary: A backup has failed its verification or is gone, and nothing has repaired or replaced it.
           action: Run phr doctor. It names the backup and the remedy. Check the backup disk.
+      - alert: PhrLogLinesDropped
+        expr: increase(phr_log_lines_dropped_total[1h]) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: A program could not write its log, and has dropped lines. It goes on working.
+          action: Check the disk or the program that takes its output. The label program says whose log it is.
       - alert: PhrDataSetAside
         expr: phr_set_aside > 0
         for: 24h

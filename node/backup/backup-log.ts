@@ -62,6 +62,7 @@ const continuousSchema = z.object({
    */
   isGone: z.optional(z.boolean()),
   isOnDataDisk: z.optional(z.boolean()),
+  droppedLogLines: z.optional(z.object({ lines: z.int(), atMs: z.int() })),
 });
 /** The report that `phr backup follow` gives the node. */
 export type ContinuousBackupNote = z.infer<typeof continuousSchema>;
@@ -123,9 +124,16 @@ function newestBackup(dataDir: string, nowMs: number): NodeStatus['backup'] {
   const damage =
     continuous?.isGone || readFailedBackups(dataDir).length > 0 ? { isDamaged: true } : undefined;
   if (continuous !== undefined) {
-    const { atMs, missing } = continuous;
+    const { atMs, missing, droppedLogLines } = continuous;
     const isLate = isContinuousBackupLate(dataDir, continuous, nowMs);
-    return { atMs, missing, isContinuous: true, isLate, ...damage };
+    return {
+      atMs,
+      missing,
+      isContinuous: true,
+      isLate,
+      ...damage,
+      ...(droppedLogLines && { droppedLogLines }),
+    };
   }
   const usable = readBackupLog(dataDir).filter(({ isWhole }) => isWhole !== false);
   const newest = usable.find(({ createdAtMs }) => createdAtMs <= nowMs + GRACE_MS) ?? usable[0];

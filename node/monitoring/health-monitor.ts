@@ -41,9 +41,16 @@ export class HealthMonitor {
     this.#pages = new PagesProbe(context.config, context.clock);
   }
 
-  get health(): Pick<NodeStatus, 'disk' | 'backup' | 'storageFault'> & PagesProbe['status'] {
+  get health(): Pick<NodeStatus, 'disk' | 'backup' | 'storageFault' | 'droppedLogLines'> &
+    PagesProbe['status'] {
     const storageFault = this.#parts.writeProbe.fault;
-    return { ...this.#health, ...this.#pages.status, ...(storageFault && { storageFault }) };
+    const droppedLogLines = this.#context.droppedLines?.();
+    return {
+      ...this.#health,
+      ...this.#pages.status,
+      ...(storageFault && { storageFault }),
+      ...(droppedLogLines && { droppedLogLines }),
+    };
   }
 
   /** Whether transactions have been waiting for a block for too long. */

@@ -8,6 +8,7 @@ import { bucketAdvice } from '../bucket/bucket-advice.ts';
 import { CLOCK_OFFSET_MS_MAX } from '../consensus/clock-guard.ts';
 import { PROPOSAL_AHEAD_MS_MAX } from '../consensus/proposals.ts';
 import { COPY_QUOTA } from '../services/copy-store.ts';
+import { droppedLinesWarning } from './log-advice.ts';
 import { namesOf, networkAdvice, soleOtherClock } from './network-advice.ts';
 import { pilotWarning } from './pilot.ts';
 import { holdersNeeded, lacksHolders } from './readiness.ts';
@@ -42,6 +43,7 @@ export interface Problem {
     | 'pages'
     | 'stand-in'
     | 'setting'
+    | 'log'
     | 'disk'
     | 'damage'
     | 'backup'
@@ -95,6 +97,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     const problem = find(status);
     if (problem !== undefined) problems.push(problem);
   }
+  problems.push(...logProblems(status));
   if (disk?.space === 'full')
     add(
       'disk',
@@ -157,6 +160,13 @@ export function rulesProblem({ rules }: NodeStatus): Problem | undefined {
   if (rules === undefined || rules.inForce <= rules.known) return undefined;
   const text = `this release supports rules only up to version ${rules.known}, so the node stopped voting. Nothing is lost, and its records can still be read. Install the newest release and start the node again.`;
   return { part: 'rules', state: 'failed', text };
+}
+
+function logProblems({ droppedLogLines, backup, timeMs }: NodeStatus): Problem[] {
+  return [
+    droppedLinesWarning('node', droppedLogLines, timeMs),
+    droppedLinesWarning('backup service', backup?.droppedLogLines, timeMs),
+  ].flatMap((text) => (text === undefined ? [] : [{ part: 'log', state: 'warning', text }]));
 }
 
 function archiveProblem({ archiveCopies, timeMs }: NodeStatus): Problem | undefined {

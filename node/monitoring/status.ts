@@ -64,6 +64,7 @@ export interface NodeStatusInit {
     | 'certificateStartsAtMs'
     | 'certificateExpiresAtMs'
     | 'unusableSettings'
+    | 'droppedLogLines'
   >;
   clockJump?: ClockJump | undefined;
   /** Transactions have been waiting for a block for too long. */

@@ -7,7 +7,7 @@ import type { Config } from '../config.ts';
 import { DamageLog } from '../monitoring/damage-log.ts';
 import { StartRefused } from '../runtime/start-refused.ts';
 import { systemClock, type Clock } from '../runtime/clock.ts';
-import type { Logger } from '../runtime/logger.ts';
+import type { DroppedLines, Logger } from '../runtime/logger.ts';
 import { SettingWatcher } from '../runtime/setting-watcher.ts';
 import { withSignatureCache } from '../consensus/signature-cache.ts';
 import type { RebuildProgress } from './rebuild.ts';
@@ -21,6 +21,8 @@ export interface NodeInit {
   lineage?: KeyLineage | undefined;
   backend: Backend;
   logger: Logger;
+  /** What the logger's destination has dropped, if anything. */
+  droppedLines?: (() => DroppedLines | undefined) | undefined;
   clock?: Clock;
   /** Called when the node is about to fail on damage that its next start repairs. */
   onRestartNeeded?: () => void;
@@ -33,6 +35,7 @@ export interface NodeContext {
   readonly config: Config;
   readonly backend: Backend;
   readonly logger: Logger;
+  readonly droppedLines: NodeInit['droppedLines'];
   readonly clock: Clock;
   readonly damage: DamageLog;
   readonly settings: SettingWatcher;
@@ -71,6 +74,7 @@ export function createNodeContext(init: NodeInit): NodeContext {
     config,
     backend,
     logger,
+    droppedLines: init.droppedLines,
     clock,
     damage: new DamageLog(config.dataDir, logger, () => clock.now()),
     settings: new SettingWatcher({ clock, logger }),

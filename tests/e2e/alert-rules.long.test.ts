@@ -62,6 +62,7 @@ const CASES: readonly (readonly [Record<string, string>, string?])[] = [
   [{ phr_backup_late: '1x20', 'phr_backup_job_late{backup="daily"}': '1x20' }, 'PhrBackupLate'],
   [{ phr_members: '4x20', phr_members_voting: '3x20', phr_quorum: '3x20' }, 'PhrNoSpareMember'],
   [{ phr_members: '2x20', phr_members_voting: '2x20', phr_quorum: '2x20' }],
+  [{ 'phr_log_lines_dropped_total{program="backup"}': '0x8 2x12' }, 'PhrLogLinesDropped'],
   [{ phr_disk_sync_seconds: '2x20' }, 'PhrDiskSlow'],
   [{ phr_clock_paused: '1x20' }, 'PhrClockJumped'],
   [{ phr_block_ahead_seconds: '0x14 86400x5' }, 'PhrBlockFromFuture'],

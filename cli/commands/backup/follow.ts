@@ -82,6 +82,7 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
       note = { ...note, error: reasonOf(error) };
       io.err(`${time} backup failed: ${note.error}\n`);
     }
+    note = { ...note, droppedLogLines: io.droppedLines?.() };
     try {
       // A mistyped command must not overwrite the status of the real backup.
       if (note.atMs !== null || !hasBackupElsewhere) recordContinuousBackup(config.dataDir, note);

@@ -11,6 +11,7 @@ import { diagnoseNetworkKey } from './network-key.ts';
 
 /** The kinds of problem in the node's status that no other check of `phr doctor` covers. */
 const RELAYED_PARTS: ReadonlySet<Problem['part']> = new Set([
+  'log',
   'pilot',
   'indexing',
   'line',

@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { CryptoError, toHex } from '#crypto';
 import { directoryStore } from '#client/node';
 import type { SharedStore } from '#servers/fhir';
 import type { PhrClient } from '#client/sdk';
 import { nodeVersion } from '#node/version.ts';
+import { replaceFileNow } from '#storage';
 import { EXIT, jsonLine, UsageError, type Command, type CommandArgs, type ExitCode } from '../../command.ts';
 import { obtainPassphrase } from '../../passphrase.ts';
 import { readAuthorization } from './authorization.ts';
@@ -29,6 +30,7 @@ import { OPTIONS_FILE_OPTION } from '../../options-file.ts';
 import {
   backupMonitor,
   certificateMonitor,
+  logMonitor,
   METRICS_OPTIONS,
   readMetricsAddress,
 } from '../../servers/monitoring.ts';
@@ -77,6 +79,7 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
     ...UNMAPPED_OPTION,
     ...PERSON_OPTIONS,
   },
+  isService: true,
   run: asServer('fhir', serve),
 };
 
@@ -158,6 +161,7 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
     ...(hl7 ? [hl7.monitor, certificateMonitor('--hl7-tls-cert', hl7.certificate)] : []),
     router.monitor,
     backupMonitor('fhir', backup),
+    logMonitor('fhir', io),
   ];
   const metrics =
     metricsAddress && new MetricsServer({ ...metricsAddress, client: served.account.clientFor(''), parts });
@@ -222,10 +226,7 @@ function subscriptionOptions({ options, io }: CommandArgs) {
   if (file === undefined) return { origins, onOff, onGap };
   const store = {
     read: (): unknown => (existsSync(file) ? readSmallJsonFile(file, Infinity, '--subscriptions') : []),
-    write: (value: unknown) => {
-      writeFileSync(`${file}.new`, jsonLine(value), { mode: 0o600, flush: true });
-      renameSync(`${file}.new`, file);
-    },
+    write: (value: unknown) => replaceFileNow(file, jsonLine(value)),
   };
   return { origins, store, onOff, onGap };
 }

@@ -94,7 +94,7 @@ export class FourNodes {
   async start(name: NodeName): Promise<void> {
     const config = loadConfig(nodeFiles(this.dataDir, name).config);
     const { backend, clock } = this;
-    const logger = createLogger({ level: 'silent', name });
+    const logger = createLogger({ level: 'silent', name }, process.stdout);
     const { root: nodeRoot, lineage } = readNodeKeyFile(config.nodeKeyFile);
     const node = await createNode({
       config,
