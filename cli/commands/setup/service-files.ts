@@ -66,18 +66,20 @@ export function writeServiceFiles(
   directory: string,
   files: Readonly<Record<string, string>>,
 ): void {
+  let isOnBundledNode = false;
   for (const [name, text] of Object.entries(files)) {
     const file = join(directory, name);
     if (!existsSync(file)) {
       writeFileSync(file, text, { flag: 'wx' });
       matchOwner(file, directory);
       io.out(`${file}\n`);
+      isOnBundledNode ||= namesBundledNode(text);
     } else if (readFileSync(file, 'utf8') !== text)
       io.out(
         `${file} was kept, but differs from what this command writes; to renew it, move it away first\n`,
       );
   }
-  if (Object.values(files).some(namesBundledNode))
+  if (isOnBundledNode)
     io.out(
       'Warning: these units would run a third party\'s copy of Node.js, which came with the package. For a real server, see "Update Node.js" in OPERATING.md.\n',
       'yellow',
