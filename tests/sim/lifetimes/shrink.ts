@@ -1,4 +1,5 @@
 /** Removes steps and faults from a failing script for as long as it fails in the same way (delta debugging). */
+import { withoutNeedless } from './delta.ts';
 import { play, type Outcome, type PlayOptions } from './lifetime.ts';
 import { NEWEST_RULES } from './model.ts';
 import { allowedPart, formatScript, type Script } from './script.ts';
@@ -26,17 +27,7 @@ export async function shrink(failed: Outcome, options: PlayOptions = {}): Promis
   // Keys are random even for a fixed seed, so a failure may not be reproducible. Shrinking such a failure
   // would only waste time.
   if (best === failed && !(await attempt({}))) return failed;
-  for (
-    let size = Math.ceil(steps().length / 4), isShorter = true;
-    size > 1 || isShorter;
-    size = Math.ceil(size / 2)
-  ) {
-    isShorter = size > 1;
-    for (let end = steps().length - 1; end > 0; end = Math.min(end - size, steps().length - 1)) {
-      const start = Math.max(0, end - size);
-      if (await attempt({ steps: steps().toSpliced(start, end - start) })) isShorter = true;
-    }
-  }
+  await withoutNeedless(steps, (fewer) => attempt({ steps: fewer }), 1);
   for (let i = 0; i < steps().length; i++)
     if (steps()[i]!.fault) await attempt({ steps: steps().with(i, { ...steps()[i]!, fault: undefined }) });
   if (best.script.rules < NEWEST_RULES) await attempt({ rules: NEWEST_RULES });

@@ -1,0 +1,114 @@
+/** What people do in the chart itself, through the pages' forms or the SDK. */
+import { toHex } from '#crypto';
+import type { ChartEntry } from '#client/sdk';
+import { resourceRows, shows } from './rows.ts';
+import type { Sending } from './routes.ts';
+import { isoTime } from './wording.ts';
+import { coded, HL7, instant, type Json } from './writers/fhir.ts';
+
+const BLANK = { detail: '', severity: '', since: '', note: '', isOver: false, isNone: false } as const;
+const today = (): string => isoTime(Date.now(), 'day');
+
+function typedReading({ wording, scene }: Sending<unknown>) {
+  const [value = 0, second] = wording.value.split('/').map(Number);
+  const readings = [{ code: wording.code, value, ...(second !== undefined && { second }) }];
+  return { ...scene.session(wording.author).ref, readings, effective: instant(wording.timeMs, wording) };
+}
+
+export async function enterByForm(sending: Sending<unknown>): Promise<unknown> {
+  const { scene, wording } = sending;
+  const { call, ref } = scene.session(wording.author);
+  const { topic, name, value, scale, unit, range, flag, timeMs, clock } = wording;
+  if (wording.subject === 'mother')
+    return await call('entry.addChartEntry', {
+      ...ref,
+      entry: { kind: 'family', name, relationship: 'Mother' },
+    });
+  if (topic.kind === 'vital') return await call('patient.addObservations', typedReading(sending));
+  if (topic.kind === 'note') return await call('doctor.addNote', { ...ref, title: name, text: value });
+  if (topic.kind === 'message')
+    return await call('contact.sendChatMessage', { person: ref.patient, text: value, answers: '' });
+  if (topic.kind !== 'result') {
+    const kind = topic.kind === 'medicine' ? 'drug' : (topic.kind as 'allergy' | 'condition');
+    const entry = {
+      ...BLANK,
+      kind,
+      name,
+      detail: kind === 'condition' ? '' : value,
+      since: isoTime(timeMs, 'day'),
+    };
+    return await call('entry.saveEntry', { ...ref, record: '', entry });
+  }
+  const bound = (text: string | undefined) => (text === undefined ? undefined : Number(text));
+  const entry = {
+    kind: 'result',
+    test: name,
+    value: scale ? Number(value) : value,
+    comparator: wording.comparator,
+    unit: unit?.text ?? '',
+    low: bound(range?.low),
+    high: bound(range?.high),
+    flag: (flag ?? '') as '' | 'A' | 'AA',
+    effective: clock === 'day' ? isoTime(timeMs, clock) : instant(timeMs, wording),
+  } as const;
+  return await call('entry.addChartEntry', { ...ref, entry });
+}
+
+/** The entries that the doctor would pick to change a fact. A pressure may be two. */
+async function findEntries({ scene, stored }: Sending<unknown>): Promise<[ChartEntry, ...ChartEntry[]]> {
+  const { entries } = await scene.session('doctor').chart.search({});
+  const all = entries.map(({ resource }) => resource);
+  const found = entries.filter(({ resource }) =>
+    resourceRows([resource], all).some((row) => row.state === 'current' && shows(row, stored!)),
+  );
+  if (found.length === 0) throw new Error('the chart has no entry to change');
+  return found as [ChartEntry];
+}
+
+export async function changeByForm(sending: Sending<unknown>): Promise<unknown> {
+  const { scene, event, wording } = sending;
+  const { call, ref } = scene.session('doctor');
+  const records = (await findEntries(sending)).map(({ id }) => toHex(id));
+  const { kind } = wording.topic;
+  const target = { ...ref, record: records[0]! };
+  if (event === 'withdraw') {
+    for (const record of records) await call('entry.markEnteredInError', { ...ref, record });
+    return undefined;
+  }
+  if (kind === 'vital') return await call('entry.correctReading', { ...typedReading(sending), ...target });
+  const action = event === 'correct' ? 'dose' : kind === 'medicine' ? 'stop' : 'resolve';
+  return await call('entry.changeEntry', {
+    ...target,
+    action,
+    name: '',
+    date: today(),
+    reason: '',
+    dose: action === 'dose' ? wording.value : '',
+  });
+}
+
+/** @param corrected the new version, if there is one */
+export async function changeBySdk(sending: Sending<unknown>, corrected: Json): Promise<unknown> {
+  const { scene, event, wording } = sending;
+  const { chart } = scene.session('doctor');
+  const entries = await findEntries(sending);
+  const [entry] = entries;
+  const isMedicine = wording.topic.kind === 'medicine';
+  if (event === 'stop') return await (isMedicine ? chart.stopMedication(entry) : chart.resolve(entry));
+  if (event === 'correct' && isMedicine) return await chart.changeDose(entry, { dose: wording.value });
+  if (event === 'correct') return await chart.update(entry, { ...corrected, id: entry.resource?.['id'] });
+  for (const one of entries) {
+    const { clinicalStatus: _status, ...resource } = one.resource as Json;
+    const system = {
+      Condition: 'condition-ver-status',
+      AllergyIntolerance: 'allergyintolerance-verification',
+    }[resource.resourceType as string];
+    await chart.update(one, {
+      ...resource,
+      ...(system
+        ? { verificationStatus: coded(HL7 + system, 'entered-in-error') }
+        : { status: 'entered-in-error' }),
+    });
+  }
+  return undefined;
+}

@@ -1,0 +1,135 @@
+/**
+ * The one rule. Each place shows the truth, or plainly says that it does not know. It is never wrong, and never
+ * silent about what needs attention. A plain fact must be understood, and the same fact by two routes reads the same.
+ */
+import { isNew, type Fact, type Model } from './model.ts';
+import { isOutsider } from './people.ts';
+import type { Place } from './places.ts';
+import { hasValue, shows, type Row } from './rows.ts';
+import { isListed } from './topics.ts';
+import { isoTime, isUnreadable, type Wording } from './wording.ts';
+
+export const FAULTS = {
+  crash: 'a call failed',
+  refused: 'a plain fact was refused',
+  lost: 'a route put her fact aside without a word',
+  missing: 'it is missing',
+  value: 'it has a value that nobody sent',
+  stranger: "somebody else's fact is shown as hers",
+  outdated: 'a replaced, ended or withdrawn version is shown as current',
+  ended: 'a current fact is shown as ended, void or somebody else’s',
+  date: 'it has the wrong date',
+  mark: 'it has a wrong mark',
+  unmarked: 'an abnormal value has no mark, and nothing says that it was not judged',
+  unread: 'a plain fact is not understood',
+  'no-alert': 'an urgent value raises no alert',
+  noise: 'it needs no attention, but is listed',
+  doubled: 'one version is shown twice',
+  differs: 'it reads differently by two routes',
+} as const;
+export type Fault = keyof typeof FAULTS;
+
+export interface Verdict {
+  readonly fault: Fault;
+  readonly fact: Fact;
+  /** The version concerned. */
+  readonly wording: Wording;
+  readonly row?: Row | undefined;
+}
+
+function isSameTime(shown: string, { timeMs, clock }: Wording): boolean {
+  if (shown.length <= 10)
+    return shown === isoTime(timeMs, clock).slice(0, 10) || shown === isoTime(timeMs, 'day');
+  return clock !== 'day' && Math.abs(Date.parse(shown) - timeMs) < 60_000;
+}
+
+function judgeMarks({ flags, isDoubted }: Row, wording: Wording): Fault | undefined {
+  const { meaning, topic } = wording;
+  if (!flags || !topic.units) return undefined;
+  const sides = flags.map((flag) =>
+    flag.replace('above-therapeutic', 'high').replace('below-therapeutic', 'low'),
+  );
+  const allowed =
+    meaning.side === 'normal' ? [] : [meaning.side, 'abnormal', ...(meaning.isUrgent ? ['critical'] : [])];
+  if (sides.some((flag) => !allowed.includes(flag))) return 'mark';
+  const isMarked =
+    meaning.side === 'normal' || (sides.length > 0 && (!meaning.isUrgent || sides.includes('critical')));
+  if (!isMarked && !isDoubted) return 'unmarked';
+  const isPlain = wording.doubts.size === 0;
+  return isPlain && (!isMarked || (isDoubted && !topic.hasNoLimits && !wording.comparator))
+    ? 'unread'
+    : undefined;
+}
+
+/** Whether a row on a list of things to do is there without a reason. */
+function isNoise({ list }: Row, wording: Wording): boolean {
+  if (list === 'alert') return !wording.meaning.isUrgent || !isNew(wording, Date.now());
+  if (list !== 'review') return false;
+  const isShownNormal =
+    wording.meaning.side === 'normal' && wording.doubts.size === 0 && (wording.topic.units ?? wording.flag);
+  return (
+    Boolean(isShownNormal) ||
+    (!isNew(wording, Date.now()) && !wording.meaning.isUrgent && wording.version === 1)
+  );
+}
+
+/** @param wording the version that the row shows */
+function judgeRow(row: Row, fact: Fact, wording: Wording): Fault | undefined {
+  if (isOutsider(wording.subject)) return 'stranger';
+  if (wording.subject !== 'her')
+    return row.state === 'other' && row.list !== 'alert' ? undefined : 'stranger';
+  const isTrue = wording === fact.now || wording === fact.copy;
+  if (row.state === 'void' || row.state === 'other') return undefined;
+  if (!isTrue || fact.state === 'void' || (fact.state === 'ended' && row.state === 'current'))
+    return row.state === 'ended' && !isTrue ? undefined : 'outdated';
+  if (fact.state === 'current' && row.state === 'ended') return 'ended';
+  // The date of an allergy, a medicine or a condition may be that of its start, its entry or its last change.
+  if (row.date !== undefined && !isListed(fact.topic) && !isSameTime(row.date, wording)) return 'date';
+  return judgeMarks(row, wording) ?? (isNoise(row, wording) ? 'noise' : undefined);
+}
+
+/** The versions of a fact that a row may stand for. A row that only names a text's topic stands for the true one. */
+function versionsIn(row: Row, fact: Fact): Wording[] {
+  const { topic, now, copy, sent } = fact;
+  if (!topic.pattern.test(row.text)) return [];
+  const versions = [now ?? [], copy ?? [], sent.map(({ wording }) => wording)].flat();
+  const isTitle = !topic.units && topic.kind !== 'result' && !hasValue(row, topic);
+  return isTitle ? versions.slice(0, 1) : versions.filter((wording) => shows(row, wording));
+}
+
+export function judge(place: Place, rows: readonly Row[], model: Model): Verdict[] {
+  const facts = [...model.facts.values()];
+  const verdicts: Verdict[] = [];
+  for (const row of rows) {
+    const readings = facts.flatMap((fact) =>
+      versionsIn(row, fact).map((wording) => ({ fact, wording, row, fault: judgeRow(row, fact, wording) })),
+    );
+    const named = facts.find(({ topic }) => topic.pattern.test(row.text) && hasValue(row, topic));
+    if (readings.length === 0 && named && row.state !== 'void')
+      verdicts.push({ fault: 'value', fact: named, wording: named.sent[0]!.wording, row });
+    // A row is right if it is right for any version that it may stand for.
+    if (readings.length > 0 && readings.every(({ fault }) => fault)) verdicts.push(readings[0] as Verdict);
+  }
+
+  for (const fact of model.current) {
+    const { now: wording, copy } = fact;
+    const isThis = (row: Row): boolean =>
+      place.isBrief
+        ? versionsIn(row, fact).some((one) => one === wording || one === copy)
+        : shows(row, wording) || (copy !== undefined && shows(row, copy));
+    const found = rows.filter(isThis);
+    const live = found.filter(({ state }) => state === 'current');
+    const add = (fault: Fault, row?: Row): number => verdicts.push({ fault, fact, wording, row });
+    const isAlerted = live.some(({ list }) => list?.includes('alert'));
+    const owesAlert =
+      wording.meaning.isUrgent && !isUnreadable(wording) && live.some(({ list }) => list === 'review');
+    if (!place.owes(fact, model)) {
+      if (place.isExact && live.length > 0) add('noise', live[0]);
+    } else if (live.length === 0) add(found.length > 0 ? 'ended' : 'missing', found[0]);
+    else if (owesAlert && !isAlerted) add('no-alert', live[0]);
+    const marks = new Set(live.flatMap(({ flags }) => (flags ? flags.toSorted().join() : [])));
+    if (copy && marks.size > 1 && wording.doubts.size + copy.doubts.size === 0) add('differs', live[0]);
+    if (!copy && place.isOnce && live.length > 1) add('doubled', live[0]);
+  }
+  return verdicts;
+}

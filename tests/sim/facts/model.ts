@@ -1,0 +1,104 @@
+/** The truth: what each fact's source and her clinicians last said of it. It imports nothing of the product. */
+import { ROUTES } from './entrances.ts';
+import type { Person } from './people.ts';
+import { spell, type Spelled } from './spell.ts';
+import { topicOf, type Step } from './story.ts';
+import type { Topic } from './topics.ts';
+import { DAY_MS, HOUR_MS, type Wording } from './wording.ts';
+
+export interface Fact {
+  readonly name: string;
+  readonly topic: Topic;
+  readonly first: Step;
+  /** Everything that was sent, oldest first, including what a route has refused. */
+  readonly sent: Spelled[];
+  /** The version that is true now. Undefined if every route has refused the fact. */
+  now: Wording | undefined;
+  /** The same version, by a second route. */
+  copy?: Wording;
+  state: 'current' | 'ended' | 'void';
+  /** The events that were not refused. */
+  readonly steps: Step[];
+}
+
+export class Model {
+  readonly facts = new Map<string, Fact>();
+  readonly #patient: Person;
+
+  constructor(patient: Person) {
+    this.#patient = patient;
+  }
+
+  /** What the step's route sends at this time. Undefined if it would change a fact that never arrived. */
+  spell(step: Step, nowMs: number): Spelled | undefined {
+    const { event, route } = step;
+    const topic = topicOf(step.fact);
+    const fact = this.facts.get(step.fact) ?? {
+      name: step.fact,
+      topic,
+      first: step,
+      sent: [],
+      now: undefined,
+      state: 'current',
+      steps: [],
+    };
+    this.facts.set(step.fact, fact);
+    const { first, sent, now } = fact;
+    if (event !== 'new' && !now) return undefined;
+    const own = sent.filter(({ wording }) => ROUTES[wording.route].source === ROUTES[route].source);
+    if (event === 'resend' || event === 'delete' || event === 'stale')
+      return own.at(event === 'stale' ? 0 : -1);
+    const isFirst = event === 'new' || event === 'copy';
+    const spelled = spell({
+      topic,
+      route,
+      patient: this.#patient,
+      subject: first.subject,
+      event: isFirst ? 'new' : event,
+      serial: [...this.facts.keys()].indexOf(step.fact) + 1,
+      version: isFirst ? 1 : sent.length + 1,
+      value: step.value ?? fact.steps.findLast(({ value }) => value !== undefined)!.value!,
+      timeMs: now?.timeMs ?? nowMs - step.hours * HOUR_MS,
+      writtenMs: nowMs,
+      // The doctor makes every change in the chart.
+      spellings: first.spellings.filter(
+        (name) => isFirst || ROUTES[route].source !== 'chart' || !name.startsWith('author:'),
+      ),
+    });
+    sent.push(spelled);
+    return spelled;
+  }
+
+  /** Notes that a route has accepted the step. */
+  accept(step: Step, wording: Wording): void {
+    const fact = this.facts.get(step.fact)!;
+    fact.steps.push(step);
+    if (step.event === 'new' || step.event === 'correct') fact.now = wording;
+    if (step.event === 'copy') fact.copy = wording;
+    if (step.event === 'stop') fact.state = 'ended';
+    if (step.event === 'withdraw' || step.event === 'delete') fact.state = 'void';
+  }
+
+  /** Her own facts that have arrived and still hold. */
+  get current(): (Fact & { now: Wording })[] {
+    return [...this.facts.values()].filter(
+      (fact): fact is Fact & { now: Wording } => fact.now?.subject === 'her' && fact.state === 'current',
+    );
+  }
+
+  /** Whether no other current fact of its topic is later. */
+  isLatest({ topic, now }: Fact): boolean {
+    return this.current.every((other) => other.topic !== topic || other.now.timeMs <= now!.timeMs);
+  }
+
+  /** A message of hers waits until a doctor writes to her afterwards. An older message that is copied in answers nothing. */
+  isWaiting({ topic, now }: Fact): boolean {
+    const answers = this.current.filter((other) => other.topic.kind === 'message' && !other.topic.isHers);
+    return topic.isHers === true && answers.every((answer) => answer.now.timeMs < now!.timeMs);
+  }
+}
+
+/** Whether it happened in the last week, or was reported in it and is at most eight weeks old. */
+export function isNew({ timeMs, issuedMs = 0 }: Wording, nowMs: number): boolean {
+  return nowMs - timeMs < 7 * DAY_MS || (nowMs - issuedMs < 7 * DAY_MS && nowMs - timeMs < 56 * DAY_MS);
+}

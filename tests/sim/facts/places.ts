@@ -1,0 +1,441 @@
+/** Every place that shows a fact: who can look, which facts it must show, and how to read it. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { toHex } from '#crypto';
+import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, type Phrase } from '#client/clinical';
+import { collectInto } from '../../../cli/commands/archive/collect.ts';
+import { ArchiveFolder } from '../../../cli/commands/archive/folder.ts';
+import type { KeyInformationSectionView } from '../../../dashboard/app/worker/record/key-information.ts';
+import type { LabValueView } from '../../../dashboard/app/worker/record/measurements/lab-results.ts';
+import type { ReadingView } from '../../../dashboard/app/worker/record/measurements/vitals.ts';
+import type { ResourceDisplayView } from '../../../dashboard/app/worker/record/resource-view.ts';
+import type { WardBanner } from '../../../dashboard/app/worker/team/ward-banners.ts';
+import { isNew, type Fact, type Model } from './model.ts';
+import { resourceRows, type Row } from './rows.ts';
+import type { Reader, Scene, Session } from './scene.ts';
+import { fhirServer } from './servers.ts';
+import { isListed, isMeasured, TOPICS } from './topics.ts';
+import { isUnreadable, type Wording } from './wording.ts';
+import type { Json } from './writers/fhir.ts';
+
+export interface Place {
+  readonly readers: readonly Reader[];
+  /** Whether a fact that is hers and still holds must be here. */
+  readonly owes: (fact: Fact & { now: Wording }, model: Model) => boolean;
+  /** Set if a name without its value is enough. */
+  readonly isBrief?: true;
+  /** Set if it must have nothing but what it owes. */
+  readonly isExact?: true;
+  /** Set if a version that arrived by one route must be there only once. */
+  readonly isOnce?: true;
+  readonly read: (session: Session, scene: Scene, model: Model) => Promise<Row[]>;
+}
+
+const EVERYBODY = ['patient', 'doctor', 'nurse', 'colleague'] as const;
+const CLINICIANS = ['doctor', 'nurse', 'colleague'] as const;
+
+const withoutDates = (phrase: unknown): unknown =>
+  JSON.parse(JSON.stringify(phrase ?? ''), (_key, value) => (typeof value?.date === 'string' ? '' : value));
+const english = (...phrases: unknown[]): string =>
+  phrases
+    .map((phrase) => renderPhraseInline(withoutDates(phrase) as Phrase, ENGLISH_DISPLAY_MESSAGES))
+    .filter(Boolean)
+    .join(': ');
+const firstDate = (phrase: Phrase): string | undefined =>
+  /"date":"([^"]+)"/.exec(JSON.stringify(phrase))?.[1];
+const iso = (timeMs: number): string => new Date(timeMs).toISOString();
+const signName = (code: string): string =>
+  TOPICS.find((topic) => topic.code === code)?.names[0] ?? (code === '15074-8' ? 'Glucose' : code);
+
+/** What a line says of its own standing. */
+function stateIn(text: string): Row['state'] {
+  if (/entered in error|older version|cancelled|refuted|ruled out|replaced by/i.test(text)) return 'void';
+  if (/somebody else|fetus|mother|family history/i.test(text)) return 'other';
+  return /stopped|resolved|inactive|completed|ended/i.test(text) ? 'ended' : 'current';
+}
+
+/** A line of plain text, with any marks in its brackets. */
+function lineRow(line: string): Row {
+  const text = line.replaceAll(
+    /\d{1,2}-[A-Z][a-z]{2}-\d{4}( \d\d:\d\d( UTC| [+-]\d\d:\d\d)?)?|\d{4}-\d\d-\d\d( \d\d:\d\d)?/g,
+    '',
+  );
+  return { text, state: stateIn(text) };
+}
+
+/** An entry's row. A report or a panel has one for each of its results. */
+function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
+  if (!read) return [];
+  const head = english(read.head);
+  const common = {
+    state: read.struck ? ('void' as const) : stateIn(head),
+    date: firstDate(read.time),
+    isDoubted: read.unchecked !== undefined || read.rangeNote !== undefined,
+  };
+  const parts = read.parts.map(({ name, value, flags, rangeNote }) => ({
+    ...common,
+    text: english(name, value),
+    flags,
+    isDoubted: common.isDoubted || rangeNote !== undefined,
+  }));
+  const text = english(head, read.value, excerpt);
+  if (read.type === 'DiagnosticReport' && parts.some((part) => /\d/.test(part.text)))
+    return [{ ...common, text }, ...parts];
+  return [
+    {
+      ...common,
+      text: [text, ...parts.map((part) => part.text)].join('; '),
+      flags: read.type === 'Observation' ? read.flags : undefined,
+    },
+  ];
+}
+
+const resultRow = (name: Phrase, result: LabValueView): Row => ({
+  text: english(name, result.value),
+  state: stateIn(english(name, result.status)),
+  date: firstDate(result.time),
+  flags: result.flags,
+  isDoubted: result.unchecked !== undefined || /no range|not be compared/.test(english(result.status)),
+});
+
+const readingRow = (
+  code: string,
+  reading: Partial<ReadingView> & Pick<Row, 'flags'> & { unchecked?: unknown },
+): Row => ({
+  text: english(signName(code), reading.value),
+  state: 'current',
+  date: reading.date ?? iso(reading.timeMs!),
+  flags: reading.flags,
+  isDoubted: reading.unchecked !== undefined,
+});
+
+const bannerRows = ({ allergies, noAllergies }: WardBanner): Row[] =>
+  [...allergies, noAllergies].map((one) => lineRow(english(one)));
+
+function sectionRows(sections: readonly KeyInformationSectionView[]): Row[] {
+  return sections.flatMap(({ section, lines }) =>
+    lines.map(({ text }): Row => {
+      const row = lineRow(english(text));
+      const state =
+        section === 'family'
+          ? 'other'
+          : ['drugs-ended', 'drugs-paused'].includes(section)
+            ? 'ended'
+            : row.state;
+      return { ...row, state, list: section };
+    }),
+  );
+}
+
+const bundled = (json: Json): Json[] =>
+  (json.entry ?? []).map(({ fullUrl, resource }: Json) => ({ ...resource, fullUrl }));
+const parsed = (bytes: Uint8Array): Json => JSON.parse(Buffer.from(bytes).toString());
+
+const htmlText = (html: string): string =>
+  html
+    .replaceAll(/<\/?(bdi|b|span)\b[^>]*>/g, '')
+    .replaceAll(/<[^>]*>/g, ' ')
+    .replaceAll('&lt;', '<')
+    .replaceAll('&gt;', '>')
+    .replaceAll(/&#(\d+);/g, (_, code) => String.fromCodePoint(Number(code)))
+    .replaceAll('&amp;', '&')
+    .replaceAll(/\s+/g, ' ');
+
+async function listRows({ call, ref }: Session, keywords?: string[]) {
+  return (
+    await call('record.buildRecordList', {
+      ...ref,
+      count: 1000,
+      isWhole: true,
+      ...(keywords && { keywords }),
+    })
+  ).rows;
+}
+
+async function readWorklist({ call, ref }: Session): Promise<Row[]> {
+  const rows: Row[] = [];
+  const add = (list: string, found: Row[], isCorrected: boolean) =>
+    rows.push(...found.map((row) => ({ ...row, list, ...(isCorrected && { state: 'void' as const }) })));
+  for (const { patient, alerts, review } of (await call('alerts.getWorklist', undefined)).charts) {
+    for (const { read, id, records, isCorrected } of alerts) {
+      add('alert', viewRows(read), isCorrected);
+      // A row stands for all urgent values of its measure, and leads to the others.
+      for (const record of records.filter((one) => one !== id)) {
+        const view = await call('record.recordView', { ...ref, record });
+        add('behind an alert', viewRows(view.read), false);
+      }
+    }
+    for (let i = 0; review && i < review.records.length; i += 20) {
+      const { results } = await call('doctor.openResultsToReview', {
+        patient,
+        grants: review.grants,
+        records: review.records.slice(i, i + 20),
+      });
+      for (const { read, report, isCorrected } of results) {
+        const title = report && english(report.read.head);
+        add(
+          'review',
+          viewRows(read).map((row) => (title ? { ...row, text: `${title}: ${row.text}` } : row)),
+          isCorrected,
+        );
+      }
+    }
+  }
+  return rows;
+}
+
+async function readConversation({ call, ref }: Session) {
+  const { messages } = await call('contact.getConversation', { person: ref.patient, count: 100 });
+  return messages.map((one) => ({ ...one, state: 'current' as const, date: iso(one.timeMs) }));
+}
+
+const isUrgent = ({ now }: { now: Wording }): boolean =>
+  now.meaning.isUrgent && isNew(now, Date.now()) && !isUnreadable(now);
+const isLatest: Place['owes'] = (fact, model) => isMeasured(fact.topic) && model.isLatest(fact);
+const isKey = ({ topic }: Fact): boolean => isListed(topic);
+const isAllergy = ({ topic }: Fact): boolean => topic.kind === 'allergy';
+const isInChart = ({ topic }: Fact): boolean => topic.kind !== 'message';
+
+export const PLACES = {
+  worklist: {
+    readers: CLINICIANS,
+    owes: ({ now }) => now.meaning.side !== 'normal' && isNew(now, Date.now()),
+    isBrief: true,
+    read: readWorklist,
+  },
+  'own-alerts': {
+    readers: ['patient'],
+    owes: isUrgent,
+    async read({ call, ref }) {
+      const { alerts } = await call('chart.getPatientAlerts', ref);
+      const views = await call('record.listRecordsById', {
+        ...ref,
+        ids: alerts.flatMap(({ id, records }) => records.filter((one) => one !== id)),
+      });
+      return [
+        ...alerts.flatMap(({ read }) => viewRows(read).map((row) => ({ ...row, list: 'alert' }))),
+        ...views.flatMap(({ read }) => viewRows(read).map((row) => ({ ...row, list: 'behind an alert' }))),
+      ];
+    },
+  },
+  banner: {
+    readers: EVERYBODY,
+    owes: isAllergy,
+    isBrief: true,
+    read: async ({ call, ref }) => bannerRows((await call('record.getKeyInformation', ref)).banner),
+  },
+  'key-information': {
+    readers: EVERYBODY,
+    owes: isKey,
+    read: async ({ call, ref }) => sectionRows((await call('record.getKeyInformation', ref)).sections),
+  },
+  'ward-list': {
+    readers: ['nurse'],
+    owes: (fact, model) =>
+      isAllergy(fact) ||
+      (fact.topic.kind === 'vital' &&
+        fact.topic.id !== 'weight' &&
+        model.isLatest(fact) &&
+        isNew(fact.now, Date.now())),
+    isBrief: true,
+    async read({ call }, { patient }) {
+      const [row] = await call('team.getWardList', { patients: [patient] });
+      const { [patient]: latest = 'none' } = await call('team.getLatestObservations', {
+        patients: [patient],
+      });
+      const moments = typeof latest === 'string' ? [] : latest.moments;
+      return [
+        ...bannerRows(row!.banner),
+        ...moments.flatMap(({ timeMs, values }) =>
+          values.map((value) => readingRow(value.code, { ...value, timeMs } as never)),
+        ),
+      ];
+    },
+  },
+  latest: {
+    readers: EVERYBODY,
+    owes: isLatest,
+    async read({ call, ref }) {
+      const { vitals, results } = await call('record.getLatestMeasurements', ref);
+      return [
+        ...vitals.flatMap((one) => [
+          readingRow(one.code, one),
+          ...(one.previous ? [readingRow(one.code, one.previous)] : []),
+        ]),
+        ...results.flatMap((one) =>
+          [one, one.previous ?? []].flat().map((result) => resultRow(one.course.name, result)),
+        ),
+      ];
+    },
+  },
+  trends: {
+    readers: ['doctor', 'colleague'],
+    owes: ({ topic }) => isMeasured(topic),
+    async read({ call, ref }) {
+      const { rows } = await call('record.getResultTable', { ...ref, isWhole: true });
+      const { found: plots } = await call('record.loadSeriesPlots', { ...ref, code: 'all', days: 0 });
+      for (const { results } of rows.filter((row) => row.results.length > 1))
+        plots.push(...(await call('record.getTrend', { ...ref, record: results[0]!.record })).found);
+      const points = plots.flatMap(({ code, name, unit, timesMs, lines }) =>
+        [...timesMs].map((_timeMs, i): Row => {
+          const values = lines.map((line) => Number(line.values[i]!.toFixed(4))).join('/');
+          return {
+            text: `${english(name ?? signName(code))}: ${['<', '', '>'][lines[0]!.bounds[i]! + 1]}${values} ${unit}`,
+            state: 'current',
+            list: 'plot',
+          };
+        }),
+      );
+      return [
+        ...rows.flatMap(({ name, results }) => results.map((result) => resultRow(name, result))),
+        ...points,
+      ];
+    },
+  },
+  timeline: {
+    readers: EVERYBODY,
+    owes: isInChart,
+    isBrief: true,
+    read: async (session) =>
+      (await listRows(session)).flatMap(({ read, excerpt }) => viewRows(read, excerpt)),
+  },
+  search: {
+    readers: ['doctor', 'colleague'],
+    owes: isInChart,
+    isBrief: true,
+    async read(session, _scene, model) {
+      const names = new Set([...model.facts.values()].flatMap(({ now }) => now?.name ?? []));
+      const rows: Row[] = [];
+      for (const name of names)
+        for (const { read, excerpt, sentences = [] } of await listRows(
+          session,
+          name.replace(/ \[.*| \(.*/, '').split(/,? /),
+        ))
+          rows.push(
+            ...viewRows(
+              read,
+              excerpt ||
+                (read?.type === 'DocumentReference'
+                  ? english(...sentences).replaceAll(/[\p{Cc}\p{Co}]/gu, '')
+                  : ''),
+            ),
+          );
+      return rows;
+    },
+  },
+  'search-by-mark': {
+    readers: ['doctor'],
+    owes: ({ topic, now }) =>
+      topic.kind === 'result' && ['high', 'low'].includes(now.meaning.side) && now.doubts.size === 0,
+    async read({ chart }) {
+      const found = [await chart.search({ text: 'high' }), await chart.search({ text: 'low' })];
+      return resourceRows(found.flatMap(({ entries }) => entries.map(({ resource }) => resource)));
+    },
+  },
+  'last-note': {
+    readers: ['doctor', 'nurse'],
+    owes: ({ topic, now }, model) =>
+      topic.kind === 'note' &&
+      model.current.every((other) => other.topic.kind !== 'note' || other.now.timeMs <= now.timeMs),
+    async read({ call, ref }) {
+      const { lastNote: record } = await call('record.getKeyInformation', ref);
+      if (record === undefined) return [];
+      const { read, attachments } = await call('record.recordView', { ...ref, record });
+      return viewRows(read, attachments[0]?.text ?? '');
+    },
+  },
+  conversation: {
+    readers: ['patient', 'doctor'],
+    owes: ({ topic }) => topic.kind === 'message',
+    read: readConversation,
+  },
+  'waiting-messages': {
+    readers: ['doctor'],
+    owes: (fact, model) => model.isWaiting(fact),
+    isExact: true,
+    async read(session) {
+      const { items } = await session.client.worklist.list();
+      const waiting = items.flatMap((item) =>
+        item.kind === 'message' ? item.records.map((id) => toHex(id)) : [],
+      );
+      return (await readConversation(session)).filter(({ id }) => waiting.includes(id));
+    },
+  },
+  emergency: {
+    readers: ['colleague'],
+    owes: isKey,
+    async read({ call }, { world }) {
+      const { summary } = await call('doctor.openEmergencyAsDoctor', {
+        id: toHex(await world.emergency('bob')),
+      });
+      return [
+        ...sectionRows(summary?.sections ?? []),
+        ...(summary?.others ?? []).flatMap((read) => viewRows(read)),
+      ];
+    },
+  },
+  export: {
+    readers: ['patient', 'colleague'],
+    owes: () => true,
+    isOnce: true,
+    read: async ({ chart }) => resourceRows(bundled(await (await chart.export()).bundle())),
+  },
+  'exported-summary': {
+    readers: ['patient'],
+    owes: isKey,
+    async read({ chart }) {
+      const [composition, ...entries] = bundled(parsed((await (await chart.export()).summary()).bytes));
+      const lines = (composition.section as Json[]).flatMap(({ text }) =>
+        (text.div as string).split(/<\/(?:li|p)>/),
+      );
+      return [...lines.map((line) => lineRow(htmlText(line))), ...resourceRows(entries)];
+    },
+  },
+  'fhir-server': {
+    readers: ['doctor'],
+    owes: () => true,
+    async read(_session, scene) {
+      const { call } = await scene.once(fhirServer);
+      return resourceRows(
+        bundled((await call('GET', `Patient/${scene.patient}/$everything?_count=1000`)).body),
+      );
+    },
+  },
+  'fhir-latest': {
+    readers: ['doctor'],
+    owes: isLatest,
+    async read(_session, scene) {
+      const { call } = await scene.once(fhirServer);
+      const categories = 'laboratory,vital-signs,exam,procedure';
+      return resourceRows(
+        bundled(
+          (
+            await call(
+              'GET',
+              `Observation/$lastn?patient=${scene.patient}&category=${categories}&_count=1000`,
+            )
+          ).body,
+        ),
+      );
+    },
+  },
+  archive: {
+    readers: ['doctor'],
+    owes: ({ now }) => ['doctor', 'nurse'].includes(now.author) && now.route !== 'gateway',
+    isBrief: true,
+    async read({ client }, { world, folder }) {
+      const [archive, path] = [await world.team('practice'), join(folder, 'archive')];
+      using opened = new ArchiveFolder(path, toHex(archive));
+      await collectInto({ client, archive, folder: opened } as never);
+      const pages = readdirSync(path, { recursive: true, encoding: 'utf8' }).filter((name) =>
+        /\/.*index\.html$/.test(name),
+      );
+      const versions = pages.flatMap((name) =>
+        readFileSync(join(path, name), 'utf8').split('<tr id=').slice(1),
+      );
+      return versions.map((html) => lineRow(htmlText(html.slice(html.lastIndexOf('<td>')))));
+    },
+  },
+} as const satisfies Record<string, Place>;
+
+export type PlaceName = keyof typeof PLACES;

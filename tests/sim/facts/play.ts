@@ -1,0 +1,105 @@
+/** Plays a story, then lets every reader look at every place. */
+import { EXCEPTIONS } from './exceptions.ts';
+import { FAULTS, judge, type Verdict } from './judge.ts';
+import { Model } from './model.ts';
+import { isOutsider, PATIENTS } from './people.ts';
+import { PLACES, type Place, type PlaceName } from './places.ts';
+import { send } from './routes.ts';
+import type { Row } from './rows.ts';
+import { Scene, type Reader } from './scene.ts';
+import { fhirServer } from './servers.ts';
+import type { Step, Story } from './story.ts';
+import { DAY_MS } from './wording.ts';
+
+export interface Finding extends Verdict {
+  /** `route` if it went wrong on the way in. */
+  readonly place: PlaceName | 'route';
+  readonly reader?: Reader;
+  readonly detail?: string;
+}
+
+export interface Outcome {
+  readonly story: Story;
+  readonly findings: readonly Finding[];
+  /** How often each exception was needed. `refusal` counts the doubtful spellings that a route refused. */
+  readonly excused: ReadonlyMap<string, number>;
+}
+
+export interface PlayOptions {
+  /** Looks only there. */
+  readonly only?: Pick<Finding, 'place' | 'reader'>;
+  readonly onStep?: (step: Step, sent: unknown, delivery: string) => void;
+  readonly onRows?: (place: PlaceName, reader: Reader, rows: readonly Row[]) => void;
+}
+
+/** Longer than the five minutes within which vital signs form a set. */
+const STEP_MS = 7 * 60_000;
+
+export const describe = ({ place, reader, fact, fault, row, detail }: Finding): string =>
+  `${place}${reader ? ` (${reader})` : ''}: ${fact.name}: ${FAULTS[fault]}${row ? `: ${JSON.stringify(row)}` : ''}${detail ? `: ${detail}` : ''}`;
+
+export async function play(story: Story, { only, onStep, onRows }: PlayOptions = {}): Promise<Outcome> {
+  await using scene = await Scene.open(PATIENTS[story.patient]);
+  const model = new Model(scene.person);
+  const findings: Finding[] = [];
+  const excused = new Map<string, number>();
+  const excuse = (name: string) => excused.set(name, (excused.get(name) ?? 0) + 1);
+  function note(finding: Finding): void {
+    const name = Object.keys(EXCEPTIONS).find((one) => EXCEPTIONS[one]!.allows(finding));
+    if (name) excuse(name);
+    else findings.push(finding);
+  }
+
+  // The server stores her number and her sex.
+  await scene.once(fhirServer);
+  for (const step of story.steps) {
+    scene.world.wait(STEP_MS / DAY_MS);
+    const spelled = model.spell(step, Math.floor(scene.world.now / 60_000) * 60_000);
+    if (!spelled) continue;
+    const { wording, draft } = spelled;
+    const fact = model.facts.get(step.fact)!;
+    const delivery = await send(step.route, {
+      scene,
+      event: step.event,
+      wording,
+      draft,
+      stored: fact.now,
+    }).catch((error: Error) => `crashed: ${error.stack}`);
+    onStep?.(step, draft, delivery);
+    const common = {
+      place: 'route',
+      fact,
+      wording,
+      detail: `${step.event} by ${step.route}: ${delivery}`,
+    } as const;
+    if (delivery === 'stored') model.accept(step, wording);
+    else if (delivery.startsWith('crashed')) note({ ...common, fault: 'crash' });
+    else if (isOutsider(wording.subject) || step.event === 'resend' || step.event === 'stale') continue;
+    else if (delivery === 'parked') note({ ...common, fault: 'lost' });
+    else if (wording.doubts.size === 0) note({ ...common, fault: 'refused' });
+    else excuse('refusal');
+  }
+
+  scene.world.wait(STEP_MS / DAY_MS);
+  if (!only || only.reader === 'colleague') await scene.shareLateEntries();
+  const [anyFact] = model.facts.values();
+  for (const [name, place] of Object.entries(PLACES) as [PlaceName, Place][])
+    for (const reader of place.readers) {
+      if (only && (only.place !== name || only.reader !== reader)) continue;
+      try {
+        const rows = await place.read(scene.session(reader), scene, model);
+        onRows?.(name, reader, rows);
+        for (const verdict of judge(place, rows, model)) note({ ...verdict, place: name, reader });
+      } catch (error) {
+        note({
+          place: name,
+          reader,
+          fault: 'crash',
+          fact: anyFact!,
+          wording: anyFact!.sent[0]!.wording,
+          detail: String((error as Error).stack),
+        });
+      }
+    }
+  return { story, findings, excused };
+}

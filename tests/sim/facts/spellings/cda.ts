@@ -1,0 +1,39 @@
+/** Spellings of CDA, after the examples of C-CDA 2.1. */
+import { variants, type Spellings } from '../wording.ts';
+import type { CdaDraft } from '../writers/cda.ts';
+
+export const CDA: Spellings<CdaDraft> = {
+  ...variants('shape', { list: 'list', paragraph: 'paragraph' } as const, (shape) => ({
+    apply: (draft: CdaDraft) => (draft.shape = shape),
+  })),
+  'section:uncoded': { apply: ({ section }) => (section.code = undefined) },
+  'section:capitals': { apply: ({ section }) => (section.title = section.title.toUpperCase()) },
+  'section:long-title': {
+    kinds: ['allergy'],
+    apply: ({ section }) => (section.title = 'Allergies, Adverse Reactions, Alerts'),
+  },
+  'columns:dated': {
+    kinds: ['allergy', 'medicine', 'condition'],
+    apply: ({ columns }, { timeMs }) =>
+      columns.push(['Start Date', new Date(timeMs).toLocaleDateString('en-US', { timeZone: 'UTC' })]),
+  },
+  'columns:status-first': {
+    kinds: ['allergy', 'medicine', 'condition'],
+    apply: ({ columns }) =>
+      columns.unshift(
+        ...columns.splice(
+          columns.findIndex(([heading]) => heading === 'Status'),
+          1,
+        ),
+      ),
+  },
+  'entry:coded': {
+    kinds: ['allergy'],
+    apply: (draft, { code, name }) =>
+      (draft.entries = `<entry><act classCode="ACT" moodCode="EVN"><statusCode code="active"/><entryRelationship typeCode="SUBJ">
+<observation classCode="OBS" moodCode="EVN"><code code="ASSERTION" codeSystem="2.16.840.1.113883.5.4"/>
+<value xsi:type="CD" code="419199007" codeSystem="2.16.840.1.113883.6.96"/><participant typeCode="CSM"><participantRole classCode="MANU">
+<playingEntity classCode="MMAT"><code code="${code}" codeSystem="2.16.840.1.113883.6.96" displayName="${name}"/></playingEntity>
+</participantRole></participant></observation></entryRelationship></act></entry>`),
+  },
+};

@@ -1,0 +1,310 @@
+/** Spellings of FHIR R4, after the specification's examples, US Core, the IPS and vendors' sandboxes. */
+import { variants, type Spellings, type Wording } from '../wording.ts';
+import {
+  base64,
+  coded,
+  dateTime,
+  decimal,
+  HL7,
+  idOf,
+  LOINC,
+  SNOMED,
+  SUBJECT,
+  type FhirDraft,
+  type Json,
+} from '../writers/fhir.ts';
+
+/** Whether the route can send several resources that refer to each other. */
+const sendsSeveral = ({ route }: Wording): boolean => !['fhir-create', 'sdk'].includes(route);
+const isFile = ({ route }: Wording): boolean => route === 'fhir-file' || route === 'nightly-import';
+const isHers = ({ subject }: Wording): boolean => subject !== 'mother';
+
+/** Replaces an element by others, in its place, because the order matters in XML. */
+function replace(draft: FhirDraft, name: string, elements: Json): void {
+  draft.main = Object.fromEntries(
+    Object.entries(draft.main).flatMap((entry) => (entry[0] === name ? Object.entries(elements) : [entry])),
+  );
+}
+
+const panel = ({ main }: FhirDraft, wording: Wording): Json => ({
+  resourceType: 'DiagnosticReport',
+  id: idOf(wording, 1),
+  status: main.status,
+  category: [coded(`${HL7}v2-0074`, 'LAB')],
+  code: { text: 'Laboratory panel' },
+  subject: SUBJECT,
+  effectiveDateTime: main.effectiveDateTime,
+  issued: main.issued,
+  result: [{ reference: `Observation/${main.id}` }],
+});
+
+export const FHIR: Spellings<FhirDraft> = {
+  // Categories
+  'category:none': { kinds: ['result', 'vital', 'report'], apply: ({ main }) => delete main.category },
+  ...variants(
+    'category',
+    {
+      text: { text: 'Laboratory' },
+      vendor: coded('urn:oid:1.2.840.114350.1.13.0.1.7.10.798268.30', 'Lab'),
+      exam: coded(`${HL7}observation-category`, 'exam'),
+      procedure: coded(`${HL7}observation-category`, 'procedure'),
+    },
+    (category) => ({
+      kinds: ['result'],
+      apply: ({ main }: FhirDraft) => (main.category = [category]),
+    }),
+  ),
+  ...variants(
+    'category',
+    {
+      radiology: coded(LOINC, 'LP29684-5', 'Radiology'),
+      cardiology: coded(LOINC, 'LP29708-2', 'Cardiology'),
+      snomed: coded(SNOMED, '394595002', 'Pathology'),
+      words: { text: 'Diagnostics' },
+    },
+    (category) => ({
+      kinds: ['report'],
+      apply: ({ main }: FhirDraft) => (main.category = [category]),
+    }),
+  ),
+  ...variants('category', { problem: 'problem-list-item', diagnosis: 'encounter-diagnosis' }, (code) => ({
+    kinds: ['condition'],
+    when: isHers,
+    apply: ({ main }: FhirDraft) => (main.category = [coded(`${HL7}condition-category`, code)]),
+  })),
+
+  // Codes
+  'coding:local-first': {
+    kinds: ['result', 'vital'],
+    when: ({ coding }) => coding === 'standard',
+    apply: ({ main }, { name }) =>
+      main.code.coding.unshift({
+        system: 'urn:oid:1.2.840.114350.1.13.0.1.7.2.768282',
+        code: '1534',
+        display: name,
+      }),
+  },
+  'coding:oid': {
+    kinds: ['result', 'vital'],
+    when: ({ coding }) => coding === 'standard',
+    apply: ({ main }) => (main.code.coding[0].system = 'urn:oid:2.16.840.1.113883.6.1'),
+  },
+  'coding:no-text': {
+    kinds: ['result', 'vital', 'report', 'allergy'],
+    when: ({ coding }) => coding !== 'none',
+    apply: ({ main }) => delete main.code.text,
+  },
+  'coding:pulse-oximetry': {
+    when: ({ code, coding }) => code === '2708-6' && coding === 'standard',
+    apply: ({ main }) => (main.code.coding[0].code = '59408-5'),
+  },
+
+  // Values and ranges
+  'quantity:code-only': {
+    when: ({ unit, valueText, value }) => unit?.ucum && valueText === undefined && !value.includes('/'),
+    apply: ({ main }) => delete main.valueQuantity.unit,
+  },
+  'answer:coded': {
+    kinds: ['result'],
+    when: ({ scale }) => !scale,
+    apply: (draft, { value }) => replace(draft, 'valueString', { valueCodeableConcept: { text: value } }),
+  },
+  'bounds:bare': {
+    when: ({ range, rangeText }) => range && rangeText === undefined,
+    apply: ({ main }, { range }) =>
+      (main.referenceRange = [
+        {
+          low: range!.low && { value: decimal(range!.low) },
+          high: range!.high && { value: decimal(range!.high) },
+        },
+      ]),
+  },
+  'bounds:typed': {
+    when: ({ range }) => range,
+    apply: ({ main }) =>
+      (main.referenceRange[0].type = coded(`${HL7}referencerange-meaning`, 'normal', 'Normal Range')),
+  },
+  'bounds:with-text': {
+    when: ({ range, rangeText }) => range?.low && range.high && rangeText === undefined,
+    apply: ({ main }, { range, unit }) =>
+      (main.referenceRange[0].text = `${range!.low} - ${range!.high} ${unit?.text ?? ''}`.trim()),
+  },
+  'interpretation:v2': {
+    kinds: ['result', 'vital'],
+    when: ({ flag }) => /^[A-Z]+$/.test(flag ?? ''),
+    apply: ({ main }) => (main.interpretation[0].coding[0].system = `${HL7}v2-0078`),
+  },
+  'specimen:named': {
+    when: ({ topic }) => topic.specimen,
+    apply: ({ main }, { topic }) => {
+      main.code.text = topic.names[0].split(',')[0];
+      if (main.code.coding) main.code.coding[0].display = main.code.text;
+      main.contained = [
+        {
+          resourceType: 'Specimen',
+          id: 's',
+          type: coded(SNOMED, topic.specimen!.snomed, topic.specimen!.name),
+        },
+      ];
+      main.specimen = { reference: '#s' };
+    },
+  },
+
+  // Statuses
+  'status:amended': {
+    kinds: ['result', 'vital', 'report'],
+    apply: ({ main }) => (main.status = main.status.replace('corrected', 'amended')),
+  },
+  'status:always-final': {
+    kinds: ['result', 'vital', 'report'],
+    apply: ({ main }) => (main.status = main.status.replace('corrected', 'final')),
+  },
+  'withdrawal:cancelled': {
+    kinds: ['result', 'report'],
+    apply: ({ main }) => (main.status = main.status.replace('entered-in-error', 'cancelled')),
+  },
+  'withdrawal:refuted': {
+    kinds: ['allergy', 'condition'],
+    apply: ({ main }, { event }) =>
+      event === 'withdraw' && (main.verificationStatus.coding[0].code = 'refuted'),
+  },
+  'end:inactive': {
+    kinds: ['allergy', 'condition'],
+    apply: ({ main }, { event }) => event === 'stop' && (main.clinicalStatus.coding[0].code = 'inactive'),
+  },
+  ...variants('end', { completed: 'completed', cancelled: 'cancelled' }, (status) => ({
+    kinds: ['medicine'],
+    apply: ({ main }: FhirDraft) => (main.status = main.status.replace('stopped', status)),
+  })),
+
+  // Reports and notes
+  'text:attached': {
+    kinds: ['report'],
+    apply: (draft, { value }) =>
+      replace(draft, 'conclusion', { presentedForm: [{ contentType: 'text/plain', data: base64(value) }] }),
+  },
+  'text:coded': {
+    kinds: ['report'],
+    apply: (draft, { value }) => replace(draft, 'conclusion', { conclusionCode: [{ text: value }] }),
+  },
+  'text:charset': {
+    kinds: ['note'],
+    apply: ({ main }) => (main.content[0].attachment.contentType = 'text/plain; charset=utf-8'),
+  },
+  'text:html': {
+    kinds: ['note'],
+    apply: ({ main }, { value }) =>
+      (main.content[0].attachment = {
+        contentType: 'text/html',
+        data: base64(`<html><body><p>${value}</p></body></html>`),
+      }),
+  },
+
+  // Allergies and medicines
+  'criticality:high': {
+    kinds: ['allergy'],
+    apply: ({ main }) => Object.assign(main, { type: 'allergy', criticality: 'high' }),
+  },
+  'verification:unconfirmed': {
+    kinds: ['allergy'],
+    apply: ({ main }) =>
+      (main.verificationStatus ??= coded(`${HL7}allergyintolerance-verification`, 'unconfirmed')),
+  },
+  'allergen:in-reaction': {
+    kinds: ['allergy'],
+    apply: ({ main }) => {
+      main.reaction[0] = { substance: main.code, ...main.reaction[0] };
+      delete main.code;
+    },
+  },
+  'drug:contained': {
+    kinds: ['medicine'],
+    apply: (draft) => {
+      draft.main.contained = [
+        { resourceType: 'Medication', id: 'm', code: draft.main.medicationCodeableConcept },
+      ];
+      replace(draft, 'medicationCodeableConcept', { medicationReference: { reference: '#m' } });
+    },
+  },
+  'drug:referenced': {
+    kinds: ['medicine'],
+    when: sendsSeveral,
+    apply: (draft, wording) => {
+      draft.others.push({
+        resourceType: 'Medication',
+        id: idOf(wording, 2),
+        code: draft.main.medicationCodeableConcept,
+      });
+      replace(draft, 'medicationCodeableConcept', {
+        medicationReference: { reference: `Medication/${idOf(wording, 2)}` },
+      });
+    },
+  },
+  'type:statement': {
+    kinds: ['medicine'],
+    apply: (draft, wording) => {
+      draft.main.resourceType = 'MedicationStatement';
+      draft.main.status = draft.main.status.replace('cancelled', 'stopped');
+      replace(draft, 'intent', {});
+      replace(draft, 'authoredOn', { effectivePeriod: { start: dateTime(wording) } });
+      replace(draft, 'dosageInstruction', { dosage: draft.main.dosageInstruction });
+    },
+  },
+
+  // Times
+  'effective:period': {
+    kinds: ['result', 'vital', 'report'],
+    apply: (draft, wording) =>
+      replace(draft, 'effectiveDateTime', {
+        effectivePeriod: { start: dateTime(wording), end: dateTime(wording) },
+      }),
+  },
+  'effective:instant': {
+    kinds: ['result', 'vital'],
+    when: ({ clock }) => clock !== 'day',
+    apply: (draft, wording) =>
+      replace(draft, 'effectiveDateTime', {
+        effectiveInstant: dateTime(wording).replace(/(?=Z|[+-]\d\d:\d\d$)/, '.000'),
+      }),
+  },
+
+  // What comes with it
+  'panel:report': {
+    kinds: ['result'],
+    when: sendsSeveral,
+    apply: (draft, wording) => draft.others.push(panel(draft, wording)),
+  },
+  'panel:contained': {
+    kinds: ['result'],
+    when: ({ topic }) => !topic.specimen,
+    apply: (draft, wording) => {
+      const result = {
+        ...draft.main,
+        id: 'r',
+        status: draft.main.status.replace(/entered-in-error|cancelled/, 'final'),
+      };
+      draft.main = {
+        ...panel(draft, wording),
+        id: draft.main.id,
+        contained: [result],
+        result: [{ reference: '#r' }],
+      };
+    },
+  },
+  'performer:named': {
+    kinds: ['result', 'vital', 'report'],
+    apply: ({ main }) => (main.performer = [{ display: 'East Hospital' }]),
+  },
+  'identifier:own': {
+    apply: ({ main }, { serial }) =>
+      (main.identifier = [{ system: 'https://east.example/entries', value: `E${serial}` }]),
+  },
+  ...variants(
+    'file',
+    { searchset: 'searchset', transaction: 'transaction', ndjson: 'ndjson', xml: 'xml', zip: 'zip' } as const,
+    (file) => ({
+      when: isFile,
+      apply: (draft: FhirDraft) => (draft.file = file),
+    }),
+  ),
+};

@@ -1,0 +1,152 @@
+/** Spellings of tables, after RFC 4180, spreadsheets' regional settings, and the exports of portals and apps. */
+import { isoTime, variants, type Spellings } from '../wording.ts';
+import type { TableDraft } from '../writers/table.ts';
+
+function rename({ columns }: TableDraft, headings: Record<string, string>): void {
+  for (const [role, heading] of Object.entries(headings)) if (columns[role]) columns[role][0] = heading;
+}
+
+function dropPerson({ columns }: TableDraft): void {
+  for (const role of ['family', 'given', 'born']) delete columns[role];
+}
+
+export const TABLE: Spellings<TableDraft> = {
+  ...variants(
+    'headings',
+    {
+      portal: {
+        time: 'Collection Date',
+        test: 'Component',
+        value: 'Value',
+        unit: 'Units',
+        range: 'Standard Range',
+      },
+      export: {
+        time: 'collected_at',
+        test: 'test_name',
+        value: 'result_value',
+        unit: 'unit',
+        range: 'reference_range',
+        flag: 'abnormal_flag',
+      },
+      german: {
+        time: 'Datum',
+        test: 'Parameter',
+        value: 'Ergebnis',
+        unit: 'Einheit',
+        range: 'Referenzbereich',
+      },
+    },
+    (headings) => ({ kinds: ['result'], apply: (draft: TableDraft) => rename(draft, headings) }),
+  ),
+  'layout:two-bounds': {
+    when: ({ range, rangeText }) => range && rangeText === undefined,
+    apply: ({ columns }, { range, print }) => {
+      columns['range'] = ['Low', print(range!.low ?? '')];
+      columns['high'] = ['High', print(range!.high ?? '')];
+    },
+  },
+  'layout:column-for-each-test': {
+    kinds: ['result'],
+    when: ({ unit, flag }) => unit && !flag,
+    doubt: 'range',
+    apply: ({ columns }, wording) => {
+      columns['value']![0] = `${wording.name} (${wording.unit!.text})`;
+      for (const role of ['test', 'unit', 'range']) delete columns[role];
+      wording.range = undefined;
+    },
+  },
+  'layout:row-for-each-sign': {
+    kinds: ['vital'],
+    apply: ({ columns }, { name, unit }) => {
+      const cell = columns['value']![1];
+      delete columns['value'];
+      Object.assign(columns, {
+        test: ['Type', name],
+        value: ['Value', cell],
+        unit: ['Unit', unit?.text ?? ''],
+      });
+    },
+  },
+  'layout:two-pressures': {
+    when: ({ value }) => value.includes('/'),
+    apply: ({ columns }, { value }) => {
+      columns['value'] = ['Systolic', value.split('/')[0]!];
+      columns['second'] = ['Diastolic', value.split('/')[1]!];
+    },
+  },
+
+  ...variants(
+    'date',
+    { british: ['dmy', '$3/$2/$1'], german: ['dmy', '$3.$2.$1'], american: ['mdy', '$2/$3/$1'] } as const,
+    ([order, form]) => ({
+      when: ({ clock }) => typeof clock !== 'number' || clock === 60,
+      apply: (draft: TableDraft, { timeMs, clock }) => {
+        draft.columns['time']![1] = isoTime(timeMs, clock === 'day' ? clock : 'site')
+          .replace(/(\d+)-(\d+)-(\d+)/, form)
+          .replace('T', ' ');
+        draft.dateOrder = order;
+      },
+    }),
+  ),
+  'date:two-columns': {
+    when: ({ clock }) => clock !== 'day',
+    apply: ({ columns }, { timeMs }) => {
+      const [day, time] = isoTime(timeMs, 'site').split('T');
+      columns['time']![1] = day!;
+      columns['clock'] = ['Time', time!.slice(0, 5)];
+    },
+  },
+  'date:unix': {
+    when: ({ clock }) => clock !== 'day',
+    apply: ({ columns }, { timeMs }) => (columns['time'] = ['Timestamp', String(timeMs / 1000)]),
+  },
+
+  'about:names-only': {
+    when: ({ subject }) => subject !== 'namesake',
+    apply: (draft, { person }) => {
+      dropPerson(draft);
+      draft.columns = {
+        family: ['Surname', person.family],
+        given: ['Forename', person.given],
+        ...draft.columns,
+      };
+    },
+  },
+  'about:one-name': {
+    apply: (draft, { person }) => {
+      dropPerson(draft);
+      draft.columns = {
+        name: ['Patient', `${person.family}, ${person.given}`],
+        born: ['DOB', person.birthDate],
+        ...draft.columns,
+      };
+    },
+  },
+  'about:title': {
+    apply: (draft, { person }) => {
+      dropPerson(draft);
+      draft.titles = [`Patient: ${person.given} ${person.family}`, `Date of birth: ${person.birthDate}`, ''];
+    },
+  },
+  'about:nested': {
+    apply: (draft, { person }) => {
+      dropPerson(draft);
+      Object.assign(draft.columns, {
+        name: ['patient.name', `${person.given} ${person.family}`],
+        born: ['patient.birthDate', person.birthDate],
+      });
+      draft.file = 'json';
+    },
+  },
+
+  ...variants('file', { xlsx: 'xlsx', json: 'json' } as const, (file) => ({
+    apply: (draft: TableDraft) => draft.file === 'csv' && draft.titles.length === 0 && (draft.file = file),
+  })),
+  ...variants('separator', { semicolon: ';', tab: '\t' }, (separator) => ({
+    apply: (draft: TableDraft) => (draft.separator = separator),
+  })),
+  ...variants('encoding', { bom: 'utf8-bom', utf16: 'utf16le' } as const, (encoding) => ({
+    apply: (draft: TableDraft) => (draft.encoding = encoding),
+  })),
+};

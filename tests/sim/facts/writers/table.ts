@@ -1,0 +1,98 @@
+/** Writes a measurement as a table with one row: CSV, a workbook or a JSON list. */
+import { strToU8, zipSync } from 'fflate';
+import { escapeXml, isoTime, printedRange, printedValue, type Wording } from '../wording.ts';
+
+export interface TableDraft {
+  /** The lines above the headings. */
+  titles: string[];
+  /** Each column's heading and cell, by the column's role. */
+  columns: Record<string, [heading: string, cell: string]>;
+  file: 'csv' | 'xlsx' | 'json';
+  separator: string;
+  encoding: 'utf8' | 'utf8-bom' | 'utf16le';
+  /** What the user answers if the import asks. */
+  dateOrder?: 'dmy' | 'mdy';
+}
+
+export function writeTable(wording: Wording): TableDraft {
+  const { topic, name, unit, flag, comment, person, subject } = wording;
+  const columns: TableDraft['columns'] = { time: ['Date', isoTime(wording.timeMs, wording.clock)] };
+  if (topic.kind === 'vital')
+    columns['value'] = [unit ? `${name} (${unit.text})` : name, printedValue(wording)];
+  else {
+    columns['test'] = ['Test', name];
+    columns['value'] = ['Result', printedValue(wording)];
+    columns['unit'] = ['Unit', unit?.text ?? ''];
+    columns['range'] = ['Reference range', printedRange(wording)];
+    if (flag) columns['flag'] = ['Flag', flag];
+    if (comment) columns['comment'] = ['Comment', comment];
+  }
+  const about: TableDraft['columns'] = {
+    family: ['Last name', person.family],
+    given: ['First name', person.given],
+    born: ['Date of birth', person.birthDate],
+  };
+  // A table that names nobody is taken for hers, so only hers may name nobody.
+  const isNamed = subject !== 'her' || wording.serial % 2 === 1;
+  return {
+    titles: [],
+    columns: { ...(isNamed && about), ...columns },
+    file: 'csv',
+    separator: ',',
+    encoding: 'utf8',
+  };
+}
+
+const NUMBER = /^(0|[1-9]\d*)(\.\d+)?$/;
+
+/** The smallest workbook of ECMA-376. */
+function workbook(rows: readonly string[][]): Uint8Array {
+  const [main, office] = [
+    'http://schemas.openxmlformats.org/spreadsheetml/2006/main',
+    'http://schemas.openxmlformats.org/officeDocument/2006/relationships',
+  ];
+  const link = (type: string, target: string): string =>
+    `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships"><Relationship Id="r1" Type="${office}/${type}" Target="${target}"/></Relationships>`;
+  const cell = (text: string, place: string): string =>
+    NUMBER.test(text)
+      ? `<c r="${place}"><v>${text}</v></c>`
+      : `<c r="${place}" t="inlineStr"><is><t>${escapeXml(text)}</t></is></c>`;
+  const data = rows.map(
+    (cells, r) =>
+      `<row r="${r + 1}">${cells.map((text, c) => cell(text, String.fromCodePoint(65 + c) + (r + 1))).join('')}</row>`,
+  );
+  const parts = {
+    '[Content_Types].xml': '<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types"/>',
+    '_rels/.rels': link('officeDocument', 'xl/workbook.xml'),
+    'xl/workbook.xml': `<workbook xmlns="${main}" xmlns:r="${office}"><sheets><sheet name="Sheet1" sheetId="1" r:id="r1"/></sheets></workbook>`,
+    'xl/_rels/workbook.xml.rels': link('worksheet', 'worksheets/sheet1.xml'),
+    'xl/worksheets/sheet1.xml': `<worksheet xmlns="${main}"><sheetData>${data.join('')}</sheetData></worksheet>`,
+  };
+  return zipSync(Object.fromEntries(Object.entries(parts).map(([path, xml]) => [path, strToU8(xml)])));
+}
+
+export function tableBytes({ titles, columns, file, separator, encoding }: TableDraft): Uint8Array {
+  const pairs = Object.values(columns);
+  if (file === 'json') {
+    // A heading such as `user.name` stands for a nested object.
+    const row: Record<string, unknown> = {};
+    for (const [heading, cell] of pairs) {
+      const [, outer, inner] = /^(\w+)\.(\w+)$/.exec(heading) ?? [];
+      if (outer && inner) row[outer] = { ...(row[outer] as object), [inner]: cell };
+      else row[heading] = NUMBER.test(cell) ? Number(cell) : cell;
+    }
+    return Buffer.from(JSON.stringify([row]));
+  }
+  const rows = [
+    ...titles.map((title) => [title]),
+    pairs.map(([heading]) => heading),
+    pairs.map(([, cell]) => cell),
+  ];
+  if (file === 'xlsx') return workbook(rows);
+  const quoted = (cell: string): string =>
+    cell.includes(separator) || cell.includes('"') ? `"${cell.replaceAll('"', '""')}"` : cell;
+  const text = rows.map((cells) => `${cells.map(quoted).join(separator)}\r\n`).join('');
+  return encoding === 'utf8'
+    ? Buffer.from(text)
+    : Buffer.from(`\uFEFF${text}`, encoding === 'utf16le' ? encoding : 'utf8');
+}
