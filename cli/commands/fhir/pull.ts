@@ -59,7 +59,7 @@ Exits with 3 if anything is not stored; ${REPORT_FILE} in the state directory li
     ),
     '--group <id>': "export this Group's patients (default: all patients)",
     '--type <types>': 'resource types besides Patient, separated by commas (default: all)',
-    '--full': 'match every patient again and request a full export',
+    '--full': 'match every patient again, and request a full export before the changes',
     '--client-id <id>': 'your client id at the source, for SMART backend services',
     '--key <file>': 'private RSA or P-384 key, as PEM, JWK or JWK Set',
     ...KEY_ID_OPTION,

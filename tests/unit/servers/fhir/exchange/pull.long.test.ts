@@ -155,7 +155,7 @@ it('applies corrections, deletions and moves, and asks for a full pull when a pa
   await feed.pull({ isFull: true });
   await feed.pull();
   expect(feed.problems()).toEqual([]);
-  expect(feed.exports()).toEqual([undefined, '2001', undefined, '2002']);
+  expect(feed.exports()).toEqual([undefined, '2001', undefined, '2002', '2003']);
 });
 
 it('stores the results of each patient who has had a device', async () => {
