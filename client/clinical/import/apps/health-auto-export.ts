@@ -90,15 +90,16 @@ function readMetric(
   if (measure === undefined) return { list: { name, entries, read: undefined }, grid: undefined, times: 0 };
   const rows = objectsOf(entries);
   const { grid, times } = timingOf(rows, nowMs);
-  // One reading can fall on the hour by chance, but a cuff measures whole millimetres of mercury.
-  const hasFraction =
-    units === 'mmHg' && rows.some((row) => [row['systolic'], row['diastolic']].some(isFractional));
+  // One reading can fall on the hour by chance.
+  const hasFraction = units === 'mmHg' && rows.some(isAveragedPressure);
   const isAveraged = !BODY_MEASURES.includes(measure) && (times > 1 || hasFraction);
   const read = (entry: JsonObject): AppEntry => readEntry(measure, entry, units, nowMs);
   return { list: { name, entries, read, averagedBy: isAveraged ? grid : undefined }, grid, times };
 }
 
-const isFractional = (value: unknown): boolean => toNumber(value) % 1 > 0;
+/** A cuff measures whole millimetres of mercury. A pressure in kilopascals is below 40. */
+export const isAveragedPressure = ({ systolic, diastolic }: JsonObject): boolean =>
+  toNumber(systolic) > 40 && [systolic, diastolic].some((value) => toNumber(value) % 1 > 0);
 
 function readEntry(
   measure: VitalSign | 'pressure',

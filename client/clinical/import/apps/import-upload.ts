@@ -8,6 +8,7 @@ import { vitalSignOf } from '../../codes/vital-sign-codes.ts';
 import { withForm } from '../earlier-conversions/earlier-forms.ts';
 import { WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
 import { observationItem } from '../observation-item.ts';
+import { isAveragedPressure } from './health-auto-export.ts';
 import { readAppEntry, type AppReading, type AppUpload } from './app-upload.ts';
 
 type ReadTable = (name: string) => Promise<ParsedItem[]>;
@@ -50,7 +51,8 @@ export async function* importAppUpload(
     for (const [i, row] of rows.entries()) {
       const line = FIRST_LINE + i;
       const earlier = byLine.get(line) ?? [];
-      const read = isDaily ? 'column-summary' : readAppEntry(list, row);
+      const isAverage = isDaily || (list.averagedBy === 'hour' && isAveragedPressure(row));
+      const read = isAverage ? 'column-summary' : readAppEntry(list, row);
       if (typeof read !== 'string') {
         // The table reader does not know every way in which an app marks the limit of its sensor.
         const same = earlier.filter(
