@@ -4,7 +4,7 @@
  */
 import { RESTRICTED_LABEL } from '../cda/confidentiality.ts';
 import { codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { authorshipOf, type AuthorKind } from './authorship.ts';
+import { authorshipOf, isClinicianKind, type AuthorKind } from './authorship.ts';
 import { claimedAuthorOf } from './origin.ts';
 
 export const OWN_STATEMENT_CODING = { system: 'urn:phr-mesh:writer', code: 'self-reported' };
@@ -75,7 +75,10 @@ export const claimsOwnWishes = ({ resourceType, category }: JsonObject): boolean
 
 /** Whether `after` would put other words in place of the wishes that the patient wrote. A retraction has no words. */
 export function rewordsOwnWishes(before: Resource | undefined, after: JsonObject): boolean {
-  const hers = before && speakerOf(before) === 'patient' ? ownWishesOf(before) : undefined;
+  const speaker = speakerOf(before);
+  // A clinician's version that only added a tag still holds her words.
+  const isKept = speaker !== 'file' && isClinicianKind(speaker) && Boolean(authorshipOf(before)?.previous);
+  const hers = before && (speaker === 'patient' || isKept) ? ownWishesOf(before) : undefined;
   if (hers === undefined || after['status'] === 'entered-in-error') return false;
   const next = ownWishesOf(after);
   return next?.will !== hers.will || next.donation !== hers.donation;
