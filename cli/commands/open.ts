@@ -58,13 +58,17 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   const client = await connectPerson(args);
   const chart = client.chart(grant ? { grant } : { patient: patient ?? client.keys.id });
   const callOptions: CallOptions = { signal: io.signal, patienceMs: RETRY_TIMEOUT_MS };
-  const { files, missing } = await currentFiles(chart, when, callOptions);
+  const { files, documents, missing } = await currentFiles(chart, when, callOptions);
   await chart.repairShares(callOptions);
   const isWanted = ({ file }: AttachedFile): boolean => file === wanted;
   const current = files.find(isWanted);
   if (current === undefined) for (const { reason } of missing) io.err(gapWarning(reason));
   if (out === undefined) {
     for (const file of files) io.out(isJson ? jsonLine(file) : formatFileRow(file));
+    if (documents > 0)
+      io.err(
+        `Notes and small documents, which are stored inside their entries: ${documents}. Get them with "phr export".\n`,
+      );
     return EXIT.ok;
   }
   const found = current ?? (await filesOfAllVersions(chart, when, callOptions)).find(isWanted);
@@ -95,7 +99,7 @@ async function currentFiles(
   chart: Chart,
   when: { readonly months?: readonly string[] },
   options: CallOptions,
-): Promise<{ files: ListedFile[]; missing: readonly ChartGap[] }> {
+): Promise<{ files: ListedFile[]; documents: number; missing: readonly ChartGap[] }> {
   const { entries, missing } = await chart.search({ type: 'DocumentReference', ...when }, options);
   // Retry the unavailable records to get the node's error, whose exit code tells a script to try later.
   await chart.records.open(missing.find(({ reason }) => reason === 'unavailable')?.records ?? [], options);
@@ -113,9 +117,14 @@ async function currentFiles(
   } = Object.groupBy(entries, ({ resource }) =>
     isEnteredInError(resource) ? 'wrong' : resource['status'] === 'superseded' ? 'superseded' : 'valid',
   );
+  const opened = await chart.records.open(
+    valid.map(({ hit }) => hit),
+    options,
+  );
   return {
+    documents: opened.filter((record) => listAttachedFiles([record]).length === 0).length,
     files: [
-      ...(await filesOf(valid)),
+      ...listAttachedFiles(opened),
       ...(await filesOf(superseded)).map((file) => ({ ...file, isSuperseded: true as const })),
       ...(await filesOf(wrong)).map((file) => ({ ...file, isEnteredInError: true as const })),
     ],

@@ -78,6 +78,13 @@ it('phr open lists a file that follows another attachment', async () => {
   expect((await open()).out).toContain('letter.txt');
 });
 
+it('phr open counts the documents that it cannot list', async () => {
+  expect((await open()).err).toBe('');
+  const pdf = new Blob(['%PDF-1.4\n%%EOF'], { type: 'application/pdf' });
+  await clinic.maria.chart().addDocument(pdf, { title: 'Discharge letter', date: `${month()}-01` });
+  expect((await open()).err).toMatch(/small documents.*: 1\..*phr export/);
+});
+
 it('phr replace-keys resumes a refused run only for the account that began it', async () => {
   save('passphrase', 'nine herons by the weir');
   const words = 'replace-keys --code-out unused --new-passphrase-file passphrase --out';
