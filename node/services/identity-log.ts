@@ -78,6 +78,9 @@ export class IdentityLog {
         equalBytes(readPerson(this.#get, sender)?.home ?? EVERY_KEY, nodeId)
       )
         rows.write([[UNTAGGED, body.patient, encode(timeMs)]]);
+    } else if (kind === 'person.close' && body.closure === null) {
+      // A duplicate that moved here while it was closed came without identifiers.
+      if (this.#isUntagged(body.patient)) rows.write([[UNTAGGED, body.patient, encode(timeMs)]]);
     } else if (kind === 'person.correct' && body.identifiers !== null) {
       // An empty list of identifiers also resolves the entry: the administrator has found that the match is a
       // different person with the same name.
@@ -94,7 +97,8 @@ export class IdentityLog {
       // A transaction spells out its kind, so most need no decoding.
       if (!Buffer.from(wire.buffer, wire.byteOffset, wire.length).includes('person.')) continue;
       const { transaction } = decodeWire(wire);
-      if ('identifiers' in transaction.body) this.committed(transaction, header.time, header.height);
+      if ('identifiers' in transaction.body || transaction.kind === 'person.close')
+        this.committed(transaction, header.time, header.height);
     }
   }
 

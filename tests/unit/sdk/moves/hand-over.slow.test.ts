@@ -208,6 +208,20 @@ it('asks before giving keys away, and reports whatever a receipt could not settl
   });
 });
 
+it('lists a duplicate that moved while closed as not findable, once it is reopened', async () => {
+  const scene = await Scene.open();
+  const { north, east } = scene;
+  const [{ patient }, { patient: survivor }] = [await scene.enrol('ines'), await scene.enrol('rut')];
+  await scene.close(north.doctor, north.admin, patient, { reason: 'duplicate', survivor });
+  await scene.nameSuccessor();
+  for (const client of [north.doctor, north.admin]) await client.teams.handOver(north.team);
+  scene.days(3);
+  await east.admin.teams.handOver(north.team);
+  expect(await east.admin.identities.untagged()).toEqual([]);
+  await scene.close(east.doctor, east.admin, patient, null);
+  expect(await east.admin.identities.untagged()).toEqual([patient]);
+});
+
 it('finishes a handover within one institution, and forgets no patient of one stay', async () => {
   const scene = await Scene.open();
   const { network, north } = scene;
