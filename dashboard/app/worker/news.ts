@@ -1,6 +1,6 @@
 /** "Changed since you last looked", for both home pages. */
 import { toHex } from '#crypto';
-import { createRecordContext, isClinicianKind } from '#client/clinical';
+import { authoredDateOf, createRecordContext, dateBefore, isClinicianKind } from '#client/clinical';
 import type { NewsList } from '#client/sdk';
 import { parseHexId } from './directory.ts';
 import type { WorkerContext } from './rpc/context.ts';
@@ -53,6 +53,16 @@ function withoutSuperseded(items: readonly NewsItem[]): NewsItem[] {
   return current.filter(({ resource }) => !replaced.includes(resource));
 }
 
+/** The entry's own date, if it is older than the news. A stopped medicine keeps the date of its prescription. */
+function earlierDateOf(
+  { kind, action, timeMs }: Pick<NewsItem, 'kind' | 'action' | 'timeMs'>,
+  resource: NewsItem['resource'],
+) {
+  const isText = kind === 'note' || kind === 'document';
+  const isNew = kind !== 'acknowledgement' && (action === 'added' || action === 'imported');
+  return isText || isNew ? dateBefore(authoredDateOf(resource), timeMs) : undefined;
+}
+
 const viewOf = (list: NewsList) => ({
   ...list,
   patient: list.patient && toHex(list.patient),
@@ -64,6 +74,7 @@ const viewOf = (list: NewsList) => ({
       ...item,
       id: toHex(id),
       reading: plainReadingOf(resource),
+      dated: earlierDateOf(item, resource),
       author: { kind: author?.kind ?? 'staff', name: author?.name ?? '' },
     })),
   })),

@@ -2,7 +2,7 @@
  * Reads the messages of a chart, and decides which of them wait for an answer. They are found by their resource type,
  * which every release and program gives them.
  */
-import { authorshipOf, isNotification, objectsOf, partyOf, textOf } from '#client/clinical';
+import { authorshipOf, isCopiedMessage, isNotification, objectsOf, partyOf, textOf } from '#client/clinical';
 import {
   openAuthoredEntries,
   versionsByEntry,
@@ -81,8 +81,8 @@ function isMessage({ resource: current, own, isByClinician }: AuthoredEntry): bo
 
 /**
  * A doctor's message answers everything up to the message that it names, or up to itself if it names none. A message
- * that arrived while the doctor was typing therefore keeps waiting. A notification, or a message from other staff,
- * answers only what it names.
+ * that arrived while the doctor was typing therefore keeps waiting. A notification, a copy from another system, or a
+ * message from other staff answers only what it names.
  */
 function findUnanswered(messages: readonly AuthoredEntry[]): {
   unanswered: AuthoredEntry[];
@@ -102,7 +102,8 @@ function findUnanswered(messages: readonly AuthoredEntry[]): {
     const references = isByClinician ? objectsOf(own.resource['inResponseTo']) : [];
     const named = references.flatMap((one) => earlier.get(partyOf(one).id) ?? []);
     for (const one of named) if (sentAs(one).height < first.height) answered.add(one);
-    if (authorshipOf(own.resource)?.kind === 'doctor' && !isNotification(own.resource)) {
+    const isReply = !isNotification(own.resource) && !isCopiedMessage(own.resource, first.timeMs);
+    if (authorshipOf(own.resource)?.kind === 'doctor' && isReply) {
       const heights = references.length === 0 ? [first.height - 1] : named.map((one) => one.first.height);
       answeredHeight = heights.reduce((a, b) => Math.max(a, b), answeredHeight);
     }

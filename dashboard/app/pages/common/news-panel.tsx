@@ -111,7 +111,7 @@ export function ChangedMedicines({ state, base }: { state: CallState<NewsView>; 
           }
         >
           <List>
-            {items.map(({ id, medicine, phrase, author, timeMs }, i) => (
+            {items.map(({ id, medicine, phrase, author, timeMs, dated }, i) => (
               <ListRow
                 key={`${id} ${i}`}
                 to={`${base}/records/${id}`}
@@ -125,7 +125,7 @@ export function ChangedMedicines({ state, base }: { state: CallState<NewsView>; 
                     ) : null}{' '}
                     <span class="medicine-warning">{formatPhrase(medicine?.warning ?? '')}</span>{' '}
                     <span class="list-detail">
-                      {formatPhrase(authorNamePhrase(author))} · <Time atMs={timeMs} />
+                      {formatPhrase(authorNamePhrase(author))} · <NewsTime timeMs={timeMs} dated={dated} />
                     </span>
                   </>
                 }
@@ -199,6 +199,16 @@ function Items({ items, base }: { items: readonly NewsRow[]; base: string }) {
   );
 }
 
+/** When it was stored, and its own date if it is a copy of an earlier entry. */
+function NewsTime({ timeMs, dated }: Pick<NewsRow, 'timeMs' | 'dated'>) {
+  return (
+    <>
+      <Time atMs={timeMs} />
+      {dated === undefined ? null : ` · ${t('news.dated', { date: formatPhrase({ date: dated }) })}`}
+    </>
+  );
+}
+
 function Item({ item, base }: { item: NewsRow; base: string }) {
   const { id, kind, action, author, phrase, medicine, timeMs } = item;
   // A proposed correction is not in force until a clinician accepts it.
@@ -234,7 +244,7 @@ function Item({ item, base }: { item: NewsRow; base: string }) {
             who: formatPhrase(authorNamePhrase(author)),
           })}
           {' · '}
-          <Time atMs={timeMs} />
+          <NewsTime timeMs={timeMs} dated={item.dated} />
         </>
       }
     />

@@ -1,8 +1,9 @@
 import '../common/common.css';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { Literal, Time } from '../../design/index.ts';
+import { Literal } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
+import { EntryTime } from '../common/entry-time.tsx';
 
 export interface ThreadMessage {
   id: string;
@@ -11,6 +12,7 @@ export interface ThreadMessage {
   by?: string;
   text: string;
   timeMs: number;
+  sent?: string;
 }
 
 /**
@@ -39,7 +41,7 @@ export function MessageThread(props: {
           <li key={one.id} class={one.isOwn ? 'is-own' : undefined}>
             <span class="talk-by">
               {one.isOwn ? <span>{t('contact.you')}</span> : <Literal>{one.by ?? name}</Literal>}
-              <Time atMs={one.timeMs} />
+              <EntryTime date={one.sent} storedMs={one.timeMs} />
             </span>
             <p class="talk-text" dir="auto" translate={false}>
               {one.text}

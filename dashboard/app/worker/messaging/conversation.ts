@@ -30,6 +30,8 @@ export interface MessageView {
   name: string;
   text: string;
   timeMs: number;
+  /** The date of a copy from another system. */
+  sent?: string;
   isWaiting: boolean;
 }
 
@@ -79,7 +81,7 @@ export async function getConversation(
       isOpen: found.canSend,
       mayReply,
       mayDismiss: mayReply || (isClinician(context) && (await lacksOwnDoctor(chart))),
-      messages: found.messages.map(({ id, author, copiedBy, text, timeMs, isWaiting }) => ({
+      messages: found.messages.map(({ id, author, copiedBy, text, timeMs, sent, isWaiting }) => ({
         id: toHex(id),
         isOwn: !copiedBy && equalBytes(author.id, client.keys.id),
         ...(copiedBy && { isCopy: true as const }),
@@ -87,6 +89,7 @@ export async function getConversation(
         name: author.name ?? (author.kind === 'patient' ? name : ''),
         text,
         timeMs,
+        ...(sent && { sent }),
         isWaiting,
       })),
       doctors: found.doctors.map(({ id, cover, ...doctor }) => ({

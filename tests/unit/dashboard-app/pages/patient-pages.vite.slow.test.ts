@@ -220,6 +220,33 @@ it.each([
   expect([...parts].map((part) => textOf(part)).join('')).toBe(expected);
 });
 
+const showLastNote = (date: string, text: string) => {
+  const note = { resourceType: 'DocumentReference', status: 'current', date, content: [] };
+  const read = resourceDisplayView(note, createRecordContext([note], { nowMs: Date.now() }));
+  const value = { read, attachments: [{ text }], writerName: 'Bob', anchoredMs: Date.now() };
+  return show(LastNote, { chart: {}, state: { kind: 'ready', value } });
+};
+
+it.each([
+  ['2021-04-15T12:00:00Z', /1[456]-Apr-2021/],
+  ['2021-04-01', /01-Apr-2021 Stop/],
+])('dates the last note by its own date %s, not by its storage', async (date, expected) => {
+  await showLastNote(date, 'Stop warfarin today.');
+  expect(textOf()).toMatch(expected);
+  expect(textOf()).not.toContain('Today');
+});
+
+it.each([385, 387, 388])(
+  'shows no part of a dose that follows %i characters of the last note',
+  async (before) => {
+    await showLastNote(
+      '2021-04-01',
+      `${'Stable. '.repeat(60).slice(0, before - 1)} Enoxaparin 120 mg twice daily.`,
+    );
+    expect(textOf()).toMatch(/Enoxaparin …/);
+  },
+);
+
 it('offers the older requests if the newest are all about wards', async () => {
   worker.answer('patient.listPatientRequests', { rows: [], older: 2 });
   await show(Requests, { parameters: {} });
