@@ -6,6 +6,8 @@
 #                     --keystore dr-keller.keystore --passphrase-file passphrase
 #
 # Existing records are not stored twice and interrupted imports resume, so the files can stay where they are.
+# A file about somebody else is left out and named on standard error, and the script goes on. If that file does belong
+# in the record, import it once by hand with --about. Then take it out of the folder.
 folder=$1
 shift
 failed=0

@@ -22,6 +22,9 @@ export function compareBirthDates(a: unknown, b: unknown): BirthDateMatch {
   return first.length === DAY && second.length === DAY ? 'same' : 'compatible';
 }
 
+/** Whether a date has no day, or 1 January, which many registers give to everybody whose day of birth is unknown. */
+export const mayStandForYear = (date = ''): boolean => date.length < DAY || date.startsWith('-01-01', YEAR);
+
 /** The key for an index of people: dates of one person have the same year. Empty without a date. */
 export const birthYearOf = (date: unknown): string => dateOf(date).slice(0, YEAR);
 

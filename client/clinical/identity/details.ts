@@ -1,6 +1,6 @@
 /**
- * Compares the details of two Patients before something is written to a record: by the HL7 feed, the FHIR server or
- * an import. Twins share nearly everything, so a single letter counts.
+ * Compares two Patients detail by detail, as the first step of `matchPerson`. Twins share nearly everything, so a single
+ * letter counts. A server picks its patient among thousands, so it files only what passes this step (`detailsAgree`).
  */
 import { decimalOf } from '../datatypes/decimal.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
@@ -20,7 +20,7 @@ type Details = Readonly<
 /** Maximum number of names or contact points compared per Patient. */
 const VALUES_MAX = 16;
 /** Words that number a newborn, as in "Twin II". They have no initial. */
-const NUMERAL = /^(?:\d+|i{2,3}|iv)$/;
+export const isNumeral = (word: string): boolean => /^(?:\d+|i{2,3}|iv)$/.test(word);
 
 export function compareDetails(sent: JsonObject, stored: JsonObject): Details {
   const compare = (valuesOf: (person: JsonObject) => string[], test = compareExactly): Agreement => {
@@ -71,7 +71,6 @@ export function fileDetailsAgree(a: JsonObject, b: JsonObject): boolean {
 /** A bare family name, such as a maiden name, fits every relative, so it counts only if there is no fuller one. */
 const wordsOfNames = (person: JsonObject): string[][] =>
   namesOf(person)
-    .slice(0, VALUES_MAX)
     .filter(({ given }, _, all) => given !== '' || all.every((one) => one.given === ''))
     .map(({ given, family }) => wordsOf([given, family]))
     .filter(({ length }) => length > 0);
@@ -87,18 +86,24 @@ const wordsOf = (value: unknown): string[] =>
     .replaceAll(/['’]/g, '')
     .match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
 
+export const withoutTitle = (name: string): string => name.replace(/^(?:mrs?|ms|miss|dr)\.? /i, '');
+
 /** A name that is only text is read as given names followed by a family name. */
 export const namesOf = (person: JsonObject): { given: string; family: string }[] =>
-  objectsOf(person['name']).map(({ given, family, text }) => {
-    const last = family === undefined ? wordsOf(text).slice(-1) : wordsOf(family);
-    const first = given === undefined ? wordsOf(text).filter((word) => !last.includes(word)) : wordsOf(given);
-    return { given: first.join(' '), family: last.join(' ') };
-  });
+  objectsOf(person['name'])
+    .slice(0, VALUES_MAX)
+    .map(({ given, family, text: whole }) => {
+      const text = withoutTitle(textOf(whole) ?? '');
+      const last = family === undefined ? wordsOf(text).slice(-1) : wordsOf(family);
+      const first =
+        given === undefined ? wordsOf(text).filter((word) => !last.includes(word)) : wordsOf(given);
+      return { given: first.join(' '), family: last.join(' ') };
+    });
 
 const compareExactly = (a: string, b: string): Agreement => (a === b ? 'same' : 'different');
 
-const isInitial = (letter: string, word: string): boolean =>
-  letter === word[0] && !NUMERAL.test(word) && !/\p{sc=Han}/u.test(letter);
+export const isInitial = (letter: string, word: string): boolean =>
+  letter === word[0] && !isNumeral(word) && !/\p{sc=Han}/u.test(letter);
 
 function compareNames(a: string, b: string): Agreement {
   if (a.replaceAll(' ', '') === b.replaceAll(' ', '')) return 'same';

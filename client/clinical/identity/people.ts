@@ -1,4 +1,7 @@
-/** Compares two Patient resources. Only structured facts make them different people; names can only raise a doubt. */
+/**
+ * Compares the Patients that a chart already holds. Only structured facts make them different people; names can only
+ * raise a doubt. `matchPerson` decides what gets into a chart.
+ */
 import { codingsOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { compareBirthDates } from './birth-date.ts';
 import { identifiersOf } from './versions.ts';
@@ -7,7 +10,7 @@ import { identifiersOf } from './versions.ts';
  * The result of comparing two people. `unsure` means that the names differ and no other evidence decides;
  * `unknown` means that there is nothing to compare.
  */
-export type PersonMatch = 'same' | 'different' | 'unsure' | 'unknown';
+type PersonMatch = 'same' | 'different' | 'unsure' | 'unknown';
 
 /** Subscriber and member numbers (HL7 table 0203), which a family may share. */
 const FAMILY_NUMBERS: ReadonlySet<string> = new Set(['SN', 'MB']);
@@ -101,7 +104,7 @@ export function comparePeople(a: JsonObject, b: JsonObject): PersonMatch {
   if (personalNumbers(a).some((number) => numbers.includes(number)) && !differInSex(a, b)) return 'same';
   const given = shareGivenName(a, b);
   if (given === false) return 'unsure';
-  // A family name may change, and a record stays hers. Whatever writes to a record also uses `compareDetails`.
+  // A family name may change, and a record stays hers. Whatever writes to a record uses `matchPerson`.
   if (born !== 'unknown') return 'same';
   const family = shareWord(nameWords(a, 'text', 'family'), nameWords(b, 'text', 'family'));
   if (family === false) return 'unsure';

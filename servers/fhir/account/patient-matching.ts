@@ -10,6 +10,7 @@ import {
   objectsOf,
   PERSON_SYSTEM,
   textOf,
+  withoutTitle,
   type JsonObject,
   type Resource,
 } from '#client/clinical';
@@ -178,7 +179,7 @@ const shortNames = (person: Resource): string[] =>
     const whole = parts.join(' ') || (textOf(text) ?? '');
     // A comma precedes either the given names or a title.
     const [before = '', after = ''] = whole.split(',');
-    const bare = before.replaceAll(/^(?:mrs?|ms|miss|dr)\.? |['’]/gi, '');
+    const bare = withoutTitle(before).replaceAll(/['’]/g, '');
     return [whole, before, bare, `${after} ${before}`].flatMap((name) => {
       const words = foldText(name).match(/[\p{L}\p{N}]+/gu);
       return words === null || (words.length === 1 && name !== whole) ? [] : `${words[0]} ${words.at(-1)}`;

@@ -89,7 +89,7 @@ async function importing(
   };
 }
 
-it("a non-interactive import stores the records of the patient or the file's only person, and lists everyone in the file", async () => {
+it('a non-interactive import stores only the records of the patient, and lists everyone in the file', async () => {
   const client = await registerAndApprove(clinic.network, 'mia', 'patient');
   const profile = { ...emptyProfile, family: 'Keller', given: 'Maria', birthDate: '1971-03-14' };
   vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
@@ -116,8 +116,8 @@ it("a non-interactive import stores the records of the patient or the file's onl
     name: [{ family: 'Keller', given: ['Maria'] }],
   });
   const foreign = await importing(client, NILS);
-  expect(foreign).toMatchObject({ failure: undefined, uploaded: 2, taken: [['n', true]] });
-  expect(foreign.err).toMatch(/^Warning: the person in records.ndjson does not match the patient.*--undo/);
+  expect(foreign).toMatchObject({ failure: 'somebody-else', uploaded: 0, taken: [['n', false]] });
+  expect(foreign.err).toMatch(/^Warning: records.ndjson was not imported.*--about/);
   expect(await importing(client, MARIA)).toMatchObject({ failure: undefined, err: '' });
 });
 

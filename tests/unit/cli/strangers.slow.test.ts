@@ -194,8 +194,55 @@ it.each([
   [{ doctor: { dob: HIS_BIRTH }, patient: { dob: HER.birthDate } }, false],
   [{ doctor: { firstName: 'Bob', lastName: 'Stone' } }, false],
   [{ birthWeight: 1950 }, false],
+  ...[Date.UTC(1950, 2, 2), Date.UTC(1988, 8, 23) / 1000, '23091988', '/Date(590976000000)/'].map((dob) => [
+    { dob },
+    true,
+  ]),
+  ...[Date.UTC(1961, 3, 11, 23), Date.UTC(1961, 3, 12) / 1000, '12041961'].map((dob) => [{ dob }, false]),
+  ...[
+    '0001-01-01',
+    '0001-01-01T00:00:00',
+    '1/1/0001 12:00:00 AM',
+    '01.01.0001',
+    '00010101',
+    '/Date(-62135596800000)/',
+    0,
+  ].map((dob) => [{ dob }, false]),
+  [{ dob: '12 kwietnia 1961' }, false],
+  [{ dob: { seconds: Date.UTC(1961, 3, 12) / 1000, nanoseconds: 123_000_000 } }, false],
+  [{ baby: { birthDate: '2023-12-01' } }, true],
+  [{ user: { name: 'Maria Rossi' }, baby: { birthDate: '2023-12-01' } }, false],
+  [{ user: { dob: HER.birthDate }, spouse: { name: 'Paolo Rossi', dob: HIS_BIRTH } }, false],
+  [{ user: { dob: HER.birthDate }, patient: { dob: HIS_BIRTH } }, true],
+  [{ user: { dob: HER.birthDate }, dependent: { dob: HIS_BIRTH } }, true],
+  [{ user: { dob: HER.birthDate }, child: { dob: '2019-01-05' } }, true],
+  [{ user: { dob: HER.birthDate }, profile: { dob: '12/04/1961' } }, false],
+  [{ user: { name: 'Paolo Rossi', dob: HIS_BIRTH }, patient: { dob: HER.birthDate } }, false],
+  [{ user: { name: 'Paolo Rossi' }, patient: { name: 'Maria Rossi' } }, false],
 ])('judges readings below %j', async (above, isStranger) => {
   const json = file('a.json', JSON.stringify({ ...above, weights: [{ date: DAY, weight_kg: 80 }] }));
+  const { people, records } = await reader.previewImport(json, UTC);
+  expect([records, people.some(({ isTaken }) => !isTaken)]).toEqual([1, isStranger]);
+});
+
+it('names the other person of a carer’s export, and takes it once he is chosen', async () => {
+  const chart = (await newPatient()).chart();
+  const [user, caredFor] = [HER, STRANGER].map((one) => ({ name: nameOf(one), dob: one.birthDate }));
+  const json = file('a.json', JSON.stringify({ user, caredFor, weights: [{ date: DAY, weight_kg: 80 }] }));
+  expect((await chart.previewImport(json, UTC)).people).toMatchObject([
+    { name: 'Bob Stone', isTaken: false },
+  ]);
+  expect(await chart.import(json, { ...UTC, people: ['Bob Stone'] })).toMatchObject({ stored: 1 });
+});
+
+it.each([
+  [{ user: { name: 'Bob Stone', dob: HIS_BIRTH } }, true],
+  [{ account: { dob: HIS_BIRTH } }, true],
+  [{ user: { firstName: 'Paolo', lastName: 'Rossi' } }, true],
+  [{ user: { name: 'Maria Rossi', dob: HER.birthDate } }, false],
+  [{ mother: { dob: HIS_BIRTH } }, false],
+])('judges readings that each have %j', async (inside, isStranger) => {
+  const json = file('a.json', JSON.stringify([{ ...inside, date: DAY, weight_kg: 80 }]));
   const { people, records } = await reader.previewImport(json, UTC);
   expect([records, people.some(({ isTaken }) => !isTaken)]).toEqual([1, isStranger]);
 });
@@ -220,6 +267,26 @@ it.each([
   ['a placeholder', `DOB,Date,Pulse|1900-01-01,${DAY},60`, false],
   ['the birth of her child', `Baby's date of birth,Date,Pulse|2024-03-01,${DAY},60`, false],
   ['her earlier family name', `First name,Last name,Date,Pulse|Maria,Bianchi,${DAY},60`, false],
+  ['her husband in one column', `Patient name,Date,Pulse|Paolo Rossi,${DAY},60`, true],
+  ['her husband in a title', `Patient: Paolo Rossi||Date,Pulse|${DAY},60`, true],
+  [
+    'her husband in the patient’s columns',
+    `Patient first name,Patient last name,Date,Pulse|Paolo,Rossi,${DAY},60`,
+    true,
+  ],
+  ['her twin in one column', `Name,DOB,Date,Pulse|"Rossi, Lucia",1961-04-12,${DAY},60`, true],
+  ...['Mrs Rossi', 'Sig.ra Rossi', 'Frau M. Rossi', 'ROSSI MARIA', 'Nonna Maria'].map((name) => [
+    name,
+    `Name,Date,Pulse|${name},${DAY},60`,
+    false,
+  ]),
+  ['her married name of two words', `First name,Last name,Date,Pulse|Maria,De Luca,${DAY},60`, false],
+  [
+    'the name of a nurse',
+    `Patient,User first name,User last name,Date,Pulse|Maria,Bob,Stone,${DAY},60`,
+    false,
+  ],
+  ['a subscriber’s birth date', `Subscriber DOB,Date,Pulse|1950-03-02,${DAY},60`, false],
   ['his name in two columns', `First name,Last name,Date,Pulse|Bob,Stone,${DAY},60`, true],
   ['his birth date under her name', `Name,Geburtsdatum,Date,Pulse|Maria Rossi,02.03.1950,${DAY},60`, true],
   [
@@ -326,10 +393,11 @@ it.each([
   ['asks', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99', { Kid: 'person' }],
   ['asks', 'Slot,Date,Weight (kg)|1,@1,62|2,@1,95|1,@2,62.2|2,@2,95.1|,@3,62.1'],
   ['asks', 'Zq,Date,Weight (kg)|F,@1,62|M,@1,95'],
-  ['warns', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99'],
-  ['warns', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99|,@2,81'],
+  ['asks', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99'],
+  ['warns', 'Wearer,Date,Pulse|Anna,@1,80|Ben,@1,99'],
+  ['warns', 'Wearer,Date,Pulse|Anna,@1,80|Ben,@1,99|,@2,81'],
   ['reads', 'Zq,Date,Weight (kg)|,@1,75|Holiday,@1,57|,@2,75'],
-  ['warns', 'Twin,Date,Weight (kg)|Anna,@1,14.1|Ben,@1,14.6'],
+  ['asks', 'Twin,Date,Weight (kg)|Anna,@1,14.1|Ben,@1,14.6'],
   ['reads', 'Date,Temperature (degrees C)|@1,38.5'],
   ['reads', 'Date,temp_degrees_f|@1,101'],
   ['reads', 'Arm,Date,Blood pressure|Left,@1,120/80|Right,@1,150/95'],
