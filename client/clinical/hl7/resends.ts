@@ -5,6 +5,7 @@ import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resour
 import { isEqual, type ChartDraft } from './chart-draft.ts';
 import { contentOf } from './message-content.ts';
 import type { PatientMessage } from './message.ts';
+import { rankOfUnit } from './observation-value.ts';
 import { isWithdrawn, revisionOf } from './revision.ts';
 
 /**
@@ -115,7 +116,9 @@ function withEdit(next: Resource, stored: Resource, edit: ClinicianEdit, isRepla
 
 /** Earlier releases did not read every unit. */
 function repeatsValue(next: Resource, sent: Resource): boolean {
-  const parts = ['value', 'comparator', ...(at(sent, 'valueQuantity', 'unit') === undefined ? [] : ['unit'])];
+  const [unit, sentUnit] = [next, sent].map((one) => textOf(at(one, 'valueQuantity', 'unit')));
+  const wasUnread = sentUnit === undefined || rankOfUnit(sentUnit) < rankOfUnit(unit ?? sentUnit);
+  const parts = ['value', 'comparator', ...(wasUnread ? [] : ['unit'])];
   return (
     parts.every((name) => isEqual(at(next, 'valueQuantity', name), at(sent, 'valueQuantity', name))) &&
     ['valueString', 'valueCodeableConcept'].every((name) => isEqual(next[name], sent[name]))

@@ -308,6 +308,18 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['mg/dL'],
   },
   {
+    name: 'an HL7 unit under a local code, resent under a new control id',
+    changedAfter: '0.9.0',
+    file: 'unit.hl7',
+    content: resultMessage(['OBX|1|NM|2823-3^Potassium^LN||7.1|MMOL^mmol/L^L^mmol/L^^UCUM|3.5-5.1||||F']),
+    resent: resultMessage(
+      ['OBX|1|NM|2823-3^Potassium^LN||7.1|MMOL^mmol/L^L^mmol/L^^UCUM|3.5-5.1||||F'],
+      'M2',
+    ),
+    show: ({ valueQuantity }) => valueQuantity && String(valueQuantity.unit),
+    shown: ['mmol/L'],
+  },
+  {
     name: 'HL7 files that were split wrongly or called damaged',
     file: 'files.hl7',
     content: resultMessage(

@@ -554,6 +554,26 @@ describe('a resend under a new control id', () => {
     expect(await deliver(resent(cells('^^^/HPF^^L')))).toEqual(['erased']);
   });
 
+  describe('with a unit that earlier releases stored under its local code', () => {
+    const stored = (order: string, value: string): string => sent(order, 10, value).replace('mmol/L', 'MMOL');
+    const again = (order: string, value: string): string =>
+      resent(sent(order, 10, value).replace('mmol/L', 'MMOL^mmol/L^L^mmol/L^^UCUM'));
+
+    it('does not bring back an erased result', async () => {
+      await deliver(stored('U7', '3.71'));
+      await own.erase(await entryWith(3.71));
+      expect(await deliver(again('U7', '3.71'))).toEqual(['erased']);
+    });
+
+    it("keeps a doctor's correction", async () => {
+      await deliver(stored('U8', '3.72'));
+      const { id, resource } = await entryWith(3.72);
+      await doctors.update(id, { ...resource, valueQuantity: { value: 3.73, unit: 'mmol/L' } });
+      await deliver(again('U8', '3.72'));
+      expect(await results('Una', 'U8')).toEqual([expect.stringContaining(' 3.73 ')]);
+    });
+  });
+
   it('does not bring back an erased result that was stored without its unit', async () => {
     await deliver(sent('U3', 10, '4.3').replace('mmol/L', ''));
     await own.erase(await entryWith(4.3));
