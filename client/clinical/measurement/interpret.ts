@@ -7,7 +7,9 @@ import { loincCodesOf } from '../codes/standard-codes.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { flagsInRemark, interpretationFlags, sourceFlags } from './flags.ts';
+import { isFromMessage } from '../codes/hl7-names.ts';
+import { rangesOfMessage } from './reference-range.ts';
+import { flagsInRemark, interpretationFlags, markedFlagCode, sourceFlags } from './flags.ts';
 import { parentsOf } from '../meaning/result-parents.ts';
 import { identifyTest, localMeaningOf, type IdentifiedTest } from '../meaning/test-identity.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
@@ -230,7 +232,7 @@ function measurementOf(
   if (test?.unit === '[pH]' && !units.some((one) => parseLabUnit(one))) units.push(test.unit);
   const unit = units.find((one) => convert(1, one) !== undefined) ?? units[0] ?? '';
   const interpretation = [...[part['interpretation'] ?? []].flat(), ...(quantity?.flags ?? [])].map(
-    (concept: unknown) => withLocalFlag(concept, local),
+    (concept: unknown) => standardFlag(concept, local),
   );
   // Anything but alert is in NEWS2's outermost band, from which the other urgent limits come.
   if (hasReducedConsciousness(part)) interpretation.push({ coding: [{ code: 'AA' }] });
@@ -245,7 +247,7 @@ function measurementOf(
       ...(unit !== '' && { code: unit, unit: textOf(at(holder, 'unit')) ?? unit }),
     },
     interpretation,
-    referenceRange: part['referenceRange'],
+    referenceRange: isFromMessage(part) ? rangesOfMessage(part, quantity?.value) : part['referenceRange'],
   };
   const found = {
     part,
@@ -314,9 +316,11 @@ function quantityOf(part: JsonObject, isUnit: (unit: string) => boolean): Report
   return { ...written, comparator: written.comparator ?? comparator, flags };
 }
 
-function withLocalFlag(concept: unknown, local: LocalMeaning | undefined): unknown {
-  const labels = local === undefined ? [] : labelsOf(concept);
-  const means = local?.flags.find(({ flag }) => labels.includes(flag))?.means;
+/** A flag in the institution's own meaning, or else in that of a common spelling such as `H*`. */
+function standardFlag(concept: unknown, local: LocalMeaning | undefined): unknown {
+  const labels = labelsOf(concept);
+  const means =
+    local?.flags.find(({ flag }) => labels.includes(flag))?.means ?? labels.map(markedFlagCode).find(Boolean);
   return means === undefined ? concept : { coding: [{ code: means }] };
 }
 

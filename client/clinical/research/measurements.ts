@@ -194,8 +194,8 @@ function convertPart(
 }
 
 /** The plain reference ranges. One for an age, a group or a treatment would be misread without that condition. */
-const referenceRanges = ({ part, test }: ScreenedMeasurement): JsonObject[] =>
-  objectsOf(part['referenceRange'])
+const referenceRanges = ({ standard, test }: ScreenedMeasurement): JsonObject[] =>
+  objectsOf(standard['referenceRange'])
     .filter(
       ({ age, appliesTo, type }) => !age && !appliesTo && (!type || knownWords(type, 'normal').length > 0),
     )

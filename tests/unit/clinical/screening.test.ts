@@ -212,7 +212,7 @@ describe('a value that cannot be checked', () => {
       'test, review',
       result(coded('http://loinc.org', '2828-2', 'Potassium'), [38, 'mmol/L']),
     ],
-    ['urine by its range', 'range', result('Potassium', [38, 'mmol/L'], range('25-125'))],
+    ['urine by its range', 'range, review', result('Potassium', [38, 'mmol/L'], range('25-125'))],
     [
       'white cells in urine by their range',
       'range, review',
@@ -477,8 +477,8 @@ it.each([
   [28, 'days', '2004-01-01', 'urgent'],
   [28, 'Tage', '2004-01-01', 'urgent'],
   [12, 'mo', '2025-02-01', 'urgent'],
-  [28, 'days', NEWBORN, 'range'],
-  [6, 'months', INFANT, 'range'],
+  [28, 'days', NEWBORN, 'range, review'],
+  [6, 'months', INFANT, 'range, review'],
 ])('applies a range for up to %d %s by the birth date %s', (value, unit, born, expected) => {
   const referenceRange = [{ low: { value: 3.7 }, high: { value: 9 }, age: { high: { value, unit } } }];
   expect(outcome(result('2823-3', [8.5, 'mmol/L'], { referenceRange }), born)).toBe(expected);
