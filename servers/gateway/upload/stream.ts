@@ -4,7 +4,6 @@ import { recordIdOf, toHex, type CID } from '#crypto';
 import {
   BLOOD_PRESSURE_PANEL,
   encodeSamples,
-  keywordsOf,
   LOINC,
   OBSERVATION_CATEGORY,
   PULSE_OXIMETRY,
@@ -13,7 +12,7 @@ import {
   UCUM,
   type VitalSign,
 } from '#client/clinical';
-import type { UploadRecord } from '#client/sdk';
+import { resourceRecord, type UploadRecord } from '#client/sdk';
 import {
   abnormalValues,
   vitalSignsForCode,
@@ -182,13 +181,11 @@ export function streamUploadRecord(
     `day:${stream.day}`,
     `source:${stream.source}`,
   ];
-  const about = { category: GATEWAY_CATEGORY, month, keywordsMax: KEYWORDS_MAX - own.length };
-  const keywords = [...own, ...keywordsOf(observation, about)];
+  const keywordsMax = KEYWORDS_MAX - own.length;
+  const record = resourceRecord(observation, { category: GATEWAY_CATEGORY, month, keywordsMax });
   return {
-    resource: new TextEncoder().encode(JSON.stringify(observation)),
-    category: GATEWAY_CATEGORY,
-    month,
-    keywords: [...new Set(keywords)].slice(0, KEYWORDS_MAX),
+    ...record,
+    keywords: [...new Set([...own, ...record.keywords])],
     nonce,
     ...(amends === null ? {} : { amends }),
   };

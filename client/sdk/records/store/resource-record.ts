@@ -33,6 +33,8 @@ export interface ResourceRecordInit extends Pick<UploadRecord, 'labels'> {
   readonly patient?: unknown;
   /** Keywords to add to the derived ones, as far as there is room. */
   readonly keywords?: readonly string[] | undefined;
+  /** A lower limit, for a writer that adds keywords afterwards. @internal */
+  readonly keywordsMax?: number;
   /** @internal */
   readonly isImported?: boolean;
 }
@@ -60,7 +62,7 @@ function recordOf(resource: unknown, bytes: Uint8Array, init: ResourceRecordInit
   } = init;
   // Each label, and the second category of an unclassified result, adds a lane with the same keywords, and all lanes share the record's tags.
   const categories = category === 'other' && at(resource, 'resourceType') === 'Observation' ? 2 : 1;
-  const keywordsMax = Math.floor(KEYWORDS_MAX / (categories + new Set(labels).size));
+  const keywordsMax = Math.floor((init.keywordsMax ?? KEYWORDS_MAX) / (categories + new Set(labels).size));
   // A date search uses the clinical date, whichever month the record is filed under.
   const searchMonth = init.month === undefined && isListEntry(resource) ? clinicalMonthOf(resource) : month;
   // The second category must not cost the writer's own keywords their room, or drop words unnoticed.

@@ -1,25 +1,173 @@
 /** A result has the same effect on the worklist by every route. Numbers are written as laboratories write them. */
 import { describe, expect, it } from 'vitest';
+import { DAY_MS } from '#base';
+import { at, type Resource } from '#client/clinical';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { openRoutes, result, ROUTES, type Fact, type Outcome } from './result-routes.ts';
+import { releasedSdk } from '../../../support/released-programs.ts';
+import { changed, openRoutes, report, result, ROUTES, type Fact, type Outcome } from './result-routes.ts';
+import { add, ago, blankDevice, listed, potassium } from './support.ts';
 
 const POTASSIUM = ['2823-3', 'Potassium'] as const;
 const HAEMOGLOBIN = ['718-7', 'Hemoglobin'] as const;
+const PLATELETS = ['777-3', 'Platelets'] as const;
+const EGFR = ['62238-1', 'eGFR'] as const;
 
-const RESULTS: readonly (readonly [string, Outcome, Fact])[] = [
+const coded = (system: string, code: string) => ({ coding: [{ system, code }] });
+const section = (code: string) => coded('http://terminology.hl7.org/CodeSystem/v2-0074', code);
+const standard = (code: string) => coded('http://terminology.hl7.org/CodeSystem/observation-category', code);
+const under = (category: object, fact: Fact): Fact => changed(fact, { category: [category] });
+
+const NORMAL = result(POTASSIUM, '4.0', 'mmol/L', ['3.50', '5.00']);
+const CULTURE = result(['600-7', 'Blood culture'], 'Klebsiella pneumoniae', '', '');
+const SCORE = result(['44261-6', 'PHQ-9'], '12', '{score}', '');
+
+/** A report that contains one normal result. */
+const withResult = (fact: Fact): Fact => ({
+  fhir: (date) => ({
+    ...fact.fhir(date),
+    contained: [{ ...NORMAL.fhir(date), id: 'k' }],
+    result: [{ reference: '#k' }],
+  }),
+});
+/** The unit is OBX-6, which FHIR has no form of. */
+const inUnit = (unit: string): Fact => ({
+  ...result(POTASSIUM, '7.1', 'mmol/L', ['3.5', '5.1']),
+  hl7: result(POTASSIUM, '7.1', unit, ['3.5', '5.1']).hl7!,
+});
+
+const FACTS: readonly (readonly [string, Outcome, Fact])[] = [
   ['a limit with a decimal zero', 'review', result(POTASSIUM, '5.6', 'mmol/L', ['3.5', '5.0'])],
   ['a value with a decimal zero', 'review', result(HAEMOGLOBIN, '8.0', 'g/dL', ['12', '16'])],
-  ['a normal value with zeros', 'none', result(POTASSIUM, '4.0', 'mmol/L', ['3.50', '5.00'])],
+  ['a normal value with zeros', 'none', NORMAL],
   ['an urgent value with zeros', 'urgent', result(POTASSIUM, '7.0', 'mmol/L', ['3.5', '5.0'])],
+
+  ['a high value under a placeholder', 'review', result(POTASSIUM, '5.9', 'mmol/L', ['3.5', '999'])],
+  [
+    'an urgent value that a placeholder calls normal',
+    'review',
+    result(POTASSIUM, '7.1', 'mmol/L', ['3.5', '999'], 'N'),
+  ],
+  ['a wide range of a routine test', 'none', result(EGFR, '90', 'mL/min/1.73m2', ['60', '999'])],
+  ['a range with three decimals', 'urgent', result(['2157-6', 'CK'], '52000', 'U/L', '39.000-308.000')],
+  ['a normal value under three decimals', 'none', result(POTASSIUM, '4.2', 'mmol/L', '3.500-5.100')],
+  [
+    'a normal count under points for thousands',
+    'none',
+    result(PLATELETS, '250000', '/uL', '150.000-400.000'),
+  ],
+  ['a low count under points for thousands', 'review', result(PLATELETS, '90000', '/uL', '150.000-400.000')],
+
+  ['a local unit before UCUM', 'urgent', inUnit('MMOL^^L^mmol/L^^UCUM')],
+  ['a local unit with a known text', 'urgent', inUnit('MM^mmol/L^L')],
+  ['the flag H*', 'urgent', result(['2276-4', 'Ferritin'], '9000', 'ug/L', ['30', '400'], 'H*')],
+  [
+    'a routine result in unreadable words',
+    'review',
+    result(['2276-4', 'Ferritin'], '6 (was 40)', '', '30-400'),
+  ],
+  ['a routine result in an unknown unit', 'review', result(EGFR, '24 ml/min', '', '>60')],
+
+  ['a histology', 'review', report(section('SP'), 'SP', 'Invasive ductal carcinoma')],
+  ['a scan', 'review', report(section('RAD'), 'RAD', 'Large saddle pulmonary embolus')],
+  ['an ECG', 'review', report(coded('http://loinc.org', 'LP29708-2'), 'EC', 'Complete heart block')],
+  ["a scan's conclusion beside a normal value", 'review', withResult(report(section('CT'), '', 'Free air'))],
+  ["a laboratory's comment on a normal value", 'none', withResult(report(section('LAB'), '', 'Fasting'))],
+  ["a culture under the sender's category", 'review', under({ text: 'Microbiology' }, CULTURE)],
+  ["a normal value under the sender's category", 'none', under(coded('urn:lab', 'Lab'), NORMAL)],
+  [
+    'a finding without its report',
+    'review',
+    under(standard('imaging'), result(['19005-8', 'Impression'], 'Free air', '', '')),
+  ],
+  ['a questionnaire', 'none', under(standard('survey'), SCORE)],
+  ['exercise', 'none', under(standard('activity'), result(['55411-3', 'Exercise'], '30', 'min', ''))],
 ];
 
 describe('the worklist', () => {
   it.each(ROUTES)('has what is abnormal or unjudged, and nothing normal, by %s', async (route) => {
     using world = await World.open();
     await using routes = await openRoutes(world);
-    await routes.send(route, Object.fromEntries(RESULTS.map(([name, , fact]) => [name, fact])));
+    const facts = FACTS.filter(([, , fact]) => route !== 'HL7' || fact.hl7);
+    await routes.send(route, Object.fromEntries(facts.map(([name, , fact]) => [name, fact])));
     expect(await routes.outcomes()).toEqual(
-      Object.fromEntries(RESULTS.map(([name, outcome]) => [name, outcome])),
+      Object.fromEntries(facts.map(([name, outcome]) => [name, outcome])),
     );
+  });
+
+  it.each(['file', 'pull'] as const)('has no old or undated note from a %s', async (route) => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    const note = report(coded('http://loinc.org', '34117-2'), '', 'Well');
+    const finding = under(standard('imaging'), result(['19005-8', 'Impression'], 'Clear lungs', '', ''));
+    await routes.send(route, {
+      old: changed(note, { effectiveDateTime: ago(100) }),
+      stamped: changed(note, { effectiveDateTime: ago(100), issued: ago(0) }),
+      issued: changed(note, { effectiveDateTime: undefined, issued: ago(100) }),
+      undated: changed(note, { effectiveDateTime: undefined }),
+      'an old finding': changed(finding, { effectiveDateTime: ago(100) }),
+      'an undated finding': changed(finding, { effectiveDateTime: undefined }),
+      new: note,
+    });
+    expect(Object.entries(await routes.outcomes()).filter(([, outcome]) => outcome !== 'none')).toEqual([
+      ['new', 'review'],
+    ]);
+  });
+
+  it("has no normal result of a newborn whose range reaches beyond an adult's limits", async () => {
+    using world = await World.open();
+    const profile = { given: 'Leo', family: 'Example', birthDate: ago(3).slice(0, 10) };
+    const team = await world.team('practice');
+    const { patient } = await (await world.as('desk')).cards.enrol({ profile, team, emergency: true });
+    const gp = await world.as('gp');
+    await gp.createResource(result(HAEMOGLOBIN, '185', 'g/L', ['145', '225']).fhir(ago(0)), { patient });
+    expect((await gp.alerts.toReview({ patient })).hits).toEqual([]);
+  });
+
+  it('gets no second alert when a report is cancelled', async () => {
+    using world = await World.open();
+    await world.assign('alice');
+    const chart = (await world.as('alice')).chart({ patient: world.patient });
+    const panel = {
+      resourceType: 'DiagnosticReport',
+      status: 'final',
+      code: { text: 'Panel' },
+      contained: [potassium(7.1, { id: 'k' })],
+      result: [{ reference: '#k' }],
+    };
+    const { recordId } = await chart.create(panel);
+    await chart.update(recordId, { ...panel, status: 'cancelled' });
+    const { items } = await (await blankDevice(world, 'alice')).worklist.list();
+    expect(items).toMatchObject([{ kind: 'urgent-value', isCorrected: true }]);
+  });
+
+  it.each(['procedure', 'social-history'] as const)(
+    "of a colleague has an urgent value in a share of '%s'",
+    async (category) => {
+      using world = await World.open();
+      const chart = (await world.as('pat')).chart();
+      await chart.share({
+        delegate: await world.id('bob'),
+        categories: [category],
+        expiresAtMs: world.now + 9 * DAY_MS,
+      });
+      const id = await add(world, 'pat', potassium(7.1, { category: [standard(category)] }));
+      expect(await listed(await blankDevice(world, 'bob'))).toEqual([['urgent-value', id]]);
+    },
+  );
+});
+
+describe('a search by value', () => {
+  it('finds a temperature of 39.0, also as the server of 0.9.0 stored it', async () => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    const { gp } = routes;
+    const fever = under(standard('vital-signs'), result(['8310-5', 'Temperature'], '39.0', 'Cel', ''));
+    await routes.send('FHIR', { fever });
+    const { sdk } = await releasedSdk('0.9.0');
+    const earlier = sdk.resourceRecord(fever.fhir(ago(1)) as Resource);
+    expect(earlier.keywords.filter((keyword) => keyword.startsWith('range:'))).toEqual([]);
+    await gp.records.upload({ patient: world.patient, records: [earlier] });
+    const { entries } = await gp.chart({ patient: world.patient }).search({ text: '8310-5>=38.5' });
+    expect(entries.map(({ resource }) => Number(at(resource, 'valueQuantity', 'value')))).toEqual([39, 39]);
   });
 });

@@ -54,6 +54,27 @@ export function result(
   };
 }
 
+/** A report in words. @param section OBR-24 */
+export const report = (category: object | undefined, section: string, conclusion: string): Fact => ({
+  fhir: (date) => ({
+    resourceType: 'DiagnosticReport',
+    status: 'final',
+    ...(category && { category: [category] }),
+    code: { text: 'Report' },
+    effectiveDateTime: date,
+    conclusion,
+  }),
+  hl7: (date) => [
+    `OBR|||A${hl7Time(date)}|R^Report|||${hl7Time(date)}${'|'.repeat(17)}${section}|F`,
+    `OBX|1|TX|IMP^Impression^L||${conclusion}||||||F`,
+  ],
+});
+
+/** The same fact with other members, for the routes that take FHIR. */
+export const changed = (fact: Fact, members: object): Fact => ({
+  fhir: (date) => ({ ...fact.fhir(date), ...members }),
+});
+
 export async function openRoutes(world: World) {
   const profile = { given: 'pat', family: 'Example', birthDate: '1961-04-12' };
   const team = await world.team('practice');
@@ -66,18 +87,16 @@ export async function openRoutes(world: World) {
   const names = new Map<number, string>();
 
   const send = async (route: Route, facts: Readonly<Record<string, Fact>>): Promise<void> => {
-    const dated = Object.entries(facts).map(([name, fact]) => {
+    const sendable = Object.entries(facts).filter(([, fact]) => route !== 'HL7' || fact.hl7);
+    const dated = sendable.map(([name, fact]) => {
       const timeMs = startMs - (names.size + 1) * 60_000;
       names.set(timeMs, name);
-      const date = new Date(timeMs).toISOString();
-      const resource = {
-        ...fact.fhir(date),
-        id: `r${names.size}`,
-        subject: hospital.subject,
-      } as unknown as Resource;
-      return { date, fact, resource };
+      return { date: new Date(timeMs).toISOString(), fact };
     });
-    const resources = dated.map(({ resource }) => resource);
+    const resources = dated.map(
+      ({ date, fact }) =>
+        ({ ...fact.fhir(date), id: hl7Time(date), subject: hospital.subject }) as unknown as Resource,
+    );
     if (route === 'HL7')
       for (const { date, fact } of dated) await hospital.send('ORU^R01', date, ...fact.hl7!(date));
     if (route === 'FHIR') for (const resource of resources) await hospital.create(resource);
@@ -106,5 +125,5 @@ export async function openRoutes(world: World) {
     }
     return found;
   };
-  return { hospital, send, outcomes, [Symbol.asyncDispose]: () => hospital[Symbol.asyncDispose]() };
+  return { hospital, gp, send, outcomes, [Symbol.asyncDispose]: () => hospital[Symbol.asyncDispose]() };
 }
