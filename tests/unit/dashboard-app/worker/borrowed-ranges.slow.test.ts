@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import {
   createRecordContext,
@@ -6,11 +6,13 @@ import {
   labResultSeries,
   renderPhrase,
 } from '#client/clinical';
+import { OTHER_PATIENT_TAG } from '../../../../client/clinical/identity/undone-merge.ts';
 import { openResultsToReview } from '../../../../dashboard/app/worker/alerts/results-to-review.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext as pageOf } from '../../../bench/dashboard/worker-context.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
+import { add, ago } from '../../sdk/worklist/support.ts';
 
 const text = (phrase = '') => renderPhrase(phrase, ENGLISH_DISPLAY_MESSAGES);
 const range = (low, high, more = {}) => ({
@@ -92,14 +94,80 @@ it('offers the last range in the unit of the new result, and none for another te
   using world = await World.open();
   await world.assign('alice');
   const [page, patient] = [pageOf(await world.as('alice')), toHex(world.patient)];
-  const add = (entry) =>
+  const enter = (entry) =>
     entryCalls['entry.addChartEntry'](page, { patient, entry: { kind: 'result', flag: '', ...entry } });
-  await add({ test: 'Creatinine', value: 1, unit: 'mg/dL', low: 0.6, high: 1.2, effective: '2025-03-04' });
-  await add({ test: 'Creatinine', value: 2, unit: 'mg/dL', effective: '2025-06-04' });
-  await add({ test: 'Copeptin', value: 4, unit: 'pmol/L', high: 12, effective: '2025-03-04' });
+  await enter({ test: 'Creatinine', value: 1, unit: 'mg/dL', low: 0.6, high: 1.2, effective: '2025-03-04' });
+  await enter({ test: 'Creatinine', value: 2, unit: 'mg/dL', effective: '2025-06-04' });
+  await enter({ test: 'Copeptin', value: 4, unit: 'pmol/L', high: 12, effective: '2025-03-04' });
   const offered = (test, unit) => recordCalls['record.getLastRange'](page, { patient, test, unit });
   expect(await offered('Creatinine', 'mg/dL')).toEqual({ low: 0.6, high: 1.2, time: { date: '2025-03-04' } });
   expect(await offered('Creatinine', 'umol/L')).toMatchObject({ low: 53, high: 106 });
   expect(await offered('Copeptin', 'pmol/L')).toMatchObject({ low: undefined, high: 12 });
   expect([await offered('Copeptin', 'mg'), await offered('Sodium', 'mmol/L')]).toEqual([null, null]);
+});
+
+it('borrows no range from a copy whose merge was undone', () => {
+  const resources = [
+    potassium('2026-01-05', 4, range(...USUAL)),
+    potassium('2026-01-20', 4, { ...range(3.7, 5.9), meta: { tag: [OTHER_PATIENT_TAG] } }),
+    potassium('2026-02-05', 5.5),
+  ];
+  const records = resources.map((resource, i) => ({
+    recordId: `${i}`,
+    writer: '',
+    isAmended: false,
+    resource,
+  }));
+  const [series] = labResultSeries(records, createRecordContext(resources, { nowMs: Date.now() }));
+  expect([series.current[0].flags, series.range]).toEqual([['high'], USUAL]);
+});
+
+describe('a range from before the past year', () => {
+  async function chartWith(world, ...resources) {
+    await world.assign('alice');
+    for (const resource of resources) await add(world, 'alice', resource);
+    const patient = toHex(world.patient);
+    return async (name, input = {}) =>
+      recordCalls[name](pageOf(await world.fresh('alice')), { patient, ...input });
+  }
+
+  it('is not offered without its remark', async () => {
+    using world = await World.open();
+    const call = await chartWith(
+      world,
+      potassium(ago(500), 4, { referenceRange: [{ text: '3.3-5.0 (pregnancy)' }] }),
+    );
+    expect(await call('record.getLastRange', { test: 'Potassium', unit: 'mmol/L' })).toBeNull();
+  });
+
+  it('marks a test called K in lists too', async () => {
+    using world = await World.open();
+    const code = { text: 'K' };
+    const call = await chartWith(
+      world,
+      potassium(ago(500), 4, { code, ...range(...USUAL) }),
+      potassium(ago(1), 5.3, { code }),
+    );
+    const { results } = await call('record.getLatestMeasurements');
+    const { rows } = await call('record.buildRecordList', { categories: ['laboratory'], count: 1 });
+    expect([results[0].flags, rows[0].read.flags]).toEqual([['high'], ['high']]);
+  });
+
+  it('adds no row for the other tests of its panel', async () => {
+    using world = await World.open();
+    const { code, valueQuantity, ...panel } = potassium(ago(500), 4);
+    const component = [
+      { code, valueQuantity, ...range(...USUAL) },
+      { code: { text: 'Sodium' }, valueQuantity: { value: 140, unit: 'mmol/L' } },
+    ];
+    const call = await chartWith(
+      world,
+      { ...panel, code: { text: 'Electrolytes' }, component },
+      potassium(ago(1), 5.5),
+    );
+    const { rows } = await call('record.getResultTable', { isWhole: false });
+    expect(rows.map(({ name, results }) => [text(name), results.map(({ flags }) => flags)])).toEqual([
+      ['Potassium', [['high']]],
+    ]);
+  });
 });

@@ -61,7 +61,8 @@ export async function getResultTable(
       .map(cellOf)
       .toSorted((a, b) => b.timeMs - a.timeMs),
   }));
-  return { rows, proof: withUnavailable(proof, chart) };
+  // A panel that lends a range to one test also holds others.
+  return { rows: rows.filter(({ results }) => results.length > 0), proof: withUnavailable(proof, chart) };
 }
 
 function cellOf(result: LabResult): ResultCell {
