@@ -155,7 +155,7 @@ function ReportRow({ patient, results }: { patient: string; results: ResultsToRe
     >
       <div>
         {results.map(({ id, grant, read, report, isCorrected }) => (
-          <div key={id}>
+          <div key={id} class="report-line">
             {report === undefined ? null : (
               <>
                 <a href={`${chartPath({ patient, grant })}/records/${id}`}>

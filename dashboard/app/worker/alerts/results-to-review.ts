@@ -7,7 +7,7 @@ import { requireReadAccess } from '../record/resolve-access.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { parentsOf } from '#client/clinical';
+import { objectsOf, parentsOf } from '#client/clinical';
 import { alertView, type AlertView } from './alert-view.ts';
 
 /** The maximum number of results shown at once, since they are all marked together. Only the rest of their reports is added. */
@@ -50,6 +50,8 @@ export async function openResultsToReview(
   const results: ResultsToReview['results'] = [];
   const settled: ResultsToReview['settled'] = [];
   const unreadable: string[] = [];
+  /** The position of each result in its report, whose sections must be read in order. */
+  const positions = new Map<string, number>();
   let isComplete = true;
   for (const grant of grants.length === 0 ? [null] : grants) {
     const chart = await requireReadAccess(context, { patient, ...(grant !== null && { grant }) });
@@ -94,12 +96,15 @@ export async function openResultsToReview(
     const found = opened.flatMap((record) => {
       const resource = parseRecordResource(record);
       if (!resource) return [];
+      const report = parentsOf(resource, displayContext).at(-1);
+      const lines = objectsOf(report?.['result']).map((line) => displayContext.resolve(line, report));
+      positions.set(toHex(record.hit.recordId), lines.indexOf(resource));
       return {
         id: toHex(record.hit.recordId),
         grant,
         read: resourceDisplayView(resource, displayContext),
         isCorrected: isReplaced(record.hit) || successors.has(toHex(record.hit.recordId)),
-        report: reports.get(parentsOf(resource, displayContext).at(-1)),
+        report: reports.get(report),
       };
     });
     for (const result of found.toSorted(newestFirst)) {
@@ -111,8 +116,12 @@ export async function openResultsToReview(
   const inEpisodes = new Set(settled.flatMap((alert) => alert.records));
   const accountedFor = [...wanted].filter((id) => isComplete || inEpisodes.has(id));
   const left = new Set(records).size - accountedFor.length - results.length - unreadable.length;
+  // A report that waits beside its own lines adds only its conclusion.
+  for (const one of results)
+    if (results.some(({ report }) => report?.id === one.id)) one.read = { ...one.read, parts: [] };
+  const positionOf = ({ id }: Result): number => positions.get(id) ?? 0;
   return {
-    results: results.toSorted(newestFirst),
+    results: results.toSorted((a, b) => newestFirst(a, b) || positionOf(a) - positionOf(b)),
     settled,
     ...(unreadable.length > 0 && { unreadable }),
     left,
