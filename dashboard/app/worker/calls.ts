@@ -2,7 +2,7 @@ import { accountCalls } from './account/calls.ts';
 import { alertCalls } from './alerts/calls.ts';
 import { messagingCalls } from './messaging/calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
-import { fetchedScript } from './rpc/lazy-call.ts';
+import { fetchedScript, lazyCall } from './rpc/lazy-call.ts';
 import { draftCalls } from './browser-store/drafts.ts';
 import { entryCalls } from './entry/calls.ts';
 import { liveCalls } from './live.ts';
@@ -17,6 +17,10 @@ const commonCalls = {
   ...accountCalls,
   ...alertCalls,
   ...draftCalls,
+  'draft.list': lazyCall(
+    () => import('./browser-store/named-drafts.ts'),
+    (module) => module.listNamedDrafts,
+  ),
   ...entryCalls,
   ...liveCalls,
   ...messagingCalls,

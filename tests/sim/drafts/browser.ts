@@ -3,8 +3,10 @@ import { vi } from 'vitest';
 import { derivePersonKeys, nobleBackend, sha256, toHex, utf8 } from '#crypto';
 import { TabDrafts } from '../../../dashboard/app/state/tab-drafts.ts';
 import { draftCalls } from '../../../dashboard/app/worker/browser-store/drafts.ts';
-import '../../../dashboard/app/worker/browser-store/named-drafts.ts';
+import { listNamedDrafts } from '../../../dashboard/app/worker/browser-store/named-drafts.ts';
 import { useBrowserStorage } from '../../unit/sdk/scale/browser-storage.ts';
+
+const CALLS = { ...draftCalls, 'draft.list': listNamedDrafts };
 
 export const USERS = ['ada', 'ben'].map((name) => {
   const keys = derivePersonKeys(nobleBackend, sha256(utf8(name)));
@@ -52,7 +54,7 @@ export class Tab {
     this.drafts = new TabDrafts({
       call: async (name, input) => {
         if (this.isDead) await whileAlive();
-        return await draftCalls[name]({ signedIn }, input).finally(whileAlive);
+        return await CALLS[name]({ signedIn }, input).finally(whileAlive);
       },
       locks: {
         query: async () => ({ held: [...origin.locks.keys()].map((name) => ({ name })) }),

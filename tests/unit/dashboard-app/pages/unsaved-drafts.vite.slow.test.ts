@@ -28,6 +28,7 @@ import { shellDialog } from '../../../../dashboard/app/state/shell-dialog.ts';
 import { tabDrafts } from '../../../../dashboard/app/state/unsaved-drafts.ts';
 import { deleteExpiredDrafts, draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
 import { updateKeptCards } from '../../../../dashboard/app/worker/browser-store/kept-cards.ts';
+import { listNamedDrafts } from '../../../../dashboard/app/worker/browser-store/named-drafts.ts';
 import { putRow, sealRow } from '../../../../dashboard/app/worker/browser-store/sealed-rows.ts';
 import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
 
@@ -50,7 +51,7 @@ beforeEach(async () => {
   vi.useFakeTimers({ toFake: ['Date'] });
   const storage = useBrowserStorage(new Map());
   const context = { signedIn: () => ({ client, person: { role: 'doctor' } }) };
-  for (const [name, handler] of Object.entries(draftCalls))
+  for (const [name, handler] of Object.entries({ ...draftCalls, 'draft.list': listNamedDrafts }))
     worker.answer(name, (input) => handler(context, input));
   lastSeenIdentities(ada).set(PATIENT, { name: 'KELLER, Maria', born: '' });
   await signInAs(ada);
