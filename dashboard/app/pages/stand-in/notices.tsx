@@ -83,7 +83,7 @@ export function SignInNotice({ hasCodeField }: { hasCodeField: boolean }) {
               home: home.name,
             })}
           >
-            {hasCodeField ? null : (
+            {hasCodeField || session.value.kind === 'locked' ? null : (
               <Link to={keepingNext('/recover/code', currentQuery.value)}>{t('stand-in.code.confirm')}</Link>
             )}
           </Notice>

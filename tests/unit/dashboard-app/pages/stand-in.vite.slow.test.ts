@@ -68,6 +68,16 @@ it.each([
 });
 
 it.each([
+  [{ kind: 'signed-out' }, true],
+  [{ kind: 'locked', name: 'Eva', reason: 'idle' }, false],
+])('links to the page for a recovery code, unless a lock would cover it: %j', async (state, isLinked) => {
+  networkStatus.value = { name: 'east', standsInFor: [{ ...NORTH, isActive: true }] };
+  await settle(() => (session.value = state));
+  await show(SignInNotice);
+  expect(screen.queryByRole('link') !== null).toBe(isLinked);
+});
+
+it.each([
   [false, 'with your usual account name and passphrase, or with your recovery code'],
   [true, 'Your passphrase won’t work'],
 ])(
