@@ -2,7 +2,7 @@
 import { DAY_MS } from '#base';
 import { utf8, type DraftKeys } from '#crypto';
 import type { Enrolment } from '../desk/enrolment.ts';
-import { dropDraft, openDrafts, putDraft } from './drafts.ts';
+import { dropDraft, openDrafts, putDraft, type FormDraft } from './drafts.ts';
 import { sealRow } from './sealed-rows.ts';
 
 export const CARDS_FORM = 'desk/enrolments';
@@ -18,6 +18,13 @@ export interface KeptCard extends Enrolment {
 export const startLastDay = (card: KeptCard): KeptCard =>
   Date.now() - card.startedAtMs < OVERDUE_MS ? card : { expiresAtMs: Date.now() + DAY_MS, ...card };
 
+export const cardsIn = ({ values }: FormDraft): KeptCard[] =>
+  JSON.parse(values['enrolments'] ?? '[]') as KeptCard[];
+
+export const distinctCards = (cards: readonly KeptCard[]): KeptCard[] => [
+  ...new Map(cards.map((card) => [card.cardRoot, card])).values(),
+];
+
 /**
  * Changes the kept cards, and drops expired ones. The lock stops two tabs from overwriting each other's changes.
  * `isKept` is false if the browser does not hold the result.
@@ -28,12 +35,10 @@ export function updateKeptCards(keys: DraftKeys, change: (kept: KeptCard[]) => K
     const drafts = await openDrafts(keys, CARDS_FORM).catch(() => undefined);
     // An unread draft may hold the only copy of a card, so it must not be replaced.
     if (drafts === undefined) return { cards: [], isKept: false };
-    const texts = drafts.map(({ values }) => values['enrolments'] ?? '[]');
-    const all = texts.flatMap((text) => JSON.parse(text) as KeptCard[]);
-    const kept = [...new Map(all.map((card) => [card.cardRoot, card])).values()];
+    const kept = distinctCards(drafts.flatMap(cardsIn));
     const cards = change(kept.filter(({ expiresAtMs = Infinity }) => Date.now() < expiresAtMs));
     const enrolments = JSON.stringify(cards);
-    if (texts.length === 1 && texts[0] === enrolments) return { cards, isKept: true };
+    if (drafts.length === 1 && drafts[0]?.values['enrolments'] === enrolments) return { cards, isKept: true };
     const row =
       cards.length === 0 ? undefined : sealRow(keys, CARDS_FORM, utf8(JSON.stringify({ enrolments })));
     if (row && !(await putDraft(row))) return { cards, isKept: false };

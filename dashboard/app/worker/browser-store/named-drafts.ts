@@ -1,9 +1,25 @@
 /** The drafts that every page names. They are read from the store each time, so a notice cannot outlive its draft. */
-import { draftSlot, toHex, type DraftKeys } from '#crypto';
+import { draftKeys, draftSlot, sha256, toHex, utf8, type DraftKeys } from '#crypto';
 import { lastSeenIdentities, listedName } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { keysOf, openDrafts, type DraftLabel, type FormDraft } from './drafts.ts';
-import { CARDS_FORM, startLastDay, updateKeptCards, type KeptCard } from './kept-cards.ts';
+import {
+  dropDraft,
+  keysOf,
+  openDrafts,
+  putDraft,
+  sealDraftRow,
+  type DraftLabel,
+  type FormDraft,
+  type OpenedDraft,
+} from './drafts.ts';
+import {
+  CARDS_FORM,
+  cardsIn,
+  distinctCards,
+  startLastDay,
+  updateKeptCards,
+  type KeptCard,
+} from './kept-cards.ts';
 
 /** A draft of an earlier release has no title, and no form or path either unless its form is recognised. */
 export interface NamedDraft extends FormDraft, DraftLabel {
@@ -12,24 +28,53 @@ export interface NamedDraft extends FormDraft, DraftLabel {
   card?: { expiresAtMs: number | undefined };
 }
 
+/** Cards are named one by one, and unfinished uploads have a notice of their own. */
+const UNNAMED_FORMS = [CARDS_FORM, 'uploads'];
+
+/** What the notice says about a row; undefined if it leaves the row out. */
+type Describe = (keys: DraftKeys, row: Pick<OpenedDraft, 'slot' | 'label'>) => typeof UNKNOWN | undefined;
+
+const isSlotOf = (keys: DraftKeys, form: string, slot: string): boolean =>
+  toHex(draftSlot(keys, form)) === slot;
+
 /** Call this only to show the result, because it starts the last day of old cards. Oldest first. */
 export async function listNamedDrafts(context: WorkerContext): Promise<NamedDraft[]> {
   const keys = keysOf(context);
   const { client, person } = context.signedIn();
   const seen = lastSeenIdentities(client);
-  const cards = toHex(draftSlot(keys, CARDS_FORM));
-  // Unfinished uploads have a notice of their own.
-  const uploads = toHex(draftSlot(keys, 'uploads'));
+  const describe: Describe = (under, { slot, label }) =>
+    label === null || UNNAMED_FORMS.some((form) => isSlotOf(under, form, slot))
+      ? undefined
+      : (label ?? recognise(under, slot, person.role, [...seen.keys()]));
+  for (const former of (client.keys.former ?? []).map(({ root, id }) => draftKeys(root, id)))
+    await resealDrafts(former, keys, describe);
   const drafts = await openDrafts(keys);
   const named: NamedDraft[] = [];
   for (const { slot, label, ...draft } of drafts) {
-    if (slot === cards || slot === uploads || label === null) continue;
-    const known = label ?? recognise(keys, slot, person.role, [...seen.keys()]);
+    const known = describe(keys, { slot, label });
+    if (known === undefined) continue;
     named.push({ ...draft, ...known, name: seen.get(known.patient)?.name || known.name });
   }
-  if (drafts.some(({ slot }) => slot === cards))
+  if (drafts.some(({ slot }) => isSlotOf(keys, CARDS_FORM, slot)))
     named.push(...(await updateKeptCards(keys, (kept) => kept.map(startLastDay))).cards.map(nameCard));
   return named.toSorted((a, b) => a.savedAtMs - b.savedAtMs);
+}
+
+/** Moves clinical drafts and cards from former keys to the present ones, and deletes the other drafts. */
+async function resealDrafts(former: DraftKeys, keys: DraftKeys, describe: Describe): Promise<void> {
+  for (const draft of await openDrafts(former)) {
+    const form = describe(former, draft)?.form;
+    let isMoved = true;
+    if (isSlotOf(former, CARDS_FORM, draft.slot)) {
+      const cards = cardsIn(draft);
+      ({ isKept: isMoved } = await updateKeptCards(keys, (kept) => distinctCards([...cards, ...kept])));
+    } else if (form !== undefined) {
+      // Tabs that move a draft at the same time must agree on its new id.
+      const id = toHex(sha256(utf8(draft.id))).slice(0, 32);
+      isMoved = await putDraft({ ...sealDraftRow(keys, form, { ...draft, id }), savedAtMs: draft.savedAtMs });
+    }
+    if (isMoved) await dropDraft(draft.id);
+  }
 }
 
 const UNKNOWN = { form: '', title: '', path: '', patient: '', name: '' };
@@ -71,7 +116,7 @@ function recognise(keys: DraftKeys, slot: string, role: string, patients: readon
       path: chartPath(role, patient) + address,
     })),
   );
-  const found = candidates.find(({ form }) => toHex(draftSlot(keys, form)) === slot) ?? UNKNOWN;
+  const found = candidates.find(({ form }) => isSlotOf(keys, form, slot)) ?? UNKNOWN;
   searches.set(slot, { patients: patients.length, found });
   return found;
 }
