@@ -30,6 +30,9 @@ const SAVE_DELAY_MS = 300;
 /** How long "now" is a fair default for the time of a typed value. It is shorter than the idle lock. */
 const FRESH_MS = 5 * MINUTE_MS;
 
+const ifOld = (atMs: number | undefined): number | undefined =>
+  Date.now() - (atMs ?? Infinity) > FRESH_MS ? atMs : undefined;
+
 export class Draft<V extends object> {
   readonly form: string | null;
   initial: V;
@@ -86,13 +89,14 @@ export class Draft<V extends object> {
 
   /** When the values were typed, if that is too long ago for "now" to be their time. A submission has its own time. */
   readonly staleSince = (): number | undefined =>
-    this.#submission === undefined && Date.now() - (this.#typedAtMs ?? Infinity) > FRESH_MS
-      ? this.#typedAtMs
-      : undefined;
+    this.#submission === undefined ? ifOld(this.#typedAtMs) : undefined;
+
+  /** The time of an unconfirmed submission, once it is too old to pass for "now". Another attempt sends it again. */
+  readonly firstSentAt = (): number | undefined => ifOld(this.#submission?.nowMs);
 
   /** Records that the user has chosen "now" as the time of the values. */
   readonly renew = (): void => {
-    this.#typedAtMs = undefined;
+    this.#typedAtMs = this.#submission = undefined;
     this.set({});
   };
 
@@ -250,6 +254,7 @@ export class Draft<V extends object> {
     try {
       const isKept = await tab.host.call('draft.save', { form, id, values: this.#encode(), label, author });
       this.isUnkept.value = !isKept;
+      this.#isUnsaved ||= !isKept;
       tab.host.onStored();
     } catch {
       // The page was locked meanwhile; `resume` tries again.

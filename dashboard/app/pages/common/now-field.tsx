@@ -14,7 +14,7 @@ const TICK_MS = 5_000;
 /** How far in the future a time may be, so that the user can type a minute that is about to begin. */
 const AHEAD_MS_MAX = 60_000;
 
-type TimedForm = Pick<FormState<object>, 'staleSince' | 'renew'>;
+type TimedForm = Pick<FormState<object>, 'staleSince' | 'firstSentAt' | 'renew'>;
 
 export function NowField(props: {
   form: TimedForm;
@@ -39,12 +39,14 @@ export function NowField(props: {
   };
   const unit = withTime ? 'time' : 'date';
   const stale = staleText(form, value);
-  const shown = stale === undefined ? value : '';
+  const textAt = (atMs: number): string => (withTime ? localNow(atMs) : calendarDay(atMs));
+  const sentAtMs = form.firstSentAt();
+  const shown = stale === undefined ? (value ?? (sentAtMs === undefined ? null : textAt(sentAtMs))) : '';
   return (
     <DateField
       {...{ name, label, withTime }}
-      {...(value === null && { hint: stale ?? t(`design.now.${unit}`) })}
-      value={shown ?? (withTime ? localNow(nowMs) : dateOrToday(null, nowMs))}
+      {...(value === null && sentAtMs === undefined && { hint: stale ?? t(`design.now.${unit}`) })}
+      value={shown ?? textAt(nowMs)}
       onInput={onChange}
     >
       {shown === null ? null : (

@@ -7,6 +7,7 @@ import { Button, FocusOnMount, Literal, Loading, Notice } from '../../design/ind
 import { t } from '../../i18n/translate.ts';
 import { currentPath, currentQuery, frameLinks, navigate } from '../../router/location.ts';
 import { connectionState } from '../../state/network.ts';
+import { tabDrafts } from '../../state/unsaved-drafts.ts';
 import { FormSubject } from '../../state/use-draft.ts';
 import { NotLoaded } from '../common/load-failure.tsx';
 import type { ChartLocation } from '../record/chart-location.ts';
@@ -182,6 +183,11 @@ function Content({ chart, open: { form, record, row, close } }: { chart: ChartLo
     setSaved(undefined);
     document.getElementById('workspace-title')?.focus();
   };
+  // The notice may link to another draft of the form whose confirmation is shown.
+  const wanted = tabDrafts.wanted.value;
+  useEffect(() => {
+    if (saved !== undefined && wanted?.path.includes('form=')) addAnother();
+  }, [wanted]);
   const mayReopen = saved !== undefined && record + row === '';
   useEffect(() => {
     if (!mayReopen) return;

@@ -26,11 +26,21 @@ import { MessageForm } from '../../../../dashboard/app/pages/messaging/message-f
 import { UnsavedNotice } from '../../../../dashboard/app/shell/unsaved-notice.tsx';
 import { shellDialog } from '../../../../dashboard/app/state/shell-dialog.ts';
 import { tabDrafts } from '../../../../dashboard/app/state/unsaved-drafts.ts';
-import { deleteExpiredDrafts, draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
+import {
+  deleteExpiredDrafts,
+  draftCalls,
+  openDrafts,
+} from '../../../../dashboard/app/worker/browser-store/drafts.ts';
 import { updateKeptCards } from '../../../../dashboard/app/worker/browser-store/kept-cards.ts';
 import { listNamedDrafts } from '../../../../dashboard/app/worker/browser-store/named-drafts.ts';
 import { putRow, sealRow } from '../../../../dashboard/app/worker/browser-store/sealed-rows.ts';
 import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
+
+const cuff = vi.hoisted(() => ({ reading: {} }));
+vi.mock('../../../../dashboard/app/pages/entry/web-bluetooth.ts', () => ({
+  webBluetooth: () => ({}),
+  listenToDevice: async ({ onReading }) => (onReading(cuff.reading), true),
+}));
 
 const PATIENT = 'ab'.repeat(32);
 const BASE = `/doctor/patients/${PATIENT}`;
@@ -157,6 +167,43 @@ describe('the notice', () => {
     expect([valueOf('note-text'), (await named()).length]).toEqual([NOTE, 1]);
   });
 
+  it('opens a draft while its form still confirms the last save', async () => {
+    worker.answer('doctor.addNote', SAVED);
+    await openForm('note');
+    await type({ 'note-text': 'Her son phoned.' });
+    const label = { title: 'Note', path: `${BASE}?tab=results&form=note`, patient: PATIENT, name: '' };
+    const returned = { form: `note:${PATIENT}`, id: '1', values: { text: NOTE }, label };
+    await draftCalls['draft.save']({ signedIn: () => ({ client }) }, returned);
+    await submit();
+    await named();
+    await press(links()[0]);
+    await expect.poll(() => document.getElementById('note-text')?.value).toBe(NOTE);
+  });
+
+  it('keeps drafts and cards after a change of keys, and leaves nothing that the old keys open', async () => {
+    await leave('note', { 'note-text': NOTE });
+    for (const [form, values] of [
+      [`reading:${PATIENT}`, { pulse: '72' }],
+      ['advice:cd', { text: 'Halve the dose.' }],
+    ]) {
+      vi.advanceTimersByTime(MINUTE_MS);
+      await putRow('drafts', sealRow(adasKeys, form, utf8(JSON.stringify(values))));
+    }
+    const card = { cardRoot: '01', profile: { family: 'Vogel', given: 'Erna' }, startedAtMs: Date.now() + 1 };
+    await updateKeptCards(adasKeys, () => [card]);
+    const before = await named();
+    await lock();
+    vi.advanceTimersByTime(DAY_MS);
+    const renewed = { keys: { id: ada.keys.id, root: new Uint8Array(32).fill(3), former: [ada.keys] } };
+    lastSeenIdentities(renewed).set(PATIENT, { name: 'KELLER, Maria', born: '' });
+    await signInAs(renewed);
+    await Promise.all([tabDrafts.refresh(), tabDrafts.refresh()]);
+    expect([before.length, await named(), await openDrafts(adasKeys)]).toEqual([4, before, []]);
+    await openForm('note');
+    await openForm('reading');
+    expect(['note-text', 'pulse', 'when'].map(valueOf)).toEqual([NOTE, '72', '']);
+  });
+
   it('shows the text of a draft before it discards it', async () => {
     await leave('note', { 'note-text': NOTE });
     await named();
@@ -213,6 +260,16 @@ describe('a form', () => {
     await openForm('note');
     await type({ 'note-text': NOTE });
     await expect.poll(() => textOf()).toContain(t('clinical.draft.unkept'));
+  });
+
+  it('stores its draft as it closes, if the storage has room again', async () => {
+    worker.answer('draft.save', false);
+    const form = await openForm('note');
+    await type({ 'note-text': NOTE });
+    await expect.poll(() => textOf()).toContain(t('clinical.draft.unkept'));
+    worker.answer('draft.save', (input) => draftCalls['draft.save']({ signedIn: () => ({ client }) }, input));
+    await form.unmount();
+    expect(await named()).toEqual(['KELLER, Maria · Add a note']);
   });
 
   it('keeps what is typed while a message is being sent, without the part that was sent', async () => {
@@ -301,4 +358,43 @@ it('gives a document no default date once its title is old', async () => {
   vi.advanceTimersByTime(20 * HOUR_MS);
   await openForm('document');
   expect(field(t('patient.document.date')).value).toBe('');
+});
+
+it('shows the time that it will send after a failed save, until the user chooses another', async () => {
+  worker.fail('patient.addObservations', 'unreachable');
+  const form = await openForm('reading');
+  await type({ pulse: '72' });
+  await submit();
+  await form.unmount();
+  vi.advanceTimersByTime(20 * HOUR_MS);
+  await openForm('reading');
+  const shown = [valueOf('when')];
+  await submit();
+  await press('Use the current time');
+  shown.push(valueOf('when'));
+  await submit();
+  const [first, ...later] = worker.inputs('patient.addObservations').map(({ effective }) => effective);
+  expect(later.map((time) => time.slice(0, 16))).toEqual(shown);
+  expect(later.map((time) => time === first)).toEqual([true, false]);
+});
+
+it.each([
+  ['an old breathing rate', { respiration: '18' }, 20 * HOUR_MS, 0],
+  [
+    'an old breathing rate with a time of its own',
+    { respiration: '18', when: '2020-01-01T08:00' },
+    20 * HOUR_MS,
+    0,
+  ],
+  ['a new breathing rate', { respiration: '18' }, MINUTE_MS, 1],
+  ['an old pulse, which it replaces', { pulse: '88' }, 20 * HOUR_MS, 1],
+])('a cuff’s reading beside %s', async (_, values, ageMs, saves) => {
+  await leave('reading', values);
+  vi.advanceTimersByTime(ageMs);
+  await openForm('reading');
+  cuff.reading = { values: { systolic: 120, diastolic: 80, pulse: 64 }, age: 'live', timeMs: Date.now() };
+  await press(t('bluetooth.read'));
+  await expect.poll(() => valueOf('pulse'), { timeout: 10_000 }).toBe('64');
+  await submit();
+  expect(worker.inputs('patient.addObservations')).toHaveLength(saves);
 });
