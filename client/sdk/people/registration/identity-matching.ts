@@ -1,5 +1,5 @@
-import { fromBase64Url, fromHex } from '#crypto';
-import { readIdentityKey, stateKeys } from '#consensus/ledger';
+import { equalBytes, fromBase64Url, fromHex } from '#crypto';
+import { readIdentityKey, readPerson, stateKeys } from '#consensus/ledger';
 import {
   emergencySearchesSchema,
   identityKeySchema,
@@ -69,10 +69,12 @@ export class Identities {
    * Calls `publishKey` unless the ledger has the key. Without it, the institution cannot take part in identity checks.
    */
   async ensureKey(options: CallOptions = {}): Promise<void> {
-    const { nodeId, state } = this.#connection;
+    const { keys, nodeId, state } = this.#connection;
     const id = fromHex(nodeId);
-    const { get } = await state.read([stateKeys.identityKey(id)], options);
-    if (readIdentityKey(get, id) === undefined) await this.publishKey(options);
+    const { get } = await state.read([stateKeys.identityKey(id), stateKeys.person(keys.id)], options);
+    // A guest cannot publish her stand-in's key.
+    const isOwnNode = equalBytes(readPerson(get, keys.id)?.home ?? id, id);
+    if (isOwnNode && readIdentityKey(get, id) === undefined) await this.publishKey(options);
   }
 
   /**
