@@ -164,11 +164,12 @@ describe('a doctor', () => {
 describe('a nurse', () => {
   let page: Page;
 
-  it('types the address, and finds her ward', async () => {
+  it('types the address, and finds her ward and what has changed', async () => {
     page = await openWindow(fixture, 'east');
     await page.clock.install();
     await page.goto('/');
     await signInAsGuest(page, nurse);
+    await see(page, 'Latex');
     const paths = pagesOf('/doctor', byTier('messages', 'messages team desk arrivals enrol admit'));
     expect(await failuresOn(page, [...paths, '/account', '/doctor', '/doctor/patients'])).toEqual({});
     await see(page, 'Ilse');
