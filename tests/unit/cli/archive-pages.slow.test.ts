@@ -228,6 +228,15 @@ const linksOf = (bundle) =>
     resourceType === 'Patient' ? link.map(({ type, other }) => [type, other.identifier.value].join(' ')) : [],
   );
 
+it.each(['this release', '0.9.0'])('names a patient whom %s has only enrolled', async (release) => {
+  const { keys } = ward.doctor;
+  const doctor =
+    release === '0.9.0' ? await releasedClientOf(release, network, keys, { node: 1 }) : ward.doctor;
+  const patient = await enrol(doctor, ward.team);
+  await ward.collect();
+  expect(ward.page(patient)).toContain('<h1><bdi>NYBERG, Greta');
+});
+
 it('shows a merge on each page and in each Bundle, also through a second one, until it is undone', async () => {
   const { doctor, team } = ward;
   const [duplicate, middle, last] = [
