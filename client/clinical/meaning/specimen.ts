@@ -87,6 +87,10 @@ const isRejected = ({ resource }: Specimen): boolean => resource?.['status'] ===
 export const hasRejectedSpecimen = (result: JsonObject, context: RecordContext): boolean =>
   specimensOf(result, context).some(isRejected);
 
+/** Whether the laboratory rejected a result's specimen, or noted its condition. */
+export const hasSpecimenWarning = (result: JsonObject, context: RecordContext): boolean =>
+  specimensOf(result, context).some((one) => isRejected(one) || one.resource?.['condition'] !== undefined);
+
 /** The specimen, site and condition that must be shown wherever a result is. */
 export function specimenDetails(result: JsonObject, context: RecordContext): Phrase[] {
   const nameOf = ({ name, resource }: Specimen): Phrase => {

@@ -3,6 +3,7 @@ import { gatewayQualityFlags } from '../measurement/plausibility.ts';
 import { analyteCode } from '../laboratory/analytes.ts';
 import { isVariantCode, testOfCode } from '../laboratory/known-tests.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
+import { hasSpecimenWarning } from '../meaning/specimen.ts';
 import { identifyTest, testIdentity } from '../meaning/test-identity.ts';
 import { isTargetValue } from '../measurement/interpret.ts';
 import { screenObservation, uncheckedReason, type ScreenedMeasurement } from '../measurement/screen.ts';
@@ -93,6 +94,7 @@ export const convertObservation: Converter = (observation, context) => {
       doubt === 'extreme-value' && 'extreme',
       measurements.some(({ part }) => testIdentity(part, observation, chart).qualifiers.length > 0) &&
         'qualified',
+      hasSpecimenWarning(observation, chart) && 'specimen',
     ],
   };
 };

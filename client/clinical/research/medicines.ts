@@ -46,7 +46,8 @@ export const convertMedicine: Converter = (resource, { chart, dates }) => {
   const written = readStatus(resource);
   const listed = isListed(resource) ? medicationEntry({ resource, display }, chart) : undefined;
   // In FHIR, a dispense in progress is ready to be collected.
-  const unlisted = kind === 'dispense' && written.status === 'in-progress' ? 'planned' : written.state;
+  const isWaiting = kind === 'dispense' && written.status === 'in-progress';
+  const unlisted = isWaiting ? 'planned' : written.status === 'on-hold' ? 'paused' : written.state;
   const state = isNegated ? 'not-done' : listed ? STATES[listed.state] : unlisted;
   // A Dutch stop is an active entry with a modifier, which is not exported.
   const closing = state === 'ended' ? 'stopped' : state === 'paused' ? 'on-hold' : undefined;

@@ -36,6 +36,7 @@ export const DOUBTS = {
   clock: "The device's clock was wrong, so the time is uncertain.",
   extreme: 'A value of this entry is beyond what a sensor can report.',
   qualified: 'The record names a specimen, site, organism or timing that the code may not state.',
+  specimen: 'The laboratory rejected its specimen or noted its condition, such as haemolysis.',
   'may-have-ended':
     'It is still open, but its period, course or prescription is over, or another entry stops the drug.',
 } as const;

@@ -14,6 +14,12 @@ const pulses = (data, more = {}, sampled = {}) =>
     },
     'vital-signs',
   );
+const potassiumIn = (specimen) =>
+  observation('2823-3', {
+    valueQuantity: quantity(7.8, 'mmol/L'),
+    contained: [{ resourceType: 'Specimen', id: 's', ...specimen }],
+    specimen: { reference: '#s' },
+  });
 const order = (more = {}) => ({
   resourceType: 'MedicationRequest',
   status: 'active',
@@ -355,6 +361,15 @@ it.each([
   ],
   ['omissions', observation('80904-6', { valueInteger: 1925 }), { reason: 'identifying' }],
   ['medicines', order({ resourceType: 'MedicationDispense', status: 'in-progress' }), { state: 'planned' }],
+  ['medicines', order({ resourceType: 'MedicationDispense', status: 'on-hold' }), { state: 'paused' }],
+  ['medicines', order({ resourceType: 'MedicationAdministration', status: 'on-hold' }), { state: 'paused' }],
+  ['measurements', potassiumIn({ status: 'unsatisfactory' }), { value: '7.8', doubts: 'specimen' }],
+  [
+    'measurements',
+    potassiumIn({ condition: [{ text: 'Haemolysed' }] }),
+    { value: '7.8', doubts: 'specimen' },
+  ],
+  ['measurements', potassiumIn({ status: 'available' }), { value: '7.8', doubts: '' }],
   [
     'medicines',
     order({ dosageInstruction: [{ text: 'Weekly', doseAndRate: [{ doseQuantity: quantity(5, 'mg') }] }] }),
