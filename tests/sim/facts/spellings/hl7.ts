@@ -1,5 +1,12 @@
 /** Spellings of HL7 v2, after chapters 2, 3, 7 and 9 of the standard, NIST's test messages and laboratories' samples. */
-import { localCode, printedValue, variants, type Spellings, type Wording } from '../wording.ts';
+import {
+  localCode,
+  printedValue,
+  variants,
+  type Spelling,
+  type Spellings,
+  type Wording,
+} from '../wording.ts';
 import { all, escape, first, hl7Time, type Hl7Draft, type Segment } from '../writers/hl7.ts';
 
 const ORDERS = ['result', 'vital', 'report'] as const;
@@ -9,6 +16,20 @@ const isNumber = ({ scale, valueText, value }: Wording): unknown =>
 function insertBefore(draft: Hl7Draft, name: string, ...segments: Segment[]): void {
   draft.segments.splice(draft.segments.indexOf(first(draft, name)), 0, ...segments);
 }
+
+/** Sends a new allergy as AL1 in a message of this type. Its later versions need IAM. */
+const asAl1 = (type: string, more: (al1: Segment) => Segment[] = (al1) => [al1]): Spelling<Hl7Draft> => ({
+  kinds: ['allergy'],
+  apply: (draft, { event }) => {
+    if (event !== 'new') return;
+    const { 2: category, 3: allergen, 5: reaction } = draft.segments.pop()!;
+    first(draft, 'MSH')[9] = type;
+    draft.segments.push(
+      { name: 'PV1', 1: '1', 2: 'N' },
+      ...more({ name: 'AL1', 1: '1', 2: category, 3: allergen, 4: 'SV', 5: reaction }),
+    );
+  },
+});
 
 export const HL7: Spellings<Hl7Draft> = {
   // OBX-3: a CWE has room for two codes, in either order.
@@ -26,6 +47,16 @@ export const HL7: Spellings<Hl7Draft> = {
     when: (wording) => isNumber(wording) && wording.coding === 'standard',
     apply: (draft: Hl7Draft) => (first(draft, 'OBX')[3] = first(draft, 'OBX')[3]!.replace(/LN$/, system)),
   })),
+  // The standard's own example has the rest of the name where the system belongs.
+  'coding:name-in-parts': {
+    when: (wording) => isNumber(wording) && wording.coding === 'standard',
+    doubt: 'test',
+    apply: (draft) => (first(draft, 'OBX')[3] = first(draft, 'OBX')[3]!.replace(/LN$/, 'PT:SER/PLAS:QN')),
+  },
+  'coding:original-text': {
+    when: (wording) => isNumber(wording) && wording.coding === 'standard',
+    apply: (draft, { code, name }) => (first(draft, 'OBX')[3] = `${code}^^LN^^^^2.40^^${escape(name)}`),
+  },
 
   // OBX-2 and OBX-5
   'type:structured': {
@@ -86,6 +117,30 @@ export const HL7: Spellings<Hl7Draft> = {
     doubt: 'unit',
     apply: (draft, { unit }) => (first(draft, 'OBX')[6] = unit!.text),
   },
+  // ISO 2955, which HL7 calls ISO+, divides by a negative exponent.
+  'units:exponent': {
+    when: ({ unit }) => /^[a-z]+\/d?L$/.test(unit?.ucum ?? ''),
+    doubt: 'unit',
+    apply: (draft, { unit }) => (first(draft, 'OBX')[6] = `${unit!.ucum!.toLowerCase().replace('/', '.')}-1`),
+  },
+  'limits:underscore': {
+    when: ({ range, rangeText }) => range?.low && range.high && rangeText === undefined,
+    doubt: 'range',
+    apply: (draft) => (first(draft, 'OBX')[7] = first(draft, 'OBX')[7]!.replace('-', '_')),
+  },
+  // OBX-10 says what the range is based on, with letters that are flags in OBX-8.
+  ...variants('basis', { population: 'N', age: 'A' }, (basis) => ({
+    kinds: ['result'],
+    apply: (draft: Hl7Draft) => (first(draft, 'OBX')[10] = basis),
+  })),
+  'interpretation:letter-for-critical': {
+    when: ({ flag }) => flag === 'HH' || flag === 'LL',
+    apply: (draft, { flag }) => (first(draft, 'OBX')[8] = `C${flag![0]}`),
+  },
+  'interpretation:with-trend': {
+    when: ({ flag }) => flag === 'H' || flag === 'HH',
+    apply: (draft, { flag }) => (first(draft, 'OBX')[8] = `U~${flag}`),
+  },
   'interpretation:coded': {
     when: ({ flag }) => /^[A-Z]+$/.test(flag ?? ''),
     apply: (draft, { flag }) => (first(draft, 'OBX')[8] = `${flag}^^HL70078`),
@@ -115,6 +170,15 @@ export const HL7: Spellings<Hl7Draft> = {
     kinds: ['report', 'note'],
     apply: (draft, { value }) => Object.assign(all(draft, 'OBX')[0] ?? {}, { 5: `Summary:~${value}` }),
   },
+  'text:unnamed': {
+    kinds: ['note'],
+    apply: (draft) => all(draft, 'OBX').map((one) => delete one[3]),
+  },
+  'text:hexadecimal-breaks': {
+    kinds: ['report', 'note'],
+    apply: (draft, { value }) =>
+      Object.assign(all(draft, 'OBX')[0] ?? {}, { 5: `Summary:\\X0D\\\\X0A\\${value}` }),
+  },
   'text:impression': {
     kinds: ['report'],
     apply: (draft, { code }) => (first(draft, 'OBX')[3] = `${code}&IMP^Impression`),
@@ -136,6 +200,11 @@ export const HL7: Spellings<Hl7Draft> = {
       else first(draft, 'OBR')[15] = `${hl7}&${type}&HL70070`;
     },
   })),
+  'specimen:local-blood': {
+    kinds: ['result'],
+    when: ({ topic }) => !topic.specimen,
+    apply: (draft) => (first(draft, 'OBR')[15] = 'B^Blood'),
+  },
 
   // Statuses
   'withdrawal:deleted': {
@@ -158,11 +227,25 @@ export const HL7: Spellings<Hl7Draft> = {
         ...all(draft, 'OBX').map((one) => (one[11] = 'F')),
       ],
   },
+  'status:none': {
+    kinds: ['result', 'vital', 'report', 'note'],
+    apply: (draft) => all(draft, 'OBX').map((one) => one[11] === 'F' && delete one[11]),
+  },
 
   // Times
   'observed:only-in-order': {
     kinds: ORDERS,
     apply: (draft) => all(draft, 'OBX').map((one) => delete one[14]),
+  },
+  'observed:only-in-specimen': {
+    kinds: ['result'],
+    apply: (draft) => {
+      const time = first(draft, 'OBR')[7];
+      delete first(draft, 'OBR')[7];
+      for (const result of all(draft, 'OBX')) delete result[14];
+      if (all(draft, 'SPM').length === 0) draft.segments.push({ name: 'SPM', 1: '1' });
+      first(draft, 'SPM')[17] = time;
+    },
   },
   'observed:at-analysis': {
     kinds: ['result'],
@@ -185,17 +268,44 @@ export const HL7: Spellings<Hl7Draft> = {
   })),
 
   // Allergies
-  'segment:al1': {
+  'segment:al1': asAl1('ADT^A31'),
+  'segment:al1-with-diagnosis': asAl1('ADT^A08', (al1) => [
+    { ...al1, 2: 'DRUG^^HL70127', 4: 'MODERATE^^HL70128', 6: '20100928' },
+    { name: 'DG1', 1: '1', 2: 'I10', 3: 'R05^Cough^I10', 6: 'W' },
+  ]),
+  'segment:al1-in-prescription': {
+    ...asAl1('RDE^O11^RDE_O11', (al1) => [
+      al1,
+      { name: 'ORC', 1: 'NW', 2: 'P7^WARD' },
+      { name: 'RXE', 2: '161^Paracetamol^RXNORM', 3: '500', 5: 'mg' },
+    ]),
+    doubt: 'layout',
+  },
+  'allergen:in-code': {
     kinds: ['allergy'],
-    apply: (draft, { event }) => {
-      if (event !== 'new') return;
-      const { 2: type, 3: allergen, 5: reaction } = draft.segments.pop()!;
-      first(draft, 'MSH')[9] = 'ADT^A31';
-      draft.segments.push(
-        { name: 'PV1', 1: '1', 2: 'N' },
-        { name: 'AL1', 1: '1', 2: type, 3: allergen, 4: 'SV', 5: reaction },
-      );
+    apply: ({ segments }, { name }) => (segments.find((one) => /AL1|IAM/.test(one.name))![3] = name),
+  },
+  'action:coded': {
+    kinds: ['allergy'],
+    apply: (draft) => {
+      for (const iam of all(draft, 'IAM'))
+        Object.assign(iam, {
+          6: `${iam[6]}^^HL70323`,
+          7: `${iam[7]}^EAST^1.2.3^ISO`,
+          17: `${iam[17]}^^HL70438`,
+        });
     },
+  },
+
+  // Documents
+  'document-number:third-component': {
+    kinds: ['note'],
+    apply: (draft) => (first(draft, 'TXA')[12] = `^^${first(draft, 'TXA')[12]}`),
+  },
+  'document-type:table': {
+    kinds: ['note'],
+    when: ({ topic }) => topic.id === 'progress',
+    apply: (draft) => (first(draft, 'TXA')[2] = 'PR'),
   },
 
   // The envelope
@@ -232,6 +342,26 @@ export const HL7: Spellings<Hl7Draft> = {
         14: result[14],
       });
       result[1] = '2';
+    },
+  },
+  ...variants('panel', { pending: 'I', 'not-performed': 'X' }, (status) => ({
+    kinds: ['result'],
+    when: ({ topic }) => !topic.specimen,
+    apply: (draft: Hl7Draft, { event }) =>
+      event !== 'withdraw' &&
+      insertBefore(draft, 'OBX', { name: 'OBX', 1: '1', 2: 'NM', 3: '2075-0^Chloride^LN', 11: status }),
+  })),
+  'order:specimen-first': {
+    kinds: ['result'],
+    apply: (draft) => {
+      const [specimen = { name: 'SPM', 1: '1' }] = all(draft, 'SPM');
+      draft.segments = draft.segments.filter((one) => one !== specimen);
+      draft.segments.splice(
+        draft.segments.findIndex(({ name }) => name === 'OBR'),
+        0,
+        specimen,
+      );
+      first(draft, 'MSH')[9] = 'OUL^R22^OUL_R22';
     },
   },
   'extra:z-segment': { apply: ({ segments }) => segments.push({ name: 'ZPS', 1: '1', 2: 'EAST' }) },

@@ -29,6 +29,8 @@ export const TABLE: Spellings<TableDraft> = {
         range: 'reference_range',
         flag: 'abnormal_flag',
       },
+      spreadsheet: { time: 'Collected', test: 'Test Name', unit: 'Units', flag: 'Abnormal Flag' },
+      interface: { test: 'analyte', value: 'value', comment: 'note' },
       german: {
         time: 'Datum',
         test: 'Parameter',
@@ -39,13 +41,30 @@ export const TABLE: Spellings<TableDraft> = {
     },
     (headings) => ({ kinds: ['result'], apply: (draft: TableDraft) => rename(draft, headings) }),
   ),
-  'layout:two-bounds': {
-    when: ({ range, rangeText }) => range && rangeText === undefined,
-    apply: ({ columns }, { range, print }) => {
-      columns['range'] = ['Low', print(range!.low ?? '')];
-      columns['high'] = ['High', print(range!.high ?? '')];
-    },
+  'headings:plural-range': {
+    kinds: ['result'],
+    doubt: 'range',
+    apply: (draft) => rename(draft, { range: 'Ranges' }),
   },
+  'headings:field-name': {
+    doubt: 'layout',
+    apply: (draft) => rename(draft, { time: 'Observation Date/Time' }),
+  },
+  ...variants(
+    'layout',
+    {
+      'two-bounds': ['Low', 'High'],
+      'ref-bounds': ['ref_low', 'ref_high'],
+      'range-bounds': ['Range Low', 'Range High'],
+    } as const,
+    ([low, high]) => ({
+      when: ({ range, rangeText }) => range && rangeText === undefined,
+      apply: ({ columns }: TableDraft, { range, print }) => {
+        columns['range'] = [low, print(range!.low ?? '')];
+        columns['high'] = [high, print(range!.high ?? '')];
+      },
+    }),
+  ),
   'layout:column-for-each-test': {
     kinds: ['result'],
     when: ({ unit, flag }) => unit && !flag,
@@ -74,6 +93,15 @@ export const TABLE: Spellings<TableDraft> = {
       columns['value'] = ['Systolic', value.split('/')[0]!];
       columns['second'] = ['Diastolic', value.split('/')[1]!];
     },
+  },
+  'extra:codes': {
+    kinds: ['result'],
+    apply: ({ columns }, { code }) =>
+      Object.assign(columns, {
+        code: ['Code', code],
+        system: ['Code System', 'LOINC'],
+        staff: ['Lab Tech', 'Zed'],
+      }),
   },
 
   ...variants(
