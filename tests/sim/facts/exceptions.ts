@@ -1,26 +1,71 @@
 /** The allowed exceptions to the rule. docs/reference/ROUTES.md states each `reason`, which a test checks. */
+import type { Fault } from './judge.ts';
+import type { PlaceName } from './places.ts';
 import type { Finding } from './play.ts';
+import { isUnreadable, type Wording } from './wording.ts';
 
 export interface Exception {
+  readonly faults: readonly Fault[];
+  /** Default: everywhere. */
+  readonly places?: readonly (PlaceName | 'route')[];
+  readonly when: (wording: Wording, finding: Finding) => boolean;
   readonly reason: string;
-  readonly allows: (finding: Finding) => boolean;
 }
+
+const WORKLISTS = ['worklist', 'sdk-worklist'] as const;
+const isImported = ({ route }: Wording): boolean => /file|import|table/.test(route);
 
 export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   'result-in-letter': {
+    faults: ['missing'],
+    when: ({ format, topic }) => format === 'cda' && topic.kind === 'result',
     reason:
       'A result in a CDA document stays in its text. It is not checked, and joins no trend or worklist.',
-    allows: ({ fault, wording }) =>
-      fault === 'missing' && wording.format === 'cda' && wording.topic.kind === 'result',
+  },
+  'unknown-sign': {
+    faults: ['missing'],
+    places: ['ward-list', 'trends'],
+    when: (wording) => wording.topic.kind === 'vital' && isUnreadable(wording),
+    reason:
+      "A vital sign with an unconfirmed code, or without a known unit, is missing from the sign's plot and the ward's list.",
+  },
+  'device-reading': {
+    faults: ['missing', 'unmarked', 'unread'],
+    places: [...WORKLISTS, 'timeline', 'search'],
+    when: ({ route, meaning }) => route === 'gateway' && !meaning.isUrgent,
+    reason:
+      "A device's reading that is out of range but not urgent is not listed for review, and the row of its batch has no mark.",
+  },
+  'ward-day': {
+    faults: ['date'],
+    places: ['ward-list'],
+    when: ({ clock }) => clock === 'day',
+    reason: "The ward's list shows a vital sign that has only a day under the start of that day.",
+  },
+  'imported-message': {
+    faults: ['missing'],
+    places: ['conversation'],
+    when: isImported,
+    reason: 'A message from an imported file is among the entries, but not in the conversation.',
   },
   'last-note': {
+    faults: ['missing'],
+    places: ['last-note'],
+    when: (wording, { fact }) =>
+      wording.format === 'hl7' ||
+      isImported(wording) ||
+      wording.route.includes('pull') ||
+      fact.first.spellings.some((name) => name.startsWith('text:')),
     reason:
-      '**Last note** shows only notes in plain text that a clinician wrote in the chart or sent to the FHIR server.',
-    allows: ({ fault, place, wording, fact }) =>
-      fault === 'missing' &&
-      place === 'last-note' &&
-      (wording.format === 'hl7' ||
-        /file|import|pull/.test(wording.route) ||
-        fact.first.spellings.includes('text:html')),
+      '**Last note** shows notes that were typed in the chart, or sent to the FHIR server as bare `text/plain`. A newer letter, or a note from HL7, a pull or a file, is only among the entries.',
   },
 };
+
+export function exceptionFor(finding: Finding): string | undefined {
+  return Object.entries(EXCEPTIONS).find(
+    ([, { faults, places, when }]) =>
+      faults.includes(finding.fault) &&
+      places?.includes(finding.place) !== false &&
+      when(finding.wording, finding),
+  )?.[0];
+}

@@ -5,9 +5,9 @@
 import { isNew, type Fact, type Model } from './model.ts';
 import { isOutsider } from './people.ts';
 import type { Place } from './places.ts';
-import { hasValue, shows, type Row } from './rows.ts';
+import { hasValue, isDiastolic, shows, type Row } from './rows.ts';
 import { isListed } from './topics.ts';
-import { isoTime, isUnreadable, type Wording } from './wording.ts';
+import { DAY_MS, isoTime, isUnreadable, type Wording } from './wording.ts';
 
 export const FAULTS = {
   crash: 'a call failed',
@@ -20,6 +20,9 @@ export const FAULTS = {
   ended: 'a current fact is shown as ended, void or somebody else’s',
   date: 'it has the wrong date',
   mark: 'it has a wrong mark',
+  range: 'it has a range that its source did not send',
+  unqualified: 'something that changes its meaning is left out',
+  'not-latest': 'an older value is shown as the latest',
   unmarked: 'an abnormal value has no mark, and nothing says that it was not judged',
   unread: 'a plain fact is not understood',
   'no-alert': 'an urgent value raises no alert',
@@ -37,15 +40,16 @@ export interface Verdict {
   readonly row?: Row | undefined;
 }
 
-function isSameTime(shown: string, { timeMs, clock }: Wording): boolean {
+function isSameTime(shown: string, { timeMs, clock }: Wording, isPlotted: boolean): boolean {
+  if (isPlotted && clock === 'day') return Math.abs(Date.parse(shown) - timeMs) < 1.5 * DAY_MS;
   if (shown.length <= 10)
     return shown === isoTime(timeMs, clock).slice(0, 10) || shown === isoTime(timeMs, 'day');
   return clock !== 'day' && Math.abs(Date.parse(shown) - timeMs) < 60_000;
 }
 
-function judgeMarks({ flags, isDoubted }: Row, wording: Wording): Fault | undefined {
+function judgeMarks({ text, flags, isDoubted }: Row, wording: Wording): Fault | undefined {
   const { meaning, topic } = wording;
-  if (!flags || !topic.units) return undefined;
+  if (!flags || !topic.units || isDiastolic(text)) return undefined;
   const sides = flags.map((flag) =>
     flag.replace('above-therapeutic', 'high').replace('below-therapeutic', 'low'),
   );
@@ -54,11 +58,28 @@ function judgeMarks({ flags, isDoubted }: Row, wording: Wording): Fault | undefi
   if (sides.some((flag) => !allowed.includes(flag))) return 'mark';
   const isMarked =
     meaning.side === 'normal' || (sides.length > 0 && (!meaning.isUrgent || sides.includes('critical')));
-  if (!isMarked && !isDoubted) return 'unmarked';
+  if (!isMarked && isDoubted === false) return 'unmarked';
   const isPlain = wording.doubts.size === 0;
   return isPlain && (!isMarked || (isDoubted && !topic.hasNoLimits && !wording.comparator))
     ? 'unread'
     : undefined;
+}
+
+function isSentRange(shown: readonly number[], { range, doubts }: Wording): boolean {
+  if (!range || doubts.has('value') || doubts.has('range')) return true;
+  return [range.low ?? -Infinity, range.high ?? Infinity].every((bound, i) => Number(bound) === shown[i]);
+}
+
+/** Whether a later value of its test, which nobody could take for another test's, has replaced it. */
+function isSuperseded(fact: Fact, model: Model): boolean {
+  const isPlain = ({ doubts, format, author, isPreliminary, valueText }: Wording): boolean =>
+    doubts.size === 0 &&
+    format !== 'cda' &&
+    author !== 'patient' &&
+    !isPreliminary &&
+    valueText === undefined;
+  const series = model.current.filter(({ topic }) => topic === fact.topic);
+  return !model.isLatest(fact) && series.every(({ now, copy }) => isPlain(now) && !copy);
 }
 
 /** Whether a row on a list of things to do is there without a reason. */
@@ -83,8 +104,13 @@ function judgeRow(row: Row, fact: Fact, wording: Wording): Fault | undefined {
   if (!isTrue || fact.state === 'void' || (fact.state === 'ended' && row.state === 'current'))
     return row.state === 'ended' && !isTrue ? undefined : 'outdated';
   if (fact.state === 'current' && row.state === 'ended') return 'ended';
-  // The date of an allergy, a medicine or a condition may be that of its start, its entry or its last change.
-  if (row.date !== undefined && !isListed(fact.topic) && !isSameTime(row.date, wording)) return 'date';
+  // An allergy, a medicine or a condition may also be dated by its entry in the chart, or its last change.
+  const hasOneDate = !isListed(fact.topic) || (wording.format === 'fhir' && fact.steps.length === 1);
+  if (row.range && !isSentRange(row.range, wording)) return 'range';
+  if (row.remarks !== undefined && !wording.qualifiers.every((one) => one.test(row.remarks!)))
+    return 'unqualified';
+  if (row.date !== undefined && hasOneDate && !isSameTime(row.date, wording, row.list === 'plot'))
+    return 'date';
   return judgeMarks(row, wording) ?? (isNoise(row, wording) ? 'noise' : undefined);
 }
 
@@ -118,18 +144,25 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
         ? versionsIn(row, fact).some((one) => one === wording || one === copy)
         : shows(row, wording) || (copy !== undefined && shows(row, copy));
     const found = rows.filter(isThis);
-    const live = found.filter(({ state }) => state === 'current');
+    const live = found.filter(({ state, list }) => state === 'current' && list !== 'previous');
     const add = (fault: Fault, row?: Row): number => verdicts.push({ fault, fact, wording, row });
     const isAlerted = live.some(({ list }) => list?.includes('alert'));
     const owesAlert =
       wording.meaning.isUrgent && !isUnreadable(wording) && live.some(({ list }) => list === 'review');
     if (!place.owes(fact, model)) {
       if (place.isExact && live.length > 0) add('noise', live[0]);
-    } else if (live.length === 0) add(found.length > 0 ? 'ended' : 'missing', found[0]);
+      if (live.some(({ list }) => list === 'latest') && isSuperseded(fact, model)) add('not-latest', live[0]);
+    } else if (live.length === 0)
+      add(found.some(({ state }) => state !== 'current') ? 'ended' : 'missing', found[0]);
     else if (owesAlert && !isAlerted) add('no-alert', live[0]);
-    const marks = new Set(live.flatMap(({ flags }) => (flags ? flags.toSorted().join() : [])));
+    const marks = new Set(
+      live.flatMap(({ text, flags, list }) =>
+        flags && list !== 'plot' && !isDiastolic(text) ? flags.toSorted().join() : [],
+      ),
+    );
     if (copy && marks.size > 1 && wording.doubts.size + copy.doubts.size === 0) add('differs', live[0]);
-    if (!copy && place.isOnce && live.length > 1) add('doubled', live[0]);
+    if (!copy && place.isOnce && live.filter(({ text }) => !isDiastolic(text)).length > 1)
+      add('doubled', live[0]);
   }
   return verdicts;
 }

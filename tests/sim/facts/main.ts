@@ -4,11 +4,11 @@ import { Command } from 'commander';
 import { startCoverage } from './coverage.ts';
 import { drawStory, type DrawOptions } from './draw.ts';
 import { ROUTE_NAMES } from './entrances.ts';
-import type { Finding } from './play.ts';
+import type { Finding, PlayOptions } from './play.ts';
 import { spellingsOf } from './spell.ts';
 import { formatStep, formatStory, parseStory, type Story } from './story.ts';
 
-interface RunOptions extends DrawOptions {
+interface RunOptions extends DrawOptions, Pick<PlayOptions, 'release'> {
   shrink: number;
   coverage?: string;
 }
@@ -32,11 +32,15 @@ function parseKnownStory(text: string): Story {
 }
 
 /** Prints one finding for each fact, and shrinks the first few. @returns how many it shrank */
-async function report(story: Story, findings: readonly Finding[], shrinksLeft: number): Promise<number> {
+async function report(
+  story: Story,
+  findings: readonly Finding[],
+  { shrink: shrinksLeft, release }: RunOptions,
+): Promise<number> {
   const [{ describe }, { shrink }] = [await import('./play.ts'), await import('./shrink.ts')];
   const byFact = [...Map.groupBy(findings, ({ fact }) => fact.name)];
   for (const [i, [name, own]] of byFact.entries()) {
-    const shrunk = i < shrinksLeft ? await shrink(story, own[0]!) : undefined;
+    const shrunk = i < shrinksLeft ? await shrink(story, own[0]!, { release }) : undefined;
     const steps = story.steps.filter(({ fact }) => fact === name);
     console.log(`FAILED: ${describe(shrunk?.finding ?? own[0]!)}`);
     console.log(`  all: ${[...new Set(own.map(({ place, fault }) => `${place}/${fault}`))].join(' ')}`);
@@ -55,7 +59,7 @@ async function run(seeds: number[], options: RunOptions): Promise<void> {
   const excused = new Map<string, number>();
   for (const seed of seeds) {
     const story = drawStory(seed, options);
-    const outcome = await play(story);
+    const outcome = await play(story, { release: options.release });
     const facts = story.steps.filter(({ event }) => event === 'new').length;
     const failed = new Set(outcome.findings.map(({ fact }) => fact)).size;
     console.log(
@@ -63,7 +67,10 @@ async function run(seeds: number[], options: RunOptions): Promise<void> {
     );
     total.facts += facts;
     total.failed += failed;
-    total.shrunk += await report(story, outcome.findings, options.shrink - total.shrunk);
+    total.shrunk += await report(story, outcome.findings, {
+      ...options,
+      shrink: options.shrink - total.shrunk,
+    });
     for (const [name, count] of outcome.excused) excused.set(name, (excused.get(name) ?? 0) + count);
   }
   console.log(`exceptions: ${[...excused].map(([name, count]) => `${name} ${count}`).join(', ') || 'none'}`);
@@ -71,6 +78,10 @@ async function run(seeds: number[], options: RunOptions): Promise<void> {
   if (listFiles) writeFileSync(options.coverage!, `${(await listFiles()).join('\n')}\n`);
 }
 
+const RELEASE = [
+  '--release <version>',
+  "import, write and read with this release's installed SDK, such as 0.9.0",
+] as const;
 const program = new Command('npm run facts --').description(
   'Sends clinical facts by every route, and checks what every place shows of them.',
 );
@@ -88,6 +99,7 @@ program
   )
   .option('--shrink <number>', 'how many failures to shrink', Number, 1)
   .option('--coverage <file>', 'list the files of the clinical path there, least reached first')
+  .option(...RELEASE)
   .action(run);
 program
   .command('play')
@@ -95,17 +107,19 @@ program
   .argument('<story>', "such as 'helen; new potassium 5.7 3h by hl7 number:comma'", parseKnownStory)
   .option('--show', 'print what each route sends, and what each place shows')
   .option('--shrink <number>', 'how many failures to shrink', Number, 0)
-  .action(async (story: Story, options: { show?: true; shrink: number }) => {
+  .option(...RELEASE)
+  .action(async (story: Story, options: RunOptions & { show?: true }) => {
     const { play } = await import('./play.ts');
     const show = (heading: string, ...values: unknown[]): void => {
       if (options.show) console.log([heading, ...values.map((value) => JSON.stringify(value))].join('\n  '));
     };
     const { findings, excused } = await play(story, {
+      release: options.release,
       onStep: (step, sent, delivery) => show(`${formatStep(step)}: ${delivery}`, sent),
       onRows: (place, reader, rows) =>
         show(`${place} (${reader})`, ...rows.filter(({ text }) => text !== '')),
     });
-    await report(story, findings, options.shrink);
+    await report(story, findings, options);
     if (findings.length === 0)
       console.log(`ok${excused.size > 0 ? `, with the exceptions ${[...excused.keys()].join(', ')}` : ''}`);
   });

@@ -5,17 +5,17 @@ import { toHex } from '#crypto';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, type Phrase } from '#client/clinical';
 import { collectInto } from '../../../cli/commands/archive/collect.ts';
 import { ArchiveFolder } from '../../../cli/commands/archive/folder.ts';
-import type { KeyInformationSectionView } from '../../../dashboard/app/worker/record/key-information.ts';
 import type { LabValueView } from '../../../dashboard/app/worker/record/measurements/lab-results.ts';
 import type { ReadingView } from '../../../dashboard/app/worker/record/measurements/vitals.ts';
 import type { ResourceDisplayView } from '../../../dashboard/app/worker/record/resource-view.ts';
 import type { WardBanner } from '../../../dashboard/app/worker/team/ward-banners.ts';
+import { ROUTES } from './entrances.ts';
 import { isNew, type Fact, type Model } from './model.ts';
 import { resourceRows, type Row } from './rows.ts';
-import type { Reader, Scene, Session } from './scene.ts';
+import { allowEmergencies, type Reader, type Scene, type Session } from './scene.ts';
 import { fhirServer } from './servers.ts';
 import { isListed, isMeasured, TOPICS } from './topics.ts';
-import { isUnreadable, type Wording } from './wording.ts';
+import { DAY_MS, isUnreadable, type Wording } from './wording.ts';
 import type { Json } from './writers/fhir.ts';
 
 export interface Place {
@@ -28,6 +28,8 @@ export interface Place {
   readonly isExact?: true;
   /** Set if a version that arrived by one route must be there only once. */
   readonly isOnce?: true;
+  /** Set if it needs only the SDK, so that an installed release can show it. */
+  readonly isInSdk?: true;
   readonly read: (session: Session, scene: Scene, model: Model) => Promise<Row[]>;
 }
 
@@ -67,6 +69,8 @@ function lineRow(line: string): Row {
 function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
   if (!read) return [];
   const head = english(read.head);
+  // It is what was sent, and says so.
+  if (head.startsWith('Original HL7 message')) return [];
   const common = {
     state: read.struck ? ('void' as const) : stateIn(head),
     date: firstDate(read.time),
@@ -90,7 +94,8 @@ function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
   ];
 }
 
-const resultRow = (name: Phrase, result: LabValueView): Row => ({
+const resultRow = (name: Phrase, result: LabValueView & Pick<Row, 'range'>): Row => ({
+  range: result.range,
   text: english(name, result.value),
   state: stateIn(english(name, result.status)),
   date: firstDate(result.time),
@@ -112,17 +117,12 @@ const readingRow = (
 const bannerRows = ({ allergies, noAllergies }: WardBanner): Row[] =>
   [...allergies, noAllergies].map((one) => lineRow(english(one)));
 
-function sectionRows(sections: readonly KeyInformationSectionView[]): Row[] {
+function sectionRows(sections: readonly { section: string; lines: readonly { text: Phrase }[] }[]): Row[] {
   return sections.flatMap(({ section, lines }) =>
     lines.map(({ text }): Row => {
       const row = lineRow(english(text));
-      const state =
-        section === 'family'
-          ? 'other'
-          : ['drugs-ended', 'drugs-paused'].includes(section)
-            ? 'ended'
-            : row.state;
-      return { ...row, state, list: section };
+      const state = section === 'family' ? 'other' : /^drugs-(?!quoted)/.test(section) ? 'ended' : row.state;
+      return { ...row, state, list: section, remarks: row.text };
     }),
   );
 }
@@ -189,17 +189,33 @@ async function readConversation({ call, ref }: Session) {
   return messages.map((one) => ({ ...one, state: 'current' as const, date: iso(one.timeMs) }));
 }
 
+async function searchServer(scene: Scene, queries: readonly string[]): Promise<Row[]> {
+  const { call } = await scene.once(fhirServer);
+  const found = [];
+  for (const query of queries)
+    found.push(...bundled((await call('GET', `${query}&patient=${scene.patient}&_count=1000`)).body));
+  return resourceRows(found);
+}
+
+/** What somebody would type to find it. */
+const wordsOf = ({ topic, name, value }: Wording): string[] =>
+  (topic.kind === 'message' ? value : name).replace(/ \[.*| \(.*/, '').split(/,? /);
+
+const isOwnResource: Place['owes'] = ({ now, first }) =>
+  now.format !== 'cda' && !first.spellings.includes('panel:contained');
+const needsAttention: Place['owes'] = ({ now }) => now.meaning.side !== 'normal' && isNew(now, Date.now());
 const isUrgent = ({ now }: { now: Wording }): boolean =>
   now.meaning.isUrgent && isNew(now, Date.now()) && !isUnreadable(now);
 const isLatest: Place['owes'] = (fact, model) => isMeasured(fact.topic) && model.isLatest(fact);
 const isKey = ({ topic }: Fact): boolean => isListed(topic);
 const isAllergy = ({ topic }: Fact): boolean => topic.kind === 'allergy';
-const isInChart = ({ topic }: Fact): boolean => topic.kind !== 'message';
+const isInChart = ({ topic, first }: Fact): boolean =>
+  topic.kind !== 'message' || ROUTES[first.route].source === 'export';
 
 export const PLACES = {
   worklist: {
     readers: CLINICIANS,
-    owes: ({ now }) => now.meaning.side !== 'normal' && isNew(now, Date.now()),
+    owes: needsAttention,
     isBrief: true,
     read: readWorklist,
   },
@@ -258,13 +274,14 @@ export const PLACES = {
     async read({ call, ref }) {
       const { vitals, results } = await call('record.getLatestMeasurements', ref);
       return [
-        ...vitals.flatMap((one) => [
-          readingRow(one.code, one),
-          ...(one.previous ? [readingRow(one.code, one.previous)] : []),
+        ...vitals.flatMap(({ code, previous, ...reading }) => [
+          { ...readingRow(code, reading), list: 'latest' },
+          ...(previous ? [{ ...readingRow(code, previous), list: 'previous' }] : []),
         ]),
-        ...results.flatMap((one) =>
-          [one, one.previous ?? []].flat().map((result) => resultRow(one.course.name, result)),
-        ),
+        ...results.flatMap(({ course: { name, range }, previous, ...result }) => [
+          { ...resultRow(name, result), range, remarks: english(result.status), list: 'latest' },
+          ...(previous ? [{ ...resultRow(name, previous), flags: undefined, list: 'previous' }] : []),
+        ]),
       ];
     },
   },
@@ -277,11 +294,14 @@ export const PLACES = {
       for (const { results } of rows.filter((row) => row.results.length > 1))
         plots.push(...(await call('record.getTrend', { ...ref, record: results[0]!.record })).found);
       const points = plots.flatMap(({ code, name, unit, timesMs, lines }) =>
-        [...timesMs].map((_timeMs, i): Row => {
+        [...timesMs].map((timeMs, i): Row => {
+          const level = Math.max(...lines.map(({ levels }) => levels[i]!));
           const values = lines.map((line) => Number(line.values[i]!.toFixed(4))).join('/');
           return {
             text: `${english(name ?? signName(code))}: ${['<', '', '>'][lines[0]!.bounds[i]! + 1]}${values} ${unit}`,
             state: 'current',
+            date: iso(timeMs),
+            flags: ['abnormal', 'critical'].slice(0, level),
             list: 'plot',
           };
         }),
@@ -299,38 +319,85 @@ export const PLACES = {
     read: async (session) =>
       (await listRows(session)).flatMap(({ read, excerpt }) => viewRows(read, excerpt)),
   },
+  // A search costs as much as several writes, so each front end tries only some of the names.
   search: {
-    readers: ['doctor', 'colleague'],
-    owes: isInChart,
+    readers: ['doctor'],
+    owes: (fact, model) => isInChart(fact) && model.current.slice(0, 4).includes(fact),
     isBrief: true,
     async read(session, _scene, model) {
-      const names = new Set([...model.facts.values()].flatMap(({ now }) => now?.name ?? []));
       const rows: Row[] = [];
-      for (const name of names)
-        for (const { read, excerpt, sentences = [] } of await listRows(
-          session,
-          name.replace(/ \[.*| \(.*/, '').split(/,? /),
-        ))
-          rows.push(
-            ...viewRows(
-              read,
-              excerpt ||
-                (read?.type === 'DocumentReference'
-                  ? english(...sentences).replaceAll(/[\p{Cc}\p{Co}]/gu, '')
-                  : ''),
-            ),
-          );
+      for (const { now } of model.current.slice(0, 4))
+        for (const { read, excerpt, sentences = [] } of await listRows(session, wordsOf(now))) {
+          const quoted = read?.type === 'DocumentReference' ? english(...sentences) : '';
+          rows.push(...viewRows(read, excerpt || quoted.replaceAll(/[\p{Cc}\p{Co}]/gu, '')));
+        }
+      return rows;
+    },
+  },
+  'sdk-search': {
+    readers: ['colleague'],
+    owes: (fact, model) => isInChart(fact) && model.current.slice(-12).includes(fact),
+    isBrief: true,
+    isInSdk: true,
+    async read({ chart }, _scene, model) {
+      const all = (await chart.search({})).entries.map(({ resource }) => resource);
+      const rows: Row[] = [];
+      for (const { now } of model.current.slice(-12)) {
+        const { entries } = await chart.search({ text: wordsOf(now).join(' '), fullText: 'all' });
+        rows.push(
+          ...resourceRows(
+            entries.map(({ resource }) => resource),
+            all,
+          ),
+        );
+      }
       return rows;
     },
   },
   'search-by-mark': {
     readers: ['doctor'],
+    // A source's own flag is the mark, even if it names no side.
     owes: ({ topic, now }) =>
-      topic.kind === 'result' && ['high', 'low'].includes(now.meaning.side) && now.doubts.size === 0,
+      topic.kind === 'result' &&
+      ['high', 'low'].includes(now.meaning.side) &&
+      now.doubts.size === 0 &&
+      !now.flag?.startsWith('A'),
+    isInSdk: true,
     async read({ chart }) {
       const found = [await chart.search({ text: 'high' }), await chart.search({ text: 'low' })];
       return resourceRows(found.flatMap(({ entries }) => entries.map(({ resource }) => resource)));
     },
+  },
+  'sdk-worklist': {
+    readers: ['doctor'],
+    owes: needsAttention,
+    isBrief: true,
+    isInSdk: true,
+    async read({ client, chart }) {
+      const { entries } = await chart.search({});
+      const rowsOf = (records: readonly Uint8Array[], list: string): Row[] =>
+        resourceRows(
+          entries.flatMap(({ id, resource }) =>
+            records.some((one) => toHex(one) === toHex(id)) ? [resource] : [],
+          ),
+        ).map((row) => ({ ...row, list }));
+      return (await client.worklist.list()).items.flatMap((item) => {
+        if (item.kind === 'urgent-value') return rowsOf(item.records, 'behind an alert');
+        return item.kind === 'results' ? rowsOf(item.records, 'review') : [];
+      });
+    },
+  },
+  'sdk-key-information': {
+    readers: ['nurse'],
+    owes: isKey,
+    isInSdk: true,
+    read: async ({ chart }) =>
+      sectionRows(
+        (await chart.keyInformation()).sections.map(({ id, lines }) => ({
+          section: id,
+          lines: lines.map((text) => ({ text })),
+        })),
+      ),
   },
   'last-note': {
     readers: ['doctor', 'nurse'],
@@ -364,7 +431,9 @@ export const PLACES = {
   emergency: {
     readers: ['colleague'],
     owes: isKey,
-    async read({ call }, { world }) {
+    async read({ call }, scene) {
+      const { world } = scene;
+      await scene.once(allowEmergencies);
       const { summary } = await call('doctor.openEmergencyAsDoctor', {
         id: toHex(await world.emergency('bob')),
       });
@@ -378,10 +447,12 @@ export const PLACES = {
     readers: ['patient', 'colleague'],
     owes: () => true,
     isOnce: true,
+    isInSdk: true,
     read: async ({ chart }) => resourceRows(bundled(await (await chart.export()).bundle())),
   },
   'exported-summary': {
     readers: ['patient'],
+    isInSdk: true,
     owes: isKey,
     async read({ chart }) {
       const [composition, ...entries] = bundled(parsed((await (await chart.export()).summary()).bytes));
@@ -401,23 +472,34 @@ export const PLACES = {
       );
     },
   },
+  'fhir-search': {
+    readers: ['doctor'],
+    owes: (fact) =>
+      isOwnResource(fact) &&
+      (isKey(fact) || (isMeasured(fact.topic) && Date.now() - fact.now.timeMs < 6 * DAY_MS)),
+    async read(_session, scene) {
+      const since = iso(Date.now() - 8 * DAY_MS);
+      const queries = ['Request', 'Statement'].map(
+        (type) => `Medication${type}?status=active&_include=Medication${type}:medication`,
+      );
+      queries.push(
+        'AllergyIntolerance?clinical-status=active',
+        'Condition?clinical-status=active',
+        `Observation?date=ge${since}`,
+      );
+      return await searchServer(scene, queries);
+    },
+  },
   'fhir-latest': {
     readers: ['doctor'],
-    owes: isLatest,
-    async read(_session, scene) {
-      const { call } = await scene.once(fhirServer);
-      const categories = 'laboratory,vital-signs,exam,procedure';
-      return resourceRows(
-        bundled(
-          (
-            await call(
-              'GET',
-              `Observation/$lastn?patient=${scene.patient}&category=${categories}&_count=1000`,
-            )
-          ).body,
-        ),
-      );
-    },
+    owes: (fact, model) =>
+      isLatest(fact, model) &&
+      isOwnResource(fact) &&
+      !fact.first.spellings.some((name) => name.startsWith('category:')),
+    read: (_session, scene) =>
+      searchServer(scene, [
+        'Observation/$lastn?category=laboratory,vital-signs&status=preliminary,final,amended,corrected',
+      ]),
   },
   archive: {
     readers: ['doctor'],

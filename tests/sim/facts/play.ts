@@ -1,5 +1,6 @@
 /** Plays a story, then lets every reader look at every place. */
-import { EXCEPTIONS } from './exceptions.ts';
+import type { InstalledRelease } from '../../support/released-programs.ts';
+import { exceptionFor } from './exceptions.ts';
 import { FAULTS, judge, type Verdict } from './judge.ts';
 import { Model } from './model.ts';
 import { isOutsider, PATIENTS } from './people.ts';
@@ -26,6 +27,8 @@ export interface Outcome {
 }
 
 export interface PlayOptions {
+  /** Writes and reads with this installed SDK, and looks only at the places that it has. */
+  readonly release?: InstalledRelease | undefined;
   /** Looks only there. */
   readonly only?: Pick<Finding, 'place' | 'reader'>;
   readonly onStep?: (step: Step, sent: unknown, delivery: string) => void;
@@ -38,21 +41,52 @@ const STEP_MS = 7 * 60_000;
 export const describe = ({ place, reader, fact, fault, row, detail }: Finding): string =>
   `${place}${reader ? ` (${reader})` : ''}: ${fact.name}: ${FAULTS[fault]}${row ? `: ${JSON.stringify(row)}` : ''}${detail ? `: ${detail}` : ''}`;
 
-export async function play(story: Story, { only, onStep, onRows }: PlayOptions = {}): Promise<Outcome> {
-  await using scene = await Scene.open(PATIENTS[story.patient]);
+export async function play(
+  story: Story,
+  { only, release, onStep, onRows }: PlayOptions = {},
+): Promise<Outcome> {
+  await using scene = await Scene.open(PATIENTS[story.patient], release);
   const model = new Model(scene.person);
   const findings: Finding[] = [];
   const excused = new Map<string, number>();
   const excuse = (name: string) => excused.set(name, (excused.get(name) ?? 0) + 1);
   function note(finding: Finding): void {
-    const name = Object.keys(EXCEPTIONS).find((one) => EXCEPTIONS[one]!.allows(finding));
+    const name = exceptionFor(finding);
     if (name) excuse(name);
     else findings.push(finding);
   }
 
+  async function look(names: readonly PlaceName[], readers?: readonly Reader[]): Promise<void> {
+    for (const name of names) {
+      const place: Place = PLACES[name];
+      for (const reader of readers ?? place.readers) {
+        if ((only && (only.place !== name || only.reader !== reader)) || (release && !place.isInSdk))
+          continue;
+        try {
+          const rows = await place.read(scene.session(reader), scene, model);
+          onRows?.(name, reader, rows);
+          for (const verdict of judge(place, rows, model)) note({ ...verdict, place: name, reader });
+        } catch (error) {
+          const [fact] = model.facts.values();
+          note({
+            place: name,
+            reader,
+            fault: 'crash',
+            fact: fact!,
+            wording: fact!.sent[0]!.wording,
+            detail: String((error as Error).stack),
+          });
+        }
+      }
+    }
+  }
+
   // The server stores her number and her sex.
   await scene.once(fhirServer);
-  for (const step of story.steps) {
+  for (const [i, step] of story.steps.entries()) {
+    // The doctor's pages then have something to remember, which must not outlive its reason.
+    if (i > 0 && i === Math.floor(story.steps.length / 2))
+      await look(['worklist', 'key-information', 'latest'], ['doctor']);
     scene.world.wait(STEP_MS / DAY_MS);
     const spelled = model.spell(step, Math.floor(scene.world.now / 60_000) * 60_000);
     if (!spelled) continue;
@@ -82,24 +116,6 @@ export async function play(story: Story, { only, onStep, onRows }: PlayOptions =
 
   scene.world.wait(STEP_MS / DAY_MS);
   if (!only || only.reader === 'colleague') await scene.shareLateEntries();
-  const [anyFact] = model.facts.values();
-  for (const [name, place] of Object.entries(PLACES) as [PlaceName, Place][])
-    for (const reader of place.readers) {
-      if (only && (only.place !== name || only.reader !== reader)) continue;
-      try {
-        const rows = await place.read(scene.session(reader), scene, model);
-        onRows?.(name, reader, rows);
-        for (const verdict of judge(place, rows, model)) note({ ...verdict, place: name, reader });
-      } catch (error) {
-        note({
-          place: name,
-          reader,
-          fault: 'crash',
-          fact: anyFact!,
-          wording: anyFact!.sent[0]!.wording,
-          detail: String((error as Error).stack),
-        });
-      }
-    }
+  await look(Object.keys(PLACES) as PlaceName[]);
   return { story, findings, excused };
 }

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { zipSync } from 'fflate';
-import { CodedError } from '#base';
+
 import { Options } from '#cli';
 import type { ImportAnswers } from '#client/clinical';
 import type { ImportReport } from '#client/sdk';
@@ -169,7 +169,7 @@ async function importByScript(sending: Sending<FhirDraft>): Promise<Delivery> {
   const say = (text: string): void => void (said += text);
   const io = { out: say, err: say, cwd, signal: new AbortController().signal };
   const args = { options: new Options({ patient }, cwd), positionals: [name], io };
-  const { client } = sending.scene.session('doctor');
+  const client = sending.scene.client('doctor');
   const exit = await importFilesAs(args as never, client, await listImportInputs(cwd, [name]), {
     zone: SITE_ZONE,
   });
@@ -277,12 +277,12 @@ const SENDERS: { [Route in RouteName]: (sending: Sending<DraftOf<Route>>) => Pro
   },
 };
 
-/** An error without a code is a crash, and is thrown. */
+/** Any error but a refusal is a crash, and is thrown. */
 export async function send(route: RouteName, sending: Sending<unknown>): Promise<Delivery> {
   try {
     return await SENDERS[route](sending as Sending<never>);
   } catch (error) {
-    if (!(error instanceof CodedError) && (error as Error).name !== 'UsageError') throw error;
+    if (!/^(Client|Records|Usage)Error$/.test((error as Error).name)) throw error;
     return `refused: ${(error as Error).message}`;
   }
 }

@@ -12,8 +12,12 @@ export interface Row {
   readonly date?: string | undefined;
   /** Absent if the place has no marks. */
   readonly flags?: readonly string[] | undefined;
-  /** Whether it says that the value was not checked, or not compared with a range. */
+  /** Whether it says that the value was not checked, or not compared with a range. Absent if it has no room to. */
   readonly isDoubted?: boolean;
+  /** The reference range, in the value's unit. An open side is infinite. */
+  readonly range?: readonly [number, number] | undefined;
+  /** Everything that it says beside the value, if it shows the entry in full. */
+  readonly remarks?: string;
   /** The part of the place that it is in. */
   readonly list?: string;
 }
@@ -39,8 +43,8 @@ const comparable = (unit: string): string =>
     .replaceAll(/[µμ]/g, 'u')
     .replaceAll(/[\s[\]{}]/g, '');
 
-function unitAt(text: string, { units = [] }: Topic): Unit | undefined {
-  const forms = units.flatMap((unit) =>
+function unitAt(text: string, { units }: Topic): Unit | undefined {
+  const forms = units!.flatMap((unit) =>
     [unit.ucum, ...unit.printed, ...(SHOWN_UNITS[unit.ucum] ?? [])].map((form) => ({
       unit,
       form: comparable(form),
@@ -54,16 +58,27 @@ function unitAt(text: string, { units = [] }: Topic): Unit | undefined {
 const NUMBER =
   /(?<![\w.,*^/]|\d )([<>≤≥]=? ?)?(\d{1,3}(?:\s\d{3})+(?:,\d+)?(?![\d*^])|\d[\d.,]*\d|\d|\.\d+)/g;
 
-function showsNumber(text: string, wording: Wording): boolean {
+/** HL7 sends the two pressures as two results, which some places show apart. */
+export const isDiastolic = (text: string): boolean => /diastolic/i.test(text) && !/systolic/i.test(text);
+
+function showsPressure(text: string, value: string): boolean {
+  const numbers = (text.match(/\d+(\.\d+)?/g) ?? []).map(Number);
+  const [systolic, diastolic] = value
+    .split('/')
+    .map((half) => numbers.findIndex((number) => Math.abs(number - Number(half)) < 0.1));
+  if (isDiastolic(text)) return diastolic! >= 0;
+  if (/systolic/i.test(text) && !/diastolic/i.test(text)) return systolic! >= 0;
+  const isReversed = text.search(/diastolic/i) < text.search(/systolic/i);
+  return systolic! >= 0 && diastolic! >= 0 && systolic! > diastolic! === isReversed;
+}
+
+function showsNumber({ text, list }: Row, wording: Wording): boolean {
   const { topic, scale, value, comparator = '' } = wording;
   const sent = (Number.parseFloat(value) - (scale!.offset ?? 0)) / scale!.factor;
-  if (value.includes('/'))
-    return (
-      new RegExp(`\\b${value.replace('/', '\\b.*\\b')}\\b`).test(text) ||
-      new RegExp(`\\b${value.split('/').toReversed().join('\\b.*\\b')}\\b`).test(text)
-    );
+  if (value.includes('/')) return showsPressure(text, value);
   return [...text.matchAll(NUMBER)].some(({ 0: whole, 1: sign = '', 2: digits = '', index }) => {
-    if (sign.trim().replace('≤', '<=').replace('≥', '>=') !== comparator) return false;
+    const bound = sign.trim().replace('≤', '<=').replace('≥', '>=');
+    if (bound !== (list === 'plot' ? comparator.slice(0, 1) : comparator)) return false;
     const rest = text.slice(index + whole.length);
     const unit = unitAt(rest.replace(/^\*/, ''), topic);
     // A number may lack its unit only if it was sent without one, or has none.
@@ -88,10 +103,11 @@ const includes = (text: string, words: string): boolean =>
   new RegExp(`(?<![\\w.])${words.replaceAll('.', '\\.')}\\b`, 'i').test(text);
 
 /** Whether the row names the topic and has this version's value. A condition has no value. */
-export function shows({ text }: Row, wording: Wording): boolean {
+export function shows(row: Row, wording: Wording): boolean {
+  const { text } = row;
   const { topic, scale, value } = wording;
   if (!topic.pattern.test(text)) return false;
-  return scale ? showsNumber(text, wording) : topic.kind === 'condition' || includes(text, value);
+  return scale ? showsNumber(row, wording) : topic.kind === 'condition' || includes(text, value);
 }
 
 /** Whether the row has any value of the topic, or only names it, as a title does. */

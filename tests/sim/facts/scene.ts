@@ -12,10 +12,11 @@ import {
   type InputOf,
   type OutputOf,
 } from '../../../dashboard/app/worker/calls.ts';
+import { releasedClientOf, releasedSdk, type InstalledRelease } from '../../support/released-programs.ts';
 import { nameArchive } from '../../unit/sdk/support/archive.ts';
 import { CAST } from '../lifetimes/cast.ts';
 import { World } from '../lifetimes/world.ts';
-import type { Person } from './people.ts';
+import { PATIENTS, type Person } from './people.ts';
 import { isMeasured, TOPICS } from './topics.ts';
 import { DAY_MS, LOCAL_SYSTEM, localCode, type Wording } from './wording.ts';
 
@@ -35,17 +36,16 @@ const confirmedCodes = TOPICS.filter(isMeasured).flatMap((topic) =>
       : [],
   ),
 );
-export const LOCAL_CODES = parseLocalCodes(
-  Buffer.from(
-    JSON.stringify({
-      version: 1,
-      sources: [
-        { facility: 'EAST', codes: confirmedCodes },
-        { system: LOCAL_SYSTEM, codes: confirmedCodes },
-      ],
-    }),
-  ),
+const LOCAL_CODES_FILE = Buffer.from(
+  JSON.stringify({
+    version: 1,
+    sources: [
+      { facility: 'EAST', codes: confirmedCodes },
+      { system: LOCAL_SYSTEM, codes: confirmedCodes },
+    ],
+  }),
 );
+export const LOCAL_CODES = parseLocalCodes(LOCAL_CODES_FILE);
 
 /** One person's signed-in pages. */
 export interface Session {
@@ -57,11 +57,15 @@ export interface Session {
   call<Name extends CallName>(name: Name, input: InputOf<Name>): Promise<OutputOf<Name>>;
 }
 
+export const allowEmergencies = async ({ world }: Scene) =>
+  (await world.as('pat')).emergencies.optIn({ patient: world.patient });
+
 export class Scene {
   readonly world: World;
   readonly person: Person;
   readonly folder = mkdtempSync(join(tmpdir(), 'phr-facts-'));
   readonly #sessions = new Map<Reader, Session>();
+  readonly #installed = new Map<Reader, PhrClient>();
   readonly #opened = new Map<unknown, unknown>();
   readonly #closers: (() => unknown)[] = [];
   #grant: Uint8Array = new Uint8Array();
@@ -77,9 +81,20 @@ export class Scene {
     this.onClose(() => (globalThis.Date = RealDate));
   }
 
-  static async open(person: Person): Promise<Scene> {
+  /** @param release the installed SDK that everybody's `client` and `chart` use. The pages and servers stay today's. */
+  static async open(person: Person, release?: InstalledRelease): Promise<Scene> {
     const scene = new Scene(await World.open(), person);
     await scene.#register();
+    if (release === undefined) return scene;
+    const { network } = scene.world;
+    const localCodes = (await releasedSdk(release)).sdk.parseLocalCodes(LOCAL_CODES_FILE);
+    for (const reader of ['patient', 'doctor', 'nurse', 'colleague'] as const) {
+      const { keys, home: node } = scene.world.person(ACTORS[reader]);
+      scene.#installed.set(
+        reader,
+        await releasedClientOf(release, network, keys!, { node, localCodes, members: 'trust-node' }),
+      );
+    }
     return scene;
   }
 
@@ -103,7 +118,8 @@ export class Scene {
     await world.administrator(0).people.approve(keys.id);
     await writeOwnerOnce(client, keys.id);
     await client.carePeriods.setHomeTeam({ patient: keys.id, team });
-    await client.emergencies.optIn({ patient: keys.id });
+    // Each write then rewrites her emergency summary, which is slow. The others allow it once their facts are there.
+    if (person === PATIENTS.helen) await this.once(allowEmergencies);
     const terms = {
       categories: CATEGORIES.filter((one) => one !== 'emergency'),
       mayTreat: true,
@@ -146,14 +162,15 @@ export class Scene {
       part() {},
     };
     const isShared = reader === 'colleague';
+    const sdk = this.#installed.get(reader) ?? client;
     const session: Session = {
       reader,
-      client,
+      client: sdk,
       ref: {
         patient: reader === 'patient' ? '' : this.patient,
         ...(isShared && { grant: toHex(this.#grant) }),
       },
-      chart: client.chart(isShared ? { grant: this.#grant } : { patient: this.world.patient }),
+      chart: sdk.chart(isShared ? { grant: this.#grant } : { patient: this.world.patient }),
       call: async (name, input) => (await HANDLERS.get(name)!(context as never, input as never)) as never,
     };
     this.#sessions.set(reader, session);

@@ -1,9 +1,13 @@
 /** Shortens a failing story for as long as one place still shows the same fault to the same reader. */
 import { withoutNeedless } from '../lifetimes/delta.ts';
-import { play, type Finding } from './play.ts';
+import { play, type Finding, type PlayOptions } from './play.ts';
 import { formatStory, possibleSteps, topicOf, type Step, type Story } from './story.ts';
 
-export async function shrink(story: Story, finding: Finding): Promise<{ story: Story; finding: Finding }> {
+export async function shrink(
+  story: Story,
+  finding: Finding,
+  options: PlayOptions = {},
+): Promise<{ story: Story; finding: Finding }> {
   let best = { story, finding };
   const tried = new Set([formatStory(story)]);
   const { fault, fact, place } = finding;
@@ -14,7 +18,7 @@ export async function shrink(story: Story, finding: Finding): Promise<{ story: S
     const text = formatStory(next);
     if (tried.has(text) || next.steps.length === 0) return false;
     tried.add(text);
-    const { findings } = await play(next, { only: finding });
+    const { findings } = await play(next, { ...options, only: finding });
     const same = findings.find(
       (one) =>
         one.fault === fault && one.place === place && (fault === 'crash' || one.fact.name === fact.name),

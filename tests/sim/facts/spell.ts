@@ -72,6 +72,7 @@ function plainWording({ patient, value, spellings: _spellings, ...statement }: S
     format: name,
     meaning: meaningOf(topic, value),
     doubts: new Set(),
+    qualifiers: [],
     person: isOutsider(subject) ? OTHERS[subject](patient) : { ...patient },
     author: topic.isHers ? 'patient' : 'doctor',
     name: topic.names[0],

@@ -123,7 +123,7 @@ export function isPossible(step: Step, history: readonly Step[]): boolean {
   if (first.subject !== 'her' || had('copy') || topic.kind === 'message') return false;
   if (event === 'copy')
     return history.length === 1 && source !== origin.source && canBegin({ ...first, route });
-  if (!events.includes(event)) return false;
+  if (!events.includes(event) || had('delete')) return false;
   const isChangedInChart = history.some((one) => ROUTES[one.route].source !== origin.source);
   if (source !== origin.source) {
     // A letter's text and a device's batch have no entry of their own for each fact.
@@ -131,8 +131,8 @@ export function isPossible(step: Step, history: readonly Step[]): boolean {
   } else if (isChangedInChart && event !== 'resend') return false;
   if (event === 'resend')
     return route === history.findLast((one) => ROUTES[one.route].source === source)?.route;
-  if (event === 'stale') return had('correct', 'stop', 'withdraw') && !had('delete', 'stale');
-  if (had('stop', 'withdraw', 'delete', 'stale')) return false;
+  if (event === 'stale') return had('correct', 'stop', 'withdraw') && !had('stale');
+  if (had('stop', 'withdraw', 'stale')) return false;
   if (event === 'stop') return isListed(topic);
   if (event !== 'correct') return true;
   const isNewValue = step.value !== undefined && history.every(({ value }) => value !== step.value);

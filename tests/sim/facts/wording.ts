@@ -32,6 +32,8 @@ export interface Wording {
   /** When the source made this version. */
   readonly writtenMs: number;
   readonly doubts: Set<Doubt>;
+  /** What a line that shows it in full must say besides, because it changes the meaning. */
+  readonly qualifiers: RegExp[];
 
   person: Person;
   /** Who types it, or calls the SDK. */

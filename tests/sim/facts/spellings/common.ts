@@ -163,7 +163,8 @@ export const COMMON: Spellings = {
   })),
   ...variants('value', { starred: 'V*', remark: 'V U (repeated)', approximate: 'approx. V U' }, (form) => ({
     kinds: ['result'],
-    when: isSentNumber,
+    // A star marks an abnormal value.
+    when: (wording) => isSentNumber(wording) && (form !== 'V*' || wording.meaning.side !== 'normal'),
     doubt: 'value',
     apply: (wording) => (wording.valueText = valueIn(form, wording)),
   })),
@@ -194,7 +195,11 @@ export const COMMON: Spellings = {
   // Names and codes
   ...variants('name', { 2: 1, 3: 2, 4: 3 }, (index) => ({
     when: (wording) => isSent(wording) && wording.topic.names[index],
-    apply: (wording) => (wording.name = wording.topic.names[index]!),
+    apply: (wording) => {
+      wording.name = wording.topic.names[index]!;
+      // A table has no codes, and nobody has to know LOINC's long names by heart.
+      if (wording.format === 'table' && wording.name.includes(' in ')) wording.doubts.add('test');
+    },
   })),
   ...variants('code', { local: 'local', none: 'none' } as const, (coding) => ({
     when: (wording) =>
@@ -209,7 +214,10 @@ export const COMMON: Spellings = {
   'status:preliminary': {
     kinds: ['result', 'report'],
     when: (wording) => isIn(wording, 'fhir', 'hl7'),
-    apply: (wording) => (wording.isPreliminary = wording.version === 1),
+    apply: (wording) => {
+      wording.isPreliminary = wording.version === 1;
+      if (wording.isPreliminary) wording.qualifiers.push(/preliminary/i);
+    },
   },
   ...variants(
     'comment',

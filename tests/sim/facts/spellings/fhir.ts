@@ -33,7 +33,7 @@ const panel = ({ main }: FhirDraft, wording: Wording): Json => ({
   category: [coded(`${HL7}v2-0074`, 'LAB')],
   code: { text: 'Laboratory panel' },
   subject: SUBJECT,
-  effectiveDateTime: main.effectiveDateTime,
+  effectiveDateTime: dateTime(wording),
   issued: main.issued,
   result: [{ reference: `Observation/${main.id}` }],
 });
@@ -203,7 +203,10 @@ export const FHIR: Spellings<FhirDraft> = {
   // Allergies and medicines
   'criticality:high': {
     kinds: ['allergy'],
-    apply: ({ main }) => Object.assign(main, { type: 'allergy', criticality: 'high' }),
+    apply: ({ main }, { qualifiers }) => {
+      Object.assign(main, { type: 'allergy', criticality: 'high' });
+      qualifiers.push(/high risk/i);
+    },
   },
   'verification:unconfirmed': {
     kinds: ['allergy'],
