@@ -4,15 +4,18 @@
  */
 import { utf8 } from '#crypto';
 import {
+  at,
   bundleOf,
   documentReference,
   EntryLinker,
   EXPORT_BASE,
   objectsOf,
   parseJsonKeepingDecimals,
+  parseReference,
   PERSON_SYSTEM,
   RECORD_SYSTEM,
   RESOURCE_BYTES_MAX,
+  textOf,
   withExactDecimals,
   type ExportEntry,
   type Resource,
@@ -21,6 +24,7 @@ import { FILE_MANIFEST_TYPE, FILE_PART_TYPE } from '#client/sdk';
 import type { PatientRow, VersionRow } from './catalogue.ts';
 import { FHIR_JSON, originIn, type PatientDirectory } from './patient-directory.ts';
 import { digestOf } from './private-files.ts';
+import type { ShownVersion } from './version-text.ts';
 
 const CURRENT = `successor IS NULL AND mediaType NOT IN ('${FILE_PART_TYPE}', '${FILE_MANIFEST_TYPE}')`;
 const OPERATIONS = 'http://terminology.hl7.org/CodeSystem/v3-DataOperation';
@@ -48,7 +52,7 @@ function* entriesOf(directory: PatientDirectory, known: Resource): Generator<Exp
   let hasPatient = false;
   for (const row of catalogue.versionsOf(patient, CURRENT)) {
     const entry = entryOf(directory, row);
-    if (entry) linker.note(entry);
+    if (entry) for (const one of [entry, ...absentDrugOf(directory, row)]) linker.note(one);
     hasPatient ||= entry !== undefined && row.key === `Patient/${patient}`;
   }
   if (!hasPatient)
@@ -84,6 +88,16 @@ function entryOf(directory: PatientDirectory, row: VersionRow): ExportEntry | un
   const date = new Date(row.timeMs).toISOString();
   const about = { id: record.slice(0, 32), subject: `Patient/${directory.id}`, date, title: 'Document' };
   return { bytes: encoded(documentReference({ ...about, contentType, url, size: bytes.length })), record };
+}
+
+/** Stands in for the Medication that a version lacks, so that its reference does not lead to another source's of that id. */
+function absentDrugOf(directory: PatientDirectory, row: VersionRow): ExportEntry[] {
+  if ((JSON.parse(row.shown ?? '{}') as Partial<ShownVersion>).isFinal !== false) return [];
+  const reference = textOf(at(directory.resourceOf(row), 'medicationReference', 'reference'));
+  const [resourceType, id] = parseReference(reference ?? '').key.split('/');
+  return resourceType === 'Medication'
+    ? [{ bytes: encoded({ resourceType, id }), origin: originIn(row) }]
+    : [];
 }
 
 /** Links her Patient to the accounts that it was merged with. They are in other Bundles, so each is named by its number. */

@@ -14,10 +14,13 @@ import {
   escapeMarkup,
   extensionOf,
   findVersions,
+  haveOneSource,
   headPhrase,
   isObject,
+  mayCollide,
   notedValuePhrase,
   objectsOf,
+  originOf,
   parseReference,
   referencesIn,
   renderPhrase,
@@ -145,7 +148,40 @@ function targetsOf(directory: PatientDirectory, row: VersionRow, resource: Resou
     rows.filter(({ key }) => key === null || key !== row.key).map((one) => [one.id, one]),
   );
   others.delete(row.id);
-  return [...others.values()].toReversed().flatMap((one) => directory.resourceOf(one) ?? []);
+  return [...others.values()].toReversed().flatMap((one) => {
+    const target = directory.resourceOf(one);
+    const mayBeOtherDrug =
+      target?.resourceType === 'Medication' &&
+      (isOutdated(directory, one, row.timeMs) ||
+        (isNamesake(resource, target) && !hasFirstVersion(directory, row)));
+    return target === undefined || mayBeOtherDrug ? [] : target;
+  });
+}
+
+/** Whether a version had been corrected by this time, and the archive lacks the last of those corrections. */
+function isOutdated(directory: PatientDirectory, { record }: VersionRow, timeMs: number): boolean {
+  const { catalogue } = directory;
+  if ((catalogue.eventMs(record, 'corrected') ?? Infinity) > timeMs) return false;
+  const next = catalogue.one<VersionRow>('SELECT * FROM versions WHERE previous = ?', record);
+  return next === undefined || isOutdated(directory, next, timeMs);
+}
+
+/** Whether only a source's own id links the two. A chart would prefer the entry's own source, which an archive may lack. */
+function isNamesake(entry: Resource, target: Resource): boolean {
+  const key = `Medication/${textOf(target['id'])}`;
+  const reference = referencesIn(entry)
+    .map((one) => parseReference(one))
+    .find((one) => one.key === key);
+  if (reference === undefined || !mayCollide(key) || haveOneSource(entry, target)) return false;
+  const [own, other] = [originOf(entry), originOf(target)];
+  return (reference.server ?? own.server ?? own.fileId) !== (other.server ?? other.fileId);
+}
+
+function hasFirstVersion({ catalogue }: PatientDirectory, { record }: VersionRow): boolean {
+  const sql = `WITH RECURSIVE earlier (record) AS (
+    SELECT ? UNION SELECT previous FROM earlier JOIN versions USING (record))
+    SELECT 1 FROM earlier WHERE record IS NULL`;
+  return catalogue.one(sql, record) !== undefined;
 }
 
 const resourcesIn = (resource: Resource, depth = 0): Resource[] =>
@@ -162,13 +198,13 @@ const wordsOf = (phrase: Phrase): string => renderPhrase(phrase, ENGLISH_DISPLAY
 /** Whether a medicine has no name here, because an entry that it refers to is absent. That name is another writer's. */
 function lacksMedicine(resource: Resource, context: RecordContext): boolean {
   const reference = resource['medicationReference'];
-  if (textOf(at(reference, 'reference'))?.startsWith('#') !== false) return false;
+  const text = textOf(at(reference, 'reference'));
+  if (text === undefined) return false;
   if (wordsOf(displayResource(resource, context).statement) !== ENGLISH_DISPLAY_MESSAGES.unnamed)
     return false;
   const medication = context.resolve(reference, resource);
-  return (
-    medication === undefined || referencesIn(medication).some((one) => !context.resolve(one, medication))
-  );
+  if (medication === undefined) return !text.startsWith('#');
+  return referencesIn(medication).some((one) => !context.resolve(one, medication));
 }
 
 /** Whether a report, a panel or a list consists of entries that cannot be found for it. */

@@ -186,6 +186,70 @@ describe('a drug that another entry names', () => {
     );
   });
 
+  /** A file whose prescription refers to `Medication/1`. */
+  const fileWith = (drug: string, id = drug) => ({
+    resourceType: 'Bundle',
+    type: 'collection',
+    entry: [
+      { resourceType: 'Medication', id: '1', code: { text: drug } },
+      {
+        resourceType: 'MedicationRequest',
+        id,
+        status: 'active',
+        intent: 'order',
+        medicationReference: { reference: 'Medication/1' },
+      },
+    ].map((resource) => ({ resource })),
+  });
+
+  it.each([
+    ['another writer’s file is not taken from the ward’s', () => gp, 'Apixaban', ELSEWHERE],
+    ['the ward’s second file is taken from its first', () => ward.doctor, 'Warfarin', 'Warfarin'],
+  ])('in %s, which has the same id', async (_name, writer, drug, printed) => {
+    const { patient } = await hospital.admit(ward);
+    const chart = ward.doctor.chart({ patient });
+    await chart.import(fileWith('Warfarin'));
+    await writer().chart({ patient }).import(fileWith(drug, 'second'));
+    const { entries } = await chart.search({ type: 'MedicationRequest' });
+    await chart.stopMedication(entries.find(({ resource }) => resource.id === 'second'));
+    await ward.collect();
+    expect(ward.page(patient)).toContain(`Stopped: ${printed}`);
+    const baseOf = (id) =>
+      ward
+        .bundle(patient)
+        .entry.find(({ resource }) => resource.id === id)
+        .fullUrl.replace(/\w+\/\w+$/, '');
+    expect([baseOf('Warfarin'), baseOf('second')].map((base) => base === baseOf('1'))).toEqual([
+      true,
+      printed !== ELSEWHERE,
+    ]);
+  });
+
+  it.each([
+    ['another writer', () => gp, ELSEWHERE],
+    ['the ward', () => ward.doctor, 'Apixaban'],
+  ])('is not taken from a version that %s has corrected', async (_name, writer, printed) => {
+    const { patient } = await hospital.admit(ward);
+    await prescribeByReference(patient, ward.doctor);
+    const chart = writer().chart({ patient });
+    const drug = await first(chart, 'Medication');
+    await chart.update(drug, { ...drug.resource, code: { text: 'Apixaban' } });
+    await stop(ward.doctor, patient);
+    await ward.collect();
+    expect(ward.page(patient)).toContain(`Stopped: ${printed}`);
+  });
+
+  it('is said to be elsewhere if a contained Medication has only that ingredient', async () => {
+    const { patient } = await hospital.admit(ward);
+    const ingredient = [{ itemReference: { reference: 'Medication/elsewhere' } }];
+    const contained = [{ resourceType: 'Medication', id: 'mix', ingredient }];
+    await ward.doctor
+      .chart({ patient })
+      .create(order(patient, { contained, medicationReference: { reference: '#mix' } }));
+    await ward.collect();
+    expect(ward.page(patient)).toContain(ELSEWHERE);
+  });
+
   it('is named once that entry arrives', async () => {
     const { patient } = await hospital.admit(ward);
     await prescribeByReference(patient, fresh(ward.doctor, 2));
