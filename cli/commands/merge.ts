@@ -70,7 +70,7 @@ export async function merge(client: PhrClient, args: CommandArgs): Promise<ExitC
   const { hasLimits, studies: refused, ...ids } = { ...left, shares: left.shares.map(({ grant }) => grant) };
   const studies = refused.map(({ grant }) => toHex(grant));
   const lists = Object.entries(ids).map(([kind, some]) => [kind, some.map((id) => toHex(id))] as const);
-  const hasReturned = despite === 'unreadable' && !options.flag('dry-run');
+  const hasReturned = despite === 'unreadable' && result.obstacle === null && !options.flag('dry-run');
   const earlier =
     result.obstacle === 'unreadable' || despite === 'unreadable'
       ? await client.cards.listReturning(fromHex(duplicate), { signal })
@@ -84,7 +84,7 @@ export async function merge(client: PhrClient, args: CommandArgs): Promise<ExitC
     ...(result.obstacle ? [OBSTACLES[result.obstacle]] : []),
     ...returning.map(
       (entry) =>
-        `${hasReturned ? 'This earlier version is current again' : '"--despite unreadable" makes this earlier version current again'}: ${entry}`,
+        `${hasReturned ? 'Check this earlier version, which was copied instead' : '"--despite unreadable" makes this earlier version current again'}: ${entry}`,
     ),
     ...lists.flatMap(([kind, some]) =>
       some.length > 0 ? `Left with the duplicate, ${kind}: ${some.join(' ')}` : [],
