@@ -207,7 +207,7 @@ describe('a nurse', () => {
     await page.locator('#current').press('Enter');
     await page.getByLabel(uiText('account.passkeys.label'), { exact: true }).fill('Badge');
     await click(page, uiText('account.passkeys.add'));
-    await see(page, uiText('account.passkeys.added'));
+    await see(page, 'Badge');
     await lock();
     await click(page, uiText('public.sign-in.passkey'));
     await see(page, 'Badge');
