@@ -11,6 +11,7 @@ const POTASSIUM = ['2823-3', 'Potassium'] as const;
 const HAEMOGLOBIN = ['718-7', 'Hemoglobin'] as const;
 const PLATELETS = ['777-3', 'Platelets'] as const;
 const EGFR = ['62238-1', 'eGFR'] as const;
+const US_CORE_TAGS = 'http://hl7.org/fhir/us/core/CodeSystem/us-core-tags';
 
 const coded = (system: string, code: string) => ({ coding: [{ system, code }] });
 const section = (code: string) => coded('http://terminology.hl7.org/CodeSystem/v2-0074', code);
@@ -29,6 +30,8 @@ const withResult = (fact: Fact): Fact => ({
     result: [{ reference: '#k' }],
   }),
 });
+const concluding = (text: string): Fact =>
+  changed(withResult(report(section('LAB'), '', text)), { conclusionCode: [{ text }] });
 /** The unit is OBX-6, which FHIR has no form of. */
 const inUnit = (unit: string): Fact => ({
   ...result(POTASSIUM, '7.1', 'mmol/L', ['3.5', '5.1']),
@@ -73,6 +76,17 @@ const FACTS: readonly (readonly [string, Outcome, Fact])[] = [
   ["a scan's conclusion beside a normal value", 'review', withResult(report(section('CT'), '', 'Free air'))],
   ["a laboratory's comment on a normal value", 'none', withResult(report(section('LAB'), '', 'Fasting'))],
   ["a culture under the sender's category", 'review', under({ text: 'Microbiology' }, CULTURE)],
+  ['a culture under a code without a system', 'review', under({ coding: [{ code: 'micro' }] }, CULTURE)],
+  ["a culture under the sender's code in FHIR's system", 'review', under(standard('Laboratory'), CULTURE)],
+  ['a score under a standard category in words', 'none', under({ text: 'Vital Signs' }, SCORE)],
+  ["a score under a guide's category", 'none', under(coded(US_CORE_TAGS, 'functional-status'), SCORE)],
+  ['a coded diagnosis beside a normal value', 'review', concluding('Acute leukaemia')],
+  ['a coded "normal" beside a normal value', 'none', concluding('Normal')],
+  [
+    'a conclusion beside a result that is only named',
+    'review',
+    changed(report(section('LAB'), '', 'Carcinoma'), { result: [{ display: 'Histology' }] }),
+  ],
   ["a normal value under the sender's category", 'none', under(coded('urn:lab', 'Lab'), NORMAL)],
   [
     'a finding without its report',
