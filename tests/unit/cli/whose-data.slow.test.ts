@@ -42,6 +42,9 @@ const PEOPLE = [
   ['alike', 'Maria/Rossi', 'Maria/Bianchi'],
   ['reordered', 'Maria/Rossi', 'Мария/Росси'],
   ['alike', 'Jürgen/Müller', 'JUERGEN/MUELLER'],
+  ['alike', 'Maria/Rossi', 'Maria/Rossi/1900-01-01'],
+  ['alike', 'Anna Maria/Rossi', 'AM/Rossi'],
+  ['contradicted', 'Maria/Rossi', 'Paolo/Rossi/0001-01-01'],
   ['same', 'Maria/Rossi', 'Maria Teresa/Rossi'],
   ['alike', 'Maria/Rossi', 'Maria/Rosso'],
   ['alike', 'Maria/Rossi', 'Maria/Bianchi/'],
@@ -151,7 +154,7 @@ const ifRefused = (error) => {
   if (error.code !== 'somebody-else' && !/the message is held/.test(error.message)) throw error;
 };
 
-it.each(firstRows(PEOPLE, 7))('%s: %s gets data about %s', async (kind, her, named) => {
+it.each(firstRows(PEOPLE, 10))('%s: %s gets data about %s', async (kind, her, named) => {
   const [patient, person] = [await enrol(who(her)), who(named)];
   const chart = gp.chart({ patient });
   let value = 60;
