@@ -6,8 +6,19 @@ import { at, textOf, type JsonObject } from '../resource.ts';
 export const dateBefore = (date: string | undefined, storedMs: number): string | undefined =>
   Date.parse(date ?? '') < storedMs - (date?.includes('T') ? HOUR_MS : 2 * DAY_MS) ? date : undefined;
 
+/**
+ * When a document's content was written, if that is not its `date`. A system that takes over old notes may index them
+ * all today. A later creation is only that of a printout.
+ */
+export function earlierCreationOf(document: JsonObject): string | undefined {
+  const creation = textOf(at(document, 'content', 'attachment', 'creation'));
+  return dateBefore(creation, Date.parse(textOf(document['date']) ?? '') || Infinity);
+}
+
 /** The date on which a note, a report, a prescription or a statement says that it was written. */
 export const authoredDateOf = (resource: JsonObject): string | undefined =>
+  earlierCreationOf(resource) ??
   ['date', 'issued', 'authoredOn', 'dateAsserted', 'recordedDate', 'dateTime']
     .map((element) => textOf(resource[element]))
-    .find(Boolean) ?? textOf(at(resource, 'content', 'attachment', 'creation'));
+    .find(Boolean) ??
+  textOf(at(resource, 'context', 'period', 'start'));

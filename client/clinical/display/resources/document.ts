@@ -5,6 +5,7 @@ import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from
 import { conceptName, conceptNames, nonEmptyText } from '../../datatypes/codeable-concept.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt, phrasesAt, referenceText } from '../../meaning/element.ts';
+import { earlierCreationOf } from '../../meaning/event-date.ts';
 import { commentText, narrativeText, normalizeLines, sectionTexts } from '../../datatypes/narrative.ts';
 import { OBSERVATION_TIME_MEMBERS, referencedResults, resultStatus } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
@@ -74,7 +75,11 @@ export const documentReferenceRule: DisplayRule = (reference, context) => {
       hasDocumentTag(reference, 'date-estimated') ? keyedPhrase('dateEstimated') : '',
     ],
     value: joinPhrases([description === title ? '' : description, filesText(attachments, title)]),
-    time: displayTimeAt(reference, ['context.period', 'date', 'created', 'indexed'], language),
+    time: displayTimeAt(
+      { ...reference, date: earlierCreationOf(reference) ?? reference['date'] },
+      ['context.period', 'date', 'created', 'indexed'],
+      language,
+    ),
   };
 };
 

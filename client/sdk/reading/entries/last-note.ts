@@ -1,5 +1,6 @@
 import {
   at,
+  authoredDateOf,
   authorshipOf,
   isByClinician,
   isEnteredInError,
@@ -32,6 +33,6 @@ export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undef
     );
   });
   const timeOf = (record: OpenedRecord): number =>
-    Date.parse(String(parseRecordResource(record)?.['date'])) || 0;
+    Date.parse(authoredDateOf(parseRecordResource(record) ?? {}) ?? '') || 0;
   return notes.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
 }

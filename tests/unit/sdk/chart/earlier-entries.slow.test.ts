@@ -3,7 +3,12 @@ import { readFileSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
-import { ENGLISH_DISPLAY_MESSAGES, parseLocalCodes, renderPhraseInline } from '#client/clinical';
+import {
+  displayResource,
+  ENGLISH_DISPLAY_MESSAGES,
+  parseLocalCodes,
+  renderPhraseInline,
+} from '#client/clinical';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { newsCalls } from '../../../../dashboard/app/worker/news.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
@@ -82,15 +87,17 @@ it('lets a copied message answer only what it names, and shows it at its own dat
     (await (await world.fresh('partner')).worklist.list()).items.some(({ kind }) => kind === 'message');
   await hospital.pull([letter('pulled', { sent: '2019-05-02T10:00:00Z' }), letter('undated', {})]);
   await hospital.create(letter('posted', { sent: '2018-01-03' }));
+  await hospital.create(letter('received', { received: '2017-06-01T10:00:00Z' }));
   expect(await isWaiting()).toBe(true);
   const { messages } = await gp.messages.conversation({ patient });
   expect(messages.map(({ text }) => text)).toEqual([
+    'received',
     'posted',
     'pulled',
     'Chest pain since Monday',
     'undated',
   ]);
-  expect(messages[1].timeMs).toBe(Date.parse('2019-05-02T10:00:00Z'));
+  expect(messages[2].timeMs).toBe(Date.parse('2019-05-02T10:00:00Z'));
 
   const inResponseTo = [{ reference: `Communication/${toHex(chestPain.recordId)}` }];
   await gp
@@ -104,16 +111,29 @@ it('gives an old note its own date among the changes', async () => {
   const news = async () => (await newsCalls['news.list'](partner, { patient: toHex(patient) })).charts;
   await news();
   world.wait(0.1);
-  for (const date of ['2021-04-01T09:00:00Z', now()])
+  const written = '2021-04-01T09:00:00Z';
+  const dates = [
+    { date: written, creation: now() },
+    { date: now(), text: 'Continue warfarin.' },
+    { date: now(), creation: written },
+    { context: { period: { start: written } } },
+  ];
+  for (const { creation, text = 'Stop warfarin today.', ...members } of dates)
     await hospital.create({
       resourceType: 'DocumentReference',
       status: 'current',
       subject,
-      date,
-      content: [{ attachment: { contentType: 'text/plain', data: btoa('Stop warfarin today.') } }],
+      ...members,
+      content: [{ attachment: { contentType: 'text/plain', data: btoa(text), creation } }],
     });
   const notes = (await news()).flatMap(({ items }) => items).filter(({ kind }) => kind !== 'medicine');
-  expect(notes.map(({ dated }) => dated ?? 'today').toSorted()).toEqual(['2021-04-01T09:00:00Z', 'today']);
+  expect(notes.map(({ dated }) => dated ?? 'today').toSorted()).toEqual([written, written, written, 'today']);
+  const { lastNote } = await recordCalls['record.getKeyInformation'](partner, { patient: toHex(patient) });
+  const { entries } = await gp.chart({ patient }).search({ type: 'DocumentReference' });
+  const shownDays = entries.map(({ resource }) => displayResource(resource).time.start.slice(0, 10));
+  expect(shownDays.filter((day) => day === '2021-04-01')).toHaveLength(3);
+  const { resource } = entries.find(({ id }) => toHex(id) === lastNote);
+  expect(atob(resource.content[0].attachment.data)).toBe('Continue warfarin.');
 });
 
 it('stops applying a mapping once it is withdrawn', async () => {
