@@ -12,6 +12,38 @@ export const CDA: Spellings<CdaDraft> = {
     kinds: ['allergy'],
     apply: ({ section }) => (section.title = 'Allergies, Adverse Reactions, Alerts'),
   },
+  ...variants(
+    'section',
+    {
+      'discharge-medicines': ['medicine', '10183-2', 'Hospital Discharge Medications'],
+      'discharge-diagnosis': ['condition', '11535-2', 'Hospital Discharge Diagnosis'],
+      'problem-list': ['condition', '11450-4', 'Problem List'],
+      'reactions-first': ['allergy', '48765-2', 'ADVERSE REACTIONS, ALERTS, ALLERGIES'],
+    } as const,
+    ([kind, code, title]) => ({
+      kinds: [kind],
+      apply: (draft: CdaDraft) => (draft.section = { code, title }),
+    }),
+  ),
+  'columns:details': {
+    kinds: ['allergy', 'medicine', 'condition'],
+    apply: (draft, { name }) => {
+      const details = draft.columns.slice(1).map(([heading, cell]) => `${heading}: ${cell}`);
+      draft.columns = [
+        ['Name', name],
+        ['Dates', ''],
+        ['Details', details.join(' ')],
+      ];
+    },
+  },
+  'columns:code-in-name': {
+    kinds: ['allergy', 'medicine', 'condition'],
+    apply: ({ columns }, { code }) => (columns[0]![1] += `, [${code}]`),
+  },
+  'columns:no-stop-date': {
+    kinds: ['medicine'],
+    apply: ({ columns }) => columns.splice(-1, 1, ['Stop Date', 'Not Indicated'], ['Status', 'Ordered']),
+  },
   'columns:dated': {
     kinds: ['allergy', 'medicine', 'condition'],
     apply: ({ columns }, { timeMs }) =>

@@ -1,5 +1,5 @@
-/** Spellings of FHIR R4, after the specification's examples, US Core, the IPS and vendors' sandboxes. */
-import { variants, type Spellings, type Wording } from '../wording.ts';
+/** Spellings of FHIR, after the specification's examples, US Core, the IPS and vendors' sandboxes. */
+import { LOCAL_SYSTEM, variants, type Spellings, type Wording } from '../wording.ts';
 import {
   base64,
   coded,
@@ -37,6 +37,36 @@ const panel = ({ main }: FhirDraft, wording: Wording): Json => ({
   issued: main.issued,
   result: [{ reference: `Observation/${main.id}` }],
 });
+
+/** The elements whose name or shape differs in an earlier version of FHIR. */
+function inEarlierVersion(draft: FhirDraft, version: 'dstu2' | 'stu3'): void {
+  const { resourceType: type, clinicalStatus, verificationStatus, ...main } = draft.main;
+  const rename = (from: string, to: string, value = main[from]): void =>
+    replace(draft, from, { [to]: value });
+  const isDstu2 = version === 'dstu2';
+  const [clinical, verification] = [clinicalStatus, verificationStatus].map(
+    (one) => one?.coding?.[0].code ?? one?.text?.toLowerCase(),
+  );
+  rename('clinicalStatus', 'clinicalStatus', clinical);
+  rename('verificationStatus', 'verificationStatus', verification);
+  if (type === 'Observation') {
+    rename('interpretation', 'interpretation', main.interpretation?.[0]);
+    rename('note', isDstu2 ? 'comments' : 'comment', main.note?.[0].text);
+  }
+  if (type === 'DiagnosticReport') rename('conclusionCode', 'codedDiagnosis');
+  if (type === 'DocumentReference') rename('date', 'indexed');
+  if (type === 'DiagnosticReport' || isDstu2) rename('category', 'category', main.category?.[0]);
+  if (type === 'MedicationStatement')
+    Object.assign(draft.main, isDstu2 ? { wasNotTaken: false } : { taken: 'unk' });
+  if (!isDstu2) return rename('recordedDate', 'assertedDate');
+  if (type === 'AllergyIntolerance') {
+    rename('code', 'substance');
+    replace(draft, 'verificationStatus', {});
+    replace(draft, 'clinicalStatus', {});
+    draft.main.status = clinical === 'active' ? (verification ?? clinical) : (clinical ?? verification);
+  }
+  if (type === 'Condition' || type === 'MedicationStatement') rename('subject', 'patient');
+}
 
 export const FHIR: Spellings<FhirDraft> = {
   // Categories
@@ -98,6 +128,12 @@ export const FHIR: Spellings<FhirDraft> = {
     when: ({ code, coding }) => code === '2708-6' && coding === 'standard',
     apply: ({ main }) => (main.code.coding[0].code = '59408-5'),
   },
+  'coding:unknown': {
+    kinds: ['result', 'report', 'allergy', 'condition'],
+    when: (wording) => wording.coding === 'none' && isHers(wording),
+    apply: ({ main }) =>
+      (main.code.coding = [{ system: `${HL7}v3-NullFlavor`, code: 'UNK', display: 'unknown' }]),
+  },
 
   // Values and ranges
   'quantity:code-only': {
@@ -133,6 +169,16 @@ export const FHIR: Spellings<FhirDraft> = {
     kinds: ['result', 'vital'],
     when: ({ flag }) => /^[A-Z]+$/.test(flag ?? ''),
     apply: ({ main }) => (main.interpretation[0].coding[0].system = `${HL7}v2-0078`),
+  },
+  'interpretation:local-first': {
+    kinds: ['result', 'vital'],
+    when: ({ flag }) => /^[A-Z]+$/.test(flag ?? ''),
+    apply: ({ main }) =>
+      main.interpretation[0].coding.unshift({
+        system: `${LOCAL_SYSTEM}/52`,
+        code: '207',
+        userSelected: true,
+      }),
   },
   'specimen:named': {
     when: ({ topic }) => topic.specimen,
@@ -176,6 +222,14 @@ export const FHIR: Spellings<FhirDraft> = {
     kinds: ['medicine'],
     apply: ({ main }: FhirDraft) => (main.status = main.status.replace('stopped', status)),
   })),
+  'withdrawal:still-active': {
+    kinds: ['allergy', 'condition'],
+    apply: ({ main }, { event }) => {
+      if (event !== 'withdraw') return;
+      main.verificationStatus.coding[0].code = 'refuted';
+      main.clinicalStatus = coded(`${HL7}${main.resourceType.toLowerCase()}-clinical`, 'active');
+    },
+  },
 
   // Reports and notes
   'text:attached': {
@@ -186,6 +240,27 @@ export const FHIR: Spellings<FhirDraft> = {
   'text:coded': {
     kinds: ['report'],
     apply: (draft, { value }) => replace(draft, 'conclusion', { conclusionCode: [{ text: value }] }),
+  },
+  'text:impression': {
+    kinds: ['report'],
+    when: sendsSeveral,
+    apply: (draft, wording) => {
+      const { status, code, effectiveDateTime, issued } = draft.main;
+      const id = idOf(wording, 3);
+      const category = [coded(`${HL7}observation-category`, 'imaging')];
+      draft.others.push({
+        resourceType: 'Observation',
+        id,
+        status,
+        category,
+        code,
+        subject: SUBJECT,
+        effectiveDateTime,
+        issued,
+        valueString: wording.value,
+      });
+      replace(draft, 'conclusion', { result: [{ reference: `Observation/${id}`, display: 'Impression' }] });
+    },
   },
   'text:charset': {
     kinds: ['note'],
@@ -220,6 +295,14 @@ export const FHIR: Spellings<FhirDraft> = {
       delete main.code;
     },
   },
+  'allergen:code-unknown': {
+    kinds: ['allergy'],
+    apply: ({ main }) => {
+      main.reaction[0] = { substance: main.code, ...main.reaction[0] };
+      main.code = coded(`${HL7}data-absent-reason`, 'unknown');
+    },
+  },
+  'type:plan': { kinds: ['medicine'], apply: ({ main }) => (main.intent = 'plan') },
   'drug:contained': {
     kinds: ['medicine'],
     apply: (draft) => {
@@ -262,6 +345,11 @@ export const FHIR: Spellings<FhirDraft> = {
         effectivePeriod: { start: dateTime(wording), end: dateTime(wording) },
       }),
   },
+  ...variants('effective', { start: 'start', end: 'end' }, (side) => ({
+    kinds: ['result', 'vital', 'report'],
+    apply: (draft: FhirDraft, wording) =>
+      replace(draft, 'effectiveDateTime', { effectivePeriod: { [side]: dateTime(wording) } }),
+  })),
   'effective:instant': {
     kinds: ['result', 'vital'],
     when: ({ clock }) => clock !== 'day',
@@ -276,6 +364,19 @@ export const FHIR: Spellings<FhirDraft> = {
     kinds: ['result'],
     when: sendsSeveral,
     apply: (draft, wording) => draft.others.push(panel(draft, wording)),
+  },
+  'panel:members': {
+    kinds: ['result', 'vital'],
+    when: sendsSeveral,
+    apply: (draft, wording) => {
+      const { result, ...group } = panel(draft, wording);
+      draft.others.push({
+        ...group,
+        resourceType: 'Observation',
+        category: draft.main.category,
+        hasMember: result,
+      });
+    },
   },
   'panel:contained': {
     kinds: ['result'],
@@ -310,4 +411,8 @@ export const FHIR: Spellings<FhirDraft> = {
       apply: (draft: FhirDraft) => (draft.file = file),
     }),
   ),
+  ...variants('version', { dstu2: 'dstu2', stu3: 'stu3' } as const, (version) => ({
+    when: isFile,
+    apply: (draft: FhirDraft) => inEarlierVersion(draft, version),
+  })),
 };
