@@ -29,12 +29,14 @@ const codedIn =
   (code, _holder, member) =>
     typeof code === 'string' ? { [member]: coded(system, code) } : undefined;
 
-/** DSTU2 has one status where R4 has two. */
+/** DSTU2 has one status where R4 has two. Its `confirmed` and `unconfirmed` are kinds of `active`. */
 const allergyStatus: Conversion = (code, allergy) => {
   const member = /^(active|inactive|resolved)$/.test(textOf(code) ?? '')
     ? 'clinicalStatus'
     : 'verificationStatus';
-  return allergy[member] === undefined ? { [member]: code } : undefined;
+  if (allergy[member] !== undefined) return undefined;
+  const isActive = allergy['clinicalStatus'] === undefined && /^(un)?confirmed$/.test(textOf(code) ?? '');
+  return { [member]: code, ...(isActive && { clinicalStatus: 'active' }) };
 };
 
 /**

@@ -1,4 +1,5 @@
 /** Read, history and search. */
+import { formerTypeNames } from '#client/clinical';
 import {
   chartAsOf,
   filterChartView,
@@ -164,6 +165,11 @@ export async function search(
     queries.push(query);
     for (const [patient, chart] of charts) selected.set(patient, chart);
   }
+  // A MedicationOrder of DSTU2 is served as it was stored, so it cannot be a match for MedicationRequest.
+  const formerTypes = types.flatMap(formerTypeNames);
+  const hasFormerType = [...selected.values()].some(({ byType }) =>
+    formerTypes.some((one) => byType.has(one)),
+  );
   for (const [patient, chart] of selected)
     selected.set(
       patient,
@@ -179,7 +185,7 @@ export async function search(
   const hasAllTypes = asked !== undefined || allowed.length === SUPPORTED_RESOURCE_TYPES.length;
   const { resource } = await discloseAmong(records, selected, (charts) => {
     const found = searchCharts({ charts, access }, query, others);
-    const isCovered = hasAllTypes && coversIncludes(access, query, found);
+    const isCovered = hasAllTypes && !hasFormerType && coversIncludes(access, query, found);
     return {
       sent: [...found.matches, ...found.included],
       counted: found.all,

@@ -1,4 +1,4 @@
-import { isObject, parseReference, textOf, type JsonObject } from '#client/clinical';
+import { isObject, parseReference, textOf, toR4, type JsonObject } from '#client/clinical';
 import {
   dateSpans,
   numberSpan,
@@ -36,10 +36,19 @@ export const matchesAnyValue = (
   test: ValueMatcher,
 ): boolean => parameterValues(resource, parameter).some(test);
 
-/** The values of the parameter's elements. */
+/** Cached, because a search reads each resource many times, and `toR4` remembers only those that it changed. */
+const r4Forms = new WeakMap<JsonObject, JsonObject>();
+
+function r4FormOf(resource: JsonObject): JsonObject {
+  const form = r4Forms.get(resource) ?? toR4(resource);
+  r4Forms.set(resource, form);
+  return form;
+}
+
+/** The values of the parameter's elements. Its paths are those of R4, whatever version the resource has. */
 export const parameterValues = (resource: JsonObject, { paths, target }: SearchParameter): unknown[] =>
   paths
-    .flatMap((path) => (path === '' ? [resource] : valuesAtPath(resource, path)))
+    .flatMap((path) => (path === '' ? [resource] : valuesAtPath(r4FormOf(resource), path)))
     .filter((value) => target === undefined || (referencedType(value) ?? target) === target);
 
 /** The target type of a Reference, if it states one. */

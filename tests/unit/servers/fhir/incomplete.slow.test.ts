@@ -84,3 +84,14 @@ describe('a record that is only shared with the account', () => {
     expect([found.body.total, tagsOf(found)]).toEqual([0, undefined]);
   });
 });
+
+it('does not call a search for prescriptions complete if the record has one of DSTU2', async () => {
+  const order = {
+    resourceType: 'MedicationOrder',
+    status: 'active',
+    medicationCodeableConcept: { text: 'Warfarin' },
+  };
+  const { call, patient } = await openFhirFixture([fhirUploadRecord(order)]);
+  expect(tagsOf(await call('GET', `MedicationRequest?patient=${patient}`))).toEqual(['incomplete']);
+  expect(tagsOf(await call('GET', `Condition?patient=${patient}`))).toEqual(['complete']);
+});

@@ -28,6 +28,18 @@ it('sorts an open period by the date that it has', () => {
   expect(search('Observation?_sort=date', ...results)).toBe('0 1 2 3');
 });
 
+it.each([
+  ['AllergyIntolerance?clinical-status=active', { status: 'confirmed' }, '0'],
+  ['AllergyIntolerance?code=7980', { substance: { coding: [{ code: '7980' }] } }, '0'],
+  ['Condition?subject=Patient/p', { patient: { reference: 'Patient/p' } }, '0'],
+  ['DocumentReference?date=2020', { indexed: '2020-05-01T10:00:00Z' }, '0'],
+  ['MedicationStatement?status=active', { status: 'active', taken: 'unk' }, '0'],
+  ['MedicationStatement?status=active', { status: 'active', taken: 'n' }, ''],
+  ['Immunization?status=completed', { status: 'completed', notGiven: true }, ''],
+])('searches %s in an earlier version of FHIR by its meaning: %j', (url, elements, found) => {
+  expect(search(url, { resourceType: url.split('?')[0], ...elements })).toBe(found);
+});
+
 it('includes every referring type for _revinclude=*', () => {
   expect(search('Patient?_revinclude=*', { resourceType: 'AllergyIntolerance' })).toBe('p 0');
 });
