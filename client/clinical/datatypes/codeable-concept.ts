@@ -257,7 +257,15 @@ export const isBareCode = (name: Phrase, source: JsonObject): boolean =>
   (SYSTEMS.some(
     ([, system]) => name.startsWith(`${system} `) && /^[\w.-]*\d[\w.-]*$/.test(name.slice(system.length + 1)),
   ) ||
-    (/^\S*\d\S* \([^ ]+\)$/.test(name) && !JSON.stringify(source).includes(JSON.stringify(name))));
+    (/^\S*\d\S* \([^ ]+\)$/.test(name) && !isWrittenIn(source, name)));
+
+/** A test's name, such as `HbA1c`, may be followed by its local code or its specimen. */
+function isWrittenIn(source: JsonObject, name: string): boolean {
+  const json = JSON.stringify(source);
+  return (
+    json.includes(JSON.stringify(name)) || json.includes(`"display":${JSON.stringify(name.split(' ')[0])}`)
+  );
+}
 
 /** The names of all concepts in a list. */
 export const conceptNames = (value: unknown, language: string): Phrase[] =>

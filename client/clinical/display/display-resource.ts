@@ -4,6 +4,7 @@ import { isStaffEntry } from '../staff-entry.ts';
 import { authorshipOf, hasCorrectionTag } from '../identity/authorship.ts';
 import { changePhrase, refilingPhrase } from './authorship.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
+import { resultsOf } from '../meaning/specimen.ts';
 import { extensionOriginalText, isBareCode, nonEmptyText } from '../datatypes/codeable-concept.ts';
 import { resourceTypeText } from '../meaning/element.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
@@ -139,8 +140,11 @@ export function displayResource(
   const isSaid = more !== '' && JSON.stringify(draft.value ?? '').includes(JSON.stringify(more).slice(1, -1));
   const unsaid = (text: Phrase = ''): Phrase =>
     typeof text === 'string' && bare(text) === bare(plainOf(statement)) ? '' : text;
+  // A report's parts have the names of its results.
+  const isUnnamed = (name: Phrase): boolean =>
+    isBareCode(name, json) && resultsOf(json, context).every((result) => isBareCode(name, result));
   const parts = (draft.parts ?? []).map(({ name, value, flags, rangeNote }) => ({
-    name: unsaid(isBareCode(name, json) ? [keyedPhrase('unnamed'), ' (', name, ')'] : name),
+    name: unsaid(isUnnamed(name) ? [keyedPhrase('unnamed'), ' (', name, ')'] : name),
     value,
     flags: isUsed ? flags : [],
     ...(isUsed && rangeNote && { rangeNote }),
