@@ -2,6 +2,7 @@
  * The use of each field of a result's segments (v2.9, chapters 4, 7 and 13). A field is `shown` under "Also sent"
  * unless this table gives it another use, so a field that nobody foresaw is never dropped.
  */
+import { OTHER_SPECIMEN_CODE, titlesOtherSpecimen } from '../laboratory/specimen-names.ts';
 import { lookupOwn } from '../resource.ts';
 import type { Field, Segment } from './segments.ts';
 
@@ -191,6 +192,19 @@ export interface SentField extends FieldRule {
   readonly values: readonly Field[];
 }
 
+/**
+ * Many laboratories write a specimen source as one coded value, such as `U^Urine`. Read by the standard, the specimen would
+ * be an unknown `U`, and its results would be judged as blood tests.
+ */
+function partsOfSource(source: Field): Field[] {
+  const parts = source.components.map((_, i) => source.nested(i + 1));
+  const code = source.at(1);
+  const isUnderstood = source.at(1, 2) !== '' || OTHER_SPECIMEN_CODE.test(code) || titlesOtherSpecimen(code);
+  return isUnderstood || !titlesOtherSpecimen(source.at(2))
+    ? parts
+    : parts.with(0, source.slice(0, 2)).with(1, source.slice(0, 0));
+}
+
 export function fieldsOf(segment: Segment): SentField[] {
   const rules = lookupOwn(RESULT_FIELDS, segment.name);
   return segment.positions
@@ -198,7 +212,7 @@ export function fieldsOf(segment: Segment): SentField[] {
       const [place, values] = [`${segment.name}-${position}`, segment.repetitions(position)];
       const rule = rules?.[position] ?? shown('');
       if ('use' in rule) return [{ ...rule, place, values }];
-      const parts = values.flatMap((one) => one.components.map((_, i) => ({ i, value: one.nested(i + 1) })));
+      const parts = values.flatMap((one) => partsOfSource(one).map((value, i) => ({ i, value })));
       return [...Map.groupBy(parts, ({ i }) => i)].map(([i, same]) => ({
         ...(rule[i] ?? shown('')),
         place: `${place}.${i + 1}`,

@@ -89,6 +89,11 @@ export class Field {
     return new Field(whole.split(this.#syntax.context.subcomponentSeparator), this.#syntax);
   }
 
+  /** Some of the components, counted from 0 as in an array. */
+  slice(start: number, end: number): Field {
+    return new Field(this.#components.slice(start, end), this.#syntax);
+  }
+
   at(component: number, subcomponent?: number): string {
     const whole = this.#components[component - 1] ?? '';
     const part =
@@ -371,7 +376,7 @@ function unescapeText(text: string, { context, decode }: Syntax, padding = ''): 
   if (text === NULL) return '';
   if (!text.includes(context.escapeCharacter)) return text;
   const mark = `\\${context.escapeCharacter}`;
-  const sequence = String.raw`[FSTREHN]|X[\dA-Fa-f]{2,512}|\.(?:br|sp|ce|fi|nf|in|ti|sk) ?[+-]?\d{0,3}`;
+  const sequence = String.raw`[FSTREHN]|X[\dA-Fa-f]{2,512}|\.(?:br|BR|sp|ce|fi|nf|in|ti|sk) ?[+-]?\d{0,3}`;
   const delimiters: Readonly<Record<string, string>> = {
     F: context.fieldSeparator,
     S: context.componentSeparator,
@@ -382,7 +387,7 @@ function unescapeText(text: string, { context, decode }: Syntax, padding = ''): 
   return text.replaceAll(new RegExp(`${mark}(${sequence})${mark}`, 'g'), (whole, code: string) => {
     if (code.startsWith('X'))
       return code.length % 2 === 0 ? whole : decode(fromHex(code.slice(1).toLowerCase()));
-    if (/^\.(?:br|sp|ce)/.test(code)) return '\n';
+    if (/^\.(?:br|sp|ce)/i.test(code)) return '\n';
     const width = Math.min(Number(/^\.(?:sk|ti) ?\+?(\d+)$/.exec(code)?.[1] ?? 0), PADDING_MAX);
     if (code.startsWith('.sk')) return ` ${padding.repeat(Math.max(0, width - 1))}`;
     return delimiters[code] ?? padding.repeat(width);

@@ -320,6 +320,17 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['mmol/L'],
   },
   {
+    name: 'an HL7 specimen as one coded value, with a line break in capitals',
+    changedAfter: '0.9.0',
+    file: 'urine.hl7',
+    content: resultMessage(['OBX|1|FT|MC^Microscopy||Casts\\.BR\\No cells||||||F']).replace(
+      '101500||||||||',
+      '101500||||||||U^Urine',
+    ),
+    show: ({ valueString, specimen }) => valueString && [specimen.display, valueString].join(': '),
+    shown: ['Urine: Casts\nNo cells'],
+  },
+  {
     name: 'HL7 files that were split wrongly or called damaged',
     file: 'files.hl7',
     content: resultMessage(

@@ -94,6 +94,44 @@ describe('a marker in any component', () => {
   });
 });
 
+describe("a laboratory's own way of writing", () => {
+  const potassium = obx({ 3: 'K^Potassium', 5: '42', 6: 'mmol/L' });
+
+  it.each([
+    ['U^Urine', 'Urine', 0],
+    ['03^Urin^LAB', 'Urin', 0],
+    ['L^Liquor', 'Liquor', 0],
+    ['UR^Urine', 'UR', 0],
+    ['B^Blood', 'B', 1],
+    ['BLD^EDTA', 'BLD', 1],
+    ['SU^Serum and urine', 'SU', 1],
+    ['SER&Serum^Urine', 'Serum', 1],
+  ])('reads the specimen source %s as %s', (source, specimen, alerts) => {
+    const chart = filed(oru(obr({ 7: '202602030800', 15: source }), potassium));
+    expect([each(chart, 'specimen', 'display'), chart.alerts]).toEqual([[specimen], alerts]);
+  });
+
+  it('keeps the site beside a specimen that is written as one coded value', () => {
+    const chart = filed(oru(obr({ 15: 'U^Urine^^Kidney^Left' }), finding('Clear')));
+    expect([sites(chart), chart.alsoSent]).toEqual([['Kidney, Left: Clear'], [[]]]);
+  });
+
+  it('breaks a line at a command in capitals', () => {
+    expect(each(filed(oru(obr(), finding('Polyp\\.BR\\Benign'))), 'valueString')).toEqual(['Polyp\nBenign']);
+  });
+
+  it('marks no value by a range whose bounds are reversed', () => {
+    const { timeline } = filed(oru(obr(), obx({ 3: 'INR^INR', 5: '1.01', 6: '', 7: '1.15-0.90' })));
+    expect(timeline).toEqual([expect.stringContaining('1.01')]);
+    expect(timeline[0]).not.toMatch(/\b(low|high)\b/);
+  });
+
+  it('does not call a test unnamed because its name has a digit', () => {
+    const { timeline } = filed(oru(obr(), obx({ 3: 'EP4^Alpha-1-globulin', 5: '2.1', 6: '%' })));
+    expect(timeline).toEqual([expect.stringMatching(/: Alpha-1-globulin \(EP4\): 2\.1/)]);
+  });
+});
+
 describe('"Also sent"', () => {
   it('leaves out a withdrawn value', () => {
     const organisms = ['OBX||CWE|ORG|1|^Escherichia coli||||||F', 'OBX||CWE|ORG|2|^Klebsiella||||||W'];
