@@ -67,11 +67,15 @@ export const HL7: Spellings<Hl7Draft> = {
     when: (wording) => isNumber(wording) && !wording.comparator,
     apply: (draft) => Object.assign(first(draft, 'OBX'), { 2: 'SN', 5: `=^${first(draft, 'OBX')[5]}` }),
   },
-  ...variants('type', { string: 'ST', text: 'TX', numeric: 'NM' }, (type) => ({
+  ...variants('type', { string: 'ST', text: 'TX', formatted: 'FT', numeric: 'NM' }, (type) => ({
     when: (wording) => isNumber(wording) && (type !== 'NM' || wording.comparator),
     apply: (draft: Hl7Draft, wording) =>
       Object.assign(first(draft, 'OBX'), { 2: type, 5: printedValue(wording) }),
   })),
+  'type:structured-in-one': {
+    when: isNumber,
+    apply: (draft, wording) => Object.assign(first(draft, 'OBX'), { 2: 'SN', 5: printedValue(wording) }),
+  },
   'type:padded': {
     when: (wording) => isNumber(wording) && !wording.comparator,
     apply: (draft) => (first(draft, 'OBX')[5] = `  ${first(draft, 'OBX')[5]}`),
@@ -99,6 +103,7 @@ export const HL7: Spellings<Hl7Draft> = {
       'text-only': '^T',
       'no-text': 'U^^UCUM',
       iso: 'T^^ISO+',
+      local: 'T^^L',
       'local-first': 'U17^T^L^U^^UCUM',
       'local-second': 'U^^UCUM^U17^T^L',
     },
@@ -128,6 +133,16 @@ export const HL7: Spellings<Hl7Draft> = {
     doubt: 'range',
     apply: (draft) => (first(draft, 'OBX')[7] = first(draft, 'OBX')[7]!.replace('-', '_')),
   },
+  'limits:reversed': {
+    when: ({ range, rangeText }) => range?.low && range.high && rangeText === undefined,
+    doubt: 'range',
+    apply: (draft, { range, print }) =>
+      (first(draft, 'OBX')[7] = `${print(range!.high!)}-${print(range!.low!)}`),
+  },
+  'limits:bracketed': {
+    when: ({ range, rangeText }) => range && rangeText === undefined,
+    apply: (draft) => (first(draft, 'OBX')[7] = `(${first(draft, 'OBX')[7]})`),
+  },
   // OBX-10 says what the range is based on, with letters that are flags in OBX-8.
   ...variants('basis', { population: 'N', age: 'A' }, (basis) => ({
     kinds: ['result'],
@@ -141,6 +156,12 @@ export const HL7: Spellings<Hl7Draft> = {
     when: ({ flag }) => flag === 'H' || flag === 'HH',
     apply: (draft, { flag }) => (first(draft, 'OBX')[8] = `U~${flag}`),
   },
+  ...variants('interpretation', { stars: ['*', '**'], digits: ['1', '2'] }, ([low, high]) => ({
+    kinds: ['result'],
+    when: ({ flag }) => flag === 'L' || flag === 'H',
+    doubt: 'flag',
+    apply: (draft: Hl7Draft, { flag }) => (first(draft, 'OBX')[8] = flag === 'L' ? low : high),
+  })),
   'interpretation:coded': {
     when: ({ flag }) => /^[A-Z]+$/.test(flag ?? ''),
     apply: (draft, { flag }) => (first(draft, 'OBX')[8] = `${flag}^^HL70078`),
@@ -161,11 +182,11 @@ export const HL7: Spellings<Hl7Draft> = {
       result[1] = '3';
     },
   },
-  'text:formatted': {
+  ...variants('text', { formatted: '\\.br\\', 'formatted-capitals': '\\.BR\\' }, (end) => ({
     kinds: ['report', 'note'],
-    apply: (draft, { value }) =>
-      Object.assign(all(draft, 'OBX')[0] ?? {}, { 2: 'FT', 5: `Summary:\\.br\\${value}\\.br\\` }),
-  },
+    apply: (draft: Hl7Draft, { value }) =>
+      Object.assign(all(draft, 'OBX')[0] ?? {}, { 2: 'FT', 5: `Summary:${end}${value}${end}` }),
+  })),
   'text:repeats': {
     kinds: ['report', 'note'],
     apply: (draft, { value }) => Object.assign(all(draft, 'OBX')[0] ?? {}, { 5: `Summary:~${value}` }),
@@ -190,14 +211,17 @@ export const HL7: Spellings<Hl7Draft> = {
   })),
 
   // Specimens
-  ...variants('specimen', { spm: 'SPM', obr: 'OBR' }, (place) => ({
+  ...variants('specimen', { spm: 'SPM', obr: 'OBR', 'obr-coded': 'CE' }, (place) => ({
     kinds: ['result'],
-    apply: (draft: Hl7Draft, { topic, name }) => {
+    apply: (draft: Hl7Draft, wording) => {
+      const { topic, name } = wording;
       const { hl7 = 'SER', name: type = 'Serum' } = topic.specimen ?? {};
-      if (topic.specimen)
-        first(draft, 'OBX')[3] = first(draft, 'OBX')[3]!.replace(escape(name), topic.names[0].split(',')[0]!);
+      if (topic.specimen) {
+        wording.name = topic.names[0].split(',')[0]!;
+        first(draft, 'OBX')[3] = first(draft, 'OBX')[3]!.replace(escape(name), wording.name);
+      }
       if (place === 'SPM') draft.segments.push({ name: 'SPM', 1: '1', 4: `${hl7}^${type}^HL70487` });
-      else first(draft, 'OBR')[15] = `${hl7}&${type}&HL70070`;
+      else first(draft, 'OBR')[15] = place === 'OBR' ? `${hl7}&${type}&HL70070` : `14^${type}^LAB`;
     },
   })),
   'specimen:local-blood': {
@@ -364,11 +388,18 @@ export const HL7: Spellings<Hl7Draft> = {
       first(draft, 'MSH')[9] = 'OUL^R22^OUL_R22';
     },
   },
+  'extra:padded-numbers': {
+    apply: (draft) => all(draft, 'OBX').map((one) => (one[1] = one[1]!.padStart(4, '0'))),
+  },
   'extra:z-segment': { apply: ({ segments }) => segments.push({ name: 'ZPS', 1: '1', 2: 'EAST' }) },
-  ...variants('version', { '2.3': '2.3', '2.4': '2.4', '2.7': '2.7' }, (version) => ({
-    kinds: ORDERS,
-    apply: (draft: Hl7Draft) => (first(draft, 'MSH')[12] = version),
-  })),
+  ...variants(
+    'version',
+    { '2.2': '2.2', '2.3': '2.3', '2.4': '2.4', australian: '2.4^AUS&Australia&ISO3166_1', '2.7': '2.7' },
+    (version) => ({
+      kinds: ORDERS,
+      apply: (draft: Hl7Draft) => (first(draft, 'MSH')[12] = version),
+    }),
+  ),
   'identifiers:several': {
     apply: (draft) => (first(draft, 'PID')[3] = `V5512^^^EAST^VN~${first(draft, 'PID')[3]}`),
   },

@@ -94,6 +94,15 @@ export const TABLE: Spellings<TableDraft> = {
       columns['second'] = ['Diastolic', value.split('/')[1]!];
     },
   },
+  'extra:device': {
+    kinds: ['vital'],
+    apply: ({ columns }) =>
+      Object.assign(columns, {
+        index: ['Index', '12'],
+        device: ['Device', 'Meter 3'],
+        serial: ['Serial Number', '7F35-42'],
+      }),
+  },
   'extra:codes': {
     kinds: ['result'],
     apply: ({ columns }, { code }) =>
@@ -128,6 +137,20 @@ export const TABLE: Spellings<TableDraft> = {
   'date:unix': {
     when: ({ clock }) => clock !== 'day',
     apply: ({ columns }, { timeMs }) => (columns['time'] = ['Timestamp', String(timeMs / 1000)]),
+  },
+
+  'date:unix-milliseconds': {
+    when: ({ clock }) => clock !== 'day',
+    apply: ({ columns }, { timeMs }) => (columns['time'] = ['timestampUnixMs', String(timeMs)]),
+  },
+  'date:twelve-hours': {
+    when: ({ clock }) => clock !== 'day',
+    apply: (draft, { timeMs }) => {
+      const [year, month, day, hour, minute] = isoTime(timeMs, 'site').split(/\D/);
+      const clock = `${String(Number(hour) % 12 || 12).padStart(2, '0')}:${minute} ${Number(hour) < 12 ? 'AM' : 'PM'}`;
+      draft.columns['time'] = ['Device Timestamp', `${month}-${day}-${year} ${clock}`];
+      draft.dateOrder = 'mdy';
+    },
   },
 
   'about:names-only': {
