@@ -149,3 +149,24 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
     );
   });
 });
+
+it('keeps one order of an HL7 message erased when the message is resent with a new time', async () => {
+  const { maria } = await openClinic();
+  const chart = maria.chart();
+  const segments = [
+    'OBX|1|NM|2345-7^Glucose^LN||91|mg/dL|||||F',
+    'OBR|2||SECOND|K^Potassium|||20240412101500',
+    'OBX|1|NM|2823-3^Potassium^LN||4.1|mmol/L|||||F',
+  ];
+  const sent = (day: number) => ({
+    name: '',
+    file: `${day}.hl7`,
+    content: resultMessage(segments, `M${day}`).replace('20240412120000', `202405${day}120000`),
+  });
+  const results = async () => (await chart.search({ type: 'Observation' })).entries.map(({ id }) => id);
+  await importInto(chart, sent(11));
+  const [erased, kept] = await results();
+  await chart.erase(erased);
+  await importInto(chart, sent(12));
+  expect(await results()).toEqual([kept]);
+});
