@@ -1,4 +1,7 @@
-/** Keeps a write that does not name the current version from undoing somebody's change to an allergy, medicine or condition. */
+/**
+ * Keeps a write that does not name the current version from undoing somebody's change to an allergy, medicine or
+ * condition. A result, a report or a note is kept only from a repeat, because its source has the last word.
+ */
 import { equalBytes, toHex } from '#crypto';
 import {
   at,
@@ -26,6 +29,8 @@ import type { PlannedWrite } from './write-plan.ts';
 export const PULLED_ID_PREFIX = 'pull-';
 /** The words by which a pull tells this conflict from other refusals. */
 export const UNDOES_EDIT = 'would undo a change that somebody else made';
+
+const FINDING_TYPES = ['Observation', 'DiagnosticReport', 'DocumentReference'];
 
 /** Whether a resource has the version of the stored one. Other servers number their versions too, so the time must agree. */
 export function hasVersionOf(sent: unknown, { resource }: ResourceView): boolean {
@@ -82,7 +87,9 @@ export async function keepingEdits(
   write: PlannedWrite,
 ): Promise<PlannedWrite> {
   const { current, patient, place, isNeeded } = write;
-  if (!draft || draft.namesVersion || !isNeeded || !current || !isListEntry(current.resource)) return write;
+  if (!draft || draft.namesVersion || !isNeeded || !current) return write;
+  const isFinding = draft.method === 'PUT' && FINDING_TYPES.includes(current.resource.resourceType);
+  if (!isFinding && !isListEntry(current.resource)) return write;
   const edit = editIn(records, current);
   // The patient's own deletion is an erasure.
   if (!edit || (draft.method === 'DELETE' && records.isOwnAccount(patient))) return write;
@@ -90,7 +97,7 @@ export async function keepingEdits(
   const verdict = judgeArrival(sent, edit, mayHaveRead(draft));
   if (verdict === 'replaces' || (draft.method === 'PATCH' && !repeatsUpdate(sent, edit))) return write;
   if (verdict === 'repeats' && draft.method !== 'PATCH') return { ...write, isNeeded: false, isRepeat: true };
-  if (await becomesCorrection(records, current)) return write;
+  if (isFinding || (await becomesCorrection(records, current))) return write;
   const advice = current.isDeleted
     ? `it was deleted; to restore it, PUT ${current.key} with If-Match: ${etagOf(current.resource)}`
     : 'read the resource, and if your change still applies, send it with If-Match set to its ETag';
