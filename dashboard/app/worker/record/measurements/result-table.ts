@@ -44,7 +44,10 @@ export async function getResultTable(
     findAndOpenRecords(chart, { categories: ['laboratory'], ...period }),
     findOutsideLaboratory(chart, period),
   ]);
-  const records = [...filed, ...(await openHits(chart, outside))];
+  // A common test that its sender filed elsewhere is also filed under `laboratory`.
+  const filedIds = new Set(filed.map(({ hit }) => toHex(hit.recordId)));
+  const further = outside.filter(({ recordId }) => !filedIds.has(toHex(recordId)));
+  const records = [...filed, ...(await openHits(chart, further))];
   await Promise.all([openVersions(chart, records), openDocumentReports(chart, records)]);
   const seriesIn = async (some: typeof records): Promise<LabResultSeries[]> =>
     listedResultSeries(some.map(toSeriesRecord), await loadDisplayContext(chart, some));
