@@ -1,7 +1,7 @@
 /** What people do in the chart itself, through the pages' forms or the SDK. */
 import { toHex } from '#crypto';
 import type { ChartEntry } from '#client/sdk';
-import { resourceRows, shows } from './rows.ts';
+import { resourceRows, shows, type Row } from './rows.ts';
 import type { Sending } from './routes.ts';
 import { isoTime } from './wording.ts';
 import { coded, HL7, instant, type Json } from './writers/fhir.ts';
@@ -32,6 +32,7 @@ export async function enterByForm(sending: Sending<unknown>): Promise<unknown> {
     const kind = topic.kind === 'medicine' ? 'drug' : (topic.kind as 'allergy' | 'condition');
     const entry = {
       ...BLANK,
+      severity: wording.severity ?? '',
       kind,
       name,
       detail: kind === 'condition' ? '' : value,
@@ -55,11 +56,19 @@ export async function enterByForm(sending: Sending<unknown>): Promise<unknown> {
 }
 
 /** The entries that the doctor would pick to change a fact. A pressure may be two. */
-async function findEntries({ scene, stored }: Sending<unknown>): Promise<[ChartEntry, ...ChartEntry[]]> {
+async function findEntries({
+  scene,
+  event,
+  stored,
+}: Sending<unknown>): Promise<[ChartEntry, ...ChartEntry[]]> {
   const { entries } = await scene.session('doctor').chart.search({});
+  // HL7 stores a report and its text as two entries.
+  const { topic } = stored!;
+  const isIt = (row: Row): boolean =>
+    shows(row, stored!) || (event === 'withdraw' && topic.kind === 'report' && topic.pattern.test(row.text));
   const all = entries.map(({ resource }) => resource);
   const found = entries.filter(({ resource }) =>
-    resourceRows([resource], all).some((row) => row.state === 'current' && shows(row, stored!)),
+    resourceRows([resource], all).some((row) => row.state === 'current' && isIt(row)),
   );
   if (found.length === 0) throw new Error('the chart has no entry to change');
   return found as [ChartEntry];

@@ -12,6 +12,8 @@ const PATH = [
   'dashboard/app/worker/{record,alerts,entry,messaging}/**/*.ts',
   'cli/commands/{import,archive}/*.ts',
 ];
+/** Studies, erasure and lists of access have tests of their own. */
+const ELSEWHERE = /\/(research|studies|erase|access)\//;
 /** The shortest file worth a reader's time, in characters of code. */
 const CODE_MIN = 1500;
 
@@ -28,23 +30,25 @@ export async function startCoverage(): Promise<() => Promise<string[]>> {
         one,
       ]),
     );
-    const files = globSync(PATH, { cwd: ROOT }).map((file) => {
-      const source = readFileSync(join(ROOT, file), 'utf8');
-      const isReached = new Uint8Array(source.length);
-      // Stripping types keeps every offset. Outer ranges come before the ranges within them.
-      for (const { ranges } of scripts.get(pathToFileURL(join(ROOT, file)).href)?.functions ?? [])
-        for (const { startOffset, endOffset, count } of ranges)
-          isReached.fill(Math.min(count, 1), startOffset, endOffset);
-      const code = [
-        ...source
-          .replaceAll(/\/\*[^]*?\*\/|\/\/.*|^(import|export (\*|type )?\{)[^;]*;/gm, (text) =>
-            ' '.repeat(text.length),
-          )
-          .matchAll(/\S/g),
-      ];
-      const missed = code.filter(({ index }) => isReached[index] === 0).length;
-      return { file, size: code.length, missed };
-    });
+    const files = globSync(PATH, { cwd: ROOT })
+      .filter((file) => !ELSEWHERE.test(file))
+      .map((file) => {
+        const source = readFileSync(join(ROOT, file), 'utf8');
+        const isReached = new Uint8Array(source.length);
+        // Stripping types keeps every offset. Outer ranges come before the ranges within them.
+        for (const { ranges } of scripts.get(pathToFileURL(join(ROOT, file)).href)?.functions ?? [])
+          for (const { startOffset, endOffset, count } of ranges)
+            isReached.fill(Math.min(count, 1), startOffset, endOffset);
+        const code = [
+          ...source
+            .replaceAll(/\/\*[^]*?\*\/|\/\/.*|^(import|export (\*|type )?\{)[^;]*;/gm, (text) =>
+              ' '.repeat(text.length),
+            )
+            .matchAll(/\S/g),
+        ];
+        const missed = code.filter(({ index }) => isReached[index] === 0).length;
+        return { file, size: code.length, missed };
+      });
     return files
       .filter(({ size }) => size >= CODE_MIN)
       .toSorted((a, b) => b.missed / b.size - a.missed / a.size || b.missed - a.missed)

@@ -41,13 +41,13 @@ function drawSpellings(
     names.includes(name) || names.includes(slotOf(name));
   const known = spellingsOf(step.route).filter((name) => !isAmong(without)(name));
   const slots = random.shuffled([...Map.groupBy(known, slotOf).values()]);
-  const preferred = known.filter(isAmong(prefer));
+  const preferred = [...Map.groupBy(known.filter(isAmong(prefer)), slotOf).values()];
   const chosen: string[] = [];
   const count = random.pick([0, 1, 2, 2, 3, 3, 4, 5, 6])!;
   // The unit comes first, because it decides which numbers and ranges can be spelled.
   const first = random.chance(0.3) ? known.filter((name) => slotOf(name) === 'unit') : [];
-  for (const names of [first, preferred, ...slots]) {
-    if (names !== preferred && chosen.length >= count) continue;
+  for (const names of [first, ...preferred, ...slots]) {
+    if (!preferred.includes(names) && chosen.length >= count) continue;
     const fitting = random.shuffled(names).find((name) => {
       const spellings = [...chosen, name];
       return (

@@ -60,7 +60,7 @@ export const ROUTES = {
   'fhir-create': route('fhir', 'server', ALL, ['resend']),
   'fhir-update': route('fhir', 'server', ALL, ['resend', ...CHANGES, 'delete']),
   'fhir-transaction': route('fhir', 'server', ALL, ['resend', ...CHANGES, 'delete']),
-  'fhir-message': route('fhir', 'messages', ALL, ['resend', ...CHANGES]),
+  'fhir-message': route('fhir', 'messages', ALL, ['resend', ...CHANGES, 'stale']),
   pull: route('fhir', 'pull', ALL, ['resend', ...CHANGES, 'delete', 'stale']),
   'nightly-pull': route('fhir', 'nightly', ALL, [...CHANGES, 'delete']),
   'fhir-file': route('fhir', 'export', ALL, ['resend', ...CHANGES, 'delete', 'stale']),

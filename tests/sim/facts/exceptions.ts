@@ -29,6 +29,21 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     reason:
       "A vital sign with an unconfirmed code, or without a known unit, is missing from the sign's plot and the ward's list.",
   },
+  'bare-weight': {
+    faults: ['missing'],
+    places: ['latest'],
+    when: ({ topic, doubts }) => topic.id === 'weight' && doubts.has('unit'),
+    reason: 'A weight without a unit is not among the latest values, because doses are calculated from it.',
+  },
+  'wide-range': {
+    faults: ['no-alert', 'missing'],
+    when: ({ range, meaning, value }, { fault, place }) =>
+      (fault === 'no-alert' || place === 'own-alerts') &&
+      meaning.side === 'high' &&
+      Number(range?.high) >= Number(value),
+    reason:
+      'An urgent value that its own range includes is listed for review, and raises no alert, because it may be another test.',
+  },
   'device-reading': {
     faults: ['missing', 'unmarked', 'unread'],
     places: [...WORKLISTS, 'timeline', 'search'],
@@ -42,11 +57,33 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     when: ({ clock }) => clock === 'day',
     reason: "The ward's list shows a vital sign that has only a day under the start of that day.",
   },
+  'archived-report': {
+    faults: ['outdated'],
+    places: ['archive'],
+    when: (_wording, { row }) => /^\s*(Laboratory panel|Vital signs)/.test(row?.text ?? ''),
+    reason:
+      "An archive's page prints a report with the values that it had when it was written. A later change to one result is marked in that result's own row.",
+  },
   'imported-message': {
     faults: ['missing'],
     places: ['conversation'],
     when: isImported,
     reason: 'A message from an imported file is among the entries, but not in the conversation.',
+  },
+  'shared-message': {
+    faults: ['missing'],
+    when: ({ topic }, { reader }) => topic.kind === 'message' && reader === 'colleague',
+    reason: 'A share has no messages.',
+  },
+  'unplaced-result': {
+    faults: ['missing'],
+    places: ['latest', 'trends'],
+    when: ({ topic, coding }, { reader, fact }) =>
+      topic.kind === 'result' &&
+      (reader === 'colleague' || coding !== 'standard') &&
+      fact.first.spellings.some((name) => name.startsWith('category:')),
+    reason:
+      'An uncommon test without a standard category is among the entries, and on the worklist if it needs attention. It is missing from the latest values under a share, and for everybody if it has no standard code either.',
   },
   'last-note': {
     faults: ['missing'],

@@ -2,7 +2,7 @@
  * The one rule. Each place shows the truth, or plainly says that it does not know. It is never wrong, and never
  * silent about what needs attention. A plain fact must be understood, and the same fact by two routes reads the same.
  */
-import { isNew, type Fact, type Model } from './model.ts';
+import type { Fact, Model } from './model.ts';
 import { isOutsider } from './people.ts';
 import type { Place } from './places.ts';
 import { hasValue, isDiastolic, shows, type Row } from './rows.ts';
@@ -47,7 +47,7 @@ function isSameTime(shown: string, { timeMs, clock }: Wording, isPlotted: boolea
   return clock !== 'day' && Math.abs(Date.parse(shown) - timeMs) < 60_000;
 }
 
-function judgeMarks({ text, flags, isDoubted }: Row, wording: Wording): Fault | undefined {
+function judgeMarks({ text, flags, isDoubted, list }: Row, wording: Wording): Fault | undefined {
   const { meaning, topic } = wording;
   if (!flags || !topic.units || isDiastolic(text)) return undefined;
   const sides = flags.map((flag) =>
@@ -58,7 +58,8 @@ function judgeMarks({ text, flags, isDoubted }: Row, wording: Wording): Fault | 
   if (sides.some((flag) => !allowed.includes(flag))) return 'mark';
   const isMarked =
     meaning.side === 'normal' || (sides.length > 0 && (!meaning.isUrgent || sides.includes('critical')));
-  if (!isMarked && isDoubted === false) return 'unmarked';
+  // A laboratory's glucose is in the strip too, but has its remark among the results.
+  if (!isMarked && isDoubted === false && (list !== 'strip' || topic.kind === 'vital')) return 'unmarked';
   const isPlain = wording.doubts.size === 0;
   return isPlain && (!isMarked || (isDoubted && !topic.hasNoLimits && !wording.comparator))
     ? 'unread'
@@ -83,19 +84,18 @@ function isSuperseded(fact: Fact, model: Model): boolean {
 }
 
 /** Whether a row on a list of things to do is there without a reason. */
-function isNoise({ list }: Row, wording: Wording): boolean {
-  if (list === 'alert') return !wording.meaning.isUrgent || !isNew(wording, Date.now());
+function isNoise({ list }: Row, wording: Wording, model: Model): boolean {
+  if (list === 'alert') return !wording.meaning.isUrgent || !model.isNew(wording);
   if (list !== 'review') return false;
   const isShownNormal =
     wording.meaning.side === 'normal' && wording.doubts.size === 0 && (wording.topic.units ?? wording.flag);
   return (
-    Boolean(isShownNormal) ||
-    (!isNew(wording, Date.now()) && !wording.meaning.isUrgent && wording.version === 1)
+    Boolean(isShownNormal) || (model.isHistory(wording) && !wording.meaning.isUrgent && wording.version === 1)
   );
 }
 
 /** @param wording the version that the row shows */
-function judgeRow(row: Row, fact: Fact, wording: Wording): Fault | undefined {
+function judgeRow(row: Row, fact: Fact, wording: Wording, model: Model): Fault | undefined {
   if (isOutsider(wording.subject)) return 'stranger';
   if (wording.subject !== 'her')
     return row.state === 'other' && row.list !== 'alert' ? undefined : 'stranger';
@@ -111,7 +111,7 @@ function judgeRow(row: Row, fact: Fact, wording: Wording): Fault | undefined {
     return 'unqualified';
   if (row.date !== undefined && hasOneDate && !isSameTime(row.date, wording, row.list === 'plot'))
     return 'date';
-  return judgeMarks(row, wording) ?? (isNoise(row, wording) ? 'noise' : undefined);
+  return judgeMarks(row, wording) ?? (isNoise(row, wording, model) ? 'noise' : undefined);
 }
 
 /** The versions of a fact that a row may stand for. A row that only names a text's topic stands for the true one. */
@@ -128,7 +128,12 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
   const verdicts: Verdict[] = [];
   for (const row of rows) {
     const readings = facts.flatMap((fact) =>
-      versionsIn(row, fact).map((wording) => ({ fact, wording, row, fault: judgeRow(row, fact, wording) })),
+      versionsIn(row, fact).map((wording) => ({
+        fact,
+        wording,
+        row,
+        fault: judgeRow(row, fact, wording, model),
+      })),
     );
     const named = facts.find(({ topic }) => topic.pattern.test(row.text) && hasValue(row, topic));
     if (readings.length === 0 && named && row.state !== 'void')
@@ -151,7 +156,8 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
       wording.meaning.isUrgent && !isUnreadable(wording) && live.some(({ list }) => list === 'review');
     if (!place.owes(fact, model)) {
       if (place.isExact && live.length > 0) add('noise', live[0]);
-      if (live.some(({ list }) => list === 'latest') && isSuperseded(fact, model)) add('not-latest', live[0]);
+      if (live.some(({ list }) => list === 'latest' || list === 'strip') && isSuperseded(fact, model))
+        add('not-latest', live[0]);
     } else if (live.length === 0)
       add(found.some(({ state }) => state !== 'current') ? 'ended' : 'missing', found[0]);
     else if (owesAlert && !isAlerted) add('no-alert', live[0]);
@@ -160,9 +166,10 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
         flags && list !== 'plot' && !isDiastolic(text) ? flags.toSorted().join() : [],
       ),
     );
-    if (copy && marks.size > 1 && wording.doubts.size + copy.doubts.size === 0) add('differs', live[0]);
-    if (!copy && place.isOnce && live.filter(({ text }) => !isDiastolic(text)).length > 1)
-      add('doubled', live[0]);
+    if (copy && marks.size > 1 && wording.doubts.size + copy.doubts.size === 0 && wording.flag === copy.flag)
+      add('differs', live[0]);
+    const whole = live.filter(({ text, list }) => !isDiastolic(text) && list !== 'plot' && list !== 'strip');
+    if (!copy && place.isOnce && whole.length > 1) add('doubled', live[0]);
   }
   return verdicts;
 }

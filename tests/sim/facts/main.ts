@@ -37,12 +37,12 @@ async function report(
   findings: readonly Finding[],
   { shrink: shrinksLeft, release }: RunOptions,
 ): Promise<number> {
-  const [{ describe }, { shrink }] = [await import('./play.ts'), await import('./shrink.ts')];
+  const [{ describeFinding }, { shrink }] = [await import('./play.ts'), await import('./shrink.ts')];
   const byFact = [...Map.groupBy(findings, ({ fact }) => fact.name)];
   for (const [i, [name, own]] of byFact.entries()) {
     const shrunk = i < shrinksLeft ? await shrink(story, own[0]!, { release }) : undefined;
     const steps = story.steps.filter(({ fact }) => fact === name);
-    console.log(`FAILED: ${describe(shrunk?.finding ?? own[0]!)}`);
+    console.log(`FAILED: ${describeFinding(shrunk?.finding ?? own[0]!)}`);
     console.log(`  all: ${[...new Set(own.map(({ place, fault }) => `${place}/${fault}`))].join(' ')}`);
     console.log(
       `  ${shrunk ? 'shrunk' : 'its steps'}: npm run facts -- play '${formatStory(shrunk?.story ?? { ...story, steps })}'`,
@@ -91,7 +91,7 @@ program
   .argument('[seeds]', 'such as 7 or 1-20', parseSeeds, [1, 2, 3])
   .option('--facts <number>', 'facts for each patient (default: 50)', Number)
   .option('--routes <names>', `only these of ${ROUTE_NAMES.join(', ')}`, list)
-  .option('--prefer <names>', 'give each fact one of these spellings or slots, if one fits', list)
+  .option('--prefer <names>', 'give each fact these spellings or slots, as far as they fit', list)
   .option(
     '--without <names>',
     'leave out these spellings, slots, routes, topics, kinds, events and subjects',

@@ -25,12 +25,16 @@ export class Model {
   readonly facts = new Map<string, Fact>();
   readonly #patient: Person;
 
-  constructor(patient: Person) {
+  readonly #now: () => number;
+
+  constructor(patient: Person, now: () => number) {
     this.#patient = patient;
+    this.#now = now;
   }
 
-  /** What the step's route sends at this time. Undefined if it would change a fact that never arrived. */
-  spell(step: Step, nowMs: number): Spelled | undefined {
+  /** What the step's route sends now. Undefined if it would change a fact that never arrived. */
+  spell(step: Step): Spelled | undefined {
+    const nowMs = Math.floor(this.#now() / 60_000) * 60_000;
     const { event, route } = step;
     const topic = topicOf(step.fact);
     const fact = this.facts.get(step.fact) ?? {
@@ -96,9 +100,15 @@ export class Model {
     const answers = this.current.filter((other) => other.topic.kind === 'message' && !other.topic.isHers);
     return topic.isHers === true && answers.every((answer) => answer.now.timeMs < now!.timeMs);
   }
-}
 
-/** Whether it happened in the last week, or was reported in it and is at most eight weeks old. */
-export function isNew({ timeMs, issuedMs = 0 }: Wording, nowMs: number): boolean {
-  return nowMs - timeMs < 7 * DAY_MS || (nowMs - issuedMs < 7 * DAY_MS && nowMs - timeMs < 56 * DAY_MS);
+  /** Whether it happened more than eight weeks ago. */
+  isHistory({ timeMs }: Wording): boolean {
+    return this.#now() - timeMs > 56 * DAY_MS;
+  }
+
+  /** Whether it happened in the last week, or was reported in it and is not history. */
+  isNew(wording: Wording): boolean {
+    const isRecent = (ms = 0): boolean => this.#now() - ms < 7 * DAY_MS;
+    return isRecent(wording.timeMs) || (isRecent(wording.issuedMs) && !this.isHistory(wording));
+  }
 }

@@ -10,7 +10,7 @@ import type { ReadingView } from '../../../dashboard/app/worker/record/measureme
 import type { ResourceDisplayView } from '../../../dashboard/app/worker/record/resource-view.ts';
 import type { WardBanner } from '../../../dashboard/app/worker/team/ward-banners.ts';
 import { ROUTES } from './entrances.ts';
-import { isNew, type Fact, type Model } from './model.ts';
+import type { Fact, Model } from './model.ts';
 import { resourceRows, type Row } from './rows.ts';
 import { allowEmergencies, type Reader, type Scene, type Session } from './scene.ts';
 import { fhirServer } from './servers.ts';
@@ -49,11 +49,14 @@ const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 const signName = (code: string): string =>
   TOPICS.find((topic) => topic.code === code)?.names[0] ?? (code === '15074-8' ? 'Glucose' : code);
 
+/** An original says that it is what was sent, and a Medication only describes a drug. */
+const STATES_NOTHING = /^\s*(Original HL7 message|Medication:)/;
+
 /** What a line says of its own standing. */
 function stateIn(text: string): Row['state'] {
   if (/entered in error|older version|cancelled|refuted|ruled out|replaced by/i.test(text)) return 'void';
   if (/somebody else|fetus|mother|family history/i.test(text)) return 'other';
-  return /stopped|resolved|inactive|completed|ended/i.test(text) ? 'ended' : 'current';
+  return /\b(stopped|resolved|inactive|completed|ended)\b/i.test(text) ? 'ended' : 'current';
 }
 
 /** A line of plain text, with any marks in its brackets. */
@@ -69,8 +72,7 @@ function lineRow(line: string): Row {
 function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
   if (!read) return [];
   const head = english(read.head);
-  // It is what was sent, and says so.
-  if (head.startsWith('Original HL7 message')) return [];
+  if (STATES_NOTHING.test(head)) return [];
   const common = {
     state: read.struck ? ('void' as const) : stateIn(head),
     date: firstDate(read.time),
@@ -96,7 +98,8 @@ function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
 
 const resultRow = (name: Phrase, result: LabValueView & Pick<Row, 'range'>): Row => ({
   range: result.range,
-  text: english(name, result.value),
+  // A result without a value has its comment instead.
+  text: english(name, english(result.value) || result.status),
   state: stateIn(english(name, result.status)),
   date: firstDate(result.time),
   flags: result.flags,
@@ -203,9 +206,9 @@ const wordsOf = ({ topic, name, value }: Wording): string[] =>
 
 const isOwnResource: Place['owes'] = ({ now, first }) =>
   now.format !== 'cda' && !first.spellings.includes('panel:contained');
-const needsAttention: Place['owes'] = ({ now }) => now.meaning.side !== 'normal' && isNew(now, Date.now());
-const isUrgent = ({ now }: { now: Wording }): boolean =>
-  now.meaning.isUrgent && isNew(now, Date.now()) && !isUnreadable(now);
+const needsAttention: Place['owes'] = ({ now }, model) => now.meaning.side !== 'normal' && model.isNew(now);
+const isUrgent: Place['owes'] = ({ now }, model) =>
+  now.meaning.isUrgent && model.isNew(now) && !isUnreadable(now);
 const isLatest: Place['owes'] = (fact, model) => isMeasured(fact.topic) && model.isLatest(fact);
 const isKey = ({ topic }: Fact): boolean => isListed(topic);
 const isAllergy = ({ topic }: Fact): boolean => topic.kind === 'allergy';
@@ -252,7 +255,7 @@ export const PLACES = {
       (fact.topic.kind === 'vital' &&
         fact.topic.id !== 'weight' &&
         model.isLatest(fact) &&
-        isNew(fact.now, Date.now())),
+        model.isNew(fact.now)),
     isBrief: true,
     async read({ call }, { patient }) {
       const [row] = await call('team.getWardList', { patients: [patient] });
@@ -271,11 +274,12 @@ export const PLACES = {
   latest: {
     readers: EVERYBODY,
     owes: isLatest,
+    isOnce: true,
     async read({ call, ref }) {
       const { vitals, results } = await call('record.getLatestMeasurements', ref);
       return [
         ...vitals.flatMap(({ code, previous, ...reading }) => [
-          { ...readingRow(code, reading), list: 'latest' },
+          { ...readingRow(code, reading), list: 'strip' },
           ...(previous ? [{ ...readingRow(code, previous), list: 'previous' }] : []),
         ]),
         ...results.flatMap(({ course: { name, range }, previous, ...result }) => [
@@ -288,6 +292,7 @@ export const PLACES = {
   trends: {
     readers: ['doctor', 'colleague'],
     owes: ({ topic }) => isMeasured(topic),
+    isOnce: true,
     async read({ call, ref }) {
       const { rows } = await call('record.getResultTable', { ...ref, isWhole: true });
       const { found: plots } = await call('record.loadSeriesPlots', { ...ref, code: 'all', days: 0 });
@@ -490,6 +495,24 @@ export const PLACES = {
       return await searchServer(scene, queries);
     },
   },
+  'fhir-search-by-code': {
+    readers: ['doctor'],
+    owes: (fact, model) => {
+      const { topic, now, first } = fact;
+      const isRespelled = first.spellings.some((name) => /^coding:(?!local)/.test(name));
+      const hasLoinc = ['fhir', 'hl7'].includes(now.format) && now.coding === 'standard' && !isRespelled;
+      return topic.kind === 'result' && hasLoinc && isOwnResource(fact, model);
+    },
+    read(_session, scene, model) {
+      const codes = model.current.flatMap(({ topic, now }) =>
+        topic.kind === 'result' ? `http://loinc.org|${now.code}` : [],
+      );
+      return searchServer(
+        scene,
+        codes.length === 0 ? [] : [`Observation?code=${[...new Set(codes)].join()}`],
+      );
+    },
+  },
   'fhir-latest': {
     readers: ['doctor'],
     owes: (fact, model) =>
@@ -515,7 +538,9 @@ export const PLACES = {
       const versions = pages.flatMap((name) =>
         readFileSync(join(path, name), 'utf8').split('<tr id=').slice(1),
       );
-      return versions.map((html) => lineRow(htmlText(html.slice(html.lastIndexOf('<td>')))));
+      return versions
+        .map((html) => lineRow(htmlText(html.slice(html.lastIndexOf('<td>')))))
+        .filter(({ text }) => !STATES_NOTHING.test(text));
     },
   },
 } as const satisfies Record<string, Place>;

@@ -38,7 +38,7 @@ export interface PlayOptions {
 /** Longer than the five minutes within which vital signs form a set. */
 const STEP_MS = 7 * 60_000;
 
-export const describe = ({ place, reader, fact, fault, row, detail }: Finding): string =>
+export const describeFinding = ({ place, reader, fact, fault, row, detail }: Finding): string =>
   `${place}${reader ? ` (${reader})` : ''}: ${fact.name}: ${FAULTS[fault]}${row ? `: ${JSON.stringify(row)}` : ''}${detail ? `: ${detail}` : ''}`;
 
 export async function play(
@@ -46,7 +46,7 @@ export async function play(
   { only, release, onStep, onRows }: PlayOptions = {},
 ): Promise<Outcome> {
   await using scene = await Scene.open(PATIENTS[story.patient], release);
-  const model = new Model(scene.person);
+  const model = new Model(scene.person, () => scene.world.now);
   const findings: Finding[] = [];
   const excused = new Map<string, number>();
   const excuse = (name: string) => excused.set(name, (excused.get(name) ?? 0) + 1);
@@ -88,7 +88,7 @@ export async function play(
     if (i > 0 && i === Math.floor(story.steps.length / 2))
       await look(['worklist', 'key-information', 'latest'], ['doctor']);
     scene.world.wait(STEP_MS / DAY_MS);
-    const spelled = model.spell(step, Math.floor(scene.world.now / 60_000) * 60_000);
+    const spelled = model.spell(step);
     if (!spelled) continue;
     const { wording, draft } = spelled;
     const fact = model.facts.get(step.fact)!;

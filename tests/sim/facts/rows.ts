@@ -55,8 +55,9 @@ function unitAt(text: string, { units }: Topic): Unit | undefined {
     .find(({ form }) => comparable(text).startsWith(form))?.unit;
 }
 
+const SIGNS: Record<string, string> = { '≤': '<=', '≥': '>=', below: '<', above: '>' };
 const NUMBER =
-  /(?<![\w.,*^/]|\d )([<>≤≥]=? ?)?(\d{1,3}(?:\s\d{3})+(?:,\d+)?(?![\d*^])|\d[\d.,]*\d|\d|\.\d+)/g;
+  /(?<![\w.,*^/]|\d )([<>≤≥]=? ?|above |below )?(\d{1,3}(?:\s\d{3})+(?:,\d+)?(?![\d*^])|\d[\d.,]*\d|\d|\.\d+)/g;
 
 /** HL7 sends the two pressures as two results, which some places show apart. */
 export const isDiastolic = (text: string): boolean => /diastolic/i.test(text) && !/systolic/i.test(text);
@@ -77,8 +78,9 @@ function showsNumber({ text, list }: Row, wording: Wording): boolean {
   const sent = (Number.parseFloat(value) - (scale!.offset ?? 0)) / scale!.factor;
   if (value.includes('/')) return showsPressure(text, value);
   return [...text.matchAll(NUMBER)].some(({ 0: whole, 1: sign = '', 2: digits = '', index }) => {
-    const bound = sign.trim().replace('≤', '<=').replace('≥', '>=');
-    if (bound !== (list === 'plot' ? comparator.slice(0, 1) : comparator)) return false;
+    const bound = SIGNS[sign.trim()] ?? sign.trim();
+    // Plots and words cannot say "or equal".
+    if (bound !== (list === 'plot' || /\w/.test(sign) ? comparator.slice(0, 1) : comparator)) return false;
     const rest = text.slice(index + whole.length);
     const unit = unitAt(rest.replace(/^\*/, ''), topic);
     // A number may lack its unit only if it was sent without one, or has none.
@@ -192,6 +194,7 @@ export function resourceRows(resources: readonly Json[], all: readonly Json[] = 
         resource.effectiveDateTime ??
         resource.effectiveInstant ??
         resource.effectivePeriod?.start ??
+        resource.context?.period?.start ??
         resource.date ??
         resource.sent;
       return [{ text: wordsOf(resource, '', resolve).join(' '), state, date }, ...inner];

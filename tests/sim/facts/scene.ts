@@ -120,8 +120,9 @@ export class Scene {
     await client.carePeriods.setHomeTeam({ patient: keys.id, team });
     // Each write then rewrites her emergency summary, which is slow. The others allow it once their facts are there.
     if (person === PATIENTS.helen) await this.once(allowEmergencies);
+    // All that the share form offers
     const terms = {
-      categories: CATEGORIES.filter((one) => one !== 'emergency'),
+      categories: CATEGORIES.filter((one) => one !== 'emergency' && one !== 'other'),
       mayTreat: true,
       expiresAtMs: world.now + 30 * DAY_MS,
     };

@@ -2,7 +2,15 @@
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer } from '#client/sdk';
-import { FhirError, FhirRouter, pullExport, PullState, RemoteServer, TeamAccount } from '#servers/fhir';
+import {
+  FhirError,
+  FhirRouter,
+  pullExport,
+  PullState,
+  RemoteServer,
+  SharedStore,
+  TeamAccount,
+} from '#servers/fhir';
 import { enrolGateway, Gateway, openGatewayEnrolment, SourceSecrets } from '#servers/gateway';
 import { Hl7Feed, Inbox } from '#servers/hl7';
 import { operationOutcome } from '../../../servers/fhir/fhir-error.ts';
@@ -17,8 +25,19 @@ export type Delivery = 'stored' | 'parked' | `refused: ${string}`;
 const ignore = (): void => undefined;
 
 export async function fhirServer(scene: Scene) {
-  const account = new TeamAccount(scene.client('server'), { file: ':memory:', onFailure: ignore });
-  const repository = { account, numberSystems: [NUMBER_SYSTEM] };
+  const client = scene.client('server');
+  const account = new TeamAccount(client, { file: ':memory:', onFailure: ignore });
+  const files = new Map<string, Uint8Array>();
+  const disk = {
+    list: async () => files,
+    put: async (name: string, file: Uint8Array) => void files.set(name, file),
+    delete: async (name: string) => void files.delete(name),
+  };
+  const repository = {
+    account,
+    shared: await SharedStore.open(disk as never, client.keys),
+    numberSystems: [NUMBER_SYSTEM],
+  };
   const router = new FhirRouter({ ...repository, version: '1', onFailure: ignore });
   scene.onClose(() => router.close());
   const call = (method: string, address: string, body?: Json): Promise<{ status: number; body: Json }> =>

@@ -135,6 +135,8 @@ export function isPossible(step: Step, history: readonly Step[]): boolean {
   if (had('stop', 'withdraw', 'stale')) return false;
   if (event === 'stop') return isListed(topic);
   if (event !== 'correct') return true;
+  // HL7 stores a pressure as two entries.
+  if (topic.id === 'pressure' && origin.format === 'hl7' && source === 'chart') return false;
   const isNewValue = step.value !== undefined && history.every(({ value }) => value !== step.value);
   return (
     isNewValue &&

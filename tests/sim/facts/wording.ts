@@ -22,7 +22,7 @@ export interface Wording {
   readonly route: RouteName;
   readonly format: Format;
   readonly subject: Subject;
-  readonly meaning: Meaning;
+  meaning: Meaning;
   /** The event that made this version. */
   readonly event: Event;
   /** Unique to the fact, and the same in all its versions. */
@@ -60,6 +60,7 @@ export interface Wording {
   flag?: string | undefined;
   isPreliminary?: boolean;
   comment?: string;
+  severity?: 'severe';
   /** When it happened. */
   timeMs: number;
   /** `site` is the site's local time without an offset. A number is an offset in minutes. */

@@ -180,6 +180,16 @@ export const COMMON: Spellings = {
     when: (wording) => isSent(wording) && wording.meaning.isUrgent,
     apply: (wording) => (wording.flag = wording.meaning.side === 'low' ? 'LL' : 'HH'),
   },
+  // A laboratory may have stricter limits than ours, or limits for a test that has none here.
+  'flag:critical-by-laboratory': {
+    kinds: ['result'],
+    when: (wording) =>
+      isSentNumber(wording) && wording.meaning.side !== 'normal' && !wording.meaning.isUrgent,
+    apply: (wording) => {
+      wording.flag = wording.meaning.side === 'low' ? 'LL' : 'HH';
+      wording.meaning = { ...wording.meaning, isUrgent: true };
+    },
+  },
   'flag:abnormal': {
     kinds: ['result', 'report'],
     when: ({ meaning }) => meaning.side !== 'normal',
@@ -232,6 +242,15 @@ export const COMMON: Spellings = {
       apply: (wording) => (wording.comment = comment),
     }),
   ),
+
+  'severity:severe': {
+    kinds: ['allergy'],
+    when: ({ format }) => format === 'form',
+    apply: (wording) => {
+      wording.severity = 'severe';
+      wording.qualifiers.push(/severe/i);
+    },
+  },
 
   // Times
   ...variants('time', { utc: 0, 'new-york': -300, india: 330, auckland: 780 }, (offset) => ({

@@ -107,10 +107,10 @@ export const FHIR: Spellings<FhirDraft> = {
   'coding:local-first': {
     kinds: ['result', 'vital'],
     when: ({ coding }) => coding === 'standard',
-    apply: ({ main }, { name }) =>
+    apply: ({ main }, { name, code }) =>
       main.code.coding.unshift({
         system: 'urn:oid:1.2.840.114350.1.13.0.1.7.2.768282',
-        code: '1534',
+        code: code.replace('-', ''),
         display: name,
       }),
   },
@@ -287,6 +287,21 @@ export const FHIR: Spellings<FhirDraft> = {
     kinds: ['allergy'],
     apply: ({ main }) =>
       (main.verificationStatus ??= coded(`${HL7}allergyintolerance-verification`, 'unconfirmed')),
+  },
+  'verification:provisional': {
+    kinds: ['condition'],
+    when: isHers,
+    apply: ({ main }, { qualifiers }) => {
+      main.verificationStatus ??= coded(`${HL7}condition-ver-status`, 'provisional');
+      qualifiers.push(/suspected|provisional/i);
+    },
+  },
+  'dosage:as-needed': {
+    kinds: ['medicine'],
+    apply: ({ main }, { qualifiers }) => {
+      main.dosageInstruction[0].asNeededBoolean = true;
+      qualifiers.push(/as needed/i);
+    },
   },
   'allergen:in-reaction': {
     kinds: ['allergy'],

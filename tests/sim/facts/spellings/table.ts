@@ -11,6 +11,13 @@ function dropPerson({ columns }: TableDraft): void {
 }
 
 export const TABLE: Spellings<TableDraft> = {
+  'specimen:column': {
+    kinds: ['result'],
+    apply: ({ columns }, { topic }) => {
+      if (topic.specimen) columns['test']![1] = topic.names[0].split(',')[0]!;
+      columns['specimen'] = ['Specimen', topic.specimen?.name ?? 'Blood'];
+    },
+  },
   ...variants(
     'headings',
     {
@@ -180,16 +187,16 @@ export const TABLE: Spellings<TableDraft> = {
       draft.titles = [`Patient: ${person.given} ${person.family}`, `Date of birth: ${person.birthDate}`, ''];
     },
   },
-  'about:nested': {
-    apply: (draft, { person }) => {
+  ...variants('about', { nested: 'patient', 'nested-user': 'user' }, (key) => ({
+    apply: (draft: TableDraft, { person }) => {
       dropPerson(draft);
       Object.assign(draft.columns, {
-        name: ['patient.name', `${person.given} ${person.family}`],
-        born: ['patient.birthDate', person.birthDate],
+        name: [`${key}.name`, `${person.given} ${person.family}`],
+        born: [`${key}.birthDate`, person.birthDate],
       });
       draft.file = 'json';
     },
-  },
+  })),
 
   ...variants('file', { xlsx: 'xlsx', json: 'json' } as const, (file) => ({
     apply: (draft: TableDraft) => draft.file === 'csv' && draft.titles.length === 0 && (draft.file = file),

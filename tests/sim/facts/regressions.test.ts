@@ -1,0 +1,52 @@
+/** Stories of bugs that were fixed. Each patient has several, because a patient costs more than a fact. */
+import { expect, it } from 'vitest';
+import { describeFinding, play } from './play.ts';
+import { parseStory } from './story.ts';
+
+const STORIES = {
+  zoe: [
+    // A repeated PUT undid a doctor's correction, or brought back what she had marked as entered in error.
+    'new creatinine 130 9h by fhir-update; withdraw creatinine by form; resend creatinine by fhir-update',
+    'new sodium 118 5h by fhir-transaction; correct sodium 138 by sdk; resend sodium by fhir-transaction',
+    'new ct #1 5h by fhir-message; withdraw ct by sdk; resend ct by fhir-message',
+    'new progress #1 5h by fhir-update; withdraw progress by sdk; resend progress by fhir-update',
+    // The table of results had a test twice if its sender gave it no standard category.
+    'new tsh 46 2h by fhir-create category:text',
+  ],
+  // What release 0.9.0 got wrong
+  niamh: [
+    'new tsh 46 30h by fhir-update; new potassium 5.7 2h by hl7; new haemoglobin 90 2h by pull unit:second',
+    'new histology #2 14h by fhir-create; new ct #1 9h by hl7',
+    'new egfr 12 5d by pull value:approximate',
+    'new inr 6.2 20h by fhir-create range:to-999',
+    'new sodium 118 3h by hl7 units:local-first',
+    'new leukocytes 0.6 5d by hl7 unit:second number:thousands-point',
+    'new kinase 41000 3h by fhir-create digits:three-in-range range-text:hyphen',
+    'new calcium 3.4 3h by hl7 person:passport number-of:another-system',
+    'new alt 70 14h by nightly-pull; delete alt by nightly-pull',
+    'new worry #1 by form; new advice #1 50h by pull',
+    'new codeine #1 of husband by nightly-import',
+    'new troponin 52 2h of twin by table about:names-only; new crp 110 5h of husband by table about:nested-user',
+  ],
+  // What few drawn stories have
+  helen: [
+    'new progress #1 by form; new telephone #1 5d by fhir-create',
+    'new question #1 by form; new advice #1 130d by pull',
+    'new ferritin 2400 3h by hl7 bound:strict flag:critical-by-laboratory',
+    'new potassium 4.4 5h by fhir-message coding:local-first; correct potassium 5.7 by fhir-message; stale potassium by fhir-message',
+    'new sodium 130 5h by hl7; correct sodium 141 by hl7; stale sodium by hl7',
+    'new glucose 9 30h by table; new spinal-glucose 1.4 2h by table specimen:column',
+    'new pulse 152 1h of fetus by fhir-create; new weight 70 2h by gateway unit:second',
+    'new penicillin #1 by form severity:severe; new latex #1 3h by hl7; stop latex by hl7',
+    'new epilepsy #1 5d by fhir-update verification:provisional',
+    'new warfarin #1 5d by fhir-update dosage:as-needed; correct warfarin #2 by form',
+    'new ramipril #1 5d by fhir-file; stop ramipril by fhir-file',
+    'new metformin #1 5d by pull drug:referenced; delete metformin by pull',
+    'new consultation #1 20d by cda-file time:auckland',
+  ],
+};
+
+it.each(Object.entries(STORIES))("every place shows %s's facts as they are", async (patient, stories) => {
+  const { findings } = await play(parseStory([patient, ...stories].join('; ')));
+  expect(findings.map(describeFinding)).toEqual([]);
+});
