@@ -181,15 +181,30 @@ function whenText(repeat: JsonObject, unclear: Unclear): Phrase {
   );
 }
 
+/** Events of one group may be the same moment, as in "in the morning, before breakfast". */
+const PARTS_OF_DAY = [/^(MORN|WAKE|[AP]?CM)/, /^(NOON|AFT|[AP]?CD)/, /^(EVE|NIGHT|P?HS|[AP]?CV)/];
+
+/** Whether a daily or weekly schedule names more times than its frequency allows, as in "once a day, at 08:00, 20:00". */
+function namesMoreTimes(repeat: JsonObject, { times, period, unit }: Frequency): boolean {
+  const lengthMs = period.to * (unitMs(unit) ?? 0);
+  const countOf = (member: string): number => new Set(conceptCodes(repeat[member])).size;
+  const parts = PARTS_OF_DAY.filter((part) => conceptCodes(repeat['when']).some((code) => part.test(code)));
+  if (lengthMs === DAY_MS) return Math.max(parts.length, countOf('timeOfDay')) > times.to;
+  return lengthMs === 7 * DAY_MS && countOf('dayOfWeek') > times.to;
+}
+
 /** The frequency from the structured members or from the timing code; both if they disagree. */
 function scheduleText(
   { code }: JsonObject,
+  repeat: JsonObject,
   rhythm: Frequency | undefined,
   language: string,
   unclear: Unclear,
 ): Phrase {
   const short = codedSchedule(code);
   const coded = short && parseFrequency(short);
+  const stated = rhythm ?? coded;
+  if (stated && namesMoreTimes(repeat, stated)) return unclear(...RHYTHM, ...(coded ? ['code'] : []));
   if (rhythm === undefined) {
     if (coded) return frequencyText(coded);
     unclear(...RHYTHM);
@@ -228,7 +243,7 @@ export function timingPhrases(timing: unknown, language: string): Phrase[] {
   const clocks = conceptCodes(repeat['timeOfDay']).map((clock) => clock.replace(/(?<=:\d\d):00$/, ''));
   const bounds = [quantityText(repeat['boundsDuration']), rangeOf(repeat['boundsRange'])];
   const says = [
-    scheduleText(timing, rhythm, language, unclear),
+    scheduleText(timing, repeat, rhythm, language, unclear),
     // Say "only on" unless the schedule is weekly, because "once a day, on Monday" could be misread as a
     // daily dose.
     days.length === 0
