@@ -48,6 +48,8 @@ export function appointmentResource(
     (before?.['status'] === 'noshow' && isChanged('start') && Date.parse(entry.start) > Date.parse(now));
   const isBooked = before !== undefined && !isRebooked;
   let participant = objectsOf(kept['participant']);
+  if (isRebooked || Date.parse(entry.start) !== Date.parse(was?.start ?? ''))
+    participant = participant.map(withoutRefusal);
   if (isChanged('who')) participant = withActor(participant, PEOPLE, entry.who.trim());
   if (isChanged('place')) participant = withActor(participant, PLACES, entry.place.trim());
   const unsaid = before && unsaidNarrative(before);
@@ -90,6 +92,12 @@ const actorTypeOf = ({ actor }: JsonObject): string => {
     /(?:^|\/)([A-Z][A-Za-z]+)\/[^/]+(?:\/_history\/[^/]+)?$/.exec(reference ?? '')?.[1];
   return named ?? (reference === undefined ? '' : 'unknown');
 };
+
+/** The patient's refusal answered the earlier booking. Left in place, it would keep the new one off her list. */
+const withoutRefusal = (one: JsonObject): JsonObject =>
+  one['status'] === 'declined' && ['Patient', 'unknown'].includes(actorTypeOf(one))
+    ? { ...one, status: 'needs-action' }
+    : one;
 
 /** The form edits only the first matching participant; the others are preserved. */
 function withActor(

@@ -59,6 +59,18 @@ it('books a missed appointment again only if it is moved', () => {
   expect(appointmentResource({ ...entry, note: '' }, by, missed)['status']).toBe('noshow');
 });
 
+it.each([
+  ['cancelled', entry.start, 'needs-action'],
+  ['booked', '2027-02-01T08:00:00Z', 'needs-action'],
+  ['booked', '2027-01-07T07:30:00Z', 'declined'],
+])('a %s appointment that she declined, saved for %s, has her as %s', (status, start, answer) => {
+  const participant = [{ actor: { reference: by.subject }, status: 'declined' }];
+  const before = { ...appointmentResource(entry, by), status, participant };
+  expect(appointmentResource({ ...entry, start, who: '', place: '' }, by, before)['participant']).toEqual([
+    { ...participant[0], status: answer },
+  ]);
+});
+
 it('keeps an additional narrative of an edited appointment', () => {
   const before = {
     resourceType: 'Appointment',
