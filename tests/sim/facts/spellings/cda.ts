@@ -17,6 +17,7 @@ export const CDA: Spellings<CdaDraft> = {
     {
       'discharge-medicines': ['medicine', '10183-2', 'Hospital Discharge Medications'],
       'discharge-diagnosis': ['condition', '11535-2', 'Hospital Discharge Diagnosis'],
+      'active-problems': ['condition', '11450-4', 'Active Problems'],
       'problem-list': ['condition', '11450-4', 'Problem List'],
       'reactions-first': ['allergy', '48765-2', 'ADVERSE REACTIONS, ALERTS, ALLERGIES'],
     } as const,
@@ -39,6 +40,18 @@ export const CDA: Spellings<CdaDraft> = {
   'columns:code-in-name': {
     kinds: ['allergy', 'medicine', 'condition'],
     apply: ({ columns }, { code }) => (columns[0]![1] += `, [${code}]`),
+  },
+  'columns:grouped': {
+    kinds: ['allergy', 'medicine', 'condition'],
+    apply: ({ columns }, { code, name }) =>
+      columns.splice(0, 1, ['Group Description', name], ['Code', code], ['Code Description', name]),
+  },
+  'columns:fill-instructions': {
+    kinds: ['medicine'],
+    apply: ({ columns }) => {
+      columns[1]![0] = 'Directions';
+      columns.push(['Indications', ''], ['Fill Instructions', 'Generic substitution allowed']);
+    },
   },
   'columns:no-stop-date': {
     kinds: ['medicine'],

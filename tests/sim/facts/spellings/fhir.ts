@@ -76,6 +76,8 @@ export const FHIR: Spellings<FhirDraft> = {
     {
       text: { text: 'Laboratory' },
       vendor: coded('urn:oid:1.2.840.114350.1.13.0.1.7.10.798268.30', 'Lab'),
+      dutch: coded(SNOMED, '49581000146104', 'Laboratory test finding (finding)'),
+      section: coded(`${HL7}v2-0074`, 'CH', 'Chemistry'),
       exam: coded(`${HL7}observation-category`, 'exam'),
       procedure: coded(`${HL7}observation-category`, 'procedure'),
     },
@@ -133,6 +135,12 @@ export const FHIR: Spellings<FhirDraft> = {
     when: (wording) => wording.coding === 'none' && isHers(wording),
     apply: ({ main }) =>
       (main.code.coding = [{ system: `${HL7}v3-NullFlavor`, code: 'UNK', display: 'unknown' }]),
+  },
+  'coding:synonyms': {
+    kinds: ['allergy', 'condition'],
+    when: (wording) => wording.coding === 'standard' && isHers(wording),
+    apply: ({ main }, { name }) =>
+      main.code.coding.unshift({ system: LOCAL_SYSTEM, code: '8379', display: name.toUpperCase() }),
   },
 
   // Values and ranges
@@ -318,6 +326,20 @@ export const FHIR: Spellings<FhirDraft> = {
     },
   },
   'type:plan': { kinds: ['medicine'], apply: ({ main }) => (main.intent = 'plan') },
+  'type:reflex': { kinds: ['medicine'], apply: ({ main }) => (main.intent = 'reflex-order') },
+  'type:reported': {
+    kinds: ['medicine'],
+    apply: (draft) => replace(draft, 'intent', { intent: 'proposal', reportedBoolean: true }),
+  },
+  'defaults:spelled-out': {
+    kinds: ['medicine'],
+    apply: ({ main }) => Object.assign(main.dosageInstruction[0], { sequence: 1, asNeededBoolean: false }),
+  },
+  'allergen:degraded': {
+    kinds: ['allergy'],
+    apply: ({ main }, { name }) =>
+      (main.code = { ...coded(SNOMED, '196461000000101', 'Transfer-degraded drug allergy'), text: name }),
+  },
   'drug:contained': {
     kinds: ['medicine'],
     apply: (draft) => {
