@@ -170,9 +170,12 @@ function patientNotes(segments: readonly Segment[]): string[] {
   return segments.slice(0, Math.max(0, end)).flatMap((one) => (one.name === 'NTE' && commentOf(one)) || []);
 }
 
-const visibleAscii = (text: string): string => text.replaceAll(/[^!-~]/g, '');
+const visibleAscii = (text: string): string => text.replaceAll(/\\\.BR\\|[^!-~]/g, '');
 
-/** An earlier release may have stored the note in another character set, in which only its ASCII is the same. */
+/**
+ * An earlier release may have stored the note in another character set, in which only its ASCII is the same, or with its
+ * line breaks unread.
+ */
 function reportsQuoting(note: string, reports: readonly Resource[]): readonly Resource[] {
   const alike = reports.filter(
     ({ conclusion }) =>

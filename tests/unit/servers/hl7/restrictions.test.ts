@@ -9,7 +9,7 @@ import {
   withOrigin,
   type ImportItem,
 } from '#client/clinical';
-import { alsoSent } from '#client/clinical/hl7';
+import { alsoSent, ChartDraft, findRestricted } from '#client/clinical/hl7';
 import { adt, message, msh, obr, obx, pid, segment, type Fields } from './messages.ts';
 
 async function recordsOf(...messages: string[]) {
@@ -138,4 +138,15 @@ it.each(['KS X 1001', 'GB 18030-2000'])('rereads a file in %s that was saved as 
   const resources = records.map(({ resource }) => resource);
   const report = resources.find(({ resourceType }) => resourceType === 'DiagnosticReport')!;
   expect(alsoSent(report, createRecordContext(resources, { nowMs: 0 }))).toMatchObject([{ text: 'fièvre' }]);
+});
+
+it('finds a note about the patient that an earlier release stored with its line breaks unread', async () => {
+  const note = String.raw`Lives in a refuge\.BR\Do not call`;
+  const records = await recordsOf(msh(), pid(), segment('NTE', { 3: note }), obr(), obx());
+  const stored = records.map(({ resource }) =>
+    resource.resourceType === 'DiagnosticReport' ? { ...resource, conclusion: note } : resource,
+  );
+  const chart = new ChartDraft('', new Map(stored.map((one) => [[one.resourceType, one.id].join('/'), one])));
+  const original = stored.find(({ resourceType }) => resourceType === 'DocumentReference')!;
+  expect(findRestricted(original, chart)).toEqual([expect.stringMatching(/^DiagnosticReport/)]);
 });
