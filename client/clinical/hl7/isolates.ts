@@ -9,6 +9,7 @@ import {
   isOrganism,
   isSusceptibility,
   mayBeOrganism,
+  reportsGrowth,
   testNameOf,
 } from '../laboratory/microbiology.ts';
 import { at, textOf, type JsonObject } from '../resource.ts';
@@ -228,7 +229,7 @@ function linkInCulture(
     ? []
     : firstMatch(onlyWithoutSubId(ofParentTest), subId === '' ? organisms : onlyWithoutSubId(organisms));
 
-  const [isolate, ...others] = firstMatch(
+  const [match, ...others] = firstMatch(
     byTestAndSubId,
     bySubId,
     unrecognisedBySubId,
@@ -236,11 +237,23 @@ function linkInCulture(
     byName,
     byElimination,
   );
-  if (isolate === undefined || others.length > 0) return parent?.name ? { display: parent.name } : undefined;
+  if (match === undefined || others.length > 0) return parent?.name ? { display: parent.name } : undefined;
+  const isolate = organismAfter(match, culture, subId) ?? match;
   const contradictsName = byName.length > 0 && !byName.includes(isolate);
   if (contradictsName) return 'unclear';
   const resources = culture.map(({ resource }) => resource);
   return { reference: keyOf(isolate.resource), display: numberedName(isolate.resource, resources) };
+}
+
+/** Some laboratories send an isolate as two results with one sub-id: its amount, and then its organism. */
+function organismAfter(
+  first: StoredResult,
+  culture: readonly StoredResult[],
+  subId: string,
+): StoredResult | undefined {
+  const next = culture[culture.indexOf(first) + 1];
+  const isPair = next?.test === first.test && next.hasSubId(subId, 1);
+  return isPair && reportsGrowth(next.resource) && !reportsGrowth(first.resource) ? next : undefined;
 }
 
 const withSubId = (results: readonly StoredResult[], subId: string): StoredResult[] =>

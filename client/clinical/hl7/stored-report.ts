@@ -24,7 +24,8 @@ export interface StoredResult extends Pick<Result, 'test' | 'kind' | 'span'> {
   readonly revision: Revision | undefined;
   /** Filed by release 0.3.0, which recorded no kind and stored each numbered line of a text as a result. */
   readonly isLegacy: boolean;
-  hasSubId(subId: string): boolean;
+  /** @param position its place among the results of the same test and sub-id */
+  hasSubId(subId: string, position?: number): boolean;
 }
 
 /** The extension that keeps OBX-14 of a result that is dated by its collection. */
@@ -70,9 +71,9 @@ export function storedResults(draft: ChartDraft, report: Resource | undefined): 
     const resource = draft.get(String(entry['reference']));
     if (resource === undefined) return [];
     const [id, test] = [String(resource['id']), storedTest(resource)];
-    const hasSubId = (subId: string): boolean =>
+    const hasSubId = (subId: string, position = 0): boolean =>
       (test === '' ? ['', testNameOf(resource)] : [test]).some(
-        (sent) => id === resultId(report?.['id'], sent, subId),
+        (sent) => id === resultId(report?.['id'], sent, subId, position),
       );
     const noted = objectsOf(entry['extension']).find(({ url }) => url === KIND_URL);
     const [kind = legacyKind(resource), ...numbers] = textOf(noted?.['valueString'])?.split(' ') ?? [];
