@@ -126,6 +126,45 @@ describe("a laboratory's own way of writing", () => {
     expect(timeline[0]).not.toMatch(/\b(low|high)\b/);
   });
 
+  it.each([
+    [{ 5: '7.2' }, true],
+    [{ 2: 'ST', 3: '^K+^M', 5: '7.2' }, true],
+    [{ 3: '15074-8^Glucose^LN', 5: '1.5' }, true],
+    [{ 3: '59408-5^SpO2^LN', 5: '89', 6: '%' }, false],
+  ])('alerts about %j under the flag N, and marks it unless it is a vital sign', (fields, isMarked) => {
+    const { alerts, timeline } = filed(oru(obr(), obx({ ...fields, 8: 'N' })));
+    expect([alerts, timeline.join().includes('critical')]).toEqual([1, isMarked]);
+  });
+
+  describe('an isolate in two segments', () => {
+    const isolate = (subId: string, type: string, value: string): string =>
+      obx({ 2: type, 3: 'ISOLATE^ISOLATE', 4: subId, 5: value, 6: '' });
+    const panel = (subId: string, flag: string): string[] => [
+      obr({ 4: 'SENS^Sensitivities', 26: `ISOLATE^${subId}` }),
+      obx({ 2: 'ST', 3: 'VM^Amoxicillin', 5: 'VM', 6: '', 8: flag }),
+    ];
+    const culture = obr({ 4: 'URNC^Urine culture' });
+    const [first, second] = ['Klebsiella oxytoca', 'Proteus mirabilis'];
+
+    it.each(['10,000 - 100,000 CFU/mL', 'Heavy growth of', '+++'])(
+      'is its organism, and not %s',
+      (growth) => {
+        const growthFirst = [first, second].flatMap((name, i) => [
+          isolate(`${i + 1}`, 'ST', growth),
+          isolate(`${i + 1}`, 'CE', `X${i}^${name}`),
+        ]);
+        const growthLast = [1, 0, 3, 2].map((i) => growthFirst[i]);
+        const panels = [...panel('1', 'R'), ...panel('2', 'S')];
+        for (const lines of [growthFirst, growthLast])
+          for (const chart of [
+            filed(oru(culture, ...lines, ...panels)),
+            filed(oru(culture, ...lines), later(...panels)),
+          ])
+            expect(each(chart, 'derivedFrom', 'display').filter(Boolean)).toEqual([first, second]);
+      },
+    );
+  });
+
   it('does not call a test unnamed because its name has a digit', () => {
     const { timeline } = filed(oru(obr(), obx({ 3: 'EP4^Alpha-1-globulin', 5: '2.1', 6: '%' })));
     expect(timeline).toEqual([expect.stringMatching(/: Alpha-1-globulin \(EP4\): 2\.1/)]);
