@@ -57,6 +57,13 @@ export const HL7: Spellings<Hl7Draft> = {
     when: (wording) => isNumber(wording) && wording.coding === 'standard',
     apply: (draft, { code, name }) => (first(draft, 'OBX')[3] = `${code}^^LN^^^^2.40^^${escape(name)}`),
   },
+  // A blood gas analyser adds M for "measured" to each name.
+  'coding:analyser': {
+    kinds: ['result'],
+    when: (wording) => isNumber(wording) && wording.coding === 'none',
+    doubt: 'test',
+    apply: (draft, { name }) => (first(draft, 'OBX')[3] = `^${escape(name)}^M`),
+  },
 
   // OBX-2 and OBX-5
   'type:structured': {
@@ -204,8 +211,18 @@ export const HL7: Spellings<Hl7Draft> = {
     kinds: ['report'],
     apply: (draft, { code }) => (first(draft, 'OBX')[3] = `${code}&IMP^Impression`),
   },
+  'text:string-lines': {
+    kinds: ['report'],
+    apply: (draft) => {
+      const [result] = all(draft, 'OBX');
+      if (!result) return;
+      Object.assign(result, { 2: 'ST', 4: '1' });
+      insertBefore(draft, 'OBX', { ...result, 5: 'Findings:' }, { ...result, 1: '2', 5: '' });
+      result[1] = '3';
+    },
+  },
   'section:none': { kinds: ['report'], apply: (draft) => delete first(draft, 'OBR')[24] },
-  ...variants('section', { laboratory: 'LAB', chemistry: 'CH', outside: 'OSL' }, (section) => ({
+  ...variants('section', { laboratory: 'LAB', chemistry: 'CH', outside: 'OSL', local: 'H1' }, (section) => ({
     kinds: ['result'],
     apply: (draft: Hl7Draft) => (first(draft, 'OBR')[24] = section),
   })),
@@ -224,6 +241,11 @@ export const HL7: Spellings<Hl7Draft> = {
       else first(draft, 'OBR')[15] = place === 'OBR' ? `${hl7}&${type}&HL70070` : `14^${type}^LAB`;
     },
   })),
+  'specimen:with-role': {
+    kinds: ['result'],
+    when: ({ topic }) => !topic.specimen,
+    apply: (draft) => (first(draft, 'OBR')[15] = 'BLD^^^^^^P'),
+  },
   'specimen:local-blood': {
     kinds: ['result'],
     when: ({ topic }) => !topic.specimen,
@@ -309,6 +331,14 @@ export const HL7: Spellings<Hl7Draft> = {
     kinds: ['allergy'],
     apply: ({ segments }, { name }) => (segments.find((one) => /AL1|IAM/.test(one.name))![3] = name),
   },
+  'allergen:in-text': {
+    kinds: ['allergy'],
+    apply: ({ segments }, { name }) =>
+      Object.assign(
+        segments.find((one) => /AL1|IAM/.test(one.name))!,
+        { 3: `^${name.toUpperCase()}`, 4: 'High' },
+      ),
+  },
   'action:coded': {
     kinds: ['allergy'],
     apply: (draft) => {
@@ -343,6 +373,7 @@ export const HL7: Spellings<Hl7Draft> = {
         { name: 'ORC', 1: 'RE', 3: first(draft, 'OBR')[3], 5: 'CM' },
       ),
   },
+  'order:point-of-care': { kinds: ['result'], apply: (draft) => (first(draft, 'MSH')[9] = 'ORU^R30') },
   'order:placer-only': {
     kinds: ORDERS,
     apply: (draft) => Object.assign(first(draft, 'OBR'), { 2: first(draft, 'OBR')[3], 3: '' }),
@@ -390,6 +421,10 @@ export const HL7: Spellings<Hl7Draft> = {
   },
   'extra:padded-numbers': {
     apply: (draft) => all(draft, 'OBX').map((one) => (one[1] = one[1]!.padStart(4, '0'))),
+  },
+  'extra:test-in-sub-id': {
+    kinds: ['result'],
+    apply: (draft) => all(draft, 'OBX').map((one) => (one[4] = 'P1')),
   },
   'extra:z-segment': { apply: ({ segments }) => segments.push({ name: 'ZPS', 1: '1', 2: 'EAST' }) },
   ...variants(
