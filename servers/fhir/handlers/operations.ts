@@ -181,9 +181,14 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
   return { status: 200, resource };
 }
 
-/** The first results of a sorted group. Self-reported ones come in addition, so that they displace no laboratory's. */
+/**
+ * The first results of a sorted group. Self-reported ones come in addition, so that they displace no laboratory's. So do
+ * those with a `focus`, such as a fetus.
+ */
 function newestOf(group: readonly ResourceView[], max: number): ResourceView[] {
-  const reported = group.filter(({ resource }) => !isSelfReported(resource));
+  const reported = group.filter(
+    ({ resource }) => !isSelfReported(resource) && resource['focus'] === undefined,
+  );
   const newest = new Set([...firstWithTies(group, max), ...firstWithTies(reported, max)]);
   return group.filter((view) => newest.has(view));
 }
