@@ -1,6 +1,6 @@
 /** Draws one patient's story from a seed. */
 import { Random } from '../consensus/random.ts';
-import { EVENTS, ROUTE_NAMES, type RouteName } from './entrances.ts';
+import { EVENTS, ROUTE_NAMES, ROUTES, type RouteName } from './entrances.ts';
 import { PATIENTS, SUBJECTS, type PatientName } from './people.ts';
 import { spell, spellingsOf } from './spell.ts';
 import { isPossible, topicOf, type Step, type Story } from './story.ts';
@@ -71,7 +71,16 @@ export function drawStory(seed: number, options: DrawOptions = {}): Story {
   const histories: Step[][] = [];
 
   for (let tries = 0; histories.length < facts && tries < 100 * facts; tries++) {
-    const topic = random.pick(topics)!;
+    // The route and the kind come first, so that those with few topics get their turn.
+    const route = random.pick(routes)!;
+    const subject = random.chance(0.15) ? random.pick(allowed(SUBJECTS))! : 'her';
+    const kind = random.pick(
+      ROUTES[route].kinds.flatMap((one) => (one === 'result' ? [one, one, one] : one)),
+    );
+    const topic = random.pick(
+      topics.filter((one) => (subject === 'fetus' ? one.id === 'pulse' : one.kind === kind)),
+    );
+    if (!topic) continue;
     const siblings = histories.flat().filter(({ fact }) => topicOf(fact) === topic);
     const firsts = siblings.filter(({ event }) => event === 'new');
     // Places tell facts apart by their names and values, and a test's results also by their days.
@@ -84,22 +93,22 @@ export function drawStory(seed: number, options: DrawOptions = {}): Story {
     const first: Step = {
       event: 'new',
       fact: firsts.length === 0 ? topic.id : `${topic.id}.${firsts.length + 1}`,
-      route: random.pick(routes)!,
+      route,
       value: unused(),
       hours: topic.kind === 'message' && random.chance(0.6) ? 0 : random.pick(AGES_HOURS)!,
-      subject: random.chance(0.15) ? random.pick(allowed(SUBJECTS))! : 'her',
+      subject,
       spellings: [],
     };
     if (!isPossible(first, []) || firsts.some(({ hours }) => Math.abs(hours - first.hours) < 40)) continue;
     history.push({ ...first, spellings: drawSpellings(random, first, patient, options) });
     for (let wanted = random.pick([1, 1, 1, 2, 2, 3, 4])!, i = 0; history.length < wanted && i < 30; i++) {
       const event = random.pick(allowed(EVENTS))!;
-      const route = random.chance(0.5) ? first.route : random.pick(routes)!;
+
       const next: Step = {
         event,
         fact: first.fact,
-        route,
-        value: event === 'correct' ? unused() : undefined,
+        route: random.chance(0.5) ? route : random.pick(routes)!,
+        value: event === 'correct' || (event === 'stale' && random.chance(0.5)) ? unused() : undefined,
         hours: 0,
         subject: 'her',
         spellings: [],

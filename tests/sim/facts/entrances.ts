@@ -10,7 +10,7 @@ import type { Kind } from './topics.ts';
 export type Format = 'fhir' | 'hl7' | 'table' | 'cda' | 'device' | 'form';
 
 /**
- * What can happen to a fact. `stale` is its first version, arriving after a later one. `copy` is the same fact by
+ * What can happen to a fact. `stale` is its first version again, or with a value an earlier one that was overtaken. `copy` is the same fact by
  * another route, which knows nothing of the first.
  */
 export const EVENTS = ['new', 'resend', 'correct', 'stop', 'withdraw', 'delete', 'stale', 'copy'] as const;

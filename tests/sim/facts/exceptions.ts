@@ -22,6 +22,13 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     reason:
       'A result in a CDA document stays in its text. It is not checked, and joins no trend or worklist.',
   },
+  'unknown-person': {
+    faults: ['lost'],
+    when: (_wording, { fact }) =>
+      ['person:married', 'number-of:another-system'].every((name) => fact.first.spellings.includes(name)),
+    reason:
+      "An HL7 message with neither her number nor her family name is parked as a stranger's, and nobody is told.",
+  },
   'unknown-sign': {
     faults: ['missing'],
     places: ['ward-list', 'trends'],
@@ -56,6 +63,16 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     places: ['ward-list'],
     when: ({ clock }) => clock === 'day',
     reason: "The ward's list shows a vital sign that has only a day under the start of that day.",
+  },
+  'ward-diastolic': {
+    faults: ['value', 'missing'],
+    places: ['ward-list'],
+    when: ({ topic, format }, { row, fact }) =>
+      row
+        ? row.text.includes('/–')
+        : topic.id === 'pressure' && (format === 'hl7' || fact.first.spellings.includes('panel:members')),
+    reason:
+      "If the two pressures came as separate results, as over HL7, the ward's list may show a dash for the diastolic one.",
   },
   'archived-report': {
     faults: ['outdated'],

@@ -44,7 +44,8 @@ function isSameTime(shown: string, { timeMs, clock }: Wording, isPlotted: boolea
   if (isPlotted && clock === 'day') return Math.abs(Date.parse(shown) - timeMs) < 1.5 * DAY_MS;
   if (shown.length <= 10)
     return shown === isoTime(timeMs, clock).slice(0, 10) || shown === isoTime(timeMs, 'day');
-  return clock !== 'day' && Math.abs(Date.parse(shown) - timeMs) < 60_000;
+  // The chart dates what is typed by the block that has it.
+  return clock !== 'day' && Math.abs(Date.parse(shown) - timeMs) < 180_000;
 }
 
 function judgeMarks({ text, flags, isDoubted, list }: Row, wording: Wording): Fault | undefined {
@@ -90,7 +91,8 @@ function isNoise({ list }: Row, wording: Wording, model: Model): boolean {
   const isShownNormal =
     wording.meaning.side === 'normal' && wording.doubts.size === 0 && (wording.topic.units ?? wording.flag);
   return (
-    Boolean(isShownNormal) || (model.isHistory(wording) && !wording.meaning.isUrgent && wording.version === 1)
+    Boolean(isShownNormal) ||
+    (model.isHistory(wording) && !wording.meaning.isUrgent && !wording.flag && wording.version === 1)
   );
 }
 

@@ -50,25 +50,29 @@ export class Model {
     const { first, sent, now } = fact;
     if (event !== 'new' && !now) return undefined;
     const own = sent.filter(({ wording }) => ROUTES[wording.route].source === ROUTES[route].source);
-    if (event === 'resend' || event === 'delete' || event === 'stale')
-      return own.at(event === 'stale' ? 0 : -1);
+    if (event === 'resend' || event === 'delete') return own.at(-1);
+    if (event === 'stale' && step.value === undefined) return own[0];
+    const isOvertaken = event === 'stale';
     const isFirst = event === 'new' || event === 'copy';
     const spelled = spell({
       topic,
       route,
       patient: this.#patient,
       subject: first.subject,
-      event: isFirst ? 'new' : event,
+      event: isFirst || isOvertaken ? 'new' : event,
       serial: [...this.facts.keys()].indexOf(step.fact) + 1,
-      version: isFirst ? 1 : sent.length + 1,
+      version: isOvertaken ? 0 : isFirst ? 1 : sent.length + 1,
       value: step.value ?? fact.steps.findLast(({ value }) => value !== undefined)!.value!,
       timeMs: now?.timeMs ?? nowMs - step.hours * HOUR_MS,
-      writtenMs: nowMs,
+      writtenMs: isOvertaken ? own[0]!.wording.writtenMs - 180_000 : nowMs,
       // The doctor makes every change in the chart.
       spellings: first.spellings.filter(
         (name) => isFirst || ROUTES[route].source !== 'chart' || !name.startsWith('author:'),
       ),
     });
+    // A new dose keeps the rest of the prescription.
+    if (now && !isFirst && topic.kind === 'medicine' && ROUTES[route].source === 'chart')
+      spelled.wording.qualifiers.push(...now.qualifiers);
     sent.push(spelled);
     return spelled;
   }

@@ -82,7 +82,8 @@ function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
     ...common,
     text: english(name, value),
     flags,
-    isDoubted: common.isDoubted || rangeNote !== undefined,
+    // A report says only that one of its results was not checked.
+    isDoubted: rangeNote !== undefined || (common.isDoubted && undefined),
   }));
   const text = english(head, read.value, excerpt);
   if (read.type === 'DiagnosticReport' && parts.some((part) => /\d/.test(part.text)))
@@ -199,6 +200,8 @@ async function searchServer(scene: Scene, queries: readonly string[]): Promise<R
     found.push(...bundled((await call('GET', `${query}&patient=${scene.patient}&_count=1000`)).body));
   return resourceRows(found);
 }
+
+const openEmergency = ({ world }: Scene): Promise<Uint8Array> => world.emergency('bob');
 
 /** What somebody would type to find it. */
 const wordsOf = ({ topic, name, value }: Wording): string[] =>
@@ -437,10 +440,9 @@ export const PLACES = {
     readers: ['colleague'],
     owes: isKey,
     async read({ call }, scene) {
-      const { world } = scene;
       await scene.once(allowEmergencies);
       const { summary } = await call('doctor.openEmergencyAsDoctor', {
-        id: toHex(await world.emergency('bob')),
+        id: toHex(await scene.once(openEmergency)),
       });
       return [
         ...sectionRows(summary?.sections ?? []),

@@ -1,5 +1,6 @@
 /** Plays a story, then lets every reader look at every place. */
 import type { InstalledRelease } from '../../support/released-programs.ts';
+import { ROUTES } from './entrances.ts';
 import { exceptionFor } from './exceptions.ts';
 import { FAULTS, judge, type Verdict } from './judge.ts';
 import { Model } from './model.ts';
@@ -10,6 +11,7 @@ import type { Row } from './rows.ts';
 import { Scene, type Reader } from './scene.ts';
 import { fhirServer } from './servers.ts';
 import type { Step, Story } from './story.ts';
+import { isListed } from './topics.ts';
 import { DAY_MS } from './wording.ts';
 
 export interface Finding extends Verdict {
@@ -106,8 +108,12 @@ export async function play(
       wording,
       detail: `${step.event} by ${step.route}: ${delivery}`,
     } as const;
-    if (delivery === 'stored') model.accept(step, wording);
-    else if (delivery.startsWith('crashed')) note({ ...common, fault: 'crash' });
+    if (delivery === 'stored') {
+      model.accept(step, wording);
+      // Any later entry would rewrite her emergency summary, and hide that this change has not.
+      const isChange = step.event !== 'new' && ROUTES[step.route].source === 'chart' && isListed(fact.topic);
+      if (isChange && story.patient === 'helen') await look(['emergency']);
+    } else if (delivery.startsWith('crashed')) note({ ...common, fault: 'crash' });
     else if (isOutsider(wording.subject) || step.event === 'resend' || step.event === 'stale') continue;
     else if (delivery === 'parked') note({ ...common, fault: 'lost' });
     else if (wording.doubts.size === 0) note({ ...common, fault: 'refused' });

@@ -12,6 +12,8 @@ const STORIES = {
     'new progress #1 5h by fhir-update; withdraw progress by sdk; resend progress by fhir-update',
     // The table of results had a test twice if its sender gave it no standard category.
     'new tsh 46 2h by fhir-create category:text',
+    // In `$lastn`, a fetus's heart rate displaced its mother's.
+    'new pulse 66 50h by fhir-create; new pulse.2 152 2h of fetus by fhir-create',
   ],
   // What release 0.9.0 got wrong
   niamh: [
@@ -32,9 +34,9 @@ const STORIES = {
   helen: [
     'new progress #1 by form; new telephone #1 5d by fhir-create',
     'new question #1 by form; new advice #1 130d by pull',
-    'new ferritin 2400 3h by hl7 bound:strict flag:critical-by-laboratory',
+    'new ferritin 2400 3h by hl7 flag:critical-by-laboratory',
     'new potassium 4.4 5h by fhir-message coding:local-first; correct potassium 5.7 by fhir-message; stale potassium by fhir-message',
-    'new sodium 130 5h by hl7; correct sodium 141 by hl7; stale sodium by hl7',
+    'new sodium 130 5h by hl7; stale sodium 141 by hl7',
     'new glucose 9 30h by table; new spinal-glucose 1.4 2h by table specimen:column',
     'new pulse 152 1h of fetus by fhir-create; new weight 70 2h by gateway unit:second',
     'new penicillin #1 by form severity:severe; new latex #1 3h by hl7; stop latex by hl7',
@@ -43,6 +45,9 @@ const STORIES = {
     'new ramipril #1 5d by fhir-file; stop ramipril by fhir-file',
     'new metformin #1 5d by pull drug:referenced; delete metformin by pull',
     'new consultation #1 20d by cda-file time:auckland',
+    'new methotrexate #1 5d by sdk; stop methotrexate by sdk',
+    'new crp 380 3h by hl7 bound:strict; new histology #1 3h by fhir-create',
+    'new inr 3 5h by fhir-file; correct inr 1 by fhir-file',
   ],
 };
 

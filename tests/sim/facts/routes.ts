@@ -53,7 +53,7 @@ const byNumber = ({ person }: Wording): object => ({
 function atSource({ draft, wording }: Sending<FhirDraft>): Json[] {
   const { person, subject, version, writtenMs } = wording;
   const patient = { id: `${subject}-${person.number}`, ...patientResource(person) };
-  const meta = { versionId: String(version), lastUpdated: new Date(writtenMs).toISOString() };
+  const meta = { versionId: String(version + 1), lastUpdated: new Date(writtenMs).toISOString() };
   return [
     patient,
     ...about(draft, { reference: urlOf(patient) }).map((one) => ({ resourceType: '', id: '', meta, ...one })),

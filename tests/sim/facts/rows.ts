@@ -13,7 +13,7 @@ export interface Row {
   /** Absent if the place has no marks. */
   readonly flags?: readonly string[] | undefined;
   /** Whether it says that the value was not checked, or not compared with a range. Absent if it has no room to. */
-  readonly isDoubted?: boolean;
+  readonly isDoubted?: boolean | undefined;
   /** The reference range, in the value's unit. An open side is infinite. */
   readonly range?: readonly [number, number] | undefined;
   /** Everything that it says beside the value, if it shows the entry in full. */

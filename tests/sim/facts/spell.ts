@@ -65,7 +65,7 @@ function plainWording({ patient, value, spellings: _spellings, ...statement }: S
   const { topic, route, subject, timeMs, writtenMs, version } = statement;
   const { format: name } = ROUTES[route];
   // A result of the last weeks has only just been reported. An older one is history.
-  const isHistory = version === 1 && writtenMs - timeMs > 56 * DAY_MS;
+  const isHistory = version <= 1 && writtenMs - timeMs > 56 * DAY_MS;
   const hasIssue = ['fhir', 'hl7'].includes(name) && topic.kind !== 'vital';
   const wording: Wording = {
     ...statement,

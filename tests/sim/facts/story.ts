@@ -131,13 +131,16 @@ export function isPossible(step: Step, history: readonly Step[]): boolean {
   } else if (isChangedInChart && event !== 'resend') return false;
   if (event === 'resend')
     return route === history.findLast((one) => ROUTES[one.route].source === source)?.route;
-  if (event === 'stale') return had('correct', 'stop', 'withdraw') && !had('stale');
+  const isNewValue = step.value !== undefined && history.every(({ value }) => value !== step.value);
+  if (event === 'stale' && step.value === undefined)
+    return had('correct', 'stop', 'withdraw') && !had('stale');
+  // A FHIR message says nothing of its version's age.
+  if (event === 'stale') return isNewValue && !had('stale') && first.hours > 0 && route !== 'fhir-message';
   if (had('stop', 'withdraw', 'stale')) return false;
   if (event === 'stop') return isListed(topic);
   if (event !== 'correct') return true;
   // HL7 stores a pressure as two entries.
   if (topic.id === 'pressure' && origin.format === 'hl7' && source === 'chart') return false;
-  const isNewValue = step.value !== undefined && history.every(({ value }) => value !== step.value);
   return (
     isNewValue &&
     (route !== 'form' || topic.kind === 'medicine' || (topic.kind === 'vital' && origin === ROUTES.form))

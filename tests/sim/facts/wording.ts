@@ -27,7 +27,7 @@ export interface Wording {
   readonly event: Event;
   /** Unique to the fact, and the same in all its versions. */
   readonly serial: number;
-  /** Counts from 1. */
+  /** Counts from 1. A version that the first has overtaken is 0. */
   readonly version: number;
   /** When the source made this version. */
   readonly writtenMs: number;

@@ -107,7 +107,7 @@ const allergy = (wording: Wording): Segment => ({
   2: 'DA',
   3: identifier(wording, 'SCT'),
   5: wording.value,
-  6: wording.event === 'withdraw' ? 'D' : wording.version === 1 ? 'A' : 'U',
+  6: wording.event === 'withdraw' ? 'D' : wording.version <= 1 ? 'A' : 'U',
   7: `A${wording.serial}`,
   13: hl7Time(wording.timeMs, wording.clock),
   17: wording.event === 'stop' ? 'I' : wording.event === 'withdraw' ? 'E' : 'C',
