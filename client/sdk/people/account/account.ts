@@ -30,7 +30,8 @@ import {
 } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
-import { addCredential, changeCredential, type NewCredential } from './credentials.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import type { NewCredential } from './credentials.ts';
 import { foldAccountName } from './known-device.ts';
 import {
   deriveAccountSecrets,
@@ -167,6 +168,7 @@ export class Account {
   async removeWrap(lookup: string, options: CallOptions = {}): Promise<void> {
     // A pending renewal must not bring a removed passphrase back.
     legacyPassphrases.delete(this.#connection.keys.root);
+    const { changeCredential } = await import('./credentials.ts').catch(throwUnreachable);
     await changeCredential(this.#connection, '/wraps/removal', { lookup }, options);
   }
 
@@ -237,8 +239,12 @@ export class Account {
     return await this.#store({ kind: unlock.kind, secrets, label }, options);
   }
 
-  #store(credential: Omit<NewCredential, 'labelKey'>, options: CallOptions): Promise<{ lookup: string }> {
-    return addCredential(this.#connection, { ...credential, labelKey: this.#labelKey }, options);
+  async #store(
+    credential: Omit<NewCredential, 'labelKey'>,
+    options: CallOptions,
+  ): Promise<{ lookup: string }> {
+    const { addCredential } = await import('./credentials.ts').catch(throwUnreachable);
+    return await addCredential(this.#connection, { ...credential, labelKey: this.#labelKey }, options);
   }
 
   /**
@@ -267,6 +273,7 @@ export class Account {
     const former = (await named()).find((wrap) => wrap.lookup === before[0]?.lookup);
     if (former === undefined) return;
     const removal = { lookup: former.lookup, isRenewal: true };
+    const { changeCredential } = await import('./credentials.ts').catch(throwUnreachable);
     await changeCredential(this.#connection, '/wraps/removal', removal, options);
   }
 

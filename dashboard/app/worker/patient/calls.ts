@@ -3,7 +3,6 @@ import * as home from './home.ts';
 import { addObservations } from '../record/measurements/add-observations.ts';
 import { markEnrolmentsSeen } from './enrolments.ts';
 import * as uploads from './uploads.ts';
-import * as emergency from './emergency.ts';
 import * as guardians from './guardians.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -14,6 +13,7 @@ import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/hist
 
 const claim = () => import('../desk/claim.ts');
 const closure = () => import('./closure.ts');
+const emergency = () => import('./emergency.ts');
 const sharing = () => import('./sharing.ts');
 const imports = () => import('./import.ts');
 const access = () => import('./access.ts');
@@ -106,12 +106,12 @@ export const patientCalls = {
   /** Whether the patient's record is still encrypted to the account's previous keys, and who can help. */
   'patient.getSealedStatus': lazyCall(unseal, (module) => module.getSealedStatus),
   'patient.startNewRecord': lazyCall(unseal, (module) => module.startNewRecord),
-  'patient.getEmergencySummary': emergency.getEmergencySummary,
-  'patient.getEmergencySettings': emergency.getEmergencySettings,
-  'patient.enableEmergencyAccess': emergency.enableEmergencyAccess,
-  'patient.disableEmergencyAccess': emergency.disableEmergencyAccess,
-  'patient.reviewEmergency': emergency.reviewEmergency,
-  'patient.endEmergencyAsPatient': emergency.endEmergencyAsPatient,
+  'patient.getEmergencySummary': lazyCall(emergency, (module) => module.getEmergencySummary),
+  'patient.getEmergencySettings': lazyCall(emergency, (module) => module.getEmergencySettings),
+  'patient.enableEmergencyAccess': lazyCall(emergency, (module) => module.enableEmergencyAccess),
+  'patient.disableEmergencyAccess': lazyCall(emergency, (module) => module.disableEmergencyAccess),
+  'patient.reviewEmergency': lazyCall(emergency, (module) => module.reviewEmergency),
+  'patient.endEmergencyAsPatient': lazyCall(emergency, (module) => module.endEmergencyAsPatient),
   'patient.listDevices': lazyCall(devices, (module) => module.listDevices),
   'patient.createDeviceInvitation': lazyCall(devices, (module) => module.createDeviceInvitation),
   'patient.listDeviceReadings': lazyCall(devices, (module) => module.listDeviceReadings),

@@ -6,7 +6,7 @@ import { currentInstitutions } from '../institutions.ts';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import type { SummaryView } from '../record/patient-summary.ts';
-import { chartOf, type ChartAccess } from '../record/chart-access.ts';
+import { chartOf } from '../record/chart-access.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { readEmergencySetting, type EmergencySetting } from '../emergency-setting.ts';
@@ -57,14 +57,6 @@ export async function getEmergencySummary(
   // Two people may each have created a summary independently.
   const views = records.flatMap((record) => patientSummaryView(record) ?? []);
   return views.toSorted((a, b) => (b.asOfMs ?? 0) - (a.asOfMs ?? 0))[0] ?? null;
-}
-
-/** The emergency accesses that await a second person or are open now. */
-export async function countRunningEmergencies({ client, patient, options }: ChartAccess): Promise<number> {
-  const ids = await client.emergencies.of(patient, options);
-  if (ids.length === 0) return 0;
-  const all = await client.emergencies.findAll(ids, options);
-  return all.filter(({ phase }) => phase === 'waiting' || phase === 'open').length;
 }
 
 export async function getEmergencySettings(

@@ -6,7 +6,7 @@ import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { unreadMessages } from '../messaging/unread.ts';
 import { countUnreadConsults, listConsultThreads } from '../messaging/consult.ts';
-import { countRunningEmergencies } from './emergency.ts';
+import { countRunningEmergencies } from './running-emergencies.ts';
 import { countEndingDevices } from './ending-devices.ts';
 import { unseenEnrolments } from './enrolments.ts';
 import { countWardTasks } from './ward-tasks.ts';

@@ -5,7 +5,7 @@ import { unreadMessages } from '../messaging/unread.ts';
 import { requireWriteAccess } from '../record/resolve-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
-import { countRunningEmergencies } from './emergency.ts';
+import { countRunningEmergencies } from './running-emergencies.ts';
 import { countEndingDevices } from './ending-devices.ts';
 import { unseenEnrolments } from './enrolments.ts';
 

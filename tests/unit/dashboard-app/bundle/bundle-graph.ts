@@ -30,6 +30,7 @@ export const HOME_SOURCES = [
 export const HOME_LATER_SOURCES = [
   'dashboard/app/pages/patient/home-cards.tsx',
   'dashboard/app/worker/patient/closure.ts',
+  'dashboard/app/worker/patient/emergency.ts',
   'dashboard/app/i18n/catalogue-en-deferred.ts',
   'client/sdk/teamwork/news/list.ts',
   'client/sdk/reading/measurements/read-older.ts',
