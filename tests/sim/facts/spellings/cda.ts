@@ -57,6 +57,16 @@ export const CDA: Spellings<CdaDraft> = {
     kinds: ['medicine'],
     apply: ({ columns }) => columns.splice(-1, 1, ['Stop Date', 'Not Indicated'], ['Status', 'Ordered']),
   },
+  'columns:not-available': {
+    kinds: ['allergy', 'medicine', 'condition'],
+    apply: ({ columns }) =>
+      columns.push(['Note', 'Not available'], ['Organization Details', 'Not Available']),
+  },
+  'columns:date-first': {
+    kinds: ['allergy', 'medicine', 'condition'],
+    apply: ({ columns }, { timeMs }) =>
+      columns.unshift(['Date', new Date(timeMs).toLocaleDateString('en-US', { timeZone: 'UTC' })]),
+  },
   'columns:dated': {
     kinds: ['allergy', 'medicine', 'condition'],
     apply: ({ columns }, { timeMs }) =>

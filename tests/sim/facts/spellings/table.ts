@@ -63,6 +63,8 @@ export const TABLE: Spellings<TableDraft> = {
       'two-bounds': ['Low', 'High'],
       'ref-bounds': ['ref_low', 'ref_high'],
       'range-bounds': ['Range Low', 'Range High'],
+      'joined-bounds': ['ReferenceLow', 'ReferenceHigh'],
+      'min-max': ['reference_min', 'reference_max'],
     } as const,
     ([low, high]) => ({
       when: ({ range, rangeText }) => range && rangeText === undefined,
@@ -110,6 +112,11 @@ export const TABLE: Spellings<TableDraft> = {
         serial: ['Serial Number', '7F35-42'],
       }),
   },
+  'extra:workflow': {
+    kinds: ['result'],
+    apply: ({ columns }) =>
+      Object.assign(columns, { sample: ['sample_id', 'S001'], control: ['qc_status', 'PASS'] }),
+  },
   'extra:codes': {
     kinds: ['result'],
     apply: ({ columns }, { code }) =>
@@ -139,6 +146,14 @@ export const TABLE: Spellings<TableDraft> = {
       const [day, time] = isoTime(timeMs, 'site').split('T');
       columns['time']![1] = day!;
       columns['clock'] = ['Time', time!.slice(0, 5)];
+    },
+  },
+  'date:clock-digits': {
+    when: ({ clock }) => clock !== 'day',
+    apply: ({ columns }, { timeMs }) => {
+      const [day, time] = isoTime(timeMs, 'site').split('T');
+      columns['time']![1] = day!;
+      columns['clock'] = ['time', time!.slice(0, 5).replace(':', '').replace(/^0/, '')];
     },
   },
   'date:unix': {
