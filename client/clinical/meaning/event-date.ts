@@ -8,10 +8,11 @@ export const dateBefore = (date: string | undefined, storedMs: number): string |
 
 /**
  * When a document's content was written, if that is not its `date`. A system that takes over old notes may index them
- * all today. A later creation is only that of a printout.
+ * all today. A later creation is only that of a printout, and one up to 1 January 1970 stands for an empty date.
  */
 export function earlierCreationOf(document: JsonObject): string | undefined {
   const creation = textOf(at(document, 'content', 'attachment', 'creation'));
+  if (Date.parse(creation ?? '') < DAY_MS) return undefined;
   return dateBefore(creation, Date.parse(textOf(document['date']) ?? '') || Infinity);
 }
 

@@ -114,7 +114,7 @@ it('gives an old note its own date among the changes', async () => {
   const written = '2021-04-01T09:00:00Z';
   const dates = [
     { date: written, creation: now() },
-    { date: now(), text: 'Continue warfarin.' },
+    { date: now(), creation: '0001-01-01T00:00:00Z', text: 'Continue warfarin.' },
     { date: now(), creation: written },
     { context: { period: { start: written } } },
   ];
