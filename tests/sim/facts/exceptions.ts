@@ -29,6 +29,12 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     reason:
       "An HL7 message with neither her number nor her family name is parked as a stranger's, and nobody is told.",
   },
+  'shared-months': {
+    faults: ['refused'],
+    when: ({ author }, { detail = '' }) =>
+      author === 'colleague' && detail.includes('outside the months of the share'),
+    reason: 'A colleague cannot enter a value that is dated outside the months of his share, and is told so.',
+  },
   'unknown-sign': {
     faults: ['missing'],
     places: ['ward-list', 'trends'],
@@ -77,7 +83,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   'archived-report': {
     faults: ['outdated'],
     places: ['archive'],
-    when: (_wording, { row }) => /^\s*(Laboratory panel|Vital signs)/.test(row?.text ?? ''),
+    when: (_wording, { row }) => /Laboratory panel|Vital signs/.test(row?.text ?? ''),
     reason:
       "An archive's page prints a report with the values that it had when it was written. A later change to one result is marked in that result's own row.",
   },
@@ -97,10 +103,13 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     places: ['latest', 'trends'],
     when: ({ topic, coding }, { reader, fact }) =>
       topic.kind === 'result' &&
-      (reader === 'colleague' || coding !== 'standard') &&
+      (reader === 'colleague' ||
+        coding !== 'standard' ||
+        (topic.hasNoLimits === true &&
+          fact.first.spellings.some((name) => /^category:(procedure|exam)/.test(name)))) &&
       fact.first.spellings.some((name) => name.startsWith('category:')),
     reason:
-      'An uncommon test without a standard category is among the entries, and on the worklist if it needs attention. It is missing from the latest values under a share, and for everybody if it has no standard code either.',
+      'An uncommon test without the category `laboratory` is among the entries, and on the worklist if it needs attention. It is missing from the latest values under a share, and for everybody if it is filed as a procedure or an examination, or has no standard code.',
   },
   'last-note': {
     faults: ['missing'],

@@ -77,6 +77,7 @@ function isSuperseded(fact: Fact, model: Model): boolean {
   const isPlain = ({ doubts, format, author, isPreliminary, valueText }: Wording): boolean =>
     doubts.size === 0 &&
     format !== 'cda' &&
+    !(fact.topic.hasNoLimits && ['table', 'form'].includes(format)) &&
     author !== 'patient' &&
     !isPreliminary &&
     valueText === undefined;
@@ -92,7 +93,11 @@ function isNoise({ list }: Row, wording: Wording, model: Model): boolean {
     wording.meaning.side === 'normal' && wording.doubts.size === 0 && (wording.topic.units ?? wording.flag);
   return (
     Boolean(isShownNormal) ||
-    (model.isHistory(wording) && !wording.meaning.isUrgent && !wording.flag && wording.version === 1)
+    (model.isHistory(wording) &&
+      !wording.meaning.isUrgent &&
+      !wording.flag &&
+      !wording.topic.hasNoLimits &&
+      wording.version === 1)
   );
 }
 
@@ -122,7 +127,7 @@ function versionsIn(row: Row, fact: Fact): Wording[] {
   if (!topic.pattern.test(row.text)) return [];
   const versions = [now ?? [], copy ?? [], sent.map(({ wording }) => wording)].flat();
   const isTitle = !topic.units && topic.kind !== 'result' && !hasValue(row, topic);
-  return isTitle ? versions.slice(0, 1) : versions.filter((wording) => shows(row, wording));
+  return isTitle ? versions.slice(0, copy ? 2 : 1) : versions.filter((wording) => shows(row, wording));
 }
 
 export function judge(place: Place, rows: readonly Row[], model: Model): Verdict[] {

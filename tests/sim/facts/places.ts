@@ -73,8 +73,9 @@ function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
   if (!read) return [];
   const head = english(read.head);
   if (STATES_NOTHING.test(head)) return [];
+  const isOthers = read.parts.some(({ name }) => stateIn(english(name)) === 'other');
   const common = {
-    state: read.struck ? ('void' as const) : stateIn(head),
+    state: read.struck ? ('void' as const) : isOthers ? ('other' as const) : stateIn(head),
     date: firstDate(read.time),
     isDoubted: read.unchecked !== undefined || read.rangeNote !== undefined,
   };
@@ -205,7 +206,9 @@ const openEmergency = ({ world }: Scene): Promise<Uint8Array> => world.emergency
 
 /** What somebody would type to find it. */
 const wordsOf = ({ topic, name, value }: Wording): string[] =>
-  (topic.kind === 'message' ? value : name).replace(/ \[.*| \(.*/, '').split(/,? /);
+  (topic.kind === 'message' ? value : topic.specimen ? topic.names[0].split(',')[0]! : name)
+    .replace(/ \[.*| \(.*/, '')
+    .split(/,? /);
 
 const isOwnResource: Place['owes'] = ({ now, first }) =>
   now.format !== 'cda' && !first.spellings.includes('panel:contained');

@@ -333,7 +333,8 @@ export const FHIR: Spellings<FhirDraft> = {
   },
   'defaults:spelled-out': {
     kinds: ['medicine'],
-    apply: ({ main }) => Object.assign(main.dosageInstruction[0], { sequence: 1, asNeededBoolean: false }),
+    apply: ({ main }) =>
+      (main.dosageInstruction[0] = { sequence: 1, asNeededBoolean: false, ...main.dosageInstruction[0] }),
   },
   'allergen:degraded': {
     kinds: ['allergy'],

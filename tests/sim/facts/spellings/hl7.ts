@@ -45,6 +45,8 @@ export const HL7: Spellings<Hl7Draft> = {
   },
   ...variants('coding', { 'system-spelled': 'LOINC', 'system-oid': '2.16.840.1.113883.6.1' }, (system) => ({
     when: (wording) => isNumber(wording) && wording.coding === 'standard',
+    // The standard puts a system's OID in another component.
+    ...(system !== 'LOINC' && { doubt: 'test' as const }),
     apply: (draft: Hl7Draft) => (first(draft, 'OBX')[3] = first(draft, 'OBX')[3]!.replace(/LN$/, system)),
   })),
   // The standard's own example has the rest of the name where the system belongs.
