@@ -4,6 +4,8 @@ import { play } from './lifetime.ts';
 import { allowedPart, parseScript } from './script.ts';
 
 const SCRIPTS = {
+  'the newer of two first summaries follows a correction':
+    'found practice; enrol; write partner lab ! race 0 gp; correct partner allergy; check partner warm',
   'a patient reopens a record that was closed before the vote, and a new team reads it':
     'rules 6; register; found ward; found practice; refer pat ward full; write chief allergy; death chief; ' +
     'wait 100; vote; reopen pat; refer pat practice full',

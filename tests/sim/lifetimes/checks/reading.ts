@@ -126,7 +126,10 @@ async function checkRecord(reader: Reader, scope: Scope): Promise<void> {
   must(found.complete === (scope === 'full'), `${what} says complete=${found.complete}`, found.gap);
   // Reading the key information rewrites a summary that is behind, so the one that was found is judged first.
   const summaries = found.resources.filter(({ resourceType }) => resourceType === 'Bundle');
-  if (scope === 'full') await checkSummary(reader, tokensIn(summaries));
+  // Two writers who race may each write a first summary. Only the newest is kept up to date, and shown.
+  const newestMs = Math.max(...summaries.map(({ timestamp }) => Date.parse(timestamp)));
+  const newest = summaries.filter(({ timestamp }) => !(Date.parse(timestamp) < newestMs));
+  if (scope === 'full') await checkSummary(reader, tokensIn(newest));
   await checkMedicines(reader, { patient: world.patient });
   if (scope === 'summary') return;
   await checkKeyInformation(reader);
