@@ -59,7 +59,8 @@ it('a patient keeps an allergy out, and sees what her colleague sees before and 
   expect(await axeViolations(page)).toEqual([]);
   await page.getByRole('link', { name: 'Ramipril' }).click();
   await page.getByRole('heading', { level: 1, name: 'Ramipril' }).waitFor();
-  expect(await page.locator('main').getByRole('button').count()).toBe(0);
+  // Her unsent message is named on every page.
+  expect(await page.locator('main button:not(.drafts-notice *)').count()).toBe(0);
   await page.getByRole('link', { name: uiText('sharing.preview.back') }).click();
   await expect.poll(() => page.getByLabel(uiText('sharing.new.message')).inputValue()).toBe('Please advise.');
   await click(page, 'sharing.new.submit');
