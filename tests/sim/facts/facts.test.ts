@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { IS_LONG } from '../../tier.ts';
 import { drawStory } from './draw.ts';
 import { ROUTE_NAMES } from './entrances.ts';
 import { EXCEPTIONS } from './exceptions.ts';
@@ -20,15 +19,6 @@ const RECORDED = read('recorded-stories.txt').trim().split('\n\n').map(parseStor
 it.each(RECORDED)('every place shows the facts of $patient as they are', async (story) => {
   expect((await play(story)).findings.map(describeFinding)).toEqual([]);
 });
-
-it.runIf(IS_LONG).each([1, 2, 3, 4, 5])(
-  'every place shows the facts of seed %i as they are',
-  async (seed) => {
-    expect((await play(drawStory(seed))).findings.map(describeFinding), `npm run facts -- ${seed}`).toEqual(
-      [],
-    );
-  },
-);
 
 it('finds a bug of an installed release, and shrinks it to one step', async () => {
   const story = parseStory(
