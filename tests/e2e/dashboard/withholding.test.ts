@@ -60,7 +60,7 @@ it('a patient keeps an allergy out, and sees what her colleague sees before and 
   await page.getByRole('link', { name: 'Ramipril' }).click();
   await page.getByRole('heading', { level: 1, name: 'Ramipril' }).waitFor();
   // Her unsent message is named on every page.
-  expect(await page.locator('main button:not(.drafts-notice *)').count()).toBe(0);
+  expect(await page.locator('main').getByRole('button').allInnerTexts()).toEqual([uiText('drafts.view')]);
   await page.getByRole('link', { name: uiText('sharing.preview.back') }).click();
   await expect.poll(() => page.getByLabel(uiText('sharing.new.message')).inputValue()).toBe('Please advise.');
   await click(page, 'sharing.new.submit');
