@@ -12,6 +12,7 @@
  * | `undoing`, `undone` | the last import is being undone, or has been |
  * | `refused` | cancels the preceding `undoing`, which erased nothing; releases up to 0.6.0 ignore it |
  */
+import { BoundedMap } from '#base';
 import { toHex } from '#crypto';
 
 /** Storage for the undo journal of one file and one patient. Its lines hold record ids and no clinical data. */
@@ -27,6 +28,9 @@ export type JournalKind = 'record' | 'part' | 'withdrawn';
 const ID_LINE = /^(?:(part|withdrawn) )?([0-9a-f]{64})$/;
 const FIRST_LINE = /^import ([0-9a-f]{16})$/;
 
+/** More ids than one batch journals. */
+const LATEST_IDS_MAX = 1024;
+
 /** An import that has not been undone, with the range of its lines. */
 interface JournalledImport {
   readonly fingerprint: string | undefined;
@@ -39,12 +43,15 @@ async function scan(journal: ImportJournal) {
   const imports: JournalledImport[] = [];
   let [at, wasUndone, endsWithUndo] = [0, false, false];
   let restored = new Set<string>();
+  const latest = new BoundedMap<string, true>(LATEST_IDS_MAX);
   let before = { wasUndone, endsWithUndo, restored, isDone: false };
   for await (const line of journal.read()) {
     at += 1;
     const last = imports.at(-1);
     const [fingerprint, isId] = [FIRST_LINE.exec(line)?.[1], ID_LINE.test(line)];
     if (isId) endsWithUndo = false;
+    if (isId) latest.set(line, true);
+    else latest.clear();
     if (isId && wasUndone) restored.add(line);
     if (fingerprint !== undefined || (isId && last === undefined))
       imports.push({ fingerprint, from: at, to: at, isDone: false });
@@ -61,7 +68,7 @@ async function scan(journal: ImportJournal) {
       last.isDone = before.isDone;
     }
   }
-  return { imports, wasUndone, endsWithUndo, restored };
+  return { imports, wasUndone, endsWithUndo, restored, latest };
 }
 
 /** The hex ids of the last import that has not been undone. */
@@ -89,6 +96,8 @@ export interface JournalWriter {
   readonly wasUndone: boolean;
   /** The hex ids that unfinished imports have stored since that undo. If one is erased, it must stay erased. */
   readonly restored: ReadonlySet<string>;
+  /** The hex ids of the last records that this import sent before it was interrupted. */
+  readonly interrupted: ReadonlySet<string>;
   /** False after an undo: resuming from an earlier checkpoint would skip the records that the undo erased. */
   readonly canResume: boolean;
   /** Whether the journal's last import is this one. A repeated import that stores nothing is not recorded. */
@@ -105,7 +114,7 @@ export async function openJournal(
   fingerprint: string,
   isResumed: boolean,
 ): Promise<JournalWriter> {
-  const { imports, wasUndone, endsWithUndo, restored } = await scan(journal);
+  const { imports, wasUndone, endsWithUndo, restored, latest } = await scan(journal);
   const last = imports.at(-1);
   let hasBegun = last?.isDone === false && ((isResumed && !endsWithUndo) || last.fingerprint === fingerprint);
   const append = async (lines: readonly string[]): Promise<void> => {
@@ -118,6 +127,7 @@ export async function openJournal(
   return {
     wasUndone,
     restored,
+    interrupted: new Set(hasBegun ? latest.keys() : []),
     canResume: !endsWithUndo,
     hasBegun: () => hasBegun,
     recordIds: async () => (hasBegun ? (await readLastImport(journal))?.record : undefined),
