@@ -21,17 +21,17 @@ describe('a search for a word', () => {
   it('matches a prefix, a typo, a flag and a day, and opens each record once', async () => {
     const { network } = clinic;
     const patient = await registerAndApprove(network, 'rosa', 'patient');
-    const result = (text: string, day: string, flag: string) => ({
+    const result = (text: string, day: string, flag: string, value = 5) => ({
       resourceType: 'Observation',
       status: 'final',
       category: [{ coding: [{ code: 'laboratory' }] }],
       code: { text },
       effectiveDateTime: `${day}T23:30:00-05:00`,
-      valueQuantity: { value: 5, unit: 'mmol/L' },
+      valueQuantity: { value, unit: 'mmol/L' },
       interpretation: [{ coding: [{ code: flag }] }],
     });
     const results = [
-      result('Creatinine in serum', '2026-11-12', 'N'),
+      result('Creatinine in serum', '2026-11-12', 'N', 0.07),
       result('Potassium in serum', '2026-11-13', 'H'),
       result('Sodium in urine', '2019-03-01', 'L'),
     ];
