@@ -105,6 +105,7 @@ describe('notes in two tabs', () => {
     await expect.poll(() => text(page).inputValue()).toBe(FIRST);
     await inspect(page, 'drafts-chart');
     await press('clinical.draft.discard');
+    await expect.poll(() => countRows(page, 'drafts')).toBe(1);
     await navigateInApp(page, '/doctor');
     await page.reload();
     await page.getByRole('button', { name: uiText('drafts.view') }).click();
@@ -112,7 +113,7 @@ describe('notes in two tabs', () => {
     await inspect(page, 'drafts-dialog');
     await press('clinical.draft.discard');
     await lines(page).waitFor({ state: 'detached' });
-    expect(await countRows(page, 'drafts')).toBe(0);
+    await expect.poll(() => countRows(page, 'drafts')).toBe(0);
   });
 });
 
