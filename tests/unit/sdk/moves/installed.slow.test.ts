@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
+import { isAtLeast, INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
 import { byTier } from '../../../tier.ts';
 import { DEATH, Scene } from './scene.ts';
 
-const BEFORE_VERSION_7 = INSTALLED_RELEASES.filter((release) => release < '0.8.0');
+const BEFORE_VERSION_7 = INSTALLED_RELEASES.filter((release) => !isAtLeast(release, '0.8.0'));
 
 it.each(BEFORE_VERSION_7.slice(byTier(-1, -3)))(
   'the SDK of release %s does each act of version 7 after the vote',

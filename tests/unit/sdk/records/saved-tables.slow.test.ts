@@ -2,7 +2,12 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { at } from '#client/clinical';
-import { INSTALLED_RELEASES, releasedClientOf, releasedSdk } from '../../../support/released-programs.ts';
+import {
+  isAtLeast,
+  INSTALLED_RELEASES,
+  releasedClientOf,
+  releasedSdk,
+} from '../../../support/released-programs.ts';
 import { northCode, result, sampleCodes, VITAL } from '../../clinical/results.ts';
 import { openClinic } from '../support/clinic.ts';
 
@@ -95,7 +100,7 @@ it.each(INSTALLED_RELEASES)(
           zone: 'UTC',
           ...(file === TABLES[1] && { people: ['Pound'], units: [{ unit: 'lb' }] }),
         });
-    expect(await count('Observation')).toBe(release >= '0.5.0' ? 11 : 9);
+    expect(await count('Observation')).toBe(isAtLeast(release, '0.5.0') ? 11 : 9);
     const before = await open();
 
     const today = network.client(maria.keys, { localCodes: sampleCodes() });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
 import { partKeyword } from '../../../../client/sdk/records/files/manifest.ts';
-import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
+import { isAtLeast, INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
 import { diagonal } from '../../../tier.ts';
 import { failureCode } from '../support/clinic.ts';
 import {
@@ -81,7 +81,7 @@ describe('a withheld entry', () => {
     expect((await world.read(bob, { grant, categories: ['medication'] })).tokens).toEqual(['zqaspirin']);
     // Releases that do not know withholding are refused a search that matches a withheld record.
     expect(await bob.searchResources({ grant }).catch((error) => error)).toMatchObject(
-      release >= '0.5.0' ? { resources: [medicine('zqaspirin')] } : { code: 'refused' },
+      isAtLeast(release, '0.5.0') ? { resources: [medicine('zqaspirin')] } : { code: 'refused' },
     );
     expect(await (await releasedClient(release, world, 'pat')).audit.export(patient)).toBeInstanceOf(
       Uint8Array,

@@ -5,7 +5,12 @@ import { toHex, utf8 } from '#crypto';
 import { at, parseLocalCodes } from '#client/clinical';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
-import { INSTALLED_RELEASES, releasedClient, releasedSdk } from '../../../support/released-programs.ts';
+import {
+  isAtLeast,
+  INSTALLED_RELEASES,
+  releasedClient,
+  releasedSdk,
+} from '../../../support/released-programs.ts';
 import { IS_LONG } from '../../../tier.ts';
 import { everyWord, message, openScene, wordsIn } from '../../sdk/withholding/scene.ts';
 import { messagesOf } from './filed-chart.ts';
@@ -67,7 +72,7 @@ it.each(INSTALLED_RELEASES.filter((release) => IS_LONG || release !== '0.8.0'))(
     const biopsy = entries.find(({ resource }) => at(resource, 'valueString') === 'Invasive carcinoma.')!;
     const fields = await alsoSentOn(alice, { patient: toHex(patient) }, biopsy.id);
     // From release 0.5.0, the site is converted, so it is in the entry itself.
-    const isConverted = release >= '0.5.0';
+    const isConverted = isAtLeast(release, '0.5.0');
     expect(fields.map(({ text }) => text)).toEqual(isConverted ? [] : ['Breast', 'Left']);
     expect(JSON.stringify(biopsy.resource).includes('Breast')).toBe(isConverted);
 
