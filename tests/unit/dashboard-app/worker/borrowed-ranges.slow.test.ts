@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import {
   createRecordContext,
@@ -6,6 +7,7 @@ import {
   labResultSeries,
   renderPhrase,
 } from '#client/clinical';
+import { resourceRecord } from '#client/sdk';
 import { OTHER_PATIENT_TAG } from '../../../../client/clinical/identity/undone-merge.ts';
 import { openResultsToReview } from '../../../../dashboard/app/worker/alerts/results-to-review.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
@@ -169,5 +171,58 @@ describe('a range from before the past year', () => {
     expect(rows.map(({ name, results }) => [text(name), results.map(({ flags }) => flags)])).toEqual([
       ['Potassium', [['high']]],
     ]);
+  });
+});
+
+describe('the search for a lender', () => {
+  const RANGE = range(...USUAL);
+  const plain = (...days) => days.map((day) => potassium(ago(day), 4));
+
+  /** Stores the results at once, and returns the potassium's flags on the first screen and in the newest rows. */
+  async function flagsOf(world, resources) {
+    const records = resources.map((resource) => resourceRecord(resource));
+    await (await world.as('alice')).records.upload({ patient: world.patient, records });
+    const call = async (name, input) =>
+      recordCalls[name](pageOf(await world.fresh('alice')), { patient: toHex(world.patient), ...input });
+    const { results } = await call('record.getLatestMeasurements');
+    const { rows } = await call('record.buildRecordList', { categories: ['laboratory'], count: 1 });
+    return [results.flatMap(({ flags }) => flags), rows[0].read.flags];
+  }
+
+  it.each([
+    ['the eighth newest result of the last days', [2, 3, 4, 5, 6, 7], 8, ['high']],
+    ['not the ninth', [2, 3, 4, 5, 6, 7, 8], 9, []],
+    ['the eighth newest of a quarterly test', [90, 180, 270, 360, 450, 540], 630, ['high']],
+    ['a result from years ago, if the test is rare', [2, 400, 900], 2_000, ['high']],
+  ])('finds %s, in whatever order they were written', async (_, between, lenderDays, flags) => {
+    using world = await World.open();
+    await world.assign('alice');
+    const older = plain(...Array.from({ length: 12 }, (_day, i) => lenderDays + 1 + i));
+    const lender = potassium(ago(lenderDays), 4, RANGE);
+    const resources = [lender, potassium(ago(1), 5.5), ...plain(...between), ...older];
+    expect(await flagsOf(world, resources)).toEqual([flags, flags]);
+  });
+
+  it('finds a lender that is dated half a day after its anchor', async () => {
+    using world = await World.open();
+    await world.assign('alice');
+    const at = (hours) => new Date(world.now + hours * HOUR_MS).toISOString();
+    await add(world, 'alice', potassium(at(12), 4, RANGE));
+    world.wait(1);
+    const older = Array.from({ length: 12 }, (_, i) => potassium(at(-13 - i), 4));
+    expect(await flagsOf(world, [potassium(at(0), 5.5), potassium(at(-1), 4), ...older])).toEqual([
+      ['high'],
+      ['high'],
+    ]);
+  });
+
+  it('does not count results in a unit that cannot be converted', async () => {
+    using world = await World.open();
+    await world.assign('alice');
+    const others = Array.from({ length: 12 }, (_, i) =>
+      potassium(ago(3 + i), 4, { valueQuantity: { value: 4, unit: 'units' } }),
+    );
+    const resources = [potassium(ago(400), 4, RANGE), ...others, ...plain(2), potassium(ago(1), 5.5)];
+    expect(await flagsOf(world, resources)).toEqual([['high'], ['high']]);
   });
 });
