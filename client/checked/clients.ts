@@ -1,8 +1,9 @@
 /** The three ways to get a client. */
+import { PERSON_ROLES } from '#consensus/ledger';
 import * as sdk from '../index.ts';
 import { environments } from '../sdk/network/environment.ts';
 import { addChecks } from './add-checks.ts';
-import { checked, either, maybe, object, optional, text, withMethod, type Checks } from './checks.ts';
+import { checked, either, maybe, object, oneOf, optional, text, withMethod, type Checks } from './checks.ts';
 import { CLIENT, PARTS } from './client-signatures.ts';
 import {
   backend,
@@ -38,7 +39,7 @@ export const connect: typeof sdk.connect = async (...args) => {
 export const createAccount: typeof sdk.createAccount = async (...args) => {
   const init = object({
     ...NODE,
-    role: optional(text),
+    role: optional(oneOf(...PERSON_ROLES)),
     profile: object(),
     credential: optional(credential),
     recoveryCode: maybeText,

@@ -2,6 +2,8 @@
  * Makes a newcomer's mistakes in every call that the package declares. If a new call or option fails here, add it to
  * the tables in client/checked/.
  */
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { inspect } from 'node:util';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { createNativeBackend } from '#crypto/native';
@@ -9,6 +11,7 @@ import { createTestNetwork } from '#testing/index.ts';
 import * as sdk from '../../../client/checked/index.ts';
 import { directoryStore } from '../../../client/node.ts';
 import { nowOf } from '../../../client/sdk/network/environment.ts';
+import { allowedWordsTable } from './support/allowed-words.ts';
 import { openClinic } from './support/clinic.ts';
 import { readPublicCalls, type Field, type PublicCall, type Shape } from './support/public-calls.ts';
 
@@ -228,6 +231,13 @@ describe('every public call', () => {
     expect(EXCEPTIONS.filter(([, pattern]) => !used.has(pattern))).toEqual([]);
   });
 
+  it('has its allowed words in the reference (if not, run this file with --update)', async () => {
+    const path = new URL('../../../docs/SDK-REFERENCE.md', import.meta.url);
+    const table = allowedWordsTable(calls.map((call) => [titleOf(call), call]));
+    const page = readFileSync(path, 'utf8').replace(/^\| arguments \| words \|$[^]*/m, () => table);
+    await expect(page).toMatchFileSnapshot(fileURLToPath(path));
+  });
+
   it('lets every value of the declared types through', async () => {
     const faults: string[] = [];
     for (const call of calls)
@@ -241,6 +251,12 @@ describe('every public call', () => {
       }
     expect(faults).toEqual([]);
   });
+});
+
+it('lists the same files for the entries of a search as for an export', async () => {
+  const { entries } = await maria.chart().search({ type: 'DocumentReference' });
+  expect(sdk.listAttachedFiles(entries)).toEqual(await exported.listFiles());
+  expect(sdk.listAttachedFiles(entries)).toMatchObject([{ title: 'Scan', size: 100 }]);
 });
 
 it('says what is wrong with an argument', async () => {
@@ -274,6 +290,24 @@ it.each<[string, () => Promise<unknown>]>([
   ['next.seal', () => offline.rotation.rotate({ ...plain.keys, seal: undefined })],
 ])('names %s, which is nested in an argument', async (argument, call) => {
   await expect(call()).rejects.toMatchObject({ code: 'input-invalid', facts: { argument } });
+});
+
+it.each<[string, () => Promise<unknown>]>([
+  [
+    'reason must be one of ETREAT, BTG, DISASTER',
+    () => offline.emergencies.request({ patient, reason: 'unconscious', text: 'Found', lifetimeMs: 1 }),
+  ],
+  ['verdict must be one of justified, not-justified', () => offline.emergencies.review(patient, 'fine')],
+  ['job must be one of clinician', () => offline.teams.addMembers(patient, [], { job: 'nurse' })],
+  ['role must be one of patient', () => offline.people.register({ role: 'nurse', home: patient })],
+  [
+    'role must be one of patient',
+    () => sdk.createAccount({ ...INIT, node: INIT.baseUrl, role: 'nurse', profile: {} }),
+  ],
+  ['reason must be one of death', () => offline.cards.close(patient, { reason: 'died', survivor: null })],
+  ['action must be one of open', () => offline.records.report(patient, [patient], 'read')],
+])('lists the words that the ledger allows: %s', async (message, call) => {
+  await expect(call()).rejects.toThrow(message);
 });
 
 it.each<[string, () => unknown]>([
