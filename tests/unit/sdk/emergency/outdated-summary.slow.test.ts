@@ -2,12 +2,15 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { Options } from '#cli';
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
+import { readAudit, readAuditCount } from '#consensus/ledger';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
-import { resourceRecord } from '#client/sdk';
+import { isReplaced, resourceRecord, SUMMARY_KEYWORD } from '#client/sdk';
 import { EMERGENCY_ACTIONS } from '../../../../cli/commands/emergency.ts';
+import { SUMMARY_READING_KEYWORD } from '../../../../client/sdk/reading/emergency/summary-document.ts';
+import { ChartRecords } from '../../../../client/sdk/reading/entries/chart-records.ts';
 import { openEmergencyAsDoctor } from '../../../../dashboard/app/worker/doctor/emergency.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
@@ -104,32 +107,62 @@ it('accepts a summary of release 0.5.0 as complete', async () => {
   expect(seen).toMatchObject({ complete: true, page: { gap: null } });
 });
 
-it('renews a summary in which release 0.7.0 hid a directive, and both releases then keep it', async () => {
-  const { world, patient, alice } = await openChart({ isDeposit: true });
-  const released = () => releasedClient('0.7.0', world, 'alice');
-  const chart = (await released()).chart({ patient });
-  for (const [valueString, effectiveDateTime] of [
-    ['DNR', '2024-01-05'],
-    ['Unchanged', '2024-06-01'],
-  ])
-    await chart.create({
-      resourceType: 'Observation',
-      status: 'final',
-      code: { text: 'Code status' },
-      valueString,
-      effectiveDateTime,
-    });
-  expect((await read(world)).texts.join()).not.toContain('DNR');
+it.each([0, 40])(
+  'renews a summary in which release 0.7.0 hid a directive %i days ago, and both releases then keep it',
+  async (days) => {
+    const { world, patient, alice } = await openChart({ isDeposit: true });
+    const released = () => releasedClient('0.7.0', world, 'alice');
+    const chart = (await released()).chart({ patient });
+    for (const [valueString, effectiveDateTime] of [
+      ['DNR', '2024-01-05'],
+      ['Unchanged', '2024-06-01'],
+    ])
+      await chart.create({
+        resourceType: 'Observation',
+        status: 'final',
+        code: { text: 'Code status' },
+        valueString,
+        effectiveDateTime,
+      });
+    expect((await read(world)).texts.join()).not.toContain('DNR');
+    world.wait(days);
+    await alice.emergencies.refresh(patient);
+    world.wait(days);
+    const summaries = async () =>
+      (await alice.records.search({ patient, categories: ['emergency'], keywords: '*' })).hits.length;
+    const count = await summaries();
+    for (const client of [await released(), await world.fresh('alice'), await released()])
+      await client.emergencies.refresh(patient);
+    expect(await summaries()).toBe(count);
+    const { texts, complete } = await read(world);
+    expect(complete).toBe(true);
+    for (const text of texts) expect(text).toMatch(/Unchanged, .*2024.*\n.*DNR, .*2024/);
+  },
+);
+
+it('checks an old summary without the log since its date and without an audit line, but audits showing it', async () => {
+  const { world, patient, alice } = await openChart();
+  const { network } = world;
   await alice.emergencies.refresh(patient);
-  const summaries = async () =>
-    (await alice.records.search({ patient, categories: ['emergency'], keywords: '*' })).hits.length;
-  const count = await summaries();
-  for (const client of [await released(), await world.fresh('alice'), await released()])
-    await client.emergencies.refresh(patient);
-  expect(await summaries()).toBe(count);
-  const { texts, complete } = await read(world);
-  expect(complete).toBe(true);
-  for (const text of texts) expect(text).toMatch(/Unchanged, .*2024.*\n.*DNR, .*2024/);
+  const query = { patient, categories: ['emergency'], keywords: SUMMARY_KEYWORD };
+  const summaries = async () => (await alice.records.search(query)).hits;
+  const get = (key) => network.state.get(key);
+  const [before, from] = [await summaries(), readAuditCount(get, patient)];
+  const newest = before.find((hit) => !isReplaced(hit));
+  const isAudited = () =>
+    Array.from({ length: readAuditCount(get, patient) - from }, (_, i) => readAudit(get, patient, from + i))
+      .flatMap(({ records }) => records)
+      .some((id) => equalBytes(id, newest.recordId));
+  world.wait(40);
+  const doctor = await world.fresh('alice');
+  const { records } = doctor.chart({ patient });
+  const find = vi.spyOn(ChartRecords.prototype, 'find');
+  onTestFinished(() => find.mockRestore());
+  await doctor.emergencies.refresh(patient);
+  expect(find.mock.calls.flatMap(([{ keywords }]) => keywords)).not.toContain(SUMMARY_READING_KEYWORD);
+  expect([isAudited(), (await summaries()).length]).toEqual([false, before.length]);
+  await records.openReadable([newest], {});
+  expect(isAudited()).toBe(true);
 });
 
 it('shows no stale line of a summary that is behind', async () => {
