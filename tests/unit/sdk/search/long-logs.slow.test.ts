@@ -1,8 +1,10 @@
-import { describe, expect, it } from 'vitest';
-import { toHex } from '#crypto';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { encode, toHex } from '#crypto';
 import { RECENT_WRITERS_MAX, stateKeys } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
+import type { RealisticWorld } from '../scale/realistic-world.ts';
+import { openWard } from '../scale/saved-worlds.ts';
 import {
   adoptNewestRules,
   openClinic,
@@ -146,5 +148,44 @@ describe('a long log that the device has cached', () => {
     restart();
     for (let i = 0; i < 10; i++) network.commit([]);
     expect(await device.unlock()()).toMatchObject({ found: 1, complete: true });
+  });
+});
+
+describe('the log of more writers than one request can name', () => {
+  let world: RealisticWorld;
+  beforeAll(async () => void (world = await openWard({ patients: 1, years: 3.5 })), 300_000);
+
+  /** Answers the log's first request with `fault`, while the second is still on its way. */
+  function searchWith(fault: (answer: Response) => Response) {
+    const { network, patients } = world;
+    const firstHandled = Promise.withResolvers<void>();
+    const seen = { requests: 0, running: 0, runningMax: 0 };
+    const wire: typeof fetch = async (url, init) => {
+      if (!fetchUrl(url).endsWith('/log')) return await network.fetchOf(0)(url, init);
+      const place = (seen.requests += 1);
+      seen.runningMax = Math.max(seen.runningMax, (seen.running += 1));
+      const answer = await network.fetchOf(0)(url, init);
+      if (place === 1) setTimeout(firstHandled.resolve, 20);
+      if (place === 2) await firstHandled.promise;
+      seen.running -= 1;
+      return place === 1 ? fault(answer) : answer;
+    };
+    const { records } = network.clientOver(network.person('gp'), wire, 0);
+    const query = { patient: patients[0], categories: ['laboratory'], keywords: '*' };
+    return { seen, search: () => records.search(query) };
+  }
+  const WHOLE = { complete: true, matched: 'device', hits: { length: 7 * 30 } };
+
+  it('is fetched in concurrent requests', async () => {
+    const { seen, search } = searchWith((answer) => answer);
+    expect(await search()).toMatchObject(WHOLE);
+    expect(seen).toMatchObject({ requests: 2, runningMax: 2 });
+  });
+
+  it('loses no writer and takes no range twice, if one request fails before the other ends', async () => {
+    const { seen, search } = searchWith(() => new Response(encode([])));
+    await expect(search()).rejects.toMatchObject({ code: 'proof-invalid' });
+    expect(seen.running).toBe(0);
+    expect(await search()).toMatchObject(WHOLE);
   });
 });

@@ -168,3 +168,21 @@ it('revokes every part of a share by its id, and no similar share', async () => 
   expect(await outcomeOf(sharing.revoke(part))).toBe('ok');
   expect(await outcomeOf(sharing.revoke(part))).toBe('grant-revoked');
 });
+
+it('shares by the ledger of now, although its preview read the chart before a departure and a withholding', async () => {
+  using world = await World.open();
+  for (const doctor of ['alice', 'gp']) await world.assign(doctor);
+  const [pat, bob, { patient }] = [await world.as('pat'), await world.as('bob'), world];
+  const allergy = (text) => pat.chart().create({ resourceType: 'AllergyIntolerance', code: { text } });
+  const hidden = await allergy('Abacavir');
+  const chart = (await world.fresh('alice')).chart({ patient });
+  await chart.search({});
+  await chart.previewShare({ categories: ['allergy'] });
+  await pat.care.endAssignment(patient, await world.id('gp'));
+  await allergy('Latex');
+  await pat.chart().withhold(hidden);
+  const terms = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: world.now + DAY_MS };
+  const { grant } = await chart.share(terms);
+  const { entries } = await bob.chart({ grant }).search({ type: 'AllergyIntolerance' });
+  expect(entries.map(({ resource }) => resource.code.text)).toEqual(['Latex']);
+});
