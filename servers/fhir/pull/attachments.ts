@@ -8,6 +8,9 @@ const ATTACHMENT_BYTES_MAX = 16 * 1024 * 1024;
 /** Media types whose files never begin like a web page. */
 const NEVER_HTML = /^(?:application\/(?:pdf|dicom)|image\/|audio\/|video\/)/i;
 const HTML_START = /^\s*<(?:!doctype html|html)/i;
+/** An answer about a file: an error, or a Binary in XML, which `readFile` does not unwrap. */
+const FHIR_ANSWER =
+  /^\s*(?:(?:<\?xml[^>]*>\s*)?<(?:Binary|OperationOutcome)\s[^>]*hl7\.org\/fhir|\{\s*"resourceType"\s*:\s*"OperationOutcome")/;
 
 interface Downloads {
   /** Base64 content by address. */
@@ -36,11 +39,11 @@ export async function inlineAttachments(
         attemptsMax: 3,
       });
       const { bytes, contentType } = await readFile(response, bytesLeft);
-      if (
-        NEVER_HTML.test(textOf(attachment['contentType']) ?? '') &&
-        HTML_START.test(bytes.toString('utf8', 0, 256))
-      )
+      const start = bytes.toString('utf8', 0, 256);
+      if (NEVER_HTML.test(textOf(attachment['contentType']) ?? '') && HTML_START.test(start))
         throw new PullError('the link leads to a web page instead of the file');
+      if (FHIR_ANSWER.test(start))
+        throw new PullError('the source answered with an error or a Binary in XML instead of the file');
       const data = bytes.toString('base64');
       bytesLeft -= bytes.length;
       files.set(url, data);

@@ -144,6 +144,18 @@ it.each([
   expect(feed.problems()).toEqual(problems);
 });
 
+it.each([
+  ['<?xml version="1.0"?>\n<Binary xmlns="http://hl7.org/fhir"><data value="JVBERg=="/></Binary>', true],
+  ['{ "resourceType": "OperationOutcome", "issue": [] }', true],
+  ['<?xml version="1.0"?>\n<ClinicalDocument xmlns="urn:hl7-org:v3"/>', false],
+])('does not take the answer %s for the file, unless it is one', async (answer, isRefused) => {
+  const feed = await openFeed();
+  feed.publish([ANN, { ...LETTER, content: [{ attachment: link }] }]);
+  feed.files.set('/Binary/f', answer);
+  await feed.pull();
+  expect(feed.problems()).toEqual(isRefused ? ['DocumentReference/d attachment'] : []);
+});
+
 it('reports a prescription until the source exports its drug', async () => {
   const feed = await openFeed();
   const medicationReference = { reference: 'Medication/m' };
