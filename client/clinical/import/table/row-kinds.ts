@@ -1,4 +1,6 @@
 /** Tells the kinds of row in a table apart. These tests have no state. */
+import { isBlankCell } from '../../datatypes/parse-value.ts';
+import { isEntryTime } from './column-names.ts';
 import { hasNamedRows, hasTime, type ImportColumn } from './header-row.ts';
 import { parseTimeCell } from './parse-time.ts';
 import type { TableHeader } from './table-header.ts';
@@ -47,6 +49,28 @@ const isDatedPanelHeading = (own: readonly ImportColumn[], above: readonly Impor
   (above[0]?.role === 'test' || above[0]?.role === 'kind') &&
   above.some(({ date, index }) => date && parseTimeCell(own[index]?.text ?? '')?.date) &&
   above.some(({ role, index, text }) => (role === 'unit' || role === 'range') && own[index]?.text === text);
+
+/**
+ * Classifies a row of a cumulative report that has only a label and dates, some of which are not those of its heading.
+ * Without a label, or with "Date", they date the results below. "Haematology" may head a panel, but "LMP" is a test.
+ */
+export function dateRowKind(
+  row: SourceRow,
+  own: readonly ImportColumn[],
+  above: readonly ImportColumn[],
+): 'heading' | 'unclear' | undefined {
+  if (above[0]?.role !== 'test' && above[0]?.role !== 'kind') return undefined;
+  if (!above.some(({ date }) => date)) return undefined;
+  const [label = '', ...cells] = (row.fields ?? []).map(plainText);
+  const dates = cells.map((cell) => parseTimeCell(cell)?.date);
+  const isDated = (i: number): boolean =>
+    dates[i] !== undefined && (i + 1 >= above.length || above[i + 1]?.date !== undefined);
+  if (cells.some((cell, i) => !isBlankCell(cell) && !isDated(i))) return undefined;
+  if (dates.every((date, i) => date === undefined || String(date) === String(above[i + 1]?.date?.date)))
+    return undefined;
+  if (isEntryTime(own[0]?.words ?? '')) return undefined;
+  return label === '' || own[0]?.words === 'date' ? 'heading' : 'unclear';
+}
 
 /** Whether a heading such as "Test,Previous,Current" puts earlier values where the results were. */
 const headsPreviousValues = (own: readonly ImportColumn[], above: readonly ImportColumn[]): boolean =>

@@ -309,6 +309,23 @@ it.each<[string, string, string[]]>([
     `Test,Unit,${DAY}|Cl,mmol/L,99|Haematology,Unit,${NEXT}|Hb,g/dL,6`,
     ['Cl 99 mmol/L', `Hb 6 ${NEXT} g/dL`],
   ],
+  ...['', 'Date'].flatMap((label): [string, string, string[]][] => [
+    [
+      `a panel whose dates follow "${label}"`,
+      `Test,Unit,${DAY}|Cl,mmol/L,99||${label},,${NEXT},2024-05-15|Hb,g/dL,6,7`,
+      ['Cl 99 mmol/L', `Hb 6 ${NEXT} g/dL`, 'Hb 7 2024-05-15 g/dL'],
+    ],
+    [
+      `a panel without units whose dates follow "${label}"`,
+      `Test,${DAY}|Cl,99||${label},${NEXT}|Hb,6`,
+      ['Cl 99', `Hb 6 ${NEXT}`],
+    ],
+  ]),
+  [
+    'a test whose result is a date',
+    `Test,Unit,${DAY}|Cl,mmol/L,99||LMP,,2024-02-20|Hb,g/dL,6`,
+    ['Cl 99 mmol/L', 'LMP 2024-02-20', 'Hb 6 g/dL'],
+  ],
   [
     'a creatinine before the unit of a urea',
     `Date,Creatinine,Urea,Unit|${DAY},80,5,mmol/L`,
@@ -380,6 +397,18 @@ it.each(['Collected Date', 'Date of collection', 'Drawn Date', 'tested_at'])(
     expect(show(item.resource)).toBe('140');
   },
 );
+
+it.each([
+  [`Haematology,,${NEXT}`, true],
+  [`Haematology,,${DAY}`, false],
+  [`Haematology,Unit,${NEXT}`, false],
+  [`Test,,${NEXT}`, false],
+  [`Reported,,${NEXT}`, false],
+  [`Date,${NEXT}`, false],
+])('warns about the row %s only if it may date the results below it', async (row, isUnclear) => {
+  const items = await itemsOf(`Test,Unit,${DAY}|Cl,mmol/L,99||${row}|Hb,g/dL,6`);
+  expect(items.some(({ code }) => code === 'panel-dates-unclear')).toBe(isUnclear);
+});
 
 it('takes the order of day and month from beyond the first rows', async () => {
   const early = `${'01-02-2025,|'.repeat(2_000)}03-02-2025,60`;

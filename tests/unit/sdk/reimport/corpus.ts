@@ -156,6 +156,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['Glucose (CSF)'],
   },
   {
+    name: 'a cumulative report whose second panel has only dates for a heading',
+    file: 'results.csv',
+    content: 'Test,Unit,2024-03-13\nSodium,mmol/L,140\n\n,,2024-04-14\nHb,g/dL,13\n',
+    show: ({ code, effectiveDateTime }) => (code?.text === 'Hb' ? effectiveDateTime : undefined),
+    shown: ['2024-04-14'],
+  },
+  {
     name: 'a report whose second panel has other columns',
     file: 'results.csv',
     content: 'Collected: 2024-03-13\nTest,Result,Unit\nSodium,140,mmol/L\nTest,Unit,Result\nHb,g/dL,13\n',
