@@ -13,6 +13,7 @@ import {
 } from './key-information.ts';
 import { storedResourceOf } from '../../meaning/contained-results.ts';
 import {
+  isUnclassifiedFinding,
   keyInformationSectionFor,
   MEDICATION_SECTIONS,
   type KeyInformationSectionId,
@@ -62,6 +63,18 @@ const isResult = (resource: Resource): boolean =>
 const isVital = (resource: Resource): boolean =>
   resourceTypeOf(resource) === 'Observation' && categoryOf(resource) === 'vital-signs';
 
+/**
+ * Whether a result may be in the emergency summary. Its sources are found by keywords such as "antibody", which also match
+ * an HIV test. A report that lists no results may state a blood group in its conclusion.
+ */
+const isKeyFinding = (resource: Resource): boolean =>
+  isUnclassifiedFinding(resource) ||
+  (resource['result'] === undefined &&
+    keyInformationSectionFor({ ...resource, resourceType: 'Observation' }) !== undefined);
+
+const isListable = (resource: Resource, { isStored }: RecordContext): boolean =>
+  !isStored || isKeyFinding(resource);
+
 /** How many results and vital signs a record has, without older versions and entries made in error. */
 export interface FindingCounts {
   readonly results: number;
@@ -75,14 +88,17 @@ export const countFindings = (resources: readonly Resource[]): FindingCounts => 
 
 /**
  * Builds the sections of an International Patient Summary: the key information, then the newest value of each
- * result and vital sign. The three sections that the IPS requires are included even when empty.
+ * result and vital sign. The three sections that the IPS requires are included even when empty. The
+ * emergency summary has only the results that are key information.
  *
  * @param totals the counts of the whole record, if the context holds only the findings that can be shown
  */
 export function patientSummarySections(
   context: RecordContext,
   words: DisplayMessages,
-  totals = countFindings(context.resources.filter((one) => !context.isSuperseded(one))),
+  totals = countFindings(
+    context.resources.filter((one) => !context.isSuperseded(one) && isListable(one, context)),
+  ),
 ): SummarySection[] {
   const groups = new Map(buildKeyInformation(context).map((group) => [group.section, group]));
   const held = SECTIONS.flatMap(([title, code, of]) =>
@@ -99,7 +115,7 @@ export function patientSummarySections(
   const isOther = (one: Resource): boolean =>
     isResult(one) && !known.has(one) && keyInformationSectionFor(one) !== 'directives';
   const newest = (isMeant: (one: Resource) => boolean): Entry[] =>
-    newestResults(context, isMeant).map((one) =>
+    newestResults(context, (one) => isMeant(one) && isListable(one, context)).map((one) =>
       context.isStored ? { ...one, display: withoutRangeNotes(one.display) } : one,
     );
   const results = newest(isOther);

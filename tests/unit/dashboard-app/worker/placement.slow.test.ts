@@ -128,8 +128,8 @@ it('release 0.8.0 keeps our emergency summary, and each release reads the otherâ
   await (await world.as('pat')).emergencies.allow(patient);
   await earlier.chart({ patient }).create(result('718-7', [72, 'g/L'], ago(1)));
   await earlier.chart({ patient }).create(result('6301-6', [4.9, '{INR}'], ago(1), VITAL));
-  // The word "antibody" makes it a source of the summary.
-  await alice.chart({ patient }).create(result('Thyroid peroxidase antibody', [300, 'kU/L'], ago(1)));
+  // A red cell antibody is key information, so the summary has this result.
+  await alice.chart({ patient }).create(result('Anti-D antibody level', [4.2, 'IU/mL'], ago(1)));
   await alice.chart({ patient }).create(result('2823-3', [5.9, 'mmol/L'], ago(1)));
   const summaries = async () =>
     (await alice.chart({ patient }).records.find({ categories: ['emergency'], keywords: ['type:bundle'] }))

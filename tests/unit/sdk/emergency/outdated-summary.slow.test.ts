@@ -165,6 +165,41 @@ it('checks an old summary without the log since its date and without an audit li
   expect(isAudited()).toBe(true);
 });
 
+it('removes the results that are no key information from a summary of release 0.9.0, and both releases then keep it', async () => {
+  const { world, patient, alice } = await openChart({ isDeposit: true });
+  const released = () => releasedClient('0.9.0', world, 'alice');
+  const chart = (await released()).chart({ patient });
+  const test = (resourceType, text, finding) => ({
+    resourceType,
+    status: 'final',
+    category: [{ coding: [{ code: 'laboratory' }] }],
+    code: { text },
+    effectiveDateTime: '2024-01-05',
+    ...finding,
+  });
+  for (const resource of [
+    test('Observation', 'HIV 1 and 2 Ab', { valueString: 'Reactive' }),
+    test('DiagnosticReport', 'Hepatitis C antibody', { conclusion: 'Past infection' }),
+    test('Observation', 'Antibody screen', { valueString: 'Negative' }),
+    test('Observation', 'Blood group', { valueString: 'B positive' }),
+    test('DiagnosticReport', 'Antibody identification', { conclusion: 'Anti-Jka' }),
+    { resourceType: 'Observation', status: 'final', code: { text: 'Epilepsy' } },
+  ])
+    await chart.create(resource);
+  const opened = async () => JSON.stringify(await read(world));
+  expect(await opened()).toContain('HIV');
+  await alice.emergencies.refresh(patient);
+  const summaries = async () =>
+    (await alice.records.search({ patient, categories: ['emergency'], keywords: '*' })).hits.length;
+  const count = await summaries();
+  for (const client of [await released(), await world.fresh('alice')])
+    await client.emergencies.refresh(patient);
+  expect(await summaries()).toBe(count);
+  const text = await opened();
+  expect(text).not.toMatch(/HIV|Hepatitis|other results?/);
+  for (const word of ['Antibody screen', 'B positive', 'Anti-Jka', 'Epilepsy']) expect(text).toContain(word);
+});
+
 it('shows no stale line of a summary that is behind', async () => {
   const { world, patient, alice, chart } = await openChart();
   const order = { resourceType: 'ServiceRequest', intent: 'order', code: { text: 'Do not resuscitate' } };
