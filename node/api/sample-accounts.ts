@@ -9,6 +9,8 @@ export interface SampleAccount {
   /** The display name. */
   readonly person: string;
   readonly role: 'patient' | 'doctor' | 'researcher';
+  /** What her button suggests trying. */
+  readonly suggestion: 'storage' | 'accesses' | 'network' | 'study';
   /** The name of her institution, and the address of its pages. */
   readonly institution: string;
   readonly url: string;

@@ -23,7 +23,7 @@ const devCommand: Command = {
       await stopNodes(dataDir);
       throw error;
     });
-    io.out(`\n${clinicInvitation({ ...plan, nodes })}\n`);
+    io.out(`\n${clinicInvitation({ ...plan, nodes })}`);
     io.out(`Port ${port} serves every institution's pages with hot reload.\n`);
     try {
       return await watch(dataDir, io);

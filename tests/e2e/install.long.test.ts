@@ -80,6 +80,8 @@ it.each(['a packed file', 'a git URL'])(
     const accounts: SeededAccount[] = JSON.parse(await shell.run('phr devnet accounts --json'));
     const ove = accounts.find(({ name }) => name === 'ove-lindqvist')!;
     expect(invitation).toContain(`Open ${ove.url} and select a person`);
+    // With the four lines that npm adds, the text fits on a terminal of 24 lines.
+    expect(invitation.trimEnd().split('\n').length).toBeLessThanOrEqual(20);
     await followTutorial({
       run,
       open: () => openWindow(browser, ove, false),

@@ -9,10 +9,11 @@ import {
   watchFile,
 } from 'node:fs';
 import { describeNetworkCondition, EXIT, JSON_OPTION, type Command, type ExitCode } from '#cli';
-import { hospitalVariables } from '../hospital/services.ts';
+import { describeServers, hospitalVariables } from '../hospital/services.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { requireNode } from '../processes/lifecycle.ts';
-import { genesisFile } from '../prepare.ts';
+import type { DevnetPlan } from '../plan.ts';
+import { genesisFile, sampleCardFile } from '../prepare.ts';
 import { inspectNodes, type DevnetNodeState } from '../processes/readiness.ts';
 import { accountTable, seededAccounts } from '../scenario/accounts.ts';
 import { shellQuote } from '../shell-quote.ts';
@@ -77,16 +78,31 @@ export const accountsCommand: Command = {
   summary: 'list the test accounts and their passphrases',
   description: `
 Lists the administrators and the people of the scenario. Each signs in with account name and passphrase at their own
-institution's dashboard. Their keys are computed from the public seed, and a real node refuses them.`,
+institution's dashboard. Their keys are computed from the public seed, and a real node refuses them.
+
+For the clinic, the text also gives the card of a patient who has no account, and the addresses of its servers.`,
   options: { ...DATA_OPTION, ...JSON_OPTION },
   run({ options, io }) {
-    const { plan, scenario } = requireDevnetState(dataDirOption(options, io));
+    const dataDir = dataDirOption(options, io);
+    const { plan, scenario } = requireDevnetState(dataDir);
     const accounts = seededAccounts(plan, scenario ?? 'empty');
     if (options.flag('json')) io.out(`${JSON.stringify(accounts)}\n`);
-    else io.out(`DEV ONLY: anybody can compute these.\n${accountTable(accounts)}`);
+    else
+      io.out(
+        `DEV ONLY: anybody can compute these.\n${accountTable(accounts)}${clinicDetails(dataDir, plan)}`,
+      );
     return EXIT.ok;
   },
 };
+
+/** Empty for a devnet without the clinic. The clinics of earlier releases did not keep the card. */
+function clinicDetails(dataDir: string, plan: DevnetPlan): string {
+  const file = sampleCardFile(dataDir);
+  const card = existsSync(file)
+    ? `Erna Vogel has no account. Her card is ${readFileSync(file, 'utf8')}\n`
+    : '';
+  return [card, describeServers(dataDir, plan)].map((part) => part && `\n${part}`).join('');
+}
 
 export const logsCommand: Command = {
   name: 'logs',

@@ -90,7 +90,6 @@ export async function startFhirServers(devnet: Devnet): Promise<void> {
       advice(REGISTRAR, 'registrar-passphrase'),
     ]);
   });
-  io.out(`FHIR server of a doctor: ${urlOf(plan, 'doctor-fhir')}\n`);
   if (!hasTeams(dataDir))
     return io.out(
       "this devnet was created without care teams; use --fresh to get the institution's server\n",
@@ -110,15 +109,6 @@ export async function startFhirServers(devnet: Devnet): Promise<void> {
     'hl7-ward': `${WARD.code}=${WARD.name}`,
     'hl7-authority': `CLINIC=${NUMBER_SYSTEM}`,
   });
-  io.out(`hospital systems of ${HOME}, for the ${WARD.name} (docs/INTEGRATION.md):
-  FHIR server       ${url}, under the account ${PROGRAM_ACCOUNT}
-  HL7 v2 over MLLP  127.0.0.1:${portOf(plan, 'mllp')}
-  OpenID provider   ${urlOf(plan, 'openid')}
-  export to pull    ${urlOf(plan, 'bulk-source')}
-  staff page        ${url}/staff
-  sign in there or on the pages as ${WARD.lead}, with ${seededPassphrase(plan.seed, WARD.lead)}
-try: curl -H 'Authorization: Bearer ${tokenOf(dataDir, HOSPITAL_SERVER)}' ${url}/Patient
-`);
 }
 
 /** Names the gateway's account in the home node's configuration. Call it before that node starts. */
@@ -144,7 +134,27 @@ export async function startAppGateway(devnet: Devnet): Promise<void> {
     'public-url': url,
   });
   await startService(devnet, GATEWAY, ['gateway', 'serve', ...words], `${url}/healthz`);
-  io.out(`gateway for phone apps (docs/DEVICES.md): ${url}\n`);
+}
+
+/** The addresses of the servers that this devnet has started, and how to try them. */
+export function describeServers(dataDir: string, plan: DevnetPlan): string {
+  const [url, token] = [urlOf(plan, 'hospital-fhir'), tokenOf(dataDir, HOSPITAL_SERVER)];
+  const hospital = `hospital systems of ${HOME}, for the ${WARD.name} (docs/INTEGRATION.md):
+  FHIR server       ${url}, under the account ${PROGRAM_ACCOUNT}
+  HL7 v2 over MLLP  127.0.0.1:${portOf(plan, 'mllp')}
+  OpenID provider   ${urlOf(plan, 'openid')}
+  export to pull    ${urlOf(plan, 'bulk-source')}
+  staff page        ${url}/staff
+  sign in there or on the pages as ${WARD.lead}, with ${seededPassphrase(plan.seed, WARD.lead)}
+try: curl -H 'Authorization: Bearer ${token}' ${url}/Patient
+`;
+  return [
+    tokenOf(dataDir, DOCTOR_SERVER) && `FHIR server of a doctor: ${urlOf(plan, 'doctor-fhir')}\n`,
+    existsSync(join(dataDir, GATEWAY))
+      ? `gateway for phone apps (docs/DEVICES.md): ${urlOf(plan, 'apps')}\n`
+      : '',
+    token && hospital,
+  ].join('');
 }
 
 /** Shell variables for the servers that this devnet has started. */

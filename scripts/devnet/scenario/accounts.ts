@@ -8,10 +8,10 @@ import { CLINIC_PEOPLE, clinicAdministrators, clinicDisplayName } from './clinic
 import type { ScenarioCast } from './cast.ts';
 
 const MAIN_PEOPLE = [
-  ['ove-lindqvist', 'patient'],
-  ['alice-berg', 'doctor'],
-  ['bob-whitfield', 'doctor'],
-  ['henrik-solberg', 'researcher'],
+  ['alice-berg', 'doctor', 'storage'],
+  ['ove-lindqvist', 'patient', 'accesses'],
+  ['bob-whitfield', 'doctor', 'network'],
+  ['henrik-solberg', 'researcher', 'study'],
 ] as const;
 
 /** An account that can sign in. DEV ONLY. */
@@ -47,7 +47,7 @@ export function seededAccounts(plan: DevnetPlan, scenario: Scenario): SeededAcco
 /** The tutorial's people, whom the sign-in form offers with one click. */
 export function sampleAccounts(plan: DevnetPlan): SampleAccount[] {
   const all = seededAccounts(plan, 'clinic');
-  return MAIN_PEOPLE.flatMap(([account, role]) =>
+  return MAIN_PEOPLE.flatMap(([account, role, suggestion]) =>
     all
       .filter(({ name }) => name === account)
       .map(({ name, passphrase, person, institution, url }) => ({
@@ -55,6 +55,7 @@ export function sampleAccounts(plan: DevnetPlan): SampleAccount[] {
         passphrase,
         person,
         role,
+        suggestion,
         institution,
         url,
       })),
@@ -66,11 +67,9 @@ export function offerSampleAccounts(dataDir: string, plan: DevnetPlan): void {
   writeFileSync(join(dataDir, SAMPLE_ACCOUNTS_PATH), JSON.stringify(sampleAccounts(plan)));
 }
 
-/** Tells a new user where to sign in, and as whom. */
+/** Tells a new user where to sign in. The page there says who the people are. */
 export function clinicInvitation(plan: DevnetPlan): string {
-  const accounts = sampleAccounts(plan);
-  const rows = accounts.map(({ person, role, institution }) => `  ${person}, a ${role} at ${institution}\n`);
-  return `The sample clinic is ready. Open ${accounts[0]?.url ?? ''} and select a person to sign in:\n\n${rows.join('')}`;
+  return `The sample clinic is ready.\nOpen ${sampleAccounts(plan)[0]?.url ?? ''} and select a person to sign in.\n`;
 }
 
 /** Formats the accounts as a table for the terminal. */

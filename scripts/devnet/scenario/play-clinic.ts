@@ -1,11 +1,13 @@
+import { writeFileSync } from 'node:fs';
 import { DAY_MS } from '#base';
 import { deviceAnswer, deviceMonths } from '#client/sdk';
 import type { CliIo } from '#cli';
 import type { DevnetPlan } from '../plan.ts';
+import { sampleCardFile } from '../prepare.ts';
 import { openAccounts } from './accounts.ts';
 import { ScenarioCast } from './cast.ts';
 import { generateChart } from './clinic-chart.ts';
-import { clinicDisplayName, clinicProfile, type ClinicPerson } from './clinic-people.ts';
+import { clinicProfile, type ClinicPerson } from './clinic-people.ts';
 import {
   WEARABLE_DAYS,
   type ClinicPlan,
@@ -20,7 +22,7 @@ import { playEmergencies } from './play-emergencies.ts';
 import { playMessages } from './play-messages.ts';
 import { playGrants, playRequests } from './play-sharing.ts';
 import { playStudies } from './play-studies.ts';
-import { cuffMonth, wearableMonth } from './clinic-wearables.ts';
+import { deviceRecords } from './clinic-wearables.ts';
 import { playTeams } from './play-teams.ts';
 import { approvalsNeeded } from '#consensus/ledger';
 
@@ -34,8 +36,6 @@ export interface ScenarioContext {
   readonly cast: ScenarioCast;
   readonly plan: ClinicPlan;
   readonly signal: AbortSignal;
-  /** Prints one line of progress. */
-  report(sentence: string): void;
 }
 
 /** Options that reduce the most expensive parts of the scenario. */
@@ -46,39 +46,51 @@ export interface ClinicSizeOptions {
   wearableDays?: number;
 }
 
-/** Plays the whole clinic on a running network. */
+/** Plays the whole clinic on a running network. Its progress takes two lines, so that `up` fits on one screen. */
 export async function playClinic(
   dataDir: string,
   devnet: DevnetPlan,
   plan: ClinicPlan,
   io: Pick<CliIo, 'out' | 'signal'>,
-  { signingIn, wearableDays }: ClinicSizeOptions,
+  { signingIn, wearableDays = WEARABLE_DAYS }: ClinicSizeOptions,
 ): Promise<void> {
   const begun = performance.now();
-  const context: ScenarioContext = {
-    cast: new ScenarioCast(dataDir, devnet),
-    plan,
-    signal: io.signal,
-    report: (sentence) =>
-      io.out(`  ${((performance.now() - begun) / 1000).toFixed(0).padStart(3)} s  ${sentence}\n`),
-  };
+  const context: ScenarioContext = { cast: new ScenarioCast(dataDir, devnet), plan, signal: io.signal };
+  const report = (sentence: string): void =>
+    io.out(`  ${((performance.now() - begun) / 1000).toFixed(0).padStart(3)} s  ${sentence}\n`);
   await playPeople(context);
+  report(`${plan.people.length} people have registered; writing their charts and readings`);
   // Deriving passphrase keys takes a few seconds of one core, so other steps run meanwhile.
   const people = [...plan.people, ...plan.administrators].filter(
     ({ account }) => signingIn?.includes(account) ?? true,
   );
-  const accounts = openAccounts(context.cast, people, io.signal);
-  await Promise.all([accounts, playCare(context, wearableDays)]);
-  context.report(`${people.length} people can sign in with name and passphrase`);
+  const playCare = async (): Promise<void> => {
+    const { records, card } = await playRecords(context, wearableDays);
+    writeFileSync(sampleCardFile(dataDir), card, { mode: 0o600 });
+    report(`${records} records are sealed; adding shares, studies and alerts`);
+    await playCollaboration(context);
+  };
+  await Promise.all([openAccounts(context.cast, people, io.signal), playCare()]);
   await playLastDecisions(context);
 }
 
-/** Plays all steps between the applications and the final decisions. */
-async function playCare(context: ScenarioContext, wearableDays = WEARABLE_DAYS): Promise<void> {
+/** @returns the number of entries and readings that were written, and the card of the patient who has no account */
+async function playRecords(
+  context: ScenarioContext,
+  days: number,
+): Promise<{ records: number; card: string }> {
   await playGuardians(context);
   await playAssignments(context);
-  await playCharts(context);
-  await Promise.all([playWearables(context, wearableDays), playDocuments(context), playTeams(context)]);
+  const entries = await playCharts(context);
+  const [readings, card] = await Promise.all([
+    playWearables(context, days),
+    playTeams(context),
+    playDocuments(context),
+  ]);
+  return { records: entries + readings, card };
+}
+
+async function playCollaboration(context: ScenarioContext): Promise<void> {
   await playMessages(context);
   await playGrants(context);
   await playStudies(context);
@@ -93,7 +105,7 @@ const hasOutcome =
   ({ outcome }: ClinicPerson): boolean =>
     outcomes.includes(outcome);
 
-async function playPeople({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
+async function playPeople({ cast, plan, signal }: ScenarioContext): Promise<void> {
   const everybody = [...plan.administrators, ...plan.people];
   await Promise.all(everybody.map(({ account, home }) => cast.begin(account, home)));
   await Promise.all(
@@ -103,9 +115,6 @@ async function playPeople({ cast, plan, report, signal }: ScenarioContext): Prom
         .client(account)
         .people.register({ role, home: cast.nodeId(home), profile: clinicProfile(person) }, { signal });
     }),
-  );
-  report(
-    `${plan.people.length} people have registered at ${new Set(everybody.map(({ home }) => home)).size} institutions`,
   );
   await Promise.all(
     plan.administrators.map(({ account, given, family }) =>
@@ -132,8 +141,6 @@ async function playPeople({ cast, plan, report, signal }: ScenarioContext): Prom
         await cast.client(second.account).people.approve(id, { signal });
     }),
   );
-  const waiting = plan.people.filter(hasOutcome('pending', 'half')).map(clinicDisplayName);
-  report(`applications are decided; ${waiting.join(', ')} still await approval`);
 }
 
 /** The identifiers that let doctors find a patient by name. */
@@ -152,7 +159,7 @@ async function identifiersOf(
 /**
  * Refusals and suspensions come last, so that these people can first open a session and store a passphrase.
  */
-async function playLastDecisions({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
+async function playLastDecisions({ cast, plan, signal }: ScenarioContext): Promise<void> {
   await Promise.all(
     plan.people.filter(hasOutcome('refused')).map(async ({ account, home }) => {
       const administrator = `${home}-admin-1`;
@@ -165,14 +172,10 @@ async function playLastDecisions({ cast, plan, report, signal }: ScenarioContext
     const reason = 'Left the institution at the end of October.';
     await cast.client(`${person.home}-admin-1`).people.suspend(cast.id(person.account), reason, { signal });
   }
-  const [refused, suspended] = (['refused', 'suspended'] as const).map((outcome) =>
-    plan.people.filter(hasOutcome(outcome)).map(clinicDisplayName).join(', '),
-  );
-  report(`${refused} is refused, ${suspended} is suspended`);
 }
 
 /** Each patient's assignments run in sequence, and different patients run concurrently. */
-async function playAssignments({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
+async function playAssignments({ cast, plan, signal }: ScenarioContext): Promise<void> {
   const byPatient = Map.groupBy(plan.assignments, ({ patient }) => patient);
   await Promise.all(
     [...byPatient].map(async ([patient, assignments]) => {
@@ -186,14 +189,13 @@ async function playAssignments({ cast, plan, report, signal }: ScenarioContext):
       }
     }),
   );
-  const active = plan.assignments.filter(({ state }) => state === 'active').length;
-  report(`${active} patients have a doctor in charge; one assignment is pending and one has ended`);
 }
 
 const doctorOf = ({ assignments }: ClinicPlan, account: string): string =>
   assignments.find(({ patient, state }) => patient === account && state === 'active')?.doctor ?? account;
 
-async function playCharts({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
+/** @returns the number of records */
+async function playCharts({ cast, plan, signal }: ScenarioContext): Promise<number> {
   const counts = await Promise.all(
     plan.people.filter(hasOutcome('active')).map(async (person) => {
       if (person.role !== 'patient') return 0;
@@ -217,15 +219,15 @@ async function playCharts({ cast, plan, report, signal }: ScenarioContext): Prom
       return records.length;
     }),
   );
-  const patients = counts.filter((count) => count > 0).length;
-  report(
-    `${counts.reduce((sum, count) => sum + count, 0)} records sealed and anchored in the charts of ${patients} patients`,
-  );
+  return counts.reduce((sum, count) => sum + count, 0);
 }
 
-/** Each patient's devices are enrolled in sequence, because each enrolment rewrites her keys. */
-async function playWearables(context: ScenarioContext, days: number): Promise<void> {
-  const { cast, plan, report, signal } = context;
+/**
+ * Each patient's devices are enrolled in sequence, because each enrolment rewrites her keys.
+ * @returns the number of records
+ */
+async function playWearables(context: ScenarioContext, days: number): Promise<number> {
+  const { cast, plan, signal } = context;
   let objects = 0;
   await Promise.all(
     [...Map.groupBy(plan.wearables, ({ patient }) => patient)].map(async ([account, devices]) => {
@@ -240,15 +242,16 @@ async function playWearables(context: ScenarioContext, days: number): Promise<vo
         .alerts.setLimits(cast.id(account), { limits: {}, silenceHours: 0 }, { signal });
     }),
   );
-  report(`${days} days of readings from ${plan.wearables.length} devices, in ${objects} records`);
+  return objects;
 }
 
 /** @returns the number of records that the device wrote */
 async function playDevice(
   { cast, plan, signal }: ScenarioContext,
-  { patient: account, device: name, kind, silentDays = 0 }: PlannedDevice,
+  planned: PlannedDevice,
   days: number,
 ): Promise<number> {
+  const { patient: account, device: name } = planned;
   const home = plan.people.find((person) => person.account === account)?.home ?? '';
   const device = await cast.begin(name, home);
   const patient = cast.id(account);
@@ -256,14 +259,12 @@ async function playDevice(
   const answer = deviceAnswer(client.backend, { chainId: client.chainId, patient }, device.keys);
   const months = [...new Set([...plan.months, ...deviceMonths(plan.endMs, DEVICE_MONTHS_AHEAD)])];
   await client.care.enrolDevice({ ...answer, categories: ['vital-signs'], months }, { signal });
-  const span = { startMs: plan.endMs - days * DAY_MS, endMs: plan.endMs - silentDays * DAY_MS };
-  const init = { ...span, seed: plan.seed, device: name, patient, writer: device.keys.id };
-  const records = kind === 'cuff' ? cuffMonth(account, init) : wearableMonth(init);
+  const records = deviceRecords(planned, { ...plan, patient, writer: device.keys.id }, days);
   await device.client().records.upload({ patient, records }, { signal });
   return records.length;
 }
 
-async function playDocuments({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
+async function playDocuments({ cast, plan, signal }: ScenarioContext): Promise<void> {
   const byDoctor = Map.groupBy(plan.documents, ({ doctor }) => doctor);
   await Promise.all(
     [...byDoctor].map(async ([doctor, documents]) => {
@@ -275,17 +276,15 @@ async function playDocuments({ cast, plan, report, signal }: ScenarioContext): P
       }
     }),
   );
-  report(`${plan.documents.length} documents (PDF, PNG) written by doctors`);
 }
 
-async function playMoves({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
+async function playMoves({ cast, plan, signal }: ScenarioContext): Promise<void> {
   for (const { patient, to } of plan.moves) {
     const person = plan.people.find(({ account }) => account === patient);
     if (person === undefined) continue;
     const profile = { ...clinicProfile(person), number: '', message: 'I now live closer to your hospital.' };
     await cast.client(patient).people.move({ home: cast.nodeId(to), profile }, { signal });
   }
-  report(`${plan.moves.length} patients have asked to move to another institution`);
 }
 
 /**
@@ -293,10 +292,7 @@ async function playMoves({ cast, plan, report, signal }: ScenarioContext): Promi
  * accepts.
  */
 async function playGuardians(context: ScenarioContext): Promise<void> {
-  const { plan, report } = context;
-  await Promise.all(plan.guardianships.map((planned) => playGuardian(context, planned)));
-  const confirmed = plan.guardianships.filter(({ isConfirmed }) => isConfirmed).length;
-  report(`${confirmed} guardian acts for a patient, ${plan.guardianships.length - confirmed} is proposed`);
+  await Promise.all(context.plan.guardianships.map((planned) => playGuardian(context, planned)));
 }
 
 async function playGuardian(

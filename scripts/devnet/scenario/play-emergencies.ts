@@ -14,16 +14,13 @@ const LIFETIME_MS = 4 * HOUR_MS;
 
 /** Two patients opt in. Emergencies are left awaiting a countersignature, awaiting review, and reviewed. */
 export async function playEmergencies(context: ScenarioContext): Promise<void> {
-  const { plan, report } = context;
+  const { plan } = context;
   const heights = await Promise.all(plan.optedIn.map((patient) => optIn(context, patient)));
   const doctors = [...new Set(plan.emergencies.map(({ doctor }) => doctor))];
   await Promise.all(
     doctors.map((doctor) => context.cast.waitForHeight(doctor, Math.max(...heights), context.signal)),
   );
   await Promise.all(plan.emergencies.map((planned) => playEmergency(context, planned)));
-  report(
-    `${plan.optedIn.length} patients have opted into emergency access; ${plan.emergencies.length} emergencies`,
-  );
 }
 
 async function optIn({ cast, plan, signal }: ScenarioContext, account: string): Promise<number> {

@@ -1,4 +1,4 @@
-import { DAY_MS, MINUTE_MS } from '#base';
+import { DAY_MS } from '#base';
 import { CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioContext } from './play-clinic.ts';
 import { resourceRecord, type UploadRecord } from '#client/sdk';
@@ -7,15 +7,14 @@ import { resourceRecord, type UploadRecord } from '#client/sdk';
  * Adds appointments at the doctor's practice, then messages between patient and doctor. The last message
  * is not answered.
  */
-export async function playMessages({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
+export async function playMessages({ cast, plan, signal }: ScenarioContext): Promise<void> {
   for (const { patient, doctor, texts } of plan.messages) {
     const chart = { patient: cast.id(patient) };
-    const records = appointmentsOf({ patient, doctor, endMs: plan.endMs });
+    const records = appointmentsOf({ patient, doctor, nowMs: plan.nowMs });
     await cast.client(doctor).records.upload({ ...chart, records }, { signal });
     for (const [i, text] of texts.entries())
       await cast.client(i % 2 === 0 ? patient : doctor).messages.send(chart, { text }, { signal });
   }
-  report(`conversations between a patient and a doctor, with appointments: ${plan.messages.length}`);
 }
 
 const displayOf = (account: string): string => {
@@ -23,11 +22,11 @@ const displayOf = (account: string): string => {
   return person === undefined ? '' : clinicDisplayName(person);
 };
 
-/** Appointments as a practice management system exports them. */
-function appointmentsOf(init: { patient: string; doctor: string; endMs: number }): UploadRecord[] {
-  const { patient, doctor, endMs } = init;
+/** Appointments as a practice management system exports them. They follow this machine's zone, so that one is today. */
+function appointmentsOf(init: { patient: string; doctor: string; nowMs: number }): UploadRecord[] {
+  const { patient, doctor, nowMs } = init;
   const at = (days: number, minutes: number): string =>
-    new Date(endMs + days * DAY_MS + minutes * MINUTE_MS).toISOString();
+    new Date(new Date(nowMs + days * DAY_MS).setHours(0, minutes, 0, 0)).toISOString();
   const appointment = (id: string, description: string, [days, minutes]: [number, number], more: object) => ({
     resourceType: 'Appointment',
     id: `${id}-${patient}`,

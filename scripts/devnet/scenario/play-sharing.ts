@@ -10,14 +10,10 @@ import type { PlannedGrant } from './clinic-plan.ts';
  * Creates grants, some of them in answer to requests. Delegates open some records, and one grant is revoked.
  */
 export async function playGrants(context: ScenarioContext): Promise<void> {
-  const { plan, report } = context;
-  const opened = await Promise.all(plan.grants.map((grant) => playGrant(context, grant)));
-  const accesses = opened.reduce((sum, count) => sum + count, 0);
-  const revoked = plan.grants.filter((grant) => grant.revoked).length;
-  report(`${plan.grants.length} grants, ${revoked} revoked; delegates have opened ${accesses} records`);
+  await Promise.all(context.plan.grants.map((grant) => playGrant(context, grant)));
 }
 
-async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promise<number> {
+async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promise<void> {
   const { cast, plan, signal } = context;
   const [patient, delegate] = [cast.id(planned.patient), cast.id(planned.delegate)];
   const issuer = cast.client(planned.issuer);
@@ -40,7 +36,6 @@ async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promi
     await reader.sharing.openShared({ grant, hits: hits.slice(0, opens) }, { signal });
   }
   if (planned.revoked) await tryTooLate(context, planned, grant);
-  return opens;
 }
 
 /**
@@ -66,7 +61,7 @@ async function tryTooLate(
 
 /** Creates pending requests and one refused request. */
 export async function playRequests(context: ScenarioContext): Promise<void> {
-  const { cast, plan, report, signal } = context;
+  const { cast, plan, signal } = context;
   // Each requester's requests run in sequence, since only one request per patient can be open.
   const byAsker = Map.groupBy(plan.requests, ({ from }) => from);
   await Promise.all(
@@ -85,8 +80,6 @@ export async function playRequests(context: ScenarioContext): Promise<void> {
     }),
   );
   await noteNames(context);
-  const waiting = plan.requests.filter(({ refusal }) => refusal === null).length;
-  report(`${waiting} access requests pending, ${plan.requests.length - waiting} refused`);
 }
 
 /**

@@ -12,7 +12,6 @@ export async function playStudies(context: ScenarioContext): Promise<void> {
       for (const invitation of hers) await playInvitation(context, invitation);
     }),
   );
-  context.report(`${invitations.length} invitations to ${Object.keys(STUDIES).length} studies`);
 }
 
 async function playInvitation(

@@ -5,8 +5,9 @@ import type { ScenarioContext } from './play-clinic.ts';
 
 /**
  * A practice enrols a patient who has no account, and refers the patient to a ward of another institution.
+ * @returns the patient's card
  */
-export async function playTeams({ cast, report, signal }: ScenarioContext): Promise<void> {
+export async function playTeams({ cast, signal }: ScenarioContext): Promise<string> {
   const options = { signal };
   const office = (home: string): [PhrClient, PhrClient] => [
     cast.client(`${home}-admin-1`),
@@ -45,5 +46,5 @@ export async function playTeams({ cast, report, signal }: ScenarioContext): Prom
   );
   await cast.waitForHeight('elena-petrova', (await consultant.head(options)).height, signal);
   await doctor.carePeriods.open({ patient, team: ward }, options);
-  report(`Erna Vogel was enrolled at a desk and referred to the Respiratory Ward; her card is ${card}`);
+  return card;
 }

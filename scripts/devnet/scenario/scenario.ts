@@ -75,7 +75,5 @@ export async function playScenario(
     );
   }
   writeDevnetState(dataDir, { ...requireDevnetState(dataDir), scenario });
-  io.out(
-    `set up in ${((performance.now() - begun) / 1000).toFixed(0)} s; list the names and passphrases with: ${DEVNET_COMMAND} accounts --data "${dataDir}"\n`,
-  );
+  io.out(`set up in ${((performance.now() - begun) / 1000).toFixed(0)} s\n`);
 }

@@ -224,8 +224,8 @@ describe('the sample clinic’s one-click sign-in', () => {
     expect((await askForAccounts(config)).json()).toEqual([]);
     offerSampleAccounts(dataDir, plan);
     expect((await askForAccounts(config)).json()).toMatchObject([
-      { name: 'ove-lindqvist', institution: 'north', passphrase: seededPassphrase('demo', 'ove-lindqvist') },
       { name: 'alice-berg', institution: 'north' },
+      { name: 'ove-lindqvist', institution: 'north', passphrase: seededPassphrase('demo', 'ove-lindqvist') },
       { name: 'bob-whitfield', institution: 'east' },
       { name: 'henrik-solberg', institution: 'east' },
     ]);

@@ -5,15 +5,16 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { prepareDevnet, seededInstitution } from '../../../scripts/devnet/prepare.ts';
-import { accountTable, seededAccounts } from '../../../scripts/devnet/scenario/accounts.ts';
+import { accountTable, sampleAccounts, seededAccounts } from '../../../scripts/devnet/scenario/accounts.ts';
 import { ScenarioCast } from '../../../scripts/devnet/scenario/cast.ts';
 import { generateChart } from '../../../scripts/devnet/scenario/clinic-chart.ts';
 import { generateDocuments } from '../../../scripts/devnet/scenario/clinic-documents.ts';
 import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';
 import { planClinic, requireClinicHomes, STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
-import { cuffMonth, wearableMonth } from '../../../scripts/devnet/scenario/clinic-wearables.ts';
+import { deviceRecords, fastPulseRecords } from '../../../scripts/devnet/scenario/clinic-wearables.ts';
 import { playScenario, scenarioNamed } from '../../../scripts/devnet/scenario/scenario.ts';
 import { isObject, objectsOf, textOf } from '../../../client/clinical/resource.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { decodeSamples } from '#client/clinical';
 import type { UploadRecord } from '#client/sdk';
 
@@ -29,14 +30,18 @@ const digestOf = (records: readonly UploadRecord[]): string => {
 };
 const charts = (seed: string): string[] =>
   patients.map((person) => digestOf(generateChart(person, { seed, endMs: plan.endMs })));
-const monthOf = (seed: string): UploadRecord[] =>
-  wearableMonth({
-    ...plan,
-    seed,
-    device: 'watch',
-    patient: new Uint8Array(32).fill(7),
-    writer: new Uint8Array(32).fill(8),
-  });
+const IDS = { patient: new Uint8Array(32).fill(7), writer: new Uint8Array(32).fill(8) };
+const deviceNamed = (name: string) => plan.wearables.find(({ device }) => device === name)!;
+const monthOf = (seed: string, name = 'grace-okafor-wearable'): UploadRecord[] =>
+  deviceRecords(deviceNamed(name), { ...plan, ...IDS, seed }, 30);
+const resourceOf = ({ resource }: UploadRecord) => JSON.parse(new TextDecoder().decode(resource));
+
+function timesOf(record: UploadRecord): number[] {
+  const { effectiveDateTime, effectivePeriod, valueSampledData } = resourceOf(record);
+  return effectivePeriod === undefined
+    ? [Date.parse(effectiveDateTime)]
+    : decodeSamples(Date.parse(effectivePeriod.start), valueSampledData).map(({ timeMs }) => timeMs);
+}
 
 describe('the scenario clinic', () => {
   it('has 8 patients, 5 doctors, 2 researchers in 2 studies, and an auditor', () => {
@@ -52,18 +57,21 @@ describe('the scenario clinic', () => {
       ).toBe(true);
   });
 
-  it('produces the same plan for the same seed and day, at any hour', () => {
-    expect(planClinic(devnet(), NOW_MS + 3_600_000)).toEqual(plan);
+  it('produces the same plan for the same seed and day, apart from its time', () => {
+    expect(planClinic(devnet(), NOW_MS + HOUR_MS)).toEqual({ ...plan, nowMs: NOW_MS + HOUR_MS });
     expect(planClinic(devnet(), NOW_MS + 24 * 3_600_000)).not.toEqual(plan);
   });
 
-  it('has no readings in the future', () => {
-    expect(plan.endMs).toBeLessThanOrEqual(NOW_MS);
-    expect(plan.months).toEqual(['2026-10', '2026-11']);
+  it('gives Alice the first button, and the three richest charts', () => {
+    expect(sampleAccounts(devnet())[0]).toMatchObject({ name: 'alice-berg', suggestion: 'storage' });
+    const hers = plan.assignments.filter(
+      ({ doctor, state }) => doctor === 'alice-berg' && state === 'active',
+    );
+    expect(hers.map(({ patient }) => patient)).toEqual(['ove-lindqvist', 'tomasz-nowak', 'mei-tanaka']);
   });
 
   it('includes February when the readings span three months', () => {
-    expect(planClinic(devnet(), Date.UTC(2027, 2, 2)).months).toEqual(['2027-01', '2027-02', '2027-03']);
+    expect(planClinic(devnet(), Date.UTC(2027, 2, 1)).months).toEqual(['2027-01', '2027-02', '2027-03']);
   });
 
   it('refers only to people in the scenario, and makes nobody their own doctor or delegate', () => {
@@ -188,26 +196,53 @@ describe('wearables', () => {
   });
 
   it('takes blood pressures with a cuff, and lowers them after a new medicine', () => {
-    const ids = { patient: new Uint8Array(32).fill(7), writer: new Uint8Array(32).fill(8) };
-    const systolic = cuffMonth('tomasz-nowak', { ...plan, ...ids, device: 'cuff' }).map(
-      ({ resource }) => JSON.parse(new TextDecoder().decode(resource)).component[0].valueQuantity.value,
+    const systolic = monthOf('demo', 'tomasz-nowak-cuff').map(
+      (record) => resourceOf(record).component[0].valueQuantity.value,
     );
     expect(systolic).toHaveLength(30);
-    expect(Math.min(...systolic.slice(0, 14))).toBeGreaterThan(Math.max(...systolic.slice(-10)));
+    expect(Math.min(...systolic.slice(0, 13))).toBeGreaterThan(Math.max(...systolic.slice(-10)));
     expect(monthOf('demo').flatMap(({ keywords }) => keywords)).not.toContain('loinc:8480-6');
   });
 
   it('leaves a gap for charging the watch, and keeps every reading within its day', () => {
-    const [record] = monthOf('demo');
-    const observation = JSON.parse(new TextDecoder().decode(record?.resource)) as {
-      effectivePeriod: { start: string };
-      valueSampledData: Parameters<typeof decodeSamples>[1];
-    };
-    const startMs = Date.parse(observation.effectivePeriod.start);
-    const times = decodeSamples(startMs, observation.valueSampledData).map(({ timeMs }) => timeMs);
+    const times = timesOf(monthOf('demo')[0]!);
     const gaps = times.slice(1).map((time, i) => time - (times[i] ?? 0));
     expect(gaps.filter((gap) => gap >= 45 * 60_000)).toHaveLength(1);
-    expect(times.every((time) => time >= plan.startMs && time < plan.startMs + 24 * 3_600_000)).toBe(true);
+    expect(new Set(times.map((time) => Math.floor(time / DAY_MS))).size).toBe(1);
+  });
+
+  // The watches charge between 06:00 and 08:00, and the fast pulses take two hours.
+  it.each([
+    '2026-11-22T01:00Z',
+    '2026-11-22T23:00Z',
+    '2026-11-22T07:00Z',
+    '2026-12-01T00:00Z',
+    '2026-12-01T00:07Z',
+  ])('sends until a start at %s, apart from the silent device', (time) => {
+    const now = planClinic(devnet(), Date.parse(time));
+    for (const planned of now.wearables) {
+      const source = { ...now, ...IDS };
+      const records = [
+        ...deviceRecords(planned, source, 4),
+        ...(planned.hasFastPulse ? fastPulseRecords(planned, source) : []),
+      ];
+      expect(now.months).toEqual(expect.arrayContaining(records.map(({ month }) => month)));
+      const untilMs = now.nowMs - (planned.silentDays ?? 0) * DAY_MS;
+      const signs = Map.groupBy(records, (record) => resourceOf(record).code.coding[0].code);
+      expect(signs.size).toBe(planned.kind === 'cuff' ? 1 : 3);
+      for (const own of signs.values()) {
+        const times = own.flatMap(timesOf);
+        const gaps = [...times.slice(1), untilMs].map((timeMs, i) => timeMs - times[i]!);
+        const [lastMs, longestMs] =
+          planned.kind === 'cuff' ? [26 * HOUR_MS, 26 * HOUR_MS] : [5 * MINUTE_MS, HOUR_MS];
+        expect(gaps.at(-1), planned.device).toBeGreaterThanOrEqual(0);
+        expect(gaps.at(-1), planned.device).toBeLessThanOrEqual(lastMs);
+        expect(
+          gaps.slice(0, -1).filter((gap) => gap < 5 * MINUTE_MS || gap > longestMs),
+          planned.device,
+        ).toEqual([]);
+      }
+    }
   });
 });
 

@@ -30,7 +30,7 @@ const accounts = [
     institution: 'east',
     url: 'http://east.localhost:7411',
   },
-];
+].map((one, i) => ({ ...one, suggestion: ['accesses', 'storage', 'network'][i] }));
 
 function beAtNorth({ devnet }): void {
   networkStatus.value = { name: 'north', devnet };
@@ -67,6 +67,17 @@ it.each([
   await show(StartPage);
   expect(worker.inputs('account.unlock').map(({ name }) => name)).toEqual(names);
   expect(location.pathname).toBe(path);
+});
+
+it('says what to try as each person, in the words of the controls that it names', async () => {
+  beAtNorth({ devnet: true });
+  await show(StartPage);
+  for (const [name, label] of [
+    [/^Ove/, 'shell.menu.sharing'],
+    [/^Alice/, 'record.node'],
+    [/^Bob/, 'shell.network'],
+  ])
+    expect(textOf(screen.getByRole('button', { name }))).toContain(`“${t(label)}”`);
 });
 
 it('offers nobody at a real node, and does not ask it', async () => {
