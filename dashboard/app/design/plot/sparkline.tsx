@@ -34,7 +34,8 @@ export function Sparkline({ course }: { course: Course | undefined }) {
   );
 }
 
-function lengthText(lengthMs: number): string {
+/** A length of time in its largest fitting unit, such as "14 h". */
+export function lengthText(lengthMs: number): string {
   const count = (unitMs: number) => ({ count: Math.max(1, Math.round(lengthMs / unitMs)) });
   if (lengthMs < 2 * HOUR_MS) return t('record.course.minutes', count(MINUTE_MS));
   if (lengthMs < 2 * DAY_MS) return t('record.course.hours', count(HOUR_MS));
