@@ -23,6 +23,7 @@ import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
 import { durationText, EpisodeLines } from './episode-lines.tsx';
 import { UncheckedList } from '../record/measurements/unchecked-list.tsx';
+import { ownTasks } from './own-tasks.ts';
 import { ReviewRow } from './review-row.tsx';
 import { localDay } from '../../i18n/local-time.ts';
 
@@ -30,7 +31,7 @@ export const nameOf = ({ person, patient }: ListedChart): string => patientNameT
 
 const keyOf = ({ alert }: ChartAlert): string => alert.id + alertValueText(alert);
 
-const charts = (): ChartWork[] => worklist.value?.charts ?? [];
+const charts = (): ChartWork[] => (worklist.value?.charts ?? []).map(ownTasks);
 
 /** Patients whose check failed, or whose keys the doctor lacks. The network banner reports a failure for everybody. */
 const unchecked = (): ListedChart[] => [
@@ -215,9 +216,9 @@ export function SilentDevicesPanel({ only }: { only?: readonly ChartWork[] }) {
   );
 }
 
-/** Only doctors can extend or disconnect a device. */
+/** Only the patient's own doctors can extend or disconnect a device. */
 export const DevicesLink = ({ chart }: { chart: ListedChart }) =>
-  isStaff() ? null : (
+  isStaff() || chart.grant !== null ? null : (
     <Link kind="secondary" to={`${chartPath(chart)}/devices`}>
       {t('urgent.devices')}
     </Link>

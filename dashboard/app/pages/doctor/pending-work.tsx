@@ -18,6 +18,7 @@ import {
 import { AcknowledgeButton } from '../alerts/acknowledge-button.tsx';
 import { alertValueText } from '../alerts/alert-value.tsx';
 import { EpisodeLines } from '../alerts/episode-lines.tsx';
+import { ownTasks } from '../alerts/own-tasks.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
 import type { PatientChartProps } from '../record/patient-chart.tsx';
 
@@ -35,7 +36,7 @@ export function workFor(patient: string) {
   const { charts = [], waiting = [] } = worklist.value ?? {};
   const hers = <Row extends { patient: string }>(rows: readonly Row[]): Row[] =>
     rows.filter((row) => row.patient === patient);
-  return { charts: hers(charts), kinds: new Set(hers(waiting).map(({ kind }) => kind)) };
+  return { charts: hers(charts).map(ownTasks), kinds: new Set(hers(waiting).map(({ kind }) => kind)) };
 }
 
 /** The patient's open alerts, the shown entry's first. It stands in for the shell's `UrgentBanner`. */
@@ -150,7 +151,10 @@ export function framedPage(
 }
 
 function EntryToReview({ chart, entry = '' }: FrameProps) {
-  const work = workFor(chart.chartRef.patient).charts.find(({ review }) => review?.records.includes(entry));
+  // A colleague who only reads has no task, but still learns that nobody has reviewed the result.
+  const work = worklist.value?.charts.find(
+    ({ patient, review }) => patient === chart.chartRef.patient && review?.records.includes(entry),
+  );
   return work?.review ? (
     <div class="entry-to-review no-print">
       <p>{t('urgent.review.this')}</p>

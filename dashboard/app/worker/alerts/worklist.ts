@@ -22,6 +22,8 @@ export interface ChartWork extends ListedChart {
     categories: readonly string[];
     sinceMs: number;
     newestMs: number;
+    /** Some of them were urgent, and ended by themselves. */
+    hasEpisodes?: boolean;
   } | null;
   appointments: { what: Phrase; aside: Phrase; start: string; startMs: number }[];
   isIncomplete: boolean;
@@ -151,6 +153,7 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
           categories: item.categories,
           sinceMs: item.timeMs,
           newestMs: item.lastMs,
+          ...(item.episodes.length > 0 && { hasEpisodes: true }),
         };
         break;
       case 'appointment':

@@ -272,6 +272,16 @@ describe('what is pending', () => {
     expect(worker.inputs('doctor.listDoctorRequests')).toMatchObject([{ patient: '0a' }]);
   });
 
+  it('gives a colleague who only reads no task, but says that a result is unreviewed', async () => {
+    const review = { records: ['01'], grants: ['g'], categories: [], newestMs: 0 };
+    await open(`${SHARE}/records/01`);
+    await settle(
+      () => (worklist.value = { charts: [workOf('0a', { review, grant: 'g', isReadOnly: true })] }),
+    );
+    expect(textOf()).toContain(t('urgent.review.this'));
+    expect(textOf()).not.toContain(t('doctor.tasks.title'));
+  });
+
   it('lets a colleague ask the share’s issuer for more', async () => {
     const asked = ['0a', 'alice'].map((id) => ({ id, name: id, kind: 'doctor', home: '', speciality: '' }));
     worker.answer('doctor.listRequestRecipients', asked);

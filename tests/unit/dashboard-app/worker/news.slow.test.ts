@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, type Phrase } from '#client/clinical';
-import type { PhrClient } from '#client/sdk';
+import { flushCachedViews, type PhrClient } from '#client/sdk';
+import { readAudit, readAuditCount } from '#consensus/ledger';
 import { arrangeNews } from '../../../../dashboard/app/pages/common/news-order.ts';
 import { newsCalls, type NewsRow } from '../../../../dashboard/app/worker/news.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
@@ -74,4 +76,37 @@ it('drops the dose of a prescription that a later one replaces', async () => {
     priorPrescription: { reference: `MedicationRequest/${id}` },
   });
   expect((await rowsOf(maria)).map(strongText)).toEqual(['Two tablets']);
+});
+
+it('tells a ward’s nurse of a doctor’s new medicine, and audits only the looks that open something', async () => {
+  using world = await World.open();
+  const { patient } = await world.enrol();
+  await world.admit('nurse', 'ward');
+  const get = (key: Uint8Array) => world.network.state.get(key);
+  /** Her Home on a new device: its rows, and the audit lines that it adds. */
+  const look = async () => {
+    const before = readAuditCount(get, patient);
+    const nurse = await world.fresh('nurse');
+    const rows = await rowsOf(nurse);
+    await nurse.news.markSeen(await nurse.news.list());
+    await flushCachedViews(nurse);
+    await nurse.records.flushReports();
+    const lines = Array.from({ length: readAuditCount(get, patient) - before }, (_, i) =>
+      readAudit(get, patient, before + i)!,
+    );
+    return {
+      rows: rows.map(({ medicine: line }) => english(line!.head)),
+      lines: lines.map(({ kind, records }) => [kind, records.length]),
+    };
+  };
+  await look();
+  await (await world.as('chief')).createResource(medicine('Furosemide'), { patient });
+  expect(await look()).toEqual({
+    rows: ['Furosemide'],
+    lines: [
+      ['key.request', 0],
+      ['access.report', 1],
+    ],
+  });
+  expect(await look()).toEqual({ rows: [], lines: [] });
 });

@@ -326,6 +326,8 @@ describe('a brief episode', () => {
       // Its notice is still open, and must not be taken for a value that cannot be opened.
       expect((await doctor.worklist.list()).items.map(({ kind }) => kind)).toEqual(['results']);
       expect(await episodes('results', doctor)).toEqual([['170 20 80 recovered']]);
+      const { charts } = await alertCalls['alerts.getWorklist'](fakeWorkerContext(doctor, 'doctor'));
+      expect(charts).toMatchObject([{ review: { hasEpisodes: true } }]);
     }
     await live(PULSE, [60, 70], [10, 160]);
     expect(await episodes()).toEqual([['160 5 160 continuing']]);
