@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, type Phrase } from '#client/clinical';
-import { flushCachedViews, type PhrClient } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
 import { readAudit, readAuditCount } from '#consensus/ledger';
 import { arrangeNews } from '../../../../dashboard/app/pages/common/news-order.ts';
 import { newsCalls, type NewsRow } from '../../../../dashboard/app/worker/news.ts';
@@ -83,13 +83,12 @@ it('tells a ward’s nurse of a doctor’s new medicine, and audits only the loo
   const { patient } = await world.enrol();
   await world.admit('nurse', 'ward');
   const get = (key: Uint8Array) => world.network.state.get(key);
-  /** Her Home on a new device: its rows, and the audit lines that it adds. */
+  const nurse = await world.fresh('nurse');
+  /** Her Home's rows, and the audit lines that it adds. */
   const look = async () => {
     const before = readAuditCount(get, patient);
-    const nurse = await world.fresh('nurse');
     const rows = await rowsOf(nurse);
     await nurse.news.markSeen(await nurse.news.list());
-    await flushCachedViews(nurse);
     await nurse.records.flushReports();
     const lines = Array.from({ length: readAuditCount(get, patient) - before }, (_, i) =>
       readAudit(get, patient, before + i)!,
@@ -99,7 +98,6 @@ it('tells a ward’s nurse of a doctor’s new medicine, and audits only the loo
       lines: lines.map(({ kind, records }) => [kind, records.length]),
     };
   };
-  await look();
   await (await world.as('chief')).createResource(medicine('Furosemide'), { patient });
   expect(await look()).toEqual({
     rows: ['Furosemide'],

@@ -69,6 +69,8 @@ export const BUDGETS = {
     'ward list after a lock':          [[45, 155, 400, 30],    [50, 2_250, 21_000, 91]],
     'worklist, the team’s first':      [[50, 400, 4_300, 390], [75, 5_500, 78_000, 5_400]],
     'worklist on another new device':  [[16, 65, 110, 19],     [16, 120, 110, 19]],
+    'nurse’s Home, every chart changed': [[54, 570, 4_500, 420], [66, 8_200, 67_000, 4_900]],
+    'nurse’s Home after a new medicine': [[38, 225, 2_250, 19],  [38, 500, 2_800, 30]],
   },
   practice: {
     'home page, first ever':                 [[65, 710, 16_000, 230], [900, 75_000, 1_100_000, 14_000]],

@@ -3,9 +3,11 @@
  * also checks its result, because a page that shows too little would look cheap.
  */
 import assert from 'node:assert/strict';
+import { HOUR_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { checkPatientKeys } from '#client/sdk';
 import type { PresetName } from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import type { NewsView } from '../../../../dashboard/app/worker/news.ts';
 import { administratorsAt, DAY_MS, wait } from '../support/region.ts';
 import { MeteredBrowser } from './metered-browser.ts';
 import { useNetworkDate } from './network-date.ts';
@@ -19,7 +21,7 @@ import {
   showPatients,
   showShare,
 } from './page-calls.ts';
-import { ALLERGEN, CLINICIANS, FAMILY_NAME, type RealisticWorld } from './realistic-world.ts';
+import { ALLERGEN, clientOf, CLINICIANS, FAMILY_NAME, type RealisticWorld } from './realistic-world.ts';
 import { stayRecord } from './stay-records.ts';
 import type { JobCost } from './sequence-meter.ts';
 
@@ -110,6 +112,48 @@ export async function* wardJobs({ network, patients }: RealisticWorld): Measured
     );
   yield ['worklist, the team’s first', await openWorklist()];
   yield ['worklist on another new device', await openWorklist()];
+  yield* nurseHomeJobs(network, patients);
+}
+
+/** A nurse's Home has her team's worklist, and what has changed since she last looked. */
+async function* nurseHomeJobs(
+  network: RealisticWorld['network'],
+  patients: readonly Uint8Array[],
+): MeasuredJobs {
+  const nurse = new MeteredBrowser(network, 'nurse');
+  const openHome = (check: (news: NewsView) => void): Promise<JobCost> =>
+    nurse.measure(async (call) => {
+      const [news] = await Promise.all([
+        call('news.list', {}),
+        call('team.listOwnTeams'),
+        refreshTasks(call),
+      ]);
+      check(news);
+    });
+  yield [
+    'nurse’s Home, every chart changed',
+    await openHome(({ charts, remaining }) => assert.equal(charts.length + remaining, patients.length)),
+  ];
+  await nurse.measure(async (call) =>
+    call('news.markSeen', await call('news.list', { limit: patients.length })),
+  );
+  wait(network, HOUR_MS);
+  await clientOf(network, 'consultant').createResource(
+    {
+      resourceType: 'MedicationStatement',
+      status: 'active',
+      medicationCodeableConcept: { text: 'Furosemide' },
+    },
+    { patient: patients[0]! },
+  );
+  nurse.lock();
+  yield [
+    'nurse’s Home after a new medicine',
+    await openHome(({ charts, remaining }) => {
+      assert.deepEqual([charts.map(({ items }) => items.length), remaining], [[1], 0]);
+      assert.match(JSON.stringify(charts), /Furosemide/);
+    }),
+  ];
 }
 
 export async function* practiceJobs({ network, patients }: RealisticWorld): MeasuredJobs {
