@@ -14,6 +14,7 @@ import { viewOf, withoutView } from '../../network/ledger/proven-view.ts';
 import type { Attempt } from '../../network/submission-key.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { readShareStates } from './given-shares.ts';
+import { grantListFor } from './grant-list.ts';
 
 const SALT_BYTES = GRANT_NONCE_BYTES / 2;
 
@@ -24,10 +25,13 @@ export class ActGrants {
   readonly #connection: Connection;
   readonly #patient: Uint8Array;
   readonly #attempt: Attempt;
+  readonly #expiresAtMs: number | undefined;
   /** The numbers of the patient's grants and of the act's, as far as this attempt knows. */
   #known = { all: 0, own: 0 };
 
-  constructor(connection: Connection, patient: Uint8Array, attempt: Attempt) {
+  /** @param expiresAtMs the share's expiry, if every attempt has the same. The grants of other shares are then skipped. */
+  constructor(connection: Connection, patient: Uint8Array, attempt: Attempt, expiresAtMs?: number) {
+    this.#expiresAtMs = expiresAtMs;
     this.#connection = connection;
     this.#patient = patient;
     this.#attempt = attempt;
@@ -51,7 +55,7 @@ export class ActGrants {
     const { clock, state, submission } = this.#connection;
     // The action's view may have the list already. `requireNoOther` notices if that is behind.
     const { all, own } = await this.#list(viewOf(options) ? options : withoutView(options));
-    this.#known = { all: all.length, own: own.length };
+    this.#known = { all, own: own.length };
     if (own.length === 0) return [];
     const stateOf = await readShareStates(state, own, withoutView(options), clock.now());
     if (own.some((grant) => stateOf(grant) !== 'running')) throw errorFor('share-ended');
@@ -74,7 +78,7 @@ export class ActGrants {
     if (readCount(get, 'grants-of', this.#patient) === this.#known.all) return;
     const { all, own } = await this.#list(withoutView(options));
     if (own.length > this.#known.own) throw new ClientError('contended', { what: 'grant' });
-    this.#known.all = all.length;
+    this.#known.all = all;
   }
 
   noteCreated(): void {
@@ -82,11 +86,18 @@ export class ActGrants {
     this.#known.own += 1;
   }
 
-  async #list(options: CallOptions): Promise<{ all: Grant[]; own: Grant[] }> {
+  async #list(options: CallOptions): Promise<{ all: number; own: Grant[] }> {
     const connection = this.#connection;
-    const all = await readListedEntries(connection, STATE.grant, 'grants-of', this.#patient, options);
+    const patient = this.#patient;
     const isOwn = (grant: Grant): boolean =>
       equalBytes(grant.issuer, connection.keys.id) && (this.has(grant, 'part') || this.has(grant, 'last'));
-    return { all, own: all.filter(isOwn) };
+    const expiresAtMs = this.#expiresAtMs ?? 0;
+    if (expiresAtMs > connection.clock.now()) {
+      const list = grantListFor(connection, 'grants-of');
+      const { grants, count } = await list.expiringAt(patient, expiresAtMs, options);
+      return { all: count, own: grants.filter(isOwn) };
+    }
+    const all = await readListedEntries(connection, STATE.grant, 'grants-of', patient, options);
+    return { all: all.length, own: all.filter(isOwn) };
   }
 }

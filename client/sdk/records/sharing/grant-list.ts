@@ -27,6 +27,8 @@ type GrantListName = 'grants-of' | 'grants-to';
 interface Cursor {
   readonly count: number;
   readonly current: readonly ListedGrant[];
+  /** Those of the ended grants that have not expired yet. Releases up to 0.9.0 leave it out. */
+  readonly revoked?: readonly ListedGrant[];
 }
 
 interface ListedGrant {
@@ -42,7 +44,7 @@ interface SavedCursors {
   readonly cursors: readonly (readonly [owner: string, cursor: Cursor])[];
 }
 
-const START: Cursor = { count: 0, current: [] };
+const START: Cursor = { count: 0, current: [], revoked: [] };
 /** Up to this many grants cost too little to save a cursor or to wait for one. */
 const FEW_GRANTS = 2;
 const CURSORS_MAX = 2_000;
@@ -105,6 +107,33 @@ class GrantList {
     return await reading;
   }
 
+  /** The grants that expire at this future time, revoked or not, oldest first; and the number of all grants. */
+  async expiringAt(
+    owner: Uint8Array,
+    timeMs: number,
+    given: CallOptions,
+  ): Promise<{ grants: Grant[]; count: number }> {
+    const { state } = this.#connection;
+    const options = { ...given, known: given.known ?? new Map() };
+    const { get } = await state.read([listCountKey(this.#name, owner)], options);
+    const count = readCount(get, this.#name, owner);
+    if (count === 0) return { grants: [], count };
+    await this.current(owner, options);
+    const cursor = this.#cursorOf(owner);
+    const isWanted = ({ expiresAtMs }: Pick<Grant, 'expiresAtMs'>): boolean => expiresAtMs === timeMs;
+    if (cursor.revoked === undefined || cursor.count < count) {
+      // Replace the cursor with one that lists the revoked grants.
+      this.#cursors.delete(toHex(owner));
+      await this.current(owner, options);
+      return { grants: (await this.#grantsAt(owner, range(0, count), options)).filter(isWanted), count };
+    }
+    const ids = [...cursor.current, ...cursor.revoked]
+      .filter((one) => one.position < count && isWanted(one))
+      .toSorted((a, b) => a.position - b.position)
+      .map(({ id }) => fromHex(id));
+    return { grants: await state.entries(STATE.grant, ids, options), count };
+  }
+
   /** The newest `limit` grants that `current` leaves out, and the rest of the share at which they stop. */
   async ended(owner: Uint8Array, limit: number, options: CallOptions): Promise<NewestItems<Grant>> {
     await this.current(owner, options);
@@ -165,10 +194,13 @@ class GrantList {
       timeMs < grant.expiresAtMs && unrevoked.has(shareKeyOf(grant)) ? 'kept' : 'ended',
     );
     const endedIds = new Set(ended.map(({ id }) => toHex(id)));
-    const current = [...last.current, ...added.map((grant, i) => listed(grant, last.count + i))].filter(
-      ({ id, expiresAtMs }) => timeMs < expiresAtMs && !endedIds.has(id),
+    const isUnexpired = ({ expiresAtMs }: ListedGrant): boolean => timeMs < expiresAtMs;
+    const { current = [], revoked = [] } = Object.groupBy(
+      [...last.current, ...added.map((grant, i) => listed(grant, last.count + i))].filter(isUnexpired),
+      ({ id }) => (endedIds.has(id) ? 'revoked' : 'current'),
     );
-    this.#keep(owner, { count, current });
+    const earlier = last.revoked?.filter(isUnexpired);
+    this.#keep(owner, { count, current, ...(earlier && { revoked: [...earlier, ...revoked] }) });
     return kept;
   }
 

@@ -1,7 +1,7 @@
 /** Daily pages skip ended shares. None that runs may be skipped, and the ended ones must be there on request. */
 import { expect, it, vi } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { createClient, flushCachedViews, loadCachedView } from '#client/sdk';
+import { createClient, flushCachedViews, loadCachedView, saveCachedView } from '#client/sdk';
 import { listEndedShares } from '../../../../dashboard/app/worker/doctor/ended-shares.ts';
 import {
   namesOfPatients,
@@ -28,14 +28,14 @@ async function give(world: World, days: number[]) {
     pat,
     ids: grants.map((id) => toHex(id)),
     revoke: (i: number) => pat.submit('grant.revoke', { grant: grants[i] }),
-    /** A new device of Bob's, which finds the views that his others left at the node. */
-    device: (aheadMs = 0) =>
+    /** A new device, which finds the views that its owner's others left at the node. */
+    device: (aheadMs = 0, owner = 'bob') =>
       createClient({
         baseUrl: 'http://node.test',
         genesis: network.genesisBytes,
         nodeId: toHex(network.nodes[0].id),
         backend: network.backend,
-        keys: network.person('bob'),
+        keys: network.person(owner),
         fetch: fetchForPages(network, 0),
         clock: { now: () => world.now + aheadMs },
       }),
@@ -66,6 +66,29 @@ it('skips a grant only while the ledger proves that its whole share has ended', 
   expect(idsOf(await open.sharing.grantsOf(world.patient))).toEqual(ids);
   restore();
   await expectCurrent([1, 2, 3]);
+});
+
+it('does not give a revoked share again on a device that skips it', async () => {
+  using world = await World.open();
+  const { device } = await give(world, [1, 2, 3]);
+  const scope = { patient: world.patient, categories: ['allergy'], months: ['all'] };
+  const terms = { ...scope, delegate: await world.id('bob'), expiresAtMs: world.now + 9 * DAY_MS, key: 'k' };
+  const first = device(0, 'pat');
+  const { grant } = await first.sharing.grant(terms);
+  expect((await device(0, 'pat').sharing.grant(terms)).grant).toEqual(grant);
+  await first.submit('grant.revoke', { grant });
+  expect(await first.sharing.currentGrantsOf(world.patient, {})).toHaveLength(3);
+  await flushCachedViews(first);
+  await expect(device(0, 'pat').sharing.grant(terms)).rejects.toMatchObject({ reason: 'share-ended' });
+
+  // Release 0.9.0 saves cursors without the revoked grants.
+  const saved = await loadCachedView(first, 'grants-of 1');
+  expect(saved.cursors[0][1].revoked).toMatchObject([{ id: toHex(grant) }]);
+  const cursors = saved.cursors.map(([owner, { count, current }]) => [owner, { count, current }]);
+  saveCachedView(first, 'grants-of 1', { ...saved, cursors });
+  await flushCachedViews(first);
+  await expect(device(0, 'pat').sharing.grant(terms)).rejects.toMatchObject({ reason: 'share-ended' });
+  expect((await device(0, 'pat').sharing.grant({ ...terms, key: 'other' })).grant).not.toEqual(grant);
 });
 
 it('lists ended shares on request, newest first, and forgets the name of an erased patient', async () => {
