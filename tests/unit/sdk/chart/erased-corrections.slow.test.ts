@@ -25,6 +25,23 @@ async function changeAfterErasure(name: string, isWithheld = false) {
   return { first, correction, last };
 }
 
+const tasks = async () =>
+  (await scene.alice.worklist.list()).items.filter(({ kind }) => kind === 'correction');
+
+// It comes first, because the worklist skips a search only while the patient has corrected nothing.
+it('lists a second correction after an erasure that removed none', async () => {
+  const first = await doctors.create(medicine('zqfirst'));
+  await own.erase(await own.create(medicine('zqmistake')));
+  await own.create(medicine('zqown'));
+  expect(await tasks()).toEqual([]);
+  await own.erase(await own.update(first, medicine('zqfirst', { status: 'on-hold' })));
+  await own.create(medicine('zqmore'));
+  expect(await tasks()).toEqual([]);
+  const second = await own.update(first, medicine('zqfirst', { status: 'stopped' }));
+  expect(await tasks()).toMatchObject([{ record: second.recordId }]);
+  await doctors.acceptCorrection(second);
+});
+
 it.each(['first', 'last'] as const)('lists and erases both versions, given the %s', async (given) => {
   const versions = await changeAfterErasure(`zqerased${given}`);
   const { entries } = await own.history(versions[given]);
@@ -76,8 +93,6 @@ it.each([
   ['rejectCorrection', '7b0c1c52-5d0e-4a55-9f3e-0a1b2c3d4e50', 'active'],
 ] as const)('lists a second correction as a task, which %s closes', async (answer, id, status) => {
   const text = `zqagain${status}`;
-  const tasks = async () =>
-    (await scene.alice.worklist.list()).items.filter(({ kind }) => kind === 'correction');
   const first = await doctors.create(medicine(text, { id }));
   await own.erase(await own.update(first, medicine(text, { id, status: 'on-hold' })));
   const stale = await scene.entry(text);

@@ -42,6 +42,8 @@ export interface ChartTasks {
   /** Includes those that her teams have accepted, for her list of patients. */
   referrals?: (StoredReferral & { mark: string; timeMs: number })[];
   lastMessageMs?: number;
+  /** The `erasureCount` at which the chart had no correction by the patient, so that none of those erasures removed one. */
+  uncorrectedAt?: number;
 }
 
 export interface FoundTasks {
@@ -149,26 +151,35 @@ async function findMessages(search: TaskSearch): Promise<FoundTasks> {
 async function withUnlinked(
   { entry, chart, options }: TaskSearch,
   hits: readonly Hit[],
-): Promise<readonly Hit[]> {
-  if (chart.erased.size === 0 || !entry.facts.erasureCount) return hits;
+  erasureCount: number | undefined,
+): Promise<{ hits: readonly Hit[] } & Pick<ChartTasks, 'uncorrectedAt'>> {
+  if (!erasureCount) return { hits };
+  if (entry.tasks?.uncorrectedAt === erasureCount) return { hits, uncorrectedAt: erasureCount };
+  if (chart.erased.size === 0) return { hits };
   const possible = hits.filter((hit) => !hit.corrects && isClinicalCompartment(hit.compartment));
   const roles = await chart.writerRoles(possible, options);
-  if (!possible.some(({ writer }) => roles.get(toHex(writer)) === 'patient')) return hits;
+  if (!possible.some(({ writer }) => roles.get(toHex(writer)) === 'patient')) return { hits };
   const all = await chart.find({ isByPeople: true }, options);
+  if (all.complete && !all.hits.some(({ upheld }) => upheld)) return { hits, uncorrectedAt: erasureCount };
   const entries = new Map(
     all.hits.flatMap(({ upheld, recordId }) =>
       upheld?.isUnlinked ? [[toHex(upheld.recordId), recordId] as const] : [],
     ),
   );
-  return hits.map((hit) => ({ ...hit, corrects: hit.corrects ?? entries.get(toHex(hit.recordId)) }));
+  return {
+    hits: hits.map((hit) => ({ ...hit, corrects: hit.corrects ?? entries.get(toHex(hit.recordId)) })),
+  };
 }
 
 async function findOpenCorrections(search: TaskSearch): Promise<FoundTasks> {
-  const { index, chart, sinceMs, options } = search;
+  const { index, entry, chart, sinceMs, options } = search;
+  // A refresh may replace the facts with newer ones than the search sees.
+  const { erasureCount } = entry.facts;
   const found = await chart.find({ isByPeople: true, sinceMs }, options);
   const recent = found.hits.filter((hit) => !isReplaced(hit) && hit.timeMs >= index.startMs);
-  const hits = (await withUnlinked(search, recent)).filter((hit) => hit.corrects);
-  if (hits.length === 0) return { ...NOTHING, gaps: searchGaps(found) };
+  const { hits: linked, ...tasks } = await withUnlinked(search, recent, erasureCount);
+  const hits = linked.filter((hit) => hit.corrects);
+  if (hits.length === 0) return { ...NOTHING, tasks, gaps: searchGaps(found) };
   // Only the content tells a correction from a version that adds a study's label.
   const corrected = await chart.ledgerEntries(
     hits.flatMap(({ corrects }) => corrects ?? []),
@@ -187,7 +198,7 @@ async function findOpenCorrections(search: TaskSearch): Promise<FoundTasks> {
     category: hit.compartment.category,
   }));
   return {
-    tasks: index.isDoctor && corrections.length > 0 ? { corrections } : {},
+    tasks: index.isDoctor && corrections.length > 0 ? { ...tasks, corrections } : tasks,
     openMs: corrections.map(({ timeMs }) => timeMs),
     gaps: [...searchGaps(earlier), ...openingGaps(lacking)],
   };
