@@ -10,6 +10,7 @@ import { deserialize, serialize } from 'node:v8';
 import { toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { FakeNetwork } from '../support/fake-network.ts';
+import { ageChart, type Axis } from './aged-charts.ts';
 import { buildGrownChart, type GrownChart } from './grown-charts.ts';
 import { MeteredBrowser } from './metered-browser.ts';
 import { buildMonitoredChart } from './monitored-chart.ts';
@@ -24,7 +25,7 @@ const SOURCES = [
   '{base,crypto,consensus,node/api,node/proxy,client/sdk,client/clinical,servers/gateway}/**/*.ts',
   'testing/*.ts',
   'tests/unit/sdk/support/*.ts',
-  'tests/unit/sdk/scale/{realistic-world,grown-charts,monitored-chart,direct-writer,stay-records,page-calls}.ts',
+  'tests/unit/sdk/scale/{realistic-world,aged-charts,audit-lines,grown-charts,monitored-chart,direct-writer,stay-records,page-calls}.ts',
 ];
 
 interface SavedWorld extends Omit<RealisticWorld, 'network'> {
@@ -46,6 +47,9 @@ export const openReadWard = (size: Parameters<typeof buildWard>[0]): Promise<Rea
 
 export const openOrdinaryChart = (): Promise<RealisticWorld> =>
   openWorld('ordinary', async () => readOnce(await buildOrdinaryChart()));
+
+export const openAgedChart = (axis: Axis, years: number): Promise<RealisticWorld> =>
+  openWorld(`aged-${axis}-${years}-years`, async () => ageChart(await openOrdinaryChart(), axis, years));
 
 /** One ward patient whose chart has the letters and old results of `historyRecord`. */
 export const openHistory = (years: number): Promise<RealisticWorld> =>
