@@ -177,6 +177,22 @@ describe('reading without a quorum', () => {
     expect(await lines('print')).toHaveLength(2);
   });
 
+  it('logs a former doctor’s print, and keeps none of somebody who never had the keys', async () => {
+    const { maria, alice, bob, patient, start, doctor, lines } = await scene();
+    await maria.care.endAssignment(patient, alice.keys.id);
+    await doctor.records.printed(patient, []);
+    await start(bob).records.printed(patient, []);
+    expect((await lines('print')).map(({ actor }) => actor)).toEqual([alice.keys.id]);
+    expect(await start(bob).records.pendingReports()).toBe(0);
+  });
+
+  it('keeps a former doctor’s print that earlier rules refuse', async () => {
+    const { maria, alice, patient, doctor } = await scene(3);
+    await maria.care.endAssignment(patient, alice.keys.id);
+    expect(await failureCode(doctor.records.printed(patient, []))).toBe('not-permitted');
+    expect(await doctor.records.pendingReports()).toBe(1);
+  });
+
   it('drops an audit line only when its patient is erased', async () => {
     const { network, maria, patient, doctor, hits } = await scene();
     network.tampering = { isStopped: true };
