@@ -19,6 +19,7 @@ export const REDIRECTS: readonly Redirect[] = [
   { path: '/doctor/ward', to: '/doctor/patients' },
   { path: '/doctor/shared', to: '/doctor/patients?filter=shared' },
   { path: '/doctor/patients/:patient/refer', to: '/doctor/patients/:patient?form=referral' },
-  { path: '/doctor/messages/:patient', to: '/doctor/patients/:patient/messages' },
+  { path: '/doctor/messages/:patient', to: '/doctor/patients/:patient?form=message' },
+  { path: '/doctor/patients/:patient/messages', to: '/doctor/patients/:patient?form=message' },
   { path: '/doctor/delegations/new', query: 'patient', to: '/doctor/patients/:patient/shares/new' },
 ];

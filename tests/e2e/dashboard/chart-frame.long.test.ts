@@ -3,6 +3,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { emptyProfile, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { CHART_FORMS } from '../../../dashboard/app/pages/entry/chart-forms.ts';
 import { DashboardFixture } from './support/dashboard-fixture.ts';
 import { click, inspect, see } from './support/desk-steps.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, signInToHome } from './support/journey-steps.ts';
@@ -130,6 +131,34 @@ it('a note stays open through a result, Back and an acknowledgement, and is then
   await hers.goBack();
   await hers.getByRole('tabpanel').waitFor();
   expect(await hers.locator('.workspace').count()).toBe(0);
+});
+
+it('every form beside the chart shows its save button, also below the notice of a draft', async () => {
+  await hers.setViewportSize({ width: 1280, height: 800 });
+  await ove.messages.send(ove.chart(), { text: 'My heart races in the evening.\n'.repeat(20) });
+  await navigateAndWait(hers, `${chart}?form=message`);
+  await hers.getByLabel(uiText('contact.text')).fill('Please come in.');
+  await inspect(hers, 'frame-reply');
+  await navigateAndWait(hers, '/doctor');
+  await see(hers, uiText('drafts.title'));
+  // These take the whole page, need an entry, or have no form for this doctor and this allergic patient.
+  const skipped = ['import', 'stop', 'dose', 'resolve', 'refute', 'wishes', 'no-allergies'];
+  const kinds = Object.keys(CHART_FORMS).filter((kind) => kind !== 'message' && !skipped.includes(kind));
+  const isInView = (selector: string) =>
+    hers.locator(selector).evaluate((element) => {
+      const { left, bottom } = element.getBoundingClientRect();
+      return element.contains(document.elementFromPoint(left + 20, bottom - 8));
+    });
+  for (const kind of [...kinds, 'message']) {
+    await navigateAndWait(hers, `${chart}?form=${kind}`);
+    await expect.poll(() => isInView('.workspace button[type=submit]'), { message: kind }).toBe(true);
+  }
+  await expect.poll(() => hers.locator('#message').inputValue()).toBe('Please come in.');
+  await expect.poll(() => isInView('#message')).toBe(true);
+  await inspect(hers, 'frame-reply-restored');
+  await click(hers, uiText('contact.send'));
+  await see(hers, uiText('contact.sent'));
+  await click(hers, uiText('entry.close'));
 });
 
 it('a form stays behind when she finds another patient, and Back has her words', async () => {

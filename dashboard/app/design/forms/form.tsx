@@ -52,15 +52,24 @@ export function Form(props: {
 /** The last row of a form: its submit button, then any other buttons. */
 export function SubmitRow({
   label,
+  status,
   children,
   ...button
-}: Pick<ComponentProps<typeof Button>, 'kind' | 'isBusy'> & { label: string; children?: ComponentChildren }) {
+}: Pick<ComponentProps<typeof Button>, 'kind' | 'isBusy'> & {
+  label: string;
+  /** The progress or failure of the submission, which stays in view wherever the button does. */
+  status?: ComponentChildren;
+  children?: ComponentChildren;
+}) {
   return (
-    <div class="actions">
-      <Button type="submit" {...button}>
-        {label}
-      </Button>
-      {children}
+    <div class="submit-row stack">
+      {status}
+      <div class="actions">
+        <Button type="submit" {...button}>
+          {label}
+        </Button>
+        {children}
+      </div>
     </div>
   );
 }

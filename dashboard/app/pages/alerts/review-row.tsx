@@ -130,7 +130,7 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
                 onDone={onDone}
               />
               {chart.grant !== null || isStaff() ? null : (
-                <Link kind="secondary" icon="message" to={`/doctor/patients/${patient}/messages`}>
+                <Link kind="secondary" icon="message" to={`/doctor/patients/${patient}?form=message`}>
                   {t('record.message')}
                 </Link>
               )}

@@ -64,8 +64,12 @@ export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
     <Form isCompact hasDraft={form.id !== null} element={element} onSubmit={submit} problems={problems}>
       <DraftNotice of={form} onDiscard={form.clear} />
       {props.children}
-      <ActionStatus of={send} working={props.working} />
-      <SubmitRow label={props.action} kind={props.kind ?? 'primary'} isBusy={send.isRunning}>
+      <SubmitRow
+        label={props.action}
+        kind={props.kind ?? 'primary'}
+        isBusy={send.isRunning}
+        status={<ActionStatus of={send} working={props.working} />}
+      >
         {props.more}
       </SubmitRow>
     </Form>

@@ -28,7 +28,7 @@ export function Page({ parameters }: PageProps) {
 }
 
 const LINKS = [
-  { kind: 'message', icon: 'message', path: '/messages' },
+  { kind: 'message', icon: 'message', path: '?form=message' },
   { kind: 'request', icon: 'share', path: '/requests' },
   { kind: 'referral', icon: 'people', path: '?tab=teams' },
 ] as const;

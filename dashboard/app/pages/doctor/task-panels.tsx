@@ -101,7 +101,7 @@ function UnreadRows({ count }: { count: number }) {
       {state.value.map(({ id, name, unread, timeMs }) => (
         <ListRow
           key={id}
-          to={`/doctor/patients/${id}/messages`}
+          to={`/doctor/patients/${id}?form=message`}
           icon="message"
           title={<Literal>{personNameText(name, id)}</Literal>}
           time={<Ago atMs={timeMs} />}

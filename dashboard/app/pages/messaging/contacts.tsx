@@ -23,7 +23,7 @@ export function ContactsPage() {
             <Panel>
               <ul class="lines">
                 {people.map((row) => (
-                  <Person key={row.id} row={row} to={`/doctor/patients/${row.id}/messages`} />
+                  <Person key={row.id} row={row} to={`/doctor/patients/${row.id}?form=message`} />
                 ))}
               </ul>
             </Panel>

@@ -20,10 +20,24 @@ import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 /** The number of messages opened initially, and added with each request for more. */
 const SHOWN = 50;
 
-/** A patient's conversation with her doctors. `person` is the patient on a doctor's page, and otherwise empty. */
-export function ConversationPage({ chart, person }: { chart: ChartLocation; person: string }) {
+/** A patient's or a guardian's conversation with the doctors. */
+export function ConversationPage({ chart }: { chart: ChartLocation }) {
+  return (
+    <PageLayout title={t('contact.title')} lead={t('contact.urgent.patient')}>
+      <Conversation chart={chart} person="" />
+    </PageLayout>
+  );
+}
+
+/** A doctor's conversation, which opens beside the chart so that she can read the record as she replies. */
+export const DoctorConversation = ({ chart }: { chart: ChartLocation }) => (
+  <Conversation chart={chart} person={chart.chartRef.patient} />
+);
+
+/** `person` is the patient if a doctor is reading, and otherwise empty. */
+function Conversation({ chart, person }: { chart: ChartLocation; person: string }) {
   const isDoctor = person !== '';
-  const about = { person, patient: person || chart.chartRef.patient };
+  const about = { person, patient: chart.chartRef.patient };
   const [count, setCount] = useState(SHOWN);
   const state = useCall('contact.getConversation', { ...about, count });
   useMarkRead(about, state);
@@ -35,33 +49,26 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
     void refreshTaskCounts();
   };
   return (
-    <PageLayout
-      title={isDoctor && conversation ? t('contact.with', { name }) : t('contact.title')}
-      lead={isDoctor ? undefined : t('contact.urgent.patient')}
-    >
-      {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
-        <CallResult state={state}>
-          {(ready) => (
-            <>
-              <Doctors doctors={ready.doctors} />
-              {ready.colleagues.map((one) => (
-                <Colleague key={one.id} {...one} />
-              ))}
-              {ready.messages.length === 0 && state.kind === 'ready' && state.isPart ? null : (
-                <Messages
-                  conversation={ready}
-                  name={name}
-                  showsOlder={count > SHOWN}
-                  onOlder={() => setCount(count + SHOWN)}
-                />
-              )}
-              {ready.mayDismiss ? (
-                <NoReply about={about} messages={ready.messages} onDone={onChange} />
-              ) : null}
-            </>
-          )}
-        </CallResult>
-      )}
+    <>
+      <CallResult state={state}>
+        {(ready) => (
+          <>
+            <Doctors doctors={ready.doctors} />
+            {ready.colleagues.map((one) => (
+              <Colleague key={one.id} {...one} />
+            ))}
+            {ready.messages.length === 0 && state.kind === 'ready' && state.isPart ? null : (
+              <Messages
+                conversation={ready}
+                name={name}
+                showsOlder={count > SHOWN}
+                onOlder={() => setCount(count + SHOWN)}
+              />
+            )}
+            {ready.mayDismiss ? <NoReply about={about} messages={ready.messages} onDone={onChange} /> : null}
+          </>
+        )}
+      </CallResult>
       {!isDoctor && conversation?.isOpen ? (
         <p>
           <Link to={formPath(chart.base, 'document')}>{t('contact.upload')}</Link>
@@ -84,12 +91,7 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
           <Link to={`${chart.base}/sharing`}>{t('contact.nobody.patient.link')}</Link>
         </Notice>
       )}
-      {isDoctor ? (
-        <p>
-          <Link to="/doctor/messages">{t('contact.back')}</Link>
-        </p>
-      ) : null}
-    </PageLayout>
+    </>
   );
 }
 

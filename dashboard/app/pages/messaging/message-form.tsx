@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { CommitNotice, fieldErrorIf, TextArea } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { useDraft } from '../../state/use-draft.ts';
@@ -25,6 +25,10 @@ export function MessageForm(props: {
   );
   const { text } = form.values;
   const [height, setHeight] = useState<number>();
+  // The send button stays in view, so a restored text must not be out of it.
+  useEffect(() => {
+    if (form.restored) document.getElementById('message')?.scrollIntoView({ block: 'nearest' });
+  }, [form.restored]);
   const type = (typed: string): void => {
     form.set({ text: typed });
     setHeight(undefined);

@@ -4,13 +4,9 @@ import { ConversationPage } from './conversation.tsx';
 import { ContactsPage } from './contacts.tsx';
 import { lastPerson } from '../../state/session.ts';
 
-/** A doctor's list of conversations, or one conversation. A patient has only one, whichever doctor the address names. */
+/** A doctor's list of conversations, or a patient's only one, whichever doctor the address names. */
 export function Page({ parameters }: PageProps) {
-  const person = lastPerson.value?.role === 'doctor' ? parameters['patient'] : '';
+  if (lastPerson.value?.role === 'doctor') return <ContactsPage />;
   const chart = chartLocation(parameters);
-  return person === undefined ? (
-    <ContactsPage />
-  ) : (
-    <ConversationPage key={`${chart.base}/${person}`} chart={chart} person={person} />
-  );
+  return <ConversationPage key={chart.base} chart={chart} />;
 }

@@ -143,12 +143,10 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ...by(DOCTOR, '/doctor', '/doctor/patients', '/doctor/requests', '/doctor/requests/new'),
     ...by(DOCTOR, '/doctor/delegations', '/doctor/delegations/new', '/doctor/emergency', '/doctor/messages'),
     ['/doctor/patients/:patient', { who: DOCTOR, path: ward }],
-    ...['messages', 'devices', 'shares', 'shares/new', 'requests', 'tasks'].map(
-      (page): [string, RouteVisit] => [
-        `/doctor/patients/:patient/${page}`,
-        { who: DOCTOR, path: `${ward}/${page}` },
-      ],
-    ),
+    ...['devices', 'shares', 'shares/new', 'requests', 'tasks'].map((page): [string, RouteVisit] => [
+      `/doctor/patients/:patient/${page}`,
+      { who: DOCTOR, path: `${ward}/${page}` },
+    ]),
     ['/doctor/patients/:patient/records/:id', { who: DOCTOR, path: `${ward}/records/${found.record}` }],
     [
       '/doctor/patients/:patient/records/:id/node',

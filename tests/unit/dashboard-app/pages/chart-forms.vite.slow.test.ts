@@ -104,17 +104,11 @@ it('appointments that could not be fetched do not vanish', async () => {
   expect(textOf()).toContain(t('design.not-loaded'));
 });
 
-it("a lock keeps a doctor's conversation open", async () => {
-  worker.answer('contact.getConversation', {
-    name: 'Erna',
-    doctors: [],
-    colleagues: [],
-    messages: [],
-    canWrite: true,
-  });
+it("a lock keeps a doctor's conversations open", async () => {
+  worker.answer('contact.listContacts', [{ id: 'ab', name: 'Erna', unread: 0, newestMs: 0 }]);
   await signIn({ role: 'doctor' });
-  await show(MessagesPage, { parameters: { patient: 'ab' } });
-  const heading = screen.getByRole('heading', { name: /Erna/ });
+  await show(MessagesPage, { parameters: {} });
+  const link = screen.getByRole('link', { name: /Erna/ });
   await lock();
-  expect(screen.getByRole('heading', { name: /Erna/ })).toBe(heading);
+  expect(screen.getByRole('link', { name: /Erna/ })).toBe(link);
 });

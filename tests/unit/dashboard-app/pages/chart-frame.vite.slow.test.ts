@@ -120,7 +120,6 @@ describe('a chart’s frame', () => {
         '/records/01',
         '/records/01/node',
         '/series/all',
-        '/messages',
         '/devices',
         '/shares',
         '/shares/new',
@@ -215,11 +214,29 @@ describe('a chart’s frame', () => {
     expect([address(), note()]).toEqual([OVE, null]);
   });
 
+  it('keeps a reply beside every tab and page, and through a lock', async () => {
+    const messages = [{ id: 'm', author: 'patient', name: '', text: 'With milk?', timeMs: 0 }];
+    const conversation = { name: NAMES['0a'], doctors: [], colleagues: [], messages, left: 0, isOpen: true };
+    worker.answer('contact.getConversation', conversation);
+    await open(`${OVE}/messages`);
+    await fill(t('contact.text'), 'With water.');
+    await press(screen.getByRole('tab', { name: t('record.timeline') }));
+    await visit(`${OVE}/records/01`);
+    await lock();
+    await signIn({ role: 'doctor', state: 'active' });
+    expect(address()).toBe(`${OVE}/records/01?form=message`);
+    expect(textOf(screen.getByRole('log'))).toContain('With milk?');
+    await press(t('contact.send'));
+    expect(worker.inputs('contact.sendChatMessage')).toMatchObject([
+      { person: '0a', text: 'With water.', answers: 'm' },
+    ]);
+  });
+
   it('says how to get access in the place of a page', async () => {
     await open(OVE);
     for (const name of ['doctor.getPatientBanner', 'record.getKeyInformation'])
       worker.fail(name, 'no-access');
-    await visit('/doctor/messages/0b');
+    await visit('/doctor/patients/0b/devices');
     screen.getByRole('link', { name: t('doctor.no-access.ask') });
     expect(screen.queryByRole('tab')).toBeNull();
   });

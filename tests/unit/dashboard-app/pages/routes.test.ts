@@ -86,7 +86,8 @@ describe('legacy URLs', () => {
   });
 
   it.each([
-    ['/doctor/messages/ab', '', '/doctor/patients/ab/messages'],
+    ['/doctor/messages/ab', '', '/doctor/patients/ab?form=message'],
+    ['/doctor/patients/ab/messages', '', '/doctor/patients/ab?form=message'],
     ['/doctor/delegations/new', '?patient=ab&to=c', '/doctor/patients/ab/shares/new?patient=ab&to=c'],
     ['/doctor/delegations/new', '?patient=../a', '/doctor/patients/..%2Fa/shares/new?patient=../a'],
     ['/doctor/delegations/new', '?patient=', undefined],
