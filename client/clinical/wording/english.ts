@@ -173,7 +173,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'local-test': 'local test',
   'no-range': 'no range or flag',
   'unusable-range': 'could not be compared with its range',
-  'borrowed-range': 'no range or flag, marked by the range of another result, {date}',
+  'borrowed-range': 'by the range of {date}',
   'unknown-focus': 'About something or somebody not identified here',
   'flagged-by-name': 'test unconfirmed, flagged as if it were {test}',
   'specimen-rejected': 'specimen rejected',

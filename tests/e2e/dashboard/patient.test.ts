@@ -346,7 +346,7 @@ describe('patient account settings', () => {
       .fill(encodeDeviceAnswer(nobleBackend, code, keys));
     await button(uiText('patient.devices.add')).click();
     await page.getByText(uiText('patient.devices.added')).waitFor();
-    await button(`Disconnect: ${toHex(keys.id).slice(0, 16)}`).click();
+    await button(`Disconnect: Device ${toHex(keys.id).slice(0, 4)} ${toHex(keys.id).slice(4, 8)}`).click();
     await page
       .getByRole('dialog')
       .getByRole('button', { name: uiText('patient.devices.revoke') })

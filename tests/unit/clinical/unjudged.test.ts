@@ -162,7 +162,7 @@ it.each(VIEWS)('%o says that a result has no range, and borrows one only to warn
   expect(linesOf(view, lender)).not.toMatch(/range/);
   expect(linesOf(view, lender, potassium(4.4))).toContain('4.4 mmol/L (no range or flag)');
   expect(linesOf(view, lender, potassium(5.9))).toMatch(
-    /5.9 mmol\/L \(high, no range or flag, marked by .*2025/,
+    /5.9 mmol\/L \(high, by the range of \d\d-\w+-2025\)/,
   );
   expect(linesOf(view, potassium(5.9, range('see report')))).toContain(
     'could not be compared with its range',

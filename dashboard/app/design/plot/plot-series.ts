@@ -28,6 +28,8 @@ export interface PlotLine {
   links?: readonly string[];
   /** The reference range; an open side is infinite. */
   reference?: { low: number; high: number };
+  /** Follows the reference range in the caption. */
+  note?: string;
 }
 
 /** Quantities measured together over time: usually one, or systolic and diastolic pressure. */

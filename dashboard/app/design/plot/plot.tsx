@@ -173,6 +173,7 @@ function PlotRow({
             {t('record.plot.reference', { range: rangeText([line.reference.low, line.reference.high]) })}
           </span>
         )}
+        {line.note === undefined ? null : <span class="soft">{line.note}</span>}
         <span class="hidden">{description}</span>
       </figcaption>
       <Canvas {...canvas} onPoint={(at) => setPointed({ series, i: at })} />

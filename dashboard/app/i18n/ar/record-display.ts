@@ -166,7 +166,7 @@ export const recordDisplayAr: DisplayMessages = {
   'local-test': 'فحص برمز محلي',
   'no-range': 'بلا نطاق ولا علامة',
   'unusable-range': 'تعذّرت مقارنتها بنطاقها',
-  'borrowed-range': 'بلا نطاق ولا علامة، عُلِّمت بحسب نطاق نتيجة أخرى، {date}',
+  'borrowed-range': 'بحسب نطاق {date}',
   'unknown-focus': 'تخص شيئًا أو شخصًا غير محدد هنا',
   'flagged-by-name': 'نوع الفحص غير مؤكد، وُضعت العلامة بافتراض أنه {test}',
   'specimen-rejected': 'العينة مرفوضة',

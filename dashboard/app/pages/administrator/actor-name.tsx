@@ -1,5 +1,5 @@
 import '../common/common.css';
-import { Literal } from '../../design/index.ts';
+import { Link, Literal } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import type { DirectoryPerson } from '../../worker/directory.ts';
 import { t } from '../../i18n/translate.ts';
@@ -53,5 +53,16 @@ export function ActorName({ withHome, ...who }: Somebody & { withHome?: boolean 
         <Literal isCode>{shortId(who.id)}</Literal>
       </span>
     </>
+  );
+}
+
+/** Links a name to the person's page. Somebody whom the user may not look up has no page. */
+export function PersonLink(who: Somebody) {
+  return who.role === '' ? (
+    <ActorName {...who} />
+  ) : (
+    <Link to={`/administrator/people/${who.id}`}>
+      <ActorName {...who} />
+    </Link>
   );
 }

@@ -5,7 +5,7 @@ import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { BlockTime } from '../common/block-time.tsx';
 import { StatusTag } from './status-tag.tsx';
-import { actorLabel, ActorName } from './actor-name.tsx';
+import { actorLabel, PersonLink } from './actor-name.tsx';
 import type { OnCommitted } from '../../state/use-confirmation.ts';
 
 type Row = OutputOf<'administrator.getPerson'>['care'][number];
@@ -53,7 +53,7 @@ export function AssignmentsTable(props: {
           onClose={() => ask(undefined)}
           onDone={props.onEnded}
         >
-          <p>{t('administrator.care.end.text')}</p>
+          <p>{t('administrator.care.end.text', { patient: actorLabel(asked.patient) })}</p>
         </ConfirmDialog>
       )}
     </>
@@ -61,7 +61,7 @@ export function AssignmentsTable(props: {
 }
 
 const columnsOf = (other: 'patient' | 'doctor'): DataTableColumn<Row>[] => [
-  { label: t(`shell.role.${other}`), isHead: true, cell: (row) => <ActorName {...row[other]} /> },
+  { label: t(`shell.role.${other}`), isHead: true, cell: (row) => <PersonLink {...row[other]} /> },
   { label: t('administrator.column.state'), cell: ({ state }) => <StatusTag state={state} /> },
   { label: t('administrator.care.assigned'), cell: (row) => <BlockTime atMs={row.createdMs} /> },
   { label: t('administrator.care.changed'), cell: (row) => <BlockTime atMs={row.changedMs} /> },

@@ -31,6 +31,8 @@ import '../common/link-cards.css';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 import { useLimit } from '../common/show-more.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { Dependants } from './dependants.tsx';
 
 type Detail = OutputOf<'administrator.getPerson'>;
 type HistoryEntry = Detail['history'][number];
@@ -64,7 +66,9 @@ export function Page({ parameters }: PageProps) {
               </Panel>
               <div class="stack">
                 <Care detail={detail} onDone={onDone} />
-                {detail.isOurs ? <AccountStatusActions detail={detail} onDone={onDone} /> : null}
+                {detail.isOurs ? (
+                  <AccountStatusActions key={detail.id} detail={detail} onDone={onDone} />
+                ) : null}
                 <Panel title={t('administrator.history.title')}>
                   {detail.older === null ? null : <DecisionHistory history={detail.history} />}
                 </Panel>
@@ -232,7 +236,7 @@ function SuspensionDialog(props: {
   const isSuspending = asked === 'suspend';
   return (
     <ConfirmDialog
-      title={t(`administrator.standing.${asked}.title`)}
+      title={t(`administrator.standing.${asked}.title`, { name: personNameText(detail.name, detail.id) })}
       call="administrator.voteOnAccount"
       input={{ id: detail.id, decision: asked, reason: '' }}
       action={t(`administrator.standing.${asked}`)}
@@ -246,6 +250,7 @@ function SuspensionDialog(props: {
       onDone={onDone}
     >
       <p>{t(`administrator.standing.${asked}.text`)}</p>
+      {isSuspending ? <Dependants detail={detail} /> : null}
       {isSuspending && detail.role === 'patient' ? (
         detail.suspensionStopsCare ? (
           <Notice tone="halt" text={t('administrator.standing.suspend.care-stops')} />

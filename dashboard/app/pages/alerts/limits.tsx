@@ -154,7 +154,7 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
       })}
       onSent={() =>
         onSaved(
-          <Notice tone="good" title={t('urgent.limits.saved')}>
+          <Notice tone="good" title={t('urgent.limits.saved')} text={t('urgent.limits.saved.text')}>
             <UnreachedNotice patient={patient} />
           </Notice>,
         )

@@ -77,6 +77,7 @@ function Unfinished(
       label: t(`desk.merge.left.${kind}`),
       value: <Literal>{listText(merge[kind].map(({ id, name }) => name || shortId(id)))}</Literal>,
     }));
+  const subject = <p>{t('desk.copy.source', { id: shortId(patient) })}</p>;
   return (
     <>
       <Notice
@@ -96,7 +97,9 @@ function Unfinished(
         />
       ))}
       <div class="actions">
-        <DeskAction action="copy" call="desk.copyDuplicate" input={input} {...action} />
+        <DeskAction action="copy" call="desk.copyDuplicate" input={input} {...action}>
+          {subject}
+        </DeskAction>
         {merge.obstacle === null ? null : (
           <DeskAction
             action={`despite-${merge.obstacle}`}
@@ -104,6 +107,7 @@ function Unfinished(
             input={{ ...input, despite: merge.obstacle }}
             {...action}
           >
+            {subject}
             <ReturningEntries text={t('desk.merge.returning')} entries={merge.returning} />
           </DeskAction>
         )}

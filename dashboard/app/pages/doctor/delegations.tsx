@@ -73,6 +73,7 @@ export function Page({ parameters: { patient } }: PageProps) {
       </CallResult>
       {asked === undefined ? null : (
         <RevokeDialog
+          share={asked}
           name={personNameText(asked.delegateName, asked.delegate)}
           call="doctor.revokeShare"
           input={{ patient: asked.patient, grant: asked.id }}

@@ -32,7 +32,10 @@ export function RequestList({
       </ul>
       {asked === undefined ? null : (
         <ConfirmDialog
-          title={t('doctor.requests.refuse.title')}
+          title={t('doctor.requests.refuse.title', {
+            name: personNameText(asked.otherName, asked.other),
+            patient: patientText(asked),
+          })}
           call="doctor.refuseRequest"
           input={{ id: asked.id, reason: '' }}
           action={t('sharing.request.refuse')}
@@ -49,6 +52,9 @@ export function RequestList({
   );
 }
 
+const patientText = ({ patient, patientName }: DoctorRequest): string =>
+  patientName || t('doctor.requests.unnamed', { id: patient.slice(0, 8) });
+
 const TONES = { open: 'wait', granted: 'good', refused: 'halt' } as const;
 
 function RequestItem({
@@ -58,9 +64,8 @@ function RequestItem({
   request: DoctorRequest;
   onRefuse: ((request: DoctorRequest) => void) | undefined;
 }) {
-  const { other, otherName, otherHome, patient, patientName, status, timeMs, message, reason, grant } =
-    request;
-  const about = patientName || t('doctor.requests.unnamed', { id: patient.slice(0, 8) });
+  const { other, otherName, otherHome, patient, status, timeMs, message, reason, grant } = request;
+  const about = patientText(request);
   const tone = Object.hasOwn(TONES, status) ? TONES[status as keyof typeof TONES] : 'plain';
   return (
     <li>

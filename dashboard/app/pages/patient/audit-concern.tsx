@@ -88,6 +88,7 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
       </p>
       {asked === undefined ? null : (
         <RevokeDialog
+          share={asked}
           name={nameOf(asked)}
           call="patient.revokeShare"
           input={{ grant: asked.id, patient: ward }}

@@ -55,6 +55,7 @@ export function ConnectApp({ patient, devices, apps, onConnected }: ConnectAppPr
       ) : (
         <form noValidate onSubmit={(event) => void send(event)}>
           <ErrorSummary problems={problems} />
+          <p>{t('apps.intro')}</p>
           <RadiosField
             name="phone-app"
             label={t('apps.choose')}

@@ -45,7 +45,7 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('patient.listDevices', { patient });
   const readings = useCall('patient.listDeviceReadings', { patient });
   useReportedView(chart.chartRef, readings);
-  const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
+  const { asked, ask, height, ...answer } = useConfirmation<DeviceRow>(state.reload);
   const gateway = useCall('patient.getAppStatus', { patient });
   const apps = gateway.kind === 'ready' ? gateway.value.apps : null;
   // A failed poll must not remove an address that is shown only once.
@@ -60,6 +60,12 @@ export function Page({ parameters }: PageProps) {
     state.reload();
     gateway.reload();
   };
+  const factsOf = (device: DeviceRow): DeviceFacts => ({
+    device,
+    app: apps?.find((one) => one.device === device.id),
+    reading: readings.kind === 'ready' ? readings.value.find((one) => one.device === device.id) : undefined,
+    base: chart.base,
+  });
   return (
     <PageLayout
       title={t('patient.devices.title')}
@@ -85,16 +91,9 @@ export function Page({ parameters }: PageProps) {
                     <Device
                       key={device.id}
                       patient={patient}
-                      device={device}
-                      app={apps?.find((one) => one.device === device.id)}
-                      reading={
-                        readings.kind === 'ready'
-                          ? readings.value.find((one) => one.device === device.id)
-                          : undefined
-                      }
-                      base={chart.base}
+                      {...factsOf(device)}
                       onExtended={state.reload}
-                      onRevoke={() => ask(device.id)}
+                      onRevoke={() => ask(device)}
                     />
                   ))}
                 </ul>
@@ -117,32 +116,46 @@ export function Page({ parameters }: PageProps) {
       )}
       {asked === undefined ? null : (
         <ConfirmDialog
-          title={t('patient.devices.revoke.title')}
+          title={t('patient.devices.revoke.title', { name: nameOf(factsOf(asked)) })}
           call="patient.revokeDevice"
-          input={{ device: asked }}
+          input={{ device: asked.id }}
           action={t('patient.devices.revoke')}
           {...answer}
         >
+          {/* Two devices may have the same name. */}
+          {asked.registeredMs === 0 ? null : (
+            <p>{t('patient.devices.connected', { time: minuteText(asked.registeredMs) })}</p>
+          )}
+          <p>
+            <LastReading {...factsOf(asked)} />
+          </p>
           <p>{textFor(patient, 'patient.devices.revoke.does')}</p>
-          {apps?.some(({ device }) => device === asked) ? <p>{t('apps.remove')}</p> : null}
+          {factsOf(asked).app ? <p>{t('apps.remove')}</p> : null}
         </ConfirmDialog>
       )}
     </PageLayout>
   );
 }
 
-interface DeviceProps {
-  patient: string;
+interface DeviceFacts {
   device: DeviceRow;
   app: AppStatus | undefined;
   reading: DeviceReading | undefined;
   base: string;
+}
+
+const nameOf = ({ device, app, reading }: Omit<DeviceFacts, 'base'>): string =>
+  deviceName(device.id, app ? [app.app] : reading?.sources);
+
+interface DeviceProps extends DeviceFacts {
+  patient: string;
   onExtended: () => void;
   onRevoke: () => void;
 }
 
 function Device({ patient, device, app, reading, base, onExtended, onRevoke }: DeviceProps) {
   const { id, categories, months, registeredMs } = device;
+  const name = nameOf({ device, app, reading });
   const extend = useAction('patient.extendDevice');
   const isActive = device.status === 'active';
   const endMs = isActive ? device.endMs : undefined;
@@ -151,7 +164,7 @@ function Device({ patient, device, app, reading, base, onExtended, onRevoke }: D
   return (
     <li>
       <span class="line-title">
-        <Literal>{deviceName(id, app ? [app.app] : reading?.sources)}</Literal>
+        <Literal>{name}</Literal>
       </span>
       <span class="line-facts">
         <LastReading reading={reading} app={isActive ? app : undefined} base={base} />
@@ -185,11 +198,7 @@ function Device({ patient, device, app, reading, base, onExtended, onRevoke }: D
               {t('patient.devices.extend')}
             </Button>
           )}
-          <Button
-            kind="danger"
-            onClick={onRevoke}
-            label={`${t('patient.devices.revoke')}: ${id.slice(0, 16)}`}
-          >
+          <Button kind="danger" onClick={onRevoke} label={`${t('patient.devices.revoke')}: ${name}`}>
             {t('patient.devices.revoke')}
           </Button>
         </span>
@@ -200,7 +209,7 @@ function Device({ patient, device, app, reading, base, onExtended, onRevoke }: D
 }
 
 /** An app's gateway may know of a reading that has not reached the record yet. */
-function LastReading({ reading, app, base }: Pick<DeviceProps, 'reading' | 'app' | 'base'>) {
+function LastReading({ reading, app, base }: Omit<DeviceFacts, 'device'>) {
   const last = reading?.last;
   if (app && (last === undefined || (app.lastReadingMs ?? 0) > last.timeMs))
     return <>{lastReadingText(app)}</>;

@@ -17,7 +17,7 @@ import { personNameText } from '../common/name-text.ts';
 export function Page({ parameters: { patient: current = '' } }: PageProps) {
   const navigate = usePageNavigate();
   const state = useCall('patient.listGuardians', undefined);
-  const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
+  const { asked, ask, height, ...answer } = useConfirmation<DependantRow>(state.reload);
   const ownName = lastPerson.value?.name ?? '';
   return (
     <PageLayout title={t('profile.switch')} lead={t('ties.guardian.lead')}>
@@ -39,7 +39,7 @@ export function Page({ parameters: { patient: current = '' } }: PageProps) {
           <Panel title={t('ties.guardian.wards')} icon="people">
             <ul class="lines">
               {wards.map((row) => (
-                <Ward key={row.patient} row={row} current={current} onResign={() => ask(row.patient)} />
+                <Ward key={row.patient} row={row} current={current} onResign={() => ask(row)} />
               ))}
             </ul>
             <p class="soft">
@@ -50,13 +50,15 @@ export function Page({ parameters: { patient: current = '' } }: PageProps) {
       </CallResult>
       {asked === undefined ? null : (
         <ConfirmDialog
-          title={t('ties.guardian.lay-down.title')}
+          title={t('ties.guardian.lay-down.title', {
+            name: personNameText(asked.patientName, asked.patient),
+          })}
           call="patient.resignAsGuardian"
-          input={{ patient: asked }}
+          input={{ patient: asked.patient }}
           action={t('ties.guardian.lay-down.action')}
           {...answer}
           onDone={(done) =>
-            asked === current ? navigate('/patient/profiles', 'replace') : answer.onDone(done)
+            asked.patient === current ? navigate('/patient/profiles', 'replace') : answer.onDone(done)
           }
         >
           <p>{t('ties.guardian.lay-down.text')}</p>

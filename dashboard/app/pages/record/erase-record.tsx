@@ -18,7 +18,7 @@ import { OtherReadings } from './other-readings.tsx';
 export function EraseRecord({
   chart,
   view,
-  name,
+  subject,
   onAsking,
   onDone,
   children,
@@ -26,7 +26,7 @@ export function EraseRecord({
   chart: ChartLocation;
   view: Pick<RecordView, 'id'> & Partial<Pick<RecordView, 'read'>>;
   /** Says which entry it is. */
-  name: ComponentChildren;
+  subject: ComponentChildren;
   /** Told whether the dialog is open. */
   onAsking?: (isAsking: boolean) => void;
   onDone: (result: ErasureView) => void;
@@ -64,8 +64,9 @@ export function EraseRecord({
           onClose={() => setPlan(undefined)}
           onDone={onDone}
         >
-          <p>{name}</p>
+          {subject}
           <Copies lead={t('ties.erase.now')} kinds={plan.erased} />
+          {plan.count > 1 ? <p>{t('ties.erase.count', { number: plan.count })}</p> : null}
           {children}
           <Remainder base={chart.base} view={plan} />
           <OtherReadings count={plan.otherReadings} />

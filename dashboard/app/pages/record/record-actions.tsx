@@ -17,6 +17,7 @@ import { useAction } from '../../state/use-action.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { OtherReadings } from './other-readings.tsx';
 import { isEditableReading } from '../entry/editable-reading.ts';
+import { EntrySubject } from './entry-name.tsx';
 
 /** Types that a form can correct. */
 const FORMS: Readonly<Record<string, ChartFormKind>> = {
@@ -87,14 +88,12 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
   if (!(rights.canCorrect || isOwn) || !(mayStrike || isDoubted)) return null;
   if (isStaff() && type.startsWith('Medication')) return null;
   if (height !== undefined) return <CommitNotice height={height} />;
-  const locator = { ...chartRef, record };
+  const entry = { view, locator: { ...chartRef, record }, onDone: setHeight };
   const standsBeside =
     !isClinician && isClinicianKind(writerRole) && type !== 'Appointment' && type !== 'RelatedPerson';
   return (
     <ActionList isClinician={isClinician}>
-      {isDoubted ? (
-        <RecordAction call="entry.keepCopy" words="entry.keep-copy" locator={locator} onDone={setHeight} />
-      ) : null}
+      {isDoubted ? <RecordAction call="entry.keepCopy" words="entry.keep-copy" {...entry} /> : null}
       {read.entryKind && <ChangeLinks {...{ scope, record, name }} kind={read.entryKind} isButton />}
       {form === undefined ? null : (
         <Link kind="secondary" to={formPath(base, form, record)}>
@@ -102,24 +101,26 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
         </Link>
       )}
       {type !== 'Appointment' || isOff ? null : (
-        <RecordAction
-          call="entry.cancelAppointment"
-          words="entry.call-off"
-          locator={locator}
-          onDone={setHeight}
-        />
+        <RecordAction call="entry.cancelAppointment" words="entry.call-off" {...entry} />
       )}
       <RecordAction
         call="entry.markEnteredInError"
         words={type === 'RelatedPerson' ? 'entry.contact.remove' : 'entry.strike'}
         standsBeside={standsBeside}
         mayHaveCopies={type === 'Observation' && view.category === 'vital-signs'}
-        locator={locator}
-        onDone={setHeight}
-      />
+        {...entry}
+      >
+        {isClinician && isTypedNote(view) ? <p>{t('entry.strike.note')}</p> : null}
+      </RecordAction>
     </ActionList>
   );
 }
+
+const isTypedNote = ({ read, writerRole, attachments }: RecordView): boolean =>
+  read?.type === 'DocumentReference' &&
+  !read.author?.isImported &&
+  isClinicianKind(writerRole) &&
+  attachments.some(({ text }) => text !== undefined);
 
 /** A patient gets one link, which opens her choices. */
 function ActionList({ isClinician, children }: { isClinician: boolean; children: ComponentChildren }) {
@@ -138,12 +139,15 @@ function ActionList({ isClinician, children }: { isClinician: boolean; children:
 function RecordAction(props: {
   call: 'entry.markEnteredInError' | 'entry.cancelAppointment' | 'entry.keepCopy';
   words: 'entry.strike' | 'entry.contact.remove' | 'entry.call-off' | 'entry.keep-copy';
+  view: RecordView;
   locator: InputOf<'entry.markEnteredInError'>;
   /** The user's version will be attached to a clinician's entry as a correction. */
   standsBeside?: boolean;
   /** Other records may hold the same readings. They are looked up before the question is asked. */
   mayHaveCopies?: boolean;
   onDone: (height: number) => void;
+  /** Further advice, for the dialog. */
+  children?: ComponentChildren;
 }) {
   const { call, words, locator, onDone } = props;
   const [isAsked, setAsked] = useState(false);
@@ -171,7 +175,9 @@ function RecordAction(props: {
           onClose={() => setAsked(false)}
           onDone={({ height }) => onDone(height)}
         >
+          <EntrySubject view={props.view} />
           <p>{t(props.standsBeside ? 'entry.change.beside' : `${words}.text`)}</p>
+          {props.children}
           {found?.copies ? <p>{t('entry.strike.copies', { count: found.copies })}</p> : null}
           <OtherReadings count={found?.otherReadings ?? 0} />
           {found?.isComplete === false ? <Notice tone="wait" text={t('entry.strike.partial')} /> : null}

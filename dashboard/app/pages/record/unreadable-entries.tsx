@@ -75,7 +75,11 @@ function EntryList({ chart, ids = [], isSetAside = false }: Props) {
             <EraseRecord
               chart={chart}
               view={entry}
-              name={<Facts entry={entry} base={chart.base} />}
+              subject={
+                <p>
+                  <Facts entry={entry} base={chart.base} />
+                </p>
+              }
               onDone={setErased}
             >
               {entry.replaced ? <Notice tone="wait" text={t('record.unreadable.erase-earlier')} /> : null}
@@ -101,12 +105,14 @@ const signature = ({ author, timeMs }: Pick<UnreadableEntry, 'author' | 'timeMs'
   date: dayText(timeMs),
 });
 
+const entryText = (entry: UnreadableEntry): string =>
+  t('record.unreadable.entry', { category: categoryName(entry.category), ...signature(entry) });
+
 function Facts({ entry, base }: { entry: UnreadableEntry; base: string }) {
-  const { category, replaced, setAside } = entry;
+  const { replaced, setAside } = entry;
   return (
     <>
-      {t('record.unreadable.entry', { category: categoryName(category), ...signature(entry) })}{' '}
-      {setAside && t('record.unreadable.aside.by', signature(setAside))}{' '}
+      {entryText(entry)} {setAside && t('record.unreadable.aside.by', signature(setAside))}{' '}
       {replaced && (
         <>
           {t('record.unreadable.replaced')}{' '}
@@ -128,13 +134,18 @@ function SetAsideDialog(props: {
   const replaced = entries.flatMap((entry) => entry.replaced ?? []);
   return (
     <ConfirmDialog
-      title={t('record.unreadable.action')}
+      title={t('record.unreadable.action.title', { count: entries.length })}
       call="record.setAside"
       input={{ patient: chart.chartRef.patient, records: entries.map(({ id }) => id) }}
       action={t('record.unreadable.action')}
       kind="primary"
       onClose={onClose}
     >
+      <ul class="bullets">
+        {entries.map((entry) => (
+          <li key={entry.id}>{entryText(entry)}</li>
+        ))}
+      </ul>
       <p>{t('record.unreadable.action.text')}</p>
       <ReturningEntries text={t('record.unreadable.action.restores')} entries={replaced} />
     </ConfirmDialog>

@@ -98,6 +98,7 @@ function StudyDetails({ study }: { study: Study }) {
         hasWithdrawals={terms !== undefined && count('withdrawn') > 0}
       />
       <Panel title={t('researcher.participants')}>
+        <p class="soft">{t('researcher.participants.codes')}</p>
         <Table
           caption={t('researcher.participants')}
           isCaptionHidden

@@ -45,7 +45,9 @@ export function LateEntriesNotice({ chart }: { chart: ChartLocation }) {
                   choices={['allow', 'withhold']}
                   isAlone
                   onDone={state.reload}
-                />
+                >
+                  <EntryLinks base={chart.base} rows={[row]} />
+                </WithholdButtons>
               </div>
             ))}
           </Notice>

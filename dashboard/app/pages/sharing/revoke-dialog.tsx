@@ -16,6 +16,8 @@ import { recordedPeriodLines } from './share-period.ts';
 interface RevokeProps extends Pick<ConfirmationState<never>, 'onClose' | 'onDone'> {
   /** The recipient's name. */
   name: string;
+  /** The recipient may have several shares, so the dialog says which one ends. */
+  share: ShareRow;
   call: 'patient.revokeShare' | 'doctor.revokeShare';
   input: { patient: string; grant: string };
   /** Any further consequences. */
@@ -23,7 +25,7 @@ interface RevokeProps extends Pick<ConfirmationState<never>, 'onClose' | 'onDone
 }
 
 /** Lets the patient or a doctor end a share, and offers to end the recipient's other shares too. */
-export function RevokeDialog({ name, input, children, ...question }: RevokeProps) {
+export function RevokeDialog({ name, share, input, children, ...question }: RevokeProps) {
   const state = useCall('share.listOtherShares', input);
   const listed = state.kind === 'ready' ? state.value : [];
   const shares = listed.filter(({ extendedUntilMs }) => extendedUntilMs === undefined);
@@ -36,6 +38,11 @@ export function RevokeDialog({ name, input, children, ...question }: RevokeProps
       input={{ ...input, others }}
       {...question}
     >
+      <p>
+        <strong>{categoriesText(share)}</strong>
+        <br />
+        {listText(factsOf(share), ' · ')}
+      </p>
       <p>{t('sharing.revoke.does')}</p>
       {ends.length === 0 ? null : (
         <p>{t('sharing.revoke.extended', { date: dateText(Math.max(...ends)) })}</p>
@@ -59,20 +66,20 @@ export function RevokeDialog({ name, input, children, ...question }: RevokeProps
   );
 }
 
-function choiceOf(share: OtherShare) {
-  const { id, categories, scope, createdMs, expiresAtMs, canStop } = share;
-  const facts = [
-    ...(scope.length === 0 ? [] : recordedPeriodLines(share)),
-    t('sharing.revoke.others.dates', { first: dateText(createdMs), last: dateText(expiresAtMs) }),
-    ...(canStop ? [] : [t('sharing.revoke.others.barred')]),
-  ];
-  return {
-    value: id,
-    label: categoryNames(categories) || t('sharing.what.unknown'),
-    hint: listText(facts, ' · '),
-    disabled: !canStop,
-  };
-}
+const categoriesText = ({ categories }: ShareRow): string =>
+  categoryNames(categories) || t('sharing.what.unknown');
+
+const factsOf = (share: ShareRow): string[] => [
+  ...(share.scope.length === 0 ? [] : recordedPeriodLines(share)),
+  t('sharing.revoke.others.dates', { first: dateText(share.createdMs), last: dateText(share.expiresAtMs) }),
+];
+
+const choiceOf = (share: OtherShare) => ({
+  value: share.id,
+  label: categoriesText(share),
+  hint: listText([...factsOf(share), ...(share.canStop ? [] : [t('sharing.revoke.others.barred')])], ' · '),
+  disabled: !share.canStop,
+});
 
 /**
  * Splits shares into active and past. `ended` are those revoked on this page, which the list may not reflect

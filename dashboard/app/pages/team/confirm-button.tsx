@@ -43,19 +43,16 @@ export function ConfirmButton<N extends CallName>({ children, call, onDone, ...c
   const { action, subject, input } = asked ?? current;
   const values = { name: subject?.name ?? '', number: shortId(subject?.id ?? '') };
   const text = t(`team.${action}`, values);
+  const title = subject ? `${text}: ${subject.name}` : text;
   return (
     <>
-      <Button
-        kind="secondary"
-        label={subject ? `${text}: ${subject.name}` : text}
-        onClick={() => setAsked(current)}
-      >
+      <Button kind="secondary" label={title} onClick={() => setAsked(current)}>
         {text}
       </Button>
       {asked ? (
         <ConfirmDialog
           {...{ call, input, onDone }}
-          title={text}
+          title={title}
           action={text}
           kind={BUTTON_KINDS[action]}
           onClose={() => setAsked(undefined)}

@@ -7,6 +7,7 @@ import {
   readEpoch,
   readFormerNodeKeys,
   readIdentifiers,
+  readPerson,
   RULES,
   rulesAt,
   stateKeys,
@@ -51,6 +52,7 @@ import { listChoices, type PeopleChoices } from '../people/choices.ts';
 import { newestIds, PAGE_ENTRIES, unconfirmed, type Older } from '../people/lists.ts';
 import { readPeople, scanPeople, type ScanResult } from '../people/scan.ts';
 import { matchesName } from '../../i18n/name-match.ts';
+import { teamRow } from '../team/teams.ts';
 
 export interface DecisionResult {
   height: number;
@@ -66,6 +68,14 @@ export interface AssignmentRow {
   /** 0 if the block is unavailable. */
   createdMs: number;
   changedMs: number;
+}
+
+/** A team that a person belongs to. */
+export interface MembershipRow {
+  id: string;
+  name: string;
+  isOnlyLead: boolean;
+  isOnlyDoctor: boolean;
 }
 
 /** A past decision about a person. */
@@ -88,6 +98,9 @@ export interface PersonDetail extends ApplicantRow {
   /** Under rules before version 5, nobody can write to a suspended patient's record or open it in an emergency. */
   suspensionStopsCare: boolean;
   care: AssignmentRow[];
+  /** The number of assignments beyond the limit. */
+  olderCare: number;
+  teams: MembershipRow[];
   devices: number;
   /**
    * Whether the patient can be found only by card, because the identity tags are missing or belong to a lost
@@ -243,11 +256,12 @@ export async function getPerson(
   const id = parseHexId(text);
   const found = await client.people.find(id, options);
   if (found === undefined || found.role === 'device') throw new ClientError('not-found', { what: 'person' });
-  const [home, timeMs, { entries, older }, care] = await Promise.all([
+  const [home, timeMs, { entries, older }, care, teams] = await Promise.all([
     ownInstitution(client, options),
     appliedAtMs(client, found, options),
     client.people.acts(id, { ...options, limit }).catch(unconfirmed),
     careOf(client, found, limit, options),
+    teamsOf(client, found, options),
   ]);
   const [recovery, { get, height: headHeight }] = await Promise.all([
     client.recoveries.find(id, options),
@@ -267,6 +281,8 @@ export async function getPerson(
     isInCare,
     suspensionStopsCare: rules < RULES.suspendedPatients,
     care: care.rows,
+    olderCare: care.older,
+    teams,
     older: older === null ? null : older + care.older,
     devices: found.role === 'patient' ? (await client.care.devices(id, options)).length : 0,
     isUnfindable:
@@ -328,6 +344,36 @@ async function careOf(
     changedMs: timeOf(changedHeight),
   }));
   return { rows, older };
+}
+
+async function teamsOf(
+  client: PhrClient,
+  { id, role }: Person,
+  options: CallOptions,
+): Promise<MembershipRow[]> {
+  if (role !== 'doctor' && role !== 'staff') return [];
+  const isSelf = (person: Uint8Array): boolean => equalBytes(person, id);
+  const joined = await followState(client, (get) => newestIds(get, 'teams-of', id, Infinity).ids, options);
+  const teams = (await client.teams.find(joined, options)).filter(
+    ({ members, receptionists }) =>
+      members.some(({ person }) => isSelf(person)) || receptionists.some(isSelf),
+  );
+  return await followState(
+    client,
+    (get) =>
+      teams.map((team) => {
+        const active = team.members.filter(({ person }) => readPerson(get, person)?.status === 'active');
+        const isOnly = (some: typeof active): boolean =>
+          some.length > 0 && some.every(({ person }) => isSelf(person));
+        return {
+          id: toHex(team.id),
+          name: teamRow(client, team).name,
+          isOnlyLead: isOnly(active.filter(({ isLead }) => isLead)),
+          isOnlyDoctor: isOnly(active.filter((member) => member.role === 'doctor')),
+        };
+      }),
+    options,
+  );
 }
 
 export type AccountDecision = 'approve' | 'refuse' | 'suspend' | 'reinstate';

@@ -24,6 +24,8 @@ export type CopyKind = EntryCopy['kind'];
 export interface ErasureView {
   erased: CopyKind[];
   waiting: CopyKind[];
+  /** The number of records behind `erased` and `waiting`. */
+  count: number;
   /** The time from which all pending copies can be erased. */
   fromMs: number;
   kept: CopyKind[];
@@ -54,6 +56,7 @@ export async function eraseEntry(
   return {
     erased: kindsOf(result.erased),
     waiting: kindsOf(result.waiting),
+    count: result.erased.length + result.waiting.length,
     fromMs: Math.max(0, ...result.waiting.map(({ fromMs }) => fromMs)),
     kept: kindsOf(result.kept),
     keptRows: {

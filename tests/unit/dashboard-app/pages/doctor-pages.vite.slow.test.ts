@@ -341,8 +341,15 @@ it('the dialog that stops a share says that its extension ends too', async () =>
     { ...share, scope: [], createdMs: 0, canStop: true, extendedUntilMs: Date.UTC(2030, 5, 15) },
   ]);
   const input = { patient, grant: 'first' };
-  await show(RevokeDialog, { name: 'Bob', call: 'doctor.revokeShare', input, onClose: vi.fn() });
-  expect(textOf()).toMatch(/extended until .*Jun-2030/);
+  const stopped = { ...share, categories: ['allergy'], scope: [], createdMs: 0 };
+  await show(RevokeDialog, {
+    name: 'Bob',
+    share: stopped,
+    call: 'doctor.revokeShare',
+    input,
+    onClose: vi.fn(),
+  });
+  expect(textOf()).toMatch(/Allergies.*Shared on.*extended until .*Jun-2030/);
   expect(screen.queryByRole('checkbox')).toBeNull();
 });
 

@@ -70,10 +70,10 @@ it('the result form stores the last range only on request, and only for its test
   await openForm('result', 'doctor');
   await fill('Test', 'Sodium');
   await fill('Result', '5.9 mmol/L');
-  await press(/^Use the range of .*2024.*3.5.*5.1/);
+  await press(/^Use .*3.5.*5.1.*the range of .*2024/);
   await fill('Test', 'Potassium');
   expect(field('Upper reference limit').value).toBe('');
-  await press(/^Use the range/);
+  await press(/^Use .*the range of/);
   await submit();
   expect(worker.inputs('entry.addChartEntry')).toMatchObject([
     { entry: { test: 'Potassium', value: 5.9, low: 3.5, high: 5.1 } },

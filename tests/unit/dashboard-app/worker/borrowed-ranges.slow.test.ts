@@ -67,10 +67,7 @@ it('marks a patient’s result by an earlier range in every view, says so, and l
     entry,
   });
   const isMarked = (flags, remark) =>
-    expect([flags, text(remark)]).toEqual([
-      ['high'],
-      expect.stringMatching(/range of another result, .*2025/),
-    ]);
+    expect([flags, text(remark)]).toEqual([['high'], expect.stringMatching(/by the range of .*2025/)]);
   const device = async () => pageOf(await world.fresh('alice'));
 
   const page = await device();

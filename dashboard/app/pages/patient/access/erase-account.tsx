@@ -11,9 +11,9 @@ import { Reauthenticate } from '../../account/reauthenticate.tsx';
 import { useCredentials } from '../../account/use-credentials.ts';
 import { ActionStatus } from '../../common/action-status.tsx';
 import { CallResult } from '../../common/call-result.tsx';
-import { personNameText } from '../../common/name-text.ts';
 import { textFor } from '../ward-text.ts';
 import type { SectionProps } from './access-row.tsx';
+import { useWardName } from './use-ward-name.ts';
 
 /**
  * Erases the account and its whole record: immediately if the patient has the keys, and otherwise after a
@@ -50,9 +50,7 @@ export function EraseAccount(section: SectionProps) {
 function Erasure({ ward, list, onDone, onClose }: SectionProps & { onClose: () => void }) {
   const person = list.patient;
   const duplicates = useCall('account.listDuplicates', { person });
-  const guardians = useCall('patient.listGuardians', undefined, ward !== '');
-  const wards = guardians.kind === 'ready' ? guardians.value.wards : [];
-  const wardName = personNameText(wards.find(({ patient }) => patient === ward)?.patientName ?? '', ward);
+  const wardName = useWardName(ward);
   const decide = useAction('account.decide');
   const { name } = useCredentials();
   const [isConfirmed, setConfirmed] = useState(false);

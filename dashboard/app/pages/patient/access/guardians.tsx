@@ -19,6 +19,7 @@ import {
   type AccessView,
   type SectionProps,
 } from './access-row.tsx';
+import { useWardName } from './use-ward-name.ts';
 
 export function Guardians(section: SectionProps) {
   const { ward, list } = section;
@@ -52,6 +53,7 @@ function Guardian({ row, ...section }: SectionProps & { row: AccessView['guardia
       onAsk={setProposal}
     />
   );
+  const wardName = useWardName(isReader ? ward : '');
   const isRenewed = row.renewal?.state === 'confirmed';
   const actions =
     ward === '' && (lacksKeys || isRenewed) && decide(lacksKeys ? 'accept-guardian' : 'accept-renewal');
@@ -59,7 +61,7 @@ function Guardian({ row, ...section }: SectionProps & { row: AccessView['guardia
     <AskFirst
       action={t('ties.guardian.lay-down')}
       name={name}
-      title={t('ties.guardian.lay-down.title')}
+      title={t('ties.guardian.lay-down.title', { name: wardName })}
       call="patient.resignAsGuardian"
       input={{ patient: ward }}
       onDone={() => navigate('/patient/profiles', 'replace')}

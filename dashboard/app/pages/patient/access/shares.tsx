@@ -98,7 +98,7 @@ function EndShare({ ward, list, row, onDone }: SectionProps & { row: Lengthened<
         {t('sharing.revoke')}
       </Button>
       {isAsking ? (
-        <RevokeDialog {...question} onClose={() => setAsking(false)}>
+        <RevokeDialog {...question} share={row} onClose={() => setAsking(false)}>
           <RemainingAccess list={list} rows={shares} />
         </RevokeDialog>
       ) : null}

@@ -1,9 +1,16 @@
 import { DAY_MS } from '#base';
-import { GLUCOSE, hasReferenceRange, unitText, vitalSignOf, type VitalSign } from '#client/clinical';
+import {
+  GLUCOSE,
+  hasReferenceRange,
+  unitText,
+  type UrgentRange,
+  vitalSignOf,
+  type VitalSign,
+} from '#client/clinical';
 import { useMemo } from 'preact/hooks';
 import { Chips, Notice, Panel } from '../../../design/index.ts';
 import { Plot } from '../../../design/plot/plot.tsx';
-import { sharedSpan, type PlotSeries } from '../../../design/plot/plot-series.ts';
+import { measuredText, sharedSpan, type PlotSeries } from '../../../design/plot/plot-series.ts';
 import { navigate } from '../../../router/location.ts';
 import { useCall } from '../../../state/use-call.ts';
 import type { SeriesView } from '../../../worker/record/measurements/series.ts';
@@ -99,9 +106,15 @@ function inChosenUnit(plot: SeriesView): SeriesView {
   const { unit, convert: fromOwn } = displayScale(plot.code);
   // A newborn's weights arrive in grams.
   const convert = (value: number): number => fromOwn(plot.unit === 'g' ? value / 1000 : value);
-  const lines = plot.lines.map(({ usual, values, ...line }): SeriesView['lines'][number] => ({
+  const lines = plot.lines.map(({ usual, limits, values, ...line }): SeriesView['lines'][number] => ({
     ...line,
     usual: usual && [convert(usual[0]), convert(usual[1])],
+    ...(limits && {
+      limits: {
+        low: limits.low === null ? null : convert(limits.low),
+        high: limits.high === null ? null : convert(limits.high),
+      },
+    }),
     values: values.map(convert),
   }));
   return { ...plot, unit, lines };
@@ -122,6 +135,7 @@ function toPlotSeries(plot: SeriesView, base: string): PlotSeries {
       values: line.values,
       bounds: line.bounds,
       levels: line.levels,
+      ...(line.limits && { note: limitsText({ unit, ...line.limits }) }),
       links: linksOf(line.records, base),
       ...(line.isEntered === null ? {} : { isEntered: line.isEntered }),
       ...(line.usual === null || !hasReferenceRange(line.code)
@@ -129,6 +143,20 @@ function toPlotSeries(plot: SeriesView, base: string): PlotSeries {
         : { reference: { low: line.usual[0], high: line.usual[1] } }),
     })),
   };
+}
+
+function limitsText({ low, high, unit }: UrgentRange & { unit: string }): string {
+  const sides = Object.entries({ low, high }).flatMap(([side, limit]) =>
+    limit === null
+      ? []
+      : t(side === 'low' ? 'record.plot.limits.low' : 'record.plot.limits.high', {
+          value: measuredText(limit),
+          unit: currentLocale().unit(unit),
+        }),
+  );
+  return sides.length === 0
+    ? t('record.plot.limits.none')
+    : t('record.plot.limits', { limits: listText(sides) });
 }
 
 function linksOf({ ids, indexes }: SeriesView['lines'][number]['records'], base: string): string[] {

@@ -39,7 +39,8 @@ export async function getReadingCourse(
   const entry = await recordById(chart, record);
   const read = async (records: readonly OpenedRecord[]): Promise<Series[]> =>
     seriesOf(records.map(toSeriesRecord), await loadDisplayContext(chart, records));
-  const own = await read([entry]);
+  const context = await loadDisplayContext(chart, [entry]);
+  const own = seriesOf([toSeriesRecord(entry)], context);
   const focusMs = Math.max(0, ...own.map(({ readings }) => readings.at(-1)?.timeMs ?? 0));
   const plotsOf = (all: readonly Series[], span: Span | { toMs: number }): SeriesView[] =>
     measurementPlots(
@@ -47,6 +48,7 @@ export async function getReadingCourse(
         .filter(({ sign }) => own.some((one) => one.sign === sign))
         .map((one) => ({ ...one, readings: one.readings.filter(({ timeMs }) => timeMs <= span.toMs) })),
       span,
+      context.limits,
     ).filter(({ timesMs }) => timesMs.length > 1);
   let course = { found: plotsOf(own, { toMs: focusMs }), focusMs, isOnRequest: false, isComplete: true };
   for (const days of own.length === 0 ? [] : PERIOD_DAYS) {

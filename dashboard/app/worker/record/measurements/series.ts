@@ -9,6 +9,10 @@ import {
   type Series,
   type SeriesReading,
   type SeriesSummary,
+  type PatientLimits,
+  unitText,
+  urgentMeasureOf,
+  type UrgentRange,
 } from '#client/clinical';
 import { loadKeyInformation, type BannerView } from '../key-information.ts';
 import type { ProofView } from '../proof.ts';
@@ -30,6 +34,8 @@ export interface SeriesView {
     code: string;
     /** The normal range, or null if there is none. An open side is infinite. */
     usual: [number, number] | null;
+    /** The patient's own alert limits, if she has any for this measure. `unit` is set if they are not in the plot's. */
+    limits?: UrgentRange & { unit?: string };
     /** One value per timestamp; NaN where this component was not measured. */
     values: Float64Array;
     /** 1 for values that were entered by hand; null for laboratory results. */
@@ -71,12 +77,14 @@ export async function loadSeriesPlots(
   const last = new Date(chart.share?.newestMs ?? Date.now());
   const toMs = Math.min(Date.now(), Date.UTC(last.getUTCFullYear(), last.getUTCMonth() + 1) - 1);
   const span = days > 0 ? { fromMs: toMs - days * DAY_MS, toMs } : { toMs };
-  const [{ banner }, { series, proof, isComplete }] = await Promise.all([
+  const [{ banner }, { series, limits, proof, isComplete }] = await Promise.all([
     loadKeyInformation(chart),
     loadVitalSeries(chart, span),
   ]);
   const wanted = PRESSURES.includes(code) ? PRESSURE : code;
-  const found = measurementPlots(series, span).filter((plot) => wanted === 'all' || plot.code === wanted);
+  const found = measurementPlots(series, span, limits).filter(
+    (plot) => wanted === 'all' || plot.code === wanted,
+  );
   return { banner, found: found.map((plot) => withSummaries(plot, series)), proof, isComplete };
 }
 
@@ -84,6 +92,7 @@ export async function loadSeriesPlots(
 export function measurementPlots(
   all: readonly Series[],
   span: { fromMs?: number; toMs: number },
+  own: PatientLimits = {},
 ): SeriesView[] {
   const { fromMs = -Infinity } = span;
   const shown = all
@@ -92,10 +101,14 @@ export function measurementPlots(
     .toSorted((a, b) => vitalRank(a.sign.code) - vitalRank(b.sign.code));
   const pressures = PRESSURES.flatMap((code) => shown.filter(({ sign }) => sign.code === code));
   const others = shown.filter((one) => !pressures.includes(one)).map((one) => [one]);
-  return [...(pressures.length === 0 ? [] : [pressures]), ...others].map((group) => plotOf(group, span));
+  return [...(pressures.length === 0 ? [] : [pressures]), ...others].map((group) => plotOf(group, span, own));
 }
 
-function plotOf(group: readonly Series[], { fromMs, toMs }: { fromMs?: number; toMs: number }): SeriesView {
+function plotOf(
+  group: readonly Series[],
+  { fromMs, toMs }: { fromMs?: number; toMs: number },
+  own: PatientLimits,
+): SeriesView {
   const rows = rowsOf(group.map(({ readings }) => readings));
   const [first] = group;
   const one = rows.map((row) => row.find((reading) => reading !== undefined));
@@ -111,6 +124,7 @@ function plotOf(group: readonly Series[], { fromMs, toMs }: { fromMs?: number; t
     lines: group.map(({ sign, usual }, i) => ({
       code: sign.code,
       usual: usual === undefined ? null : [usual[0] * factor, usual[1] * factor],
+      ...ownLimits(own, [sign.code], unit),
       values: Float64Array.from(rows, (row) => (row[i]?.value ?? Number.NaN) * factor),
       bounds: Int8Array.from(rows, (row) => sideOf(row[i]?.bound)),
       levels: Uint8Array.from(rows, (row) =>
@@ -122,6 +136,18 @@ function plotOf(group: readonly Series[], { fromMs, toMs }: { fromMs?: number; t
     doubted: rows.filter((row) => row.some((reading) => (reading?.flags.length ?? 0) > 0)).length,
     hasOtherPatient: rows.some((row) => row.some((reading) => reading?.mayBeOtherPatient)),
   };
+}
+
+function ownLimits(
+  own: PatientLimits,
+  codes: readonly string[],
+  plotUnit: string,
+): Pick<SeriesView['lines'][number], 'limits'> {
+  const [measure] = codes.flatMap((code) => urgentMeasureOf(code) ?? []);
+  const limits = measure && own[measure.code];
+  if (measure === undefined || limits === undefined) return {};
+  const unit = unitText(measure.ucum);
+  return { limits: unit === plotUnit ? limits : { ...limits, unit } };
 }
 
 /** A wearable's record holds hundreds of values, so each id crosses to the page only once. */
@@ -139,12 +165,16 @@ const levelOf = (flags: readonly ResultFlag[]): number =>
 
 /** Plots a test's dated numeric results from the first until now, with the laboratory's range. */
 export function labResultPlot(
-  { test, name, unit, range, results }: LabResultSeries,
+  { test, keywords, name, unit, range, results }: LabResultSeries,
   toMs: number,
+  own: PatientLimits = {},
 ): SeriesView {
   const numbers = results.filter(({ value, fromMs }) => value !== undefined && Number.isFinite(fromMs));
   const timesMs = Float64Array.from(numbers, ({ fromMs }) => fromMs);
   const code = `${test} ${unit}`;
+  // The same analyte in another specimen has the same keywords, but is not compared with the limits.
+  const isChecked = numbers.some(({ unchecked }) => unchecked === undefined);
+  const loincs = isChecked ? keywords.flatMap((keyword) => /^loinc:(.+)/.exec(keyword)?.[1] ?? []) : [];
   return {
     code,
     name,
@@ -155,6 +185,7 @@ export function labResultPlot(
       {
         code,
         usual: bandOf({ range, results }),
+        ...ownLimits(own, loincs, unit),
         values: Float64Array.from(numbers, ({ value = Number.NaN }) => value),
         isEntered: null,
         bounds: Int8Array.from(numbers, ({ bound }) => sideOf(bound)),
