@@ -1,7 +1,12 @@
 /** The appointments and names on a worklist stay right as time passes and other things change. */
 import { expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { stateKeys } from '#consensus/ledger';
+import { flushCachedViews, savedCareIndex } from '#client/sdk';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { add, ago, enrolForStay, listed, potassium, untilChecked } from './support.ts';
+import { fetchForPages } from '../scale/page-routes.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
+import { add, ago, enrolForStay, listed, potassium, pulse, untilChecked } from './support.ts';
 
 const appointment = (times: object) => ({
   resourceType: 'Appointment',
@@ -68,3 +73,41 @@ it('renames the open items when a colleague corrects the roster', async () => {
   await (await world.as('nurse')).searchResources({ patient, type: 'Patient' });
   expect(await names(world, 'chief')).toEqual(['MARRIED, pat', 'MARRIED, pat']);
 });
+
+it.each(['stays in', 'has joined', 'has left'])(
+  'loses no urgent value that arrives while a doctor who %s a team signs in',
+  async (change) => {
+    using world = await World.open();
+    await world.assign('alice');
+    await world.hire('gp', 'practice', 'alice');
+    const { network } = world;
+    if (change === 'has left') await world.hire('locum', 'clinic', 'alice');
+    const { keys, home } = world.person('alice');
+    const node = fetchForPages(network, home);
+    const yesterday = network.clientOver(keys, node, home);
+    await listed(yesterday);
+    await flushCachedViews(yesterday);
+    world.wait(1);
+    await add(world, 'pat', pulse(70));
+    if (change === 'has joined') await world.hire('locum', 'clinic', 'alice');
+    if (change === 'has left') await world.dismiss('locum', 'clinic', 'alice');
+
+    // A team's name is fetched last. Its answer waits until the changed patient's facts have been asked for.
+    const head = toHex(stateKeys.chartHead(world.patient));
+    const factsProven = Promise.withResolvers<void>();
+    let urgent: Promise<string> | undefined;
+    const wire: typeof fetch = async (url, init) => {
+      if (fetchUrl(url).includes('/store/'))
+        await (urgent ??= factsProven.promise.then(() => add(world, 'pat', potassium(7.1))));
+      const answer = await node(url, init);
+      if (fetchUrl(url).endsWith('/state') && init.body.includes(head)) factsProven.resolve();
+      return answer;
+    };
+    const today = network.clientOver(keys, wire, home);
+    await listed(today);
+    expect(await listed(today)).toEqual([['urgent-value', await urgent]]);
+    const { facts } = (await savedCareIndex(today)).find(toHex(world.patient));
+    const [{ writtenMs }] = await today.changes.charts([world.patient]);
+    expect(facts.writtenMs).toBe(writtenMs);
+  },
+);
