@@ -10,7 +10,7 @@ const ROUND_TRIPS_MAX = 25;
 /** The kB of each chart's first screen, its owner's search, a default share and a share of everything. */
 const BUDGETS = {
   imported: [920, 1_200, 1_200, 9_800],
-  hl7: [690, 1_700, 810, 970],
+  hl7: [820, 1_700, 1_050, 1_270],
   wearable: [1_500, 1_220, 1_540, 1_670],
 };
 

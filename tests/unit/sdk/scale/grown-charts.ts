@@ -14,15 +14,16 @@ import { wait } from '../support/region.ts';
 import { useNetworkDate } from './network-date.ts';
 import { ALLERGEN, clientOf, FAMILY_NAME, openInstitutions, type RealisticWorld } from './realistic-world.ts';
 
+/** No result has a range, so a first screen also opens each test's newest results to borrow one. */
 const PANEL = [
-  ['2951-2^Sodium', 139, '135-145'],
-  ['2823-3^Potassium', 4.1, '3.5-5.1'],
-  ['2075-0^Chloride', 101, '98-107'],
-  ['22664-7^Urea', 5, '2.5-7.8'],
-  ['2000-8^Calcium', 2.3, '2.2-2.6'],
-  ['14749-6^Glucose', 5.2, '3.9-5.6'],
-  ['1963-8^Bicarbonate', 24, '22-29'],
-  ['14879-1^Phosphate', 1.1, '0.8-1.5'],
+  ['2951-2^Sodium', 139],
+  ['2823-3^Potassium', 4.1],
+  ['2075-0^Chloride', 101],
+  ['22664-7^Urea', 5],
+  ['2000-8^Calcium', 2.3],
+  ['14749-6^Glucose', 5.2],
+  ['1963-8^Bicarbonate', 24],
+  ['14879-1^Phosphate', 1.1],
 ] as const;
 
 /** Older days of a wearable get few readings, which saves building time. No measured job opens them. */
@@ -91,9 +92,7 @@ async function sendPanels(network: FakeNetwork, owner: PhrClient, panels: number
       msh({ 7: time, 9: 'ORU^R01', 10: `M${n}` }),
       pid('Marta', { 5: `${FAMILY_NAME}0^Marta`, 7: '19500412' }),
       obr({ 3: `L${n}`, 7: time, 25: 'F' }),
-      ...PANEL.map(([code, value, range], i) =>
-        obx({ 1: `${i + 1}`, 3: `${code}^LN`, 5: `${value}`, 7: range }),
-      ),
+      ...PANEL.map(([code, value], i) => obx({ 1: `${i + 1}`, 3: `${code}^LN`, 5: `${value}` })),
     );
     const report = await chart.import(new File([text], `${n}.hl7`), { reports: 'on-disclosure' });
     assert.ok(report.stored > PANEL.length, JSON.stringify(report));

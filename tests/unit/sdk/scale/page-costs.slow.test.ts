@@ -3,6 +3,7 @@
  * `npm run bench:pages` prints the same jobs.
  */
 import { describe, expect, test } from 'vitest';
+import { toHex } from '#crypto';
 import { readKitSerial, readNextSequence, readWriters } from '#consensus/ledger';
 import { byTier } from '../../../tier.ts';
 import { excessOf, fasterThanChart, type Counts } from './budget-checks.ts';
@@ -10,6 +11,8 @@ import { HISTORY_JOBS } from './history-jobs.ts';
 import { BUDGETS } from './job-budgets.ts';
 import { LONG_CHART_JOBS } from './long-chart-jobs.ts';
 import { MeteredBrowser } from './metered-browser.ts';
+import { useNetworkDate } from './network-date.ts';
+import { showChart } from './page-calls.ts';
 import { chartJobs, practiceJobs, wardJobs, type MeasuredJobs } from './page-jobs.ts';
 import { clientOf, STAYS_A_YEAR, type RealisticWorld } from './realistic-world.ts';
 import { openHistory, openPractice, openReadWard, openWard } from './saved-worlds.ts';
@@ -73,6 +76,14 @@ describe('with realistic patients and doctors', { timeout: TIMEOUT_MS }, () => {
       expect(fasterThanChart(short, costs, CHART.years / SHORT_YEARS)).toEqual([]);
     },
   );
+
+  test('opening a chart on a new device writes at most four transactions', async () => {
+    const world = await wardOf(CHART)(CHART.years);
+    using _ = useNetworkDate(world.network);
+    const consultant = new MeteredBrowser(world.network, 'consultant');
+    const { transactions } = await consultant.measure((call) => showChart(call, toHex(world.patients[0])));
+    expect(transactions).toBeLessThanOrEqual(4);
+  });
 
   test('a practice’s home page stays within its budget', async () => {
     const costs = await run(practiceJobs(await openPractice(PRACTICE)));

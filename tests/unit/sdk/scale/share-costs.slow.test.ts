@@ -10,8 +10,8 @@ import { clientOf, type Clinician, type RealisticWorld } from './realistic-world
 import { openOrdinaryChart, openReadWard } from './saved-worlds.ts';
 import { surround } from './surroundings.ts';
 
-const FORM_ROUND_TRIPS_MAX = 12;
-const FIRST_SCREEN_ROUND_TRIPS_MAX = 14;
+const FORM_ROUND_TRIPS_MAX = 11;
+const FIRST_SCREEN_ROUND_TRIPS_MAX = 10;
 const ENDED_SHARE_BYTES_MAX = 5_000;
 const ENDED_SHARES = 10;
 

@@ -18,10 +18,8 @@ function observation(category: string, code: string, display: string, unit: stri
 }
 
 const pulse = observation('vital-signs', '8867-4', 'Heart rate', '/min', 64);
-const ranged =
-  (text: string, entry: Entry): Entry =>
-  (n, time) => ({ ...entry(n, time), referenceRange: [{ text }] });
-const sodium = ranged('135-145', observation('laboratory', '2951-2', 'Sodium', 'mmol/L', 137));
+/** It has no range, like many real results, so a first screen also looks for one to borrow. */
+const sodium = observation('laboratory', '2951-2', 'Sodium', 'mmol/L', 137);
 
 function document(title: string, textOf: (n: number) => string): Entry {
   return (n, time) => ({
@@ -125,9 +123,9 @@ const letter = document('Letter', (n) => {
 
 /** Results of the first stay that are never repeated, by record number. */
 const OLD_RESULTS: ReadonlyMap<number, Entry> = new Map([
-  [0, ranged('>60', observation('laboratory', '62238-1', 'eGFR', 'mL/min/{1.73_m2}', 64))],
+  [0, observation('laboratory', '62238-1', 'eGFR', 'mL/min/{1.73_m2}', 64)],
   [1, observation('vital-signs', '29463-7', 'Body weight', 'kg', 70)],
-  [3, ranged('0.4-4.5', observation('laboratory', '3016-3', 'Thyrotropin', 'm[IU]/L', 1))],
+  [3, observation('laboratory', '3016-3', 'Thyrotropin', 'm[IU]/L', 1)],
 ]);
 
 /** Like `stayRecord`, but each note is a letter, and the chart begins with `OLD_RESULTS`. */
