@@ -1,14 +1,16 @@
 /**
- * Everyday jobs on an ordinary chart and a long one, in Chromium on four real nodes. Linux only.
+ * Everyday jobs on an ordinary chart, a much-read one and a long one, in Chromium on four real nodes. Linux only.
  *
- *   node tests/bench/dashboard/chart-browser.ts [ordinary] [long] [--years 10] [--rounds 3] [--beside <folder>]
+ *   node tests/bench/dashboard/chart-browser.ts [ordinary] [much-read] [long]
+ *     [--years 10] [--openings 300] [--rounds 3] [--beside <folder>]
  *
  * Seconds end when the page shows the result. Bytes are counted on the wire, with headers and scripts, and units are the
  * page's and its worker's; both include what the page then does in the background. The columns "before" have what the
- * device had fetched since it opened the start page, mostly for Home.
+ * device had fetched since it opened the start page, mostly for Home. Home's seconds begin when the passphrase has been
+ * accepted, and its bytes include the sign-in.
  *
- * In each round a new colleague opens a default share, and his row has the medians. `--beside` names an installed package
- * or a built checkout of another release. One node then runs that release, and its colleagues take turns with ours.
+ * Each round starts new nodes on the same history, and a row has the medians. `--beside` names an installed package or
+ * a built checkout of another release, whose nodes and pages take turns with ours. It must have the same labels.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -16,26 +18,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { Page } from 'playwright-core';
 import { toHex } from '#crypto';
-import {
-  defaultShare,
-  presetScope,
-  toShareInput,
-} from '../../../dashboard/app/pages/sharing/share-values.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { navigateInApp } from '../../e2e/dashboard/support/dashboard-fixture.ts';
 import { uiText } from '../../e2e/dashboard/support/ui-text.ts';
+import { addAuditLines, LINES_AN_OPENING } from '../../unit/sdk/scale/audit-lines.ts';
 import { useNetworkDate } from '../../unit/sdk/scale/network-date.ts';
 import {
   ALLERGEN,
   buildOrdinaryChart,
   buildWard,
+  clientOf,
   CLINICIANS,
   STAY_INTERVAL_MS,
   STAYS_A_YEAR,
   VISIT_INTERVAL_MS,
   VISITS,
+  type Clinician,
 } from '../../unit/sdk/scale/realistic-world.ts';
-import { registerAndApprove } from '../../unit/sdk/support/clinic.ts';
+import { stayRecord } from '../../unit/sdk/scale/stay-records.ts';
 import {
   clientAt,
   COLUMNS,
@@ -44,124 +44,211 @@ import {
   type Figures,
   type Visit,
 } from './timed-browser.ts';
-import { startWardDevnet, type History, type WardDevnet } from './ward-devnet.ts';
+import { prepareWard, type History, type WardDevnet } from './ward-devnet.ts';
 
 /** The pages check their patients' keys ten seconds after the watcher starts. */
 const KEY_CHECK_MS = 10_000;
-/** No other job's pages come from the node of the other release. */
-const [OTHER_NODE, OWN_NODE] = [2, 3];
+const NOTE = 'Eats well.';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     years: { type: 'string', default: '10' },
+    openings: { type: 'string', default: '300' },
     rounds: { type: 'string', default: '3' },
     beside: { type: 'string' },
   },
 });
-const [years, rounds] = [Number(values.years), Number(values.rounds)];
-if (!(years > 0 && rounds >= 1)) throw new Error('--years and --rounds must be positive numbers');
-const other = values.beside === undefined ? undefined : releaseIn(values.beside);
-const colleagues = Array.from({ length: rounds }, (_, round) => {
-  const nodes = other ? [OWN_NODE, OTHER_NODE] : [OWN_NODE];
-  return (round % 2 ? nodes.toReversed() : nodes).map((node) => ({
-    name: `colleague-${round}-${node}`,
-    node,
-  }));
-}).flat();
+const years = Number(values.years);
+const openings = Number(values.openings);
+const rounds = Number(values.rounds);
+if (!(years > 0 && openings > 0 && rounds >= 1))
+  throw new Error('--years, --openings and --rounds must be positive numbers');
 
-const CHARTS: Record<string, History & { title: string; isOnWard: boolean }> = {
+interface Release {
+  readonly name: string;
+  readonly entry?: string;
+}
+
+const releases: Release[] = [{ name: 'this' }, ...(values.beside ? [releaseIn(values.beside)] : [])];
+
+/** One release's turn on one chart. */
+interface Round {
+  readonly devnet: WardDevnet;
+  readonly asDoctor: AsDoctor;
+  readonly report: (job: string, figures: Figures) => void;
+}
+
+const CHARTS: Record<string, History & { title: string; play(round: Round): Promise<void> }> = {
   ordinary: {
     title: '150 records',
-    isOnWard: false,
     lengthMs: VISITS * VISIT_INTERVAL_MS,
     build: buildOrdinaryChart,
+    async play(round) {
+      await afterKeyCheck(round, 'gp', async (visit) => {
+        await openChart(round, visit);
+        await saveNote(round, visit);
+        await giveShare(round, visit);
+      });
+      await openShare(round);
+    },
+  },
+  'much-read': {
+    title: `150 records, opened ${openings} times`,
+    lengthMs: VISITS * VISIT_INTERVAL_MS,
+    build: buildMuchReadChart,
+    async play(round) {
+      await afterKeyCheck(round, 'gp', async (visit) => {
+        await openChart(round, visit);
+        round.report('Home after a lock', await visit.measureHome([uiText('urgent.none')]));
+        await openChart(round, visit, 'first screen after a lock');
+        await saveNote(round, visit);
+      });
+    },
   },
   long: {
     title: `${years}-year chart`,
-    isOnWard: true,
     lengthMs: (years * STAYS_A_YEAR - 1) * STAY_INTERVAL_MS,
     build: (founding) => buildWard({ patients: 1, years }, founding),
+    async play(round) {
+      await afterKeyCheck(round, 'consultant', async (visit) => {
+        await openChart(round, visit);
+        await saveNote(round, visit);
+      });
+      await afterKeyCheck(round, 'gp', async (visit) => {
+        await openDailyHome(round, visit);
+        await giveShare(round, visit);
+      });
+      await openEmergency(round);
+      await openShare(round);
+    },
   },
 };
 
-function releaseIn(folder: string): { entry: string; version: string } {
+function releaseIn(folder: string): Release {
   const entry = resolve(folder, 'lib/node/main.js');
   if (!existsSync(entry)) throw new Error(`${folder} is neither an installed phr-mesh nor a built checkout`);
   const { version } = JSON.parse(readFileSync(resolve(folder, 'package.json'), 'utf8')) as {
     version: string;
   };
-  return { entry, version };
+  return { name: version, entry };
 }
 
-const printRow = (cells: readonly string[]): void => console.log(`| ${cells.join(' | ')} |`);
-
-function medianOf(runs: readonly Figures[], column: keyof Figures): number {
-  const sorted = runs.map((run) => run[column]).toSorted((a, b) => a - b);
-  return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
-}
-
-function report(job: string, ...runs: Figures[]): void {
-  const medians = Object.keys(COLUMNS).map((column) => medianOf(runs, column as keyof Figures));
-  printRow([job, ...medians.map((value) => value.toLocaleString('en-GB', { maximumSignificantDigits: 2 }))]);
+/** The ordinary chart, whose keys have not changed since its openings. */
+async function buildMuchReadChart(...[founding]: Parameters<History['build']>): ReturnType<History['build']> {
+  const world = await buildOrdinaryChart(founding);
+  const { network } = world;
+  using _ = useNetworkDate(network);
+  const [patient] = world.patients as [Uint8Array];
+  const gp = clientOf(network, 'gp');
+  const { hits } = await gp.records.search({ patient, categories: ['vital-signs'], keywords: '*' });
+  const records = hits.map(({ recordId }) => recordId);
+  addAuditLines(network, gp.keys, { patient, records }, openings * LINES_AN_OPENING);
+  return world;
 }
 
 const button = (page: Page, key: Parameters<typeof uiText>[0]) =>
   page.getByRole('button', { name: uiText(key) });
 
-async function readAndWrite({ page, measure }: Visit, { patients }: WardDevnet): Promise<void> {
-  const chart = `/doctor/patients/${toHex(patients[0]!)}`;
+const patientOf = ({ devnet }: Round): Uint8Array => devnet.patients[0]!;
+const chartPath = (round: Round): string => `/doctor/patients/${toHex(patientOf(round))}`;
+
+function afterKeyCheck(
+  { asDoctor }: Round,
+  name: Clinician,
+  work: (visit: Visit) => Promise<void>,
+): Promise<void> {
+  return asDoctor(name, CLINICIANS[name].node, async (visit) => {
+    await sleep(KEY_CHECK_MS);
+    await work(visit);
+  });
+}
+
+async function openChart(round: Round, { page, measure }: Visit, job = 'first screen'): Promise<void> {
   // The home page may quote the chart's newest entries.
   await navigateInApp(page, '/doctor/emergency');
-  report('first screen', await measure(() => navigateInApp(page, chart), [ALLERGEN, 'Sodium', 'Slept well']));
-  await navigateInApp(page, `${chart}?form=note`);
+  const open = (): Promise<void> => navigateInApp(page, chartPath(round));
+  round.report(job, await measure(open, [ALLERGEN, 'Sodium', 'Slept well']));
+}
+
+async function saveNote(round: Round, { page, measure }: Visit): Promise<void> {
+  await navigateInApp(page, `${chartPath(round)}?form=note`);
   await page.locator('#note-title').fill('Review');
-  await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Eats well.');
+  await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill(NOTE);
   const save = button(page, 'doctor.note.action');
-  report('save a note', await measure(() => save.click(), [uiText('doctor.note.done')]));
+  round.report('save a note', await measure(() => save.click(), [uiText('doctor.note.done')]));
 }
 
-async function giveShare({ page, measure }: Visit, { network, patients }: WardDevnet): Promise<void> {
-  await navigateInApp(page, `/doctor/delegations/new?patient=${toHex(patients[0]!)}`);
-  await page.getByLabel(uiText('sharing.new.who.label')).selectOption(toHex(network.person('colleague').id));
-  const submit = button(page, 'sharing.new.submit');
-  report(
-    'default share, from its button',
-    await measure(() => submit.click(), [uiText('doctor.delegate.done')]),
-  );
-}
-
-async function openEmergency({ page, client, measure }: Visit, devnet: WardDevnet): Promise<void> {
-  const { node } = CLINICIANS.rescuer;
-  const request = { reason: 'ETREAT', text: 'Found unconscious', lifetimeMs: 3_600_000 } as const;
-  const { emergency } = await client.emergencies.request({ patient: devnet.patients[0]!, ...request });
-  await clientAt(devnet, node, `administrator ${node} 0`).emergencies.countersign(emergency);
-  await navigateInApp(page, '/doctor/emergency');
-  const open = button(page, 'doctor.emergency.open');
-  await open.waitFor();
-  report('emergency summary', await measure(() => open.click(), [ALLERGEN]));
-}
-
-async function openShares(asDoctor: AsDoctor, devnet: WardDevnet): Promise<void> {
-  const chart = clientAt(devnet, CLINICIANS.gp.node, 'gp').chart({ patient: devnet.patients[0]! });
-  const form = { ...defaultShare(Date.now()), ...presetScope('opinion', Date.now()) };
-  const { message: _message, request: _request, ...scope } = toShareInput(form, undefined, Date.now());
-  const [own, theirs]: [Figures[], Figures[]] = [[], []];
-  for (const { name, node } of colleagues) {
-    const { grant } = await chart.share({ ...scope, delegate: devnet.network.person(name).id });
-    await asDoctor(name, node, async ({ page, measure }) => {
-      const open = (): Promise<void> => navigateInApp(page, `/doctor/shared/${toHex(grant)}`);
-      (node === OWN_NODE ? own : theirs).push(await measure(open, [ALLERGEN, 'Sodium']));
+/** The doctor has seen all changes and leaves. She returns when the patient has recorded a pulse. */
+async function openDailyHome(round: Round, { page, measureHome }: Visit): Promise<void> {
+  const seen = button(page, 'news.seen');
+  await seen.click();
+  await seen.waitFor({ state: 'detached' });
+  const patient = patientOf(round);
+  const recordPulse = (): Promise<unknown> =>
+    clientAt(round.devnet, 0, 'patient 0').records.upload({
+      patient,
+      records: [stayRecord(patient, 0, Date.now())],
     });
-  }
-  report('the colleague’s first screen', ...own);
-  if (other === undefined) return;
-  report(`the same with release ${other.version}`, ...theirs);
-  const ratio = (medianOf(own, 'seconds') / medianOf(theirs, 'seconds')).toFixed(2);
-  const each = [own, theirs].map((runs) => runs.map(({ seconds }) => seconds.toFixed(2)).join(', '));
-  console.log(
-    `\nThe colleague waits ${ratio} times as long as with ${other.version}: ${each.join(' against ')} s.`,
-  );
+  const texts = [uiText('urgent.none'), uiText('news.none')] as const;
+  round.report('the doctor’s daily Home', await measureHome(texts, recordPulse));
+}
+
+async function giveShare(round: Round, { page, measure }: Visit): Promise<void> {
+  await navigateInApp(page, `/doctor/delegations/new?patient=${toHex(patientOf(round))}`);
+  const colleague = toHex(round.devnet.network.person('colleague').id);
+  await page.getByLabel(uiText('sharing.new.who.label')).selectOption(colleague);
+  const submit = button(page, 'sharing.new.submit');
+  const figures = await measure(() => submit.click(), [uiText('doctor.delegate.done')]);
+  round.report('default share, from its button', figures);
+}
+
+async function openEmergency(round: Round): Promise<void> {
+  const { node } = CLINICIANS.rescuer;
+  await round.asDoctor('rescuer', node, async ({ page, client, measure }) => {
+    const request = { reason: 'ETREAT', text: 'Found unconscious', lifetimeMs: 3_600_000 } as const;
+    const { emergency } = await client.emergencies.request({ patient: patientOf(round), ...request });
+    await clientAt(round.devnet, node, `administrator ${node} 0`).emergencies.countersign(emergency);
+    await navigateInApp(page, '/doctor/emergency');
+    const open = button(page, 'doctor.emergency.open');
+    await open.waitFor();
+    round.report('emergency summary', await measure(() => open.click(), [ALLERGEN]));
+  });
+}
+
+async function openShare({ asDoctor, report }: Round): Promise<void> {
+  await asDoctor('colleague', CLINICIANS.colleague.node, async ({ page, client, measure }) => {
+    const [grant] = await client.sharing.received();
+    const open = (): Promise<void> => navigateInApp(page, `/doctor/shared/${toHex(grant!.id)}`);
+    report('the colleague’s first screen', await measure(open, [ALLERGEN, 'Sodium']));
+  });
+}
+
+interface Run {
+  readonly job: string;
+  readonly release: Release;
+  readonly figures: Figures;
+}
+
+const printRow = (cells: readonly string[]): void => console.log(`| ${cells.join(' | ')} |`);
+
+function medianOf(runs: readonly Run[], column: keyof Figures): string {
+  const sorted = runs.map(({ figures }) => figures[column]).toSorted((a, b) => a - b);
+  const median = (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
+  return median.toLocaleString('en-GB', { maximumSignificantDigits: 2 });
+}
+
+function printTable(title: string, all: readonly Run[]): void {
+  const heads = [title, 'release', ...Object.values(COLUMNS), 'seconds to everything in each round'];
+  printRow(heads);
+  printRow(heads.map(() => '---'));
+  for (const [job, ofJob] of Map.groupBy(all, (run) => run.job))
+    for (const [release, runs] of Map.groupBy(ofJob, (run) => run.release)) {
+      const medians = Object.keys(COLUMNS).map((column) => medianOf(runs, column as keyof Figures));
+      const each = runs.map(({ figures }) => figures.seconds.toFixed(2)).join(', ');
+      printRow([job, release.name, ...medians, each]);
+    }
+  console.log();
 }
 
 await using cleanups = new AsyncDisposableStack();
@@ -171,30 +258,15 @@ await ensureBuilt();
 for (const kind of positionals.length > 0 ? positionals : Object.keys(CHARTS)) {
   const chart = CHARTS[kind];
   if (chart === undefined) throw new Error(`choose among ${Object.keys(CHARTS).join(', ')}`);
-  await using cleanup = cleanups.use(new AsyncDisposableStack());
-  const build: History['build'] = async (founding) => {
-    const world = await chart.build(founding);
-    using _ = useNetworkDate(world.network);
-    for (const { name, node } of colleagues) await registerAndApprove(world.network, name, 'doctor', node);
-    return world;
-  };
-  const devnet = await startWardDevnet(cleanup, { ...chart, build }, other && { [OTHER_NODE]: other.entry });
-  const asDoctor = await startTimedBrowser(cleanup, devnet);
-  const heads = [chart.title, ...Object.values(COLUMNS)];
-  printRow(heads);
-  printRow(heads.map(() => '---'));
-  if (chart.isOnWard)
-    await asDoctor('consultant', CLINICIANS.consultant.node, async (visit) => {
-      await sleep(KEY_CHECK_MS);
-      await readAndWrite(visit, devnet);
-    });
-  await asDoctor('gp', CLINICIANS.gp.node, async (visit) => {
-    await sleep(KEY_CHECK_MS);
-    if (!chart.isOnWard) await readAndWrite(visit, devnet);
-    await giveShare(visit, devnet);
-  });
-  if (chart.isOnWard)
-    await asDoctor('rescuer', CLINICIANS.rescuer.node, (visit) => openEmergency(visit, devnet));
-  await openShares(asDoctor, devnet);
-  console.log();
+  await using prepared = cleanups.use(new AsyncDisposableStack());
+  const startWard = await prepareWard(prepared, chart);
+  const runs: Run[] = [];
+  for (let round = 0; round < rounds; round += 1)
+    for (const release of round % 2 ? releases.toReversed() : releases) {
+      await using running = prepared.use(new AsyncDisposableStack());
+      const devnet = await startWard(running, release.entry);
+      const asDoctor = await startTimedBrowser(running, devnet);
+      await chart.play({ devnet, asDoctor, report: (job, figures) => runs.push({ job, release, figures }) });
+    }
+  printTable(chart.title, runs);
 }

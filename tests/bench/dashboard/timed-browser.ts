@@ -14,7 +14,7 @@ import type { WardDevnet } from './ward-devnet.ts';
 const QUIET = { bytesMax: 4_000, pageMsMax: 100, periodMs: 1_500, periodsMax: 80 };
 
 export const COLUMNS = {
-  firstSeconds: 'seconds to the allergy or the confirmation',
+  firstSeconds: 'seconds to the allergy, the confirmation or the urgent values',
   seconds: 'seconds to everything',
   kilobytes: 'kB',
   earlierKilobytes: 'kB before the job',
@@ -26,15 +26,16 @@ export const COLUMNS = {
 };
 export type Figures = Record<keyof typeof COLUMNS, number>;
 
+type Texts = readonly [string, ...string[]];
+
 /** A doctor on a new device, whose Home has loaded. */
 export interface Visit {
   readonly page: Page;
   readonly client: PhrClient;
   /** Times `start` until the page has the first of `texts`, and until it has all of them. */
-  readonly measure: (
-    start: () => Promise<unknown>,
-    texts: readonly [string, ...string[]],
-  ) => Promise<Figures>;
+  readonly measure: (start: () => Promise<unknown>, texts: Texts) => Promise<Figures>;
+  /** Leaves the pages, which drops all that is only in memory, runs `meanwhile`, and signs in again. Times Home from then. */
+  readonly measureHome: (texts: Texts, meanwhile?: () => Promise<unknown>) => Promise<Figures>;
 }
 
 export type AsDoctor = (name: string, node: number, work: (visit: Visit) => Promise<void>) => Promise<void>;
@@ -93,12 +94,12 @@ export async function startTimedBrowser(
     const opened = await readCounters();
     await using page = await browser.newPage({ baseURL, locale: 'en-GB', reducedMotion: 'reduce' });
     page.on('request', (request) => (logRequests += Number(LOG_PATHS.has(new URL(request.url()).pathname))));
-    const measure: Visit['measure'] = async (start, texts) => {
+    /** `start` returns the time at which the wait began. */
+    const measureFrom = async (start: () => Promise<number>, texts: Texts): Promise<Figures> => {
       const before = await whenQuiet();
       if ((await page.locator('body').textContent())?.includes(texts[0]))
         throw new Error('the page shows the result already');
-      const startMs = Date.now();
-      await start();
+      const startMs = await start();
       const [firstMs, allMs] = await Promise.all([shownAtMs(page, [texts[0]]), shownAtMs(page, texts)]);
       const after = await whenQuiet();
       return {
@@ -113,13 +114,23 @@ export async function startTimedBrowser(
         load: loadavg()[0]!,
       };
     };
+    const signIn = (): Promise<void> => signInToHome(page, `dr-${name}`, 'doctor');
+    const measure: Visit['measure'] = (start, texts) =>
+      measureFrom(async () => {
+        const startMs = Date.now();
+        await start();
+        return startMs;
+      }, texts);
+    const measureHome: Visit['measureHome'] = async (texts, meanwhile) => {
+      await whenQuiet();
+      await page.goto('about:blank');
+      await meanwhile?.();
+      return await measureFrom(() => signIn().then(Date.now), texts);
+    };
     try {
       // The first long poll shows that Home has loaded and the watcher has started.
-      await Promise.all([
-        page.waitForRequest(`**${API_PREFIX}/watch`),
-        signInToHome(page, `dr-${name}`, 'doctor'),
-      ]);
-      await work({ page, client, measure });
+      await Promise.all([page.waitForRequest(`**${API_PREFIX}/watch`), signIn()]);
+      await work({ page, client, measure, measureHome });
     } catch (error) {
       console.error(error, await page.locator('body').innerText());
       process.exitCode = 1;

@@ -31,14 +31,11 @@ export interface History {
   build(founding: Founding): Promise<RealisticWorld>;
 }
 
-/** Starts the devnet. Its history ended yesterday, and every node stores every record. */
-export async function startWardDevnet(
-  cleanup: AsyncDisposableStack,
-  history: History,
-  entryByNode: Readonly<Record<number, string>> = {},
-): Promise<WardDevnet> {
-  const dataDir = mkdtempSync(join(tmpdir(), 'phr-ward-'));
-  cleanup.defer(() => rmSync(dataDir, { recursive: true, force: true }));
+/** Starts four nodes on a new copy of the history, with this entry point or the default one. */
+export type StartWard = (cleanup: AsyncDisposableStack, entry?: string) => Promise<WardDevnet>;
+
+/** Builds a history that ended yesterday, in which every node stores every record. Run one devnet of it at a time. */
+export async function prepareWard(cleanup: AsyncDisposableStack, history: History): Promise<StartWard> {
   const plan = planDevnet({ seed: 'ward', nodes: 4, basePort: await findFreeBasePort(4, 27_700) });
   const peers = await Promise.all(
     plan.nodes.map(async ({ name, listen }, i) => ({
@@ -49,23 +46,31 @@ export async function startWardDevnet(
   );
   const startMs = Date.now() - history.lengthMs - DAY_MS;
   const world = await history.build({ name: `${DEVNET_NAME_PREFIX}${plan.seed}`, startMs, peers });
-
-  await prepareDevnet(dataDir, plan);
-  writeFileSync(genesisFile(dataDir), world.network.genesisBytes);
-  const names = plan.nodes.map(({ name }) => name);
-  const template = join(dataDir, 'template');
+  const template = temporaryFolder(cleanup);
   await writeNodeData(world.network, template);
-  for (const [i, name] of names.entries()) {
-    const { data, key } = nodeFiles(dataDir, name);
-    cpSync(template, data, { recursive: true });
-    rmSync(key);
-    createNodeKeyFile(key, { root: fakeNodeRoot(i), devnet: true });
-  }
-  cleanup.defer(async () => void (await stopNodes(dataDir)));
-  for (const [i, name] of names.entries()) startDevnetNode(dataDir, name, entryByNode[i]);
-  await waitReady(dataDir, names);
-  return { ...world, plan };
+
+  return async (running, entry) => {
+    const dataDir = temporaryFolder(running);
+    await prepareDevnet(dataDir, plan);
+    writeFileSync(genesisFile(dataDir), world.network.genesisBytes);
+    const names = plan.nodes.map(({ name }) => name);
+    for (const [i, name] of names.entries()) {
+      const { data, key } = nodeFiles(dataDir, name);
+      cpSync(template, data, { recursive: true });
+      rmSync(key);
+      createNodeKeyFile(key, { root: fakeNodeRoot(i), devnet: true });
+    }
+    running.defer(async () => void (await stopNodes(dataDir)));
+    for (const name of names) startDevnetNode(dataDir, name, entry);
+    await waitReady(dataDir, names);
+    return { ...world, plan };
+  };
 }
+
+const temporaryFolder = (cleanup: AsyncDisposableStack): string =>
+  cleanup.adopt(mkdtempSync(join(tmpdir(), 'phr-ward-')), (folder) =>
+    rmSync(folder, { recursive: true, force: true }),
+  );
 
 async function writeNodeData(network: FakeNetwork, directory: string): Promise<void> {
   const { backend, genesis, chainId } = network;
