@@ -37,8 +37,19 @@ export async function readOlder(
   const isWorthSaving = reach.isCheckpointDue === true && since === undefined && found.complete;
   const isCovered = ({ compartment: { period } }: Hit): boolean => since === undefined || period >= since;
   const unopenedStreams = opened.rest(streamed?.hits ?? []);
+  const isCheckpointDue =
+    isWorthSaving &&
+    state?.canWrite === true &&
+    state.isLong &&
+    (await keepList(opened, state, isWhole ? listOf(state.checkpoint) : undefined));
+  const streamedIds = new Set(streamed?.hits.map(idOf));
+  // The reading that makes a list has more values than later ones, but draws the same curves.
+  const hasList = reach.isListed === true || (isCheckpointDue && !isWhole);
+  const skipped = opened.rest(recent).filter((hit) => !streamedIds.has(idOf(hit)));
+  const [firstRecent = ''] = months.toSorted();
   return {
     ...reach,
+    ...(hasList && { curveFromMs: Math.max(Date.parse(firstRecent), newestMeasuredMs(skipped)) }),
     // A value from before `since` may not be the latest.
     records: opened.records.filter(({ hit }) => isCovered(hit)),
     unavailable: opened.unavailable,
@@ -51,15 +62,11 @@ export async function readOlder(
       streams: {
         since: firstWholeMonth(unopenedStreams, streamed.since, monthAt(Date.now())),
         categories: new Set(streamed.hits.map(({ compartment }) => compartment.category)),
-        ids: new Set(streamed.hits.map(idOf)),
+        ids: streamedIds,
         gaplessFromMs: Math.max(Date.parse(streamed.since), newestMeasuredMs(unopenedStreams)),
       },
     }),
-    isCheckpointDue:
-      isWorthSaving &&
-      state?.canWrite === true &&
-      state.isLong &&
-      (await keepList(opened, state, isWhole ? listOf(state.checkpoint) : undefined)),
+    isCheckpointDue,
   };
 }
 

@@ -382,3 +382,19 @@ it('finds the results inside a report without a category, and shares no conclusi
   const { shared } = await scene.share('laboratory');
   expect((await shared.records.find({ categories: ['laboratory'] }, {})).hits).toHaveLength(1);
 });
+
+it('draws a long chart’s curves from the recent months, which every opening has', async () => {
+  const { result, write, read, list, pass } = await openChart();
+  const curve = async (input?: object) =>
+    (await read(input)).vitals[0]!.course?.runs.flat().map(([, low]) => low);
+  pass(100 * DAY_MS);
+  expect([await curve(), (await list())?.entries.length, await curve()]).toEqual([undefined, 6, undefined]);
+  expect((await curve({ isWhole: true }))?.slice(-3)).toEqual([72, 71, 70]);
+
+  // The list omits two weights between this one and its own.
+  await write([result('weight', 50, 170)]);
+  expect(await curve()).toBeUndefined();
+
+  await write(times(3, (i) => result('weight', 67 + i, i)));
+  expect(await curve()).toEqual([69, 68, 67]);
+});
