@@ -14,6 +14,7 @@ const every = (intervalMs: number, count: number, fromMs = 0) =>
   Array.from({ length: count }, (_, i) => fromMs + i * intervalMs);
 const WATCH = every(5 * MINUTE_MS, 288);
 const CUFF = every(DAY_MS, 10).flatMap((dayMs) => every(2 * MINUTE_MS, 3, dayMs));
+const METER = every(DAY_MS, 10).flatMap((dayMs) => every(2 * HOUR_MS, 2, dayMs));
 const SCALE = every(7 * DAY_MS, 5);
 
 async function showStrip(beforeMs: number[], ageMs: number, { origin = 'sensed', flags = [] } = {}) {
@@ -43,6 +44,9 @@ it.each([
   ],
   ['a daily cuff that measures three times, after a weekend', CUFF, 3 * DAY_MS, undefined],
   ['that cuff after five days', CUFF, 5 * DAY_MS, '5 days old'],
+  ['a meter that is used before and after breakfast, that evening', METER, 12 * HOUR_MS, undefined],
+  ['that meter after five days', METER, 5 * DAY_MS, '5 days old'],
+  ['a device that has measured only twice', every(DAY_MS, 2), 5 * DAY_MS, '5 days old'],
   ['a weekly scale after a holiday', SCALE, 20 * DAY_MS, undefined],
   ['that scale after a month', SCALE, 30 * DAY_MS, '30 days old'],
   ['a device that has measured only once', [0], 30 * DAY_MS, undefined],
