@@ -70,6 +70,23 @@ it('lists each item once however many shares hold it, under the share that lets 
   expect(await listed(bob)).toEqual([['urgent-value', urgent], ['results', sign], ['care-ending']]);
 });
 
+it('lets a doctor in charge who lacks the keys close what he reads under a share', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  await add(world, 'pat', potassium(5.4));
+  await world.share('pat', 'bob', { categories: ['laboratory'] });
+  const [pat, bob] = [await world.as('pat'), await world.as('bob')];
+  expect((await bob.worklist.list()).items).toMatchObject([{ kind: 'results', mayAcknowledge: false }]);
+
+  await world.administratorOf('pat').care.assign(world.patient, bob.keys.id);
+  await pat.submit('assignment.accept', { patient: world.patient, doctor: bob.keys.id });
+  const { items, unchecked } = await bob.worklist.list();
+  expect(unchecked).toMatchObject([{ reason: 'no-keys' }]);
+  expect(items).toMatchObject([{ kind: 'results', mayAcknowledge: true }]);
+  await bob.worklist.acknowledge(items[0]);
+  expect(await listed(await world.as('alice'))).toEqual([]);
+});
+
 it('lists a critical finding in a share without vital signs or laboratory results', async () => {
   using world = await World.open();
   await world.assign('alice');
