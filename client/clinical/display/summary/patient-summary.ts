@@ -3,6 +3,7 @@ import { resourceTypeOf, type Resource } from '../../resource.ts';
 import type { DisplayMessages } from '../../wording/english.ts';
 import { isDocument } from './document-sections.ts';
 import type { Entry } from './entry.ts';
+import { isListable } from './key-findings.ts';
 import {
   attributedLinePhrase,
   buildKeyInformation,
@@ -13,7 +14,6 @@ import {
 } from './key-information.ts';
 import { storedResourceOf } from '../../meaning/contained-results.ts';
 import {
-  isUnclassifiedFinding,
   keyInformationSectionFor,
   MEDICATION_SECTIONS,
   type KeyInformationSectionId,
@@ -62,18 +62,6 @@ const isResult = (resource: Resource): boolean =>
   (resourceTypeOf(resource) === 'Observation' && isLabResult(resource));
 const isVital = (resource: Resource): boolean =>
   resourceTypeOf(resource) === 'Observation' && categoryOf(resource) === 'vital-signs';
-
-/**
- * Whether a result may be in the emergency summary. Its sources are found by keywords such as "antibody", which also match
- * an HIV test. A report that lists no results may state a blood group in its conclusion.
- */
-const isKeyFinding = (resource: Resource): boolean =>
-  isUnclassifiedFinding(resource) ||
-  (resource['result'] === undefined &&
-    keyInformationSectionFor({ ...resource, resourceType: 'Observation' }) !== undefined);
-
-const isListable = (resource: Resource, { isStored }: RecordContext): boolean =>
-  !isStored || isKeyFinding(resource);
 
 /** How many results and vital signs a record has, without older versions and entries made in error. */
 export interface FindingCounts {

@@ -183,6 +183,10 @@ it('removes the results that are no key information from a summary of release 0.
     test('Observation', 'Antibody screen', { valueString: 'Negative' }),
     test('Observation', 'Blood group', { valueString: 'B positive' }),
     test('DiagnosticReport', 'Antibody identification', { conclusion: 'Anti-Jka' }),
+    test('DiagnosticReport', 'Blood group and antibody screen', {
+      result: [{ display: 'Screen' }],
+      conclusion: 'Known anti-Fya',
+    }),
     { resourceType: 'Observation', status: 'final', code: { text: 'Epilepsy' } },
   ])
     await chart.create(resource);
@@ -197,7 +201,8 @@ it('removes the results that are no key information from a summary of release 0.
   expect(await summaries()).toBe(count);
   const text = await opened();
   expect(text).not.toMatch(/HIV|Hepatitis|other results?/);
-  for (const word of ['Antibody screen', 'B positive', 'Anti-Jka', 'Epilepsy']) expect(text).toContain(word);
+  for (const word of ['Antibody screen', 'B positive', 'Anti-Jka', 'anti-Fya', 'Epilepsy'])
+    expect(text).toContain(word);
 });
 
 it('shows no stale line of a summary that is behind', async () => {
