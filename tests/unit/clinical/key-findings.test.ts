@@ -16,6 +16,7 @@ const report = (text: string, members: object) => ({
   ...result(text, members),
   resourceType: 'DiagnosticReport',
 });
+const HIV = result('HIV 1+2 Ab', { valueString: 'Reactive' });
 
 function summaryOf(resources, isStored = true): string {
   const bytes = encodeSummary({
@@ -50,4 +51,30 @@ it.each([
   ['Unknown location', report('Ultrasound in pregnancy', { conclusion: 'Unknown location' })],
 ])('keeps "%s"', (text, resource) => {
   expect(summaryOf([resource, result('Screen', { valueString: 'Negative' })])).toContain(text);
+});
+
+it.each([
+  ['a pregnancy panel', [HIV, result('Pregnancy booking bloods', { hasMember: entryAt(0) })]],
+  [
+    'an inner panel',
+    [
+      HIV,
+      result('Serology', { hasMember: entryAt(0) }),
+      result('Blood group and more', { hasMember: entryAt(1) }),
+    ],
+  ],
+  [
+    'a blood bank’s report',
+    [HIV, report('Blood group and more', { result: entryAt(0), conclusion: 'Seen' })],
+  ],
+  [
+    'the report around a comment',
+    [
+      { resourceType: 'Observation', status: 'final', code: { text: 'Comment' } },
+      report('HIV antibody', { result: entryAt(0), conclusion: 'Reactive' }),
+    ],
+  ],
+])('repeats no other result through %s', (_, resources) => {
+  expect(summaryOf(resources)).not.toMatch(/HIV|Reactive/);
+  expect(summaryOf(resources, false)).toMatch(/HIV/);
 });
