@@ -78,3 +78,11 @@ it.each([
   expect(summaryOf(resources)).not.toMatch(/HIV|Reactive/);
   expect(summaryOf(resources, false)).toMatch(/HIV/);
 });
+
+it.each([
+  result('Pregnancy test', { effectiveDateTime: '2015-01-01', valueString: 'Positive' }),
+  report('Ultrasound in pregnancy', { effectiveDateTime: '2015-01-01', conclusion: 'Eight weeks' }),
+])('leaves out the $resourceType of a pregnancy long ago', (resource) => {
+  expect(summaryOf([resource])).not.toContain(resource.code.text);
+  expect(summaryOf([resource], false)).toContain(resource.code.text);
+});
