@@ -323,7 +323,7 @@ it.each<[string, string, string[]]>([
   ]),
   [
     'a test whose result is a date',
-    `Test,Unit,${DAY}|Cl,mmol/L,99||LMP,,2024-02-20|Hb,g/dL,6`,
+    `Test,Unit,${DAY}|Cl,mmol/L,99|LMP,,2024-02-20|Hb,g/dL,6`,
     ['Cl 99 mmol/L', 'LMP 2024-02-20', 'Hb 6 g/dL'],
   ],
   [
@@ -405,9 +405,20 @@ it.each([
   [`Test,,${NEXT}`, false],
   [`Reported,,${NEXT}`, false],
   [`Date,${NEXT}`, false],
-])('warns about the row %s only if it may date the results below it', async (row, isUnclear) => {
+])('refuses the results below the row %s only if it may date them', async (row, isUnclear) => {
   const items = await itemsOf(`Test,Unit,${DAY}|Cl,mmol/L,99||${row}|Hb,g/dL,6`);
-  expect(items.some(({ code }) => code === 'panel-dates-unclear')).toBe(isUnclear);
+  expect(items.some(({ code }) => code === 'date-contradicted')).toBe(isUnclear);
+  expect(items.some(({ resource }) => resource?.code.text === 'Hb')).toBe(!isUnclear);
+});
+
+it.each([
+  [`Date,,${NEXT}|Hb,g/dL,6`, ['99'], ['date-contradicted']],
+  [`LMP,,${NEXT}|Hb,g/dL,6`, ['99', '6'], ['panel-dates-unclear']],
+  [`|Blood count,,${NEXT}|Hb,g/dL,6||Test,Unit,${NEXT}|Na,mmol/L,140`, ['99', `140 ${NEXT}`], ['date-contradicted']],
+])('reads the results after %s only if their date is clear enough', async (rows, values, codes) => {
+  const items = await itemsOf(`Test,Unit,${DAY}|Cl,mmol/L,99|${rows}`);
+  expect(items.flatMap(({ resource }) => (resource?.valueQuantity ? show(resource) : []))).toEqual(values);
+  expect(items.flatMap(({ code }) => code ?? [])).toEqual(codes);
 });
 
 it('takes the order of day and month from beyond the first rows', async () => {
