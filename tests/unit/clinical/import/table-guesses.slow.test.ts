@@ -414,11 +414,34 @@ it.each([
 it.each([
   [`Date,,${NEXT}|Hb,g/dL,6`, ['99'], ['date-contradicted']],
   [`LMP,,${NEXT}|Hb,g/dL,6`, ['99', '6'], ['panel-dates-unclear']],
-  [`|Blood count,,${NEXT}|Hb,g/dL,6||Test,Unit,${NEXT}|Na,mmol/L,140`, ['99', `140 ${NEXT}`], ['date-contradicted']],
+  [
+    `|Blood count,,${NEXT}|Hb,g/dL,6||Test,Unit,${NEXT}|Na,mmol/L,140`,
+    ['99', `140 ${NEXT}`],
+    ['date-contradicted'],
+  ],
 ])('reads the results after %s only if their date is clear enough', async (rows, values, codes) => {
   const items = await itemsOf(`Test,Unit,${DAY}|Cl,mmol/L,99|${rows}`);
   expect(items.flatMap(({ resource }) => (resource?.valueQuantity ? show(resource) : []))).toEqual(values);
   expect(items.flatMap(({ code }) => code ?? [])).toEqual(codes);
+});
+
+it.each([
+  [`Results from ${NEXT}`, []],
+  [NEXT, []],
+  [`Results from ${DAY}`, ['120']],
+  ['13.03.2024', ['120']],
+  ['Order 20240614', ['120']],
+  ['Maria 1961-04-12', ['120']],
+  [`Printed: ${NEXT}`, ['120']],
+  [`Date: ${NEXT}|Printed 2024-05-15`, [`120 ${NEXT}`]],
+])('gives a report under %s the first one’s date only if nothing contradicts it', async (title, values) => {
+  const reports = [`Maria 1961-04-12|Date: ${DAY}`, title, 'Date: 2024-06-16'];
+  const items = await itemsOf(
+    reports.map((one, i) => `${one}|Test,Result|Sodium,${140 - 20 * i}`).join('||'),
+  );
+  const shown = items.flatMap(({ resource }) => (resource ? show(resource) : []));
+  expect(shown).toEqual(['140', ...values, '100 2024-06-16']);
+  expect(items.some(({ code }) => code === 'date-contradicted')).toBe(values.length === 0);
 });
 
 it('takes the order of day and month from beyond the first rows', async () => {
