@@ -77,15 +77,14 @@ it('links the present patients and teams of a doctor, and admits to those that w
 
 it('names the doctor whom a patient with an urgent value should phone', async () => {
   await signIn();
-  worker.answer('phone.listDoctorPhones', [
-    { id: 'a', name: 'Alice Berg', home: 'north', phone: '555 0101' },
-  ]);
+  worker.answer('phone.listDoctorNames', [{ id: 'a', name: 'Alice Berg', home: 'north' }]);
   const read = { type: 'Observation', head: 'Heart rate', value: '171', parts: [], flags: [] };
   const alerts = [
     { id: '01', records: ['01'], read, timeMs: 0, firstMs: 0, lastMs: 0, episodes: [], seenBy: null },
   ];
   await show(AlertPanels, { state: { kind: 'ready', value: { alerts, mailed: [], isChosen: true } } });
-  expect(textOf()).toMatch(/phone your doctor.*Alice Berg \(north\) 555 0101/);
+  expect(textOf()).toMatch(/phone your doctor.*Alice Berg \(north\)/);
+  expect(worker.inputs('phone.listDoctorPhones')).toEqual([]);
 });
 
 it.each([

@@ -98,8 +98,9 @@ it('a doctor sees the phone numbers published by the patient’s doctors and by 
   expect(await numbers()).toEqual(['']);
   await alice.emergencies.setPhone('\u202a+41 44 555 01 23\u202c ');
   expect(await numbers()).toEqual(['+41 44 555 01 23']);
-  const asPatient = await phoneCalls['phone.listDoctorPhones'](fakeWorkerContext(maria), { patient: '' });
-  expect(asPatient).toMatchObject([{ id: toHex(alice.keys.id), phone: '+41 44 555 01 23' }]);
+  const asPatient = await phoneCalls['phone.listDoctorNames'](fakeWorkerContext(maria), { patient: '' });
+  expect(asPatient).toMatchObject([{ id: toHex(alice.keys.id) }]);
+  expect(JSON.stringify(asPatient)).not.toContain('555 01');
   await alice.emergencies.setPhone('');
   expect(await numbers()).toEqual(['']);
   const bytes = utf8('no number');
