@@ -42,6 +42,7 @@ export function Dependants({ detail: { role, care, olderCare, teams } }: { detai
           </ul>
         </Notice>
       )}
+      {role === 'doctor' ? <p>{t('administrator.dependants.unlisted')}</p> : null}
     </>
   );
 }

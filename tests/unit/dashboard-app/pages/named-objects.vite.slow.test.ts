@@ -75,6 +75,11 @@ it('links the present patients and teams of a doctor, and admits to those that w
   ]);
 });
 
+it('says whom it cannot list, even for a doctor on whom nobody seems to depend', async () => {
+  await show(Dependants, { detail: { role: 'doctor', care: [], olderCare: 0, teams: [] } });
+  expect(textOf()).toMatch(/only covers, or treats through a share, aren’t listed/);
+});
+
 it('names the doctor whom a patient with an urgent value should phone', async () => {
   await signIn();
   worker.answer('phone.listDoctorNames', [{ id: 'a', name: 'Alice Berg', home: 'north' }]);
