@@ -66,7 +66,9 @@ export function EraseRecord({
         >
           {subject}
           <Copies lead={t('ties.erase.now')} kinds={plan.erased} />
-          {plan.count > 1 ? <p>{t('ties.erase.count', { number: plan.count })}</p> : null}
+          {plan.count > 1 ? (
+            <p>{t(includeShared ? 'ties.erase.count.shared' : 'ties.erase.count', { number: plan.count })}</p>
+          ) : null}
           {children}
           <Remainder base={chart.base} view={plan} />
           <OtherReadings count={plan.otherReadings} />

@@ -5,6 +5,7 @@ import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { Dependants } from '../../../../dashboard/app/pages/administrator/dependants.tsx';
 import { AlertPanels } from '../../../../dashboard/app/pages/alerts/patient-alerts.tsx';
 import { Page as DevicesPage } from '../../../../dashboard/app/pages/patient/devices.tsx';
+import { EraseRecord } from '../../../../dashboard/app/pages/record/erase-record.tsx';
 import { MeasurementPlots } from '../../../../dashboard/app/pages/record/measurements/measurement-plots.tsx';
 import { RecordActions } from '../../../../dashboard/app/pages/record/record-actions.tsx';
 import { ownUnits } from '../../../../dashboard/app/state/own-units.ts';
@@ -35,6 +36,24 @@ it.each([
   await press(t('entry.strike'));
   expect(dialog()).toMatch(said);
   expect(dialog()).not.toMatch(unsaid);
+});
+
+it('does not give the count of an erasure as its total once shared copies go too', async () => {
+  await signIn();
+  const kept = { kept: ['file'], keptRows: { part: [], drug: [] } };
+  worker.answer('patient.eraseEntry', {
+    erased: ['version'],
+    waiting: [],
+    count: 2,
+    isComplete: true,
+    otherReadings: 0,
+    ...kept,
+  });
+  await show(EraseRecord, { chart: { ...chart, reader: 'patient' }, view: { id: '01' } });
+  await press(t('ties.erase.patient'));
+  expect(dialog()).toMatch(/to erase: 2(?!, plus)/);
+  await press(screen.getByRole('checkbox'));
+  expect(dialog()).toContain('to erase: 2, plus the copies');
 });
 
 it('tells two devices of one app apart before one is disconnected', async () => {
