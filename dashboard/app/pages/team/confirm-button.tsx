@@ -43,7 +43,8 @@ export function ConfirmButton<N extends CallName>({ children, call, onDone, ...c
   const { action, subject, input } = asked ?? current;
   const values = { name: subject?.name ?? '', number: shortId(subject?.id ?? '') };
   const text = t(`team.${action}`, values);
-  const title = subject ? `${text}: ${subject.name}` : text;
+  // "Admit to" names its team already.
+  const title = subject && action !== 'emergency' ? `${text}: ${subject.name}` : text;
   return (
     <>
       <Button kind="secondary" label={title} onClick={() => setAsked(current)}>

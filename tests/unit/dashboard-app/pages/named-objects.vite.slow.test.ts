@@ -8,6 +8,7 @@ import { Page as DevicesPage } from '../../../../dashboard/app/pages/patient/dev
 import { EraseRecord } from '../../../../dashboard/app/pages/record/erase-record.tsx';
 import { MeasurementPlots } from '../../../../dashboard/app/pages/record/measurements/measurement-plots.tsx';
 import { RecordActions } from '../../../../dashboard/app/pages/record/record-actions.tsx';
+import { ConfirmButton } from '../../../../dashboard/app/pages/team/confirm-button.tsx';
 import { ownUnits } from '../../../../dashboard/app/state/own-units.ts';
 import { press, screen, settle, show, signIn, textOf, worker } from './dom.ts';
 
@@ -54,6 +55,16 @@ it('does not give the count of an erasure as its total once shared copies go too
   expect(dialog()).toMatch(/to erase: 2(?!, plus)/);
   await press(screen.getByRole('checkbox'));
   expect(dialog()).toContain('to erase: 2, plus the copies');
+});
+
+it.each([
+  ['bar', 'Bar team: Ward 4'],
+  ['emergency', 'Admit to Ward 4'],
+])('the dialog of "%s" names its team once in the title', async (action, title) => {
+  await signIn({ role: 'doctor' });
+  await show(ConfirmButton, { action, subject: { id: '0c', name: 'Ward 4' }, call: 'team.refer', input: {} });
+  await press(title);
+  expect(textOf(screen.getByRole('heading'))).toBe(title);
 });
 
 it('tells two devices of one app apart before one is disconnected', async () => {
