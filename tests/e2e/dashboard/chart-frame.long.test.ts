@@ -141,8 +141,17 @@ it('every form beside the chart shows its save button, also below the notice of 
   await inspect(hers, 'frame-reply');
   await navigateAndWait(hers, '/doctor');
   await see(hers, uiText('drafts.title'));
-  // These take the whole page, need an entry, or have no form for this doctor and this allergic patient.
-  const skipped = ['import', 'stop', 'dose', 'resolve', 'refute', 'wishes', 'no-allergies'];
+  const add = async (resource): Promise<string> => toHex((await ove.chart().create(resource)).recordId);
+  const drug = await add({
+    resourceType: 'MedicationStatement',
+    status: 'active',
+    medicationCodeableConcept: { text: 'Metoprolol' },
+    dosage: [{ text: '50 mg twice a day', patientInstruction: 'Take with food' }],
+  });
+  const condition = await add({ resourceType: 'Condition', code: { text: 'Asthma' } });
+  const entries = { stop: drug, dose: drug, resolve: condition, refute: condition };
+  // These take the whole page, or have no form for this doctor and this allergic patient.
+  const skipped = ['import', 'wishes', 'no-allergies'];
   const kinds = Object.keys(CHART_FORMS).filter((kind) => kind !== 'message' && !skipped.includes(kind));
   const isInView = (selector: string) =>
     hers.locator(selector).evaluate((element) => {
@@ -150,7 +159,7 @@ it('every form beside the chart shows its save button, also below the notice of 
       return element.contains(document.elementFromPoint(left + 20, bottom - 8));
     });
   for (const kind of [...kinds, 'message']) {
-    await navigateAndWait(hers, `${chart}?form=${kind}`);
+    await navigateAndWait(hers, `${chart}?form=${kind}${kind in entries ? `&record=${entries[kind]}` : ''}`);
     await expect.poll(() => isInView('.workspace button[type=submit]'), { message: kind }).toBe(true);
   }
   await expect.poll(() => hers.locator('#message').inputValue()).toBe('Please come in.');
