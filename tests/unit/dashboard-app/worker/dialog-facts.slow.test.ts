@@ -40,6 +40,12 @@ it('gives a plot the patient’s own limits, and an entry the number of its read
   const limits = { '8867-4': { low: null, high: 160 }, '2823-3': { low: 3, high: 6.2 } };
   await alice.alerts.setLimits(world.patient, { limits, silenceHours: null });
   expect(await plotted()).toEqual([limits['8867-4'], limits['8867-4'], limits['2823-3']]);
+  // A laboratory's critical flag raises an alert for urine too, but not by the limits for blood.
+  const urine = { specimen: { display: 'Urine' }, interpretation: [{ coding: [{ code: 'HH' }] }] };
+  await add(world, 'alice', { ...potassium(140), ...urine });
+  const other = await add(world, 'alice', { ...potassium(150), ...urine });
+  const [plot] = (await call('record.getTrend', { record: other })).found;
+  expect([[...plot.lines[0].values], plot.lines[0].limits]).toEqual([[140, 150], undefined]);
   expect(await call('record.recordView', { record: pulses })).toMatchObject({ readings: 3 });
   expect(await call('record.recordView', { record: result })).toMatchObject({ readings: 0 });
 });

@@ -124,7 +124,7 @@ function plotOf(
     lines: group.map(({ sign, usual }, i) => ({
       code: sign.code,
       usual: usual === undefined ? null : [usual[0] * factor, usual[1] * factor],
-      ...ownLimits(own, [sign.code], unit),
+      ...ownLimits(own, sign.code, unit),
       values: Float64Array.from(rows, (row) => (row[i]?.value ?? Number.NaN) * factor),
       bounds: Int8Array.from(rows, (row) => sideOf(row[i]?.bound)),
       levels: Uint8Array.from(rows, (row) =>
@@ -140,10 +140,10 @@ function plotOf(
 
 function ownLimits(
   own: PatientLimits,
-  codes: readonly string[],
+  code: string,
   plotUnit: string,
 ): Pick<SeriesView['lines'][number], 'limits'> {
-  const [measure] = codes.flatMap((code) => urgentMeasureOf(code) ?? []);
+  const measure = urgentMeasureOf(code);
   const limits = measure && own[measure.code];
   if (measure === undefined || limits === undefined) return {};
   const unit = unitText(measure.ucum);
@@ -165,16 +165,14 @@ const levelOf = (flags: readonly ResultFlag[]): number =>
 
 /** Plots a test's dated numeric results from the first until now, with the laboratory's range. */
 export function labResultPlot(
-  { test, keywords, name, unit, range, results }: LabResultSeries,
+  { test, name, unit, range, results }: LabResultSeries,
   toMs: number,
   own: PatientLimits = {},
 ): SeriesView {
   const numbers = results.filter(({ value, fromMs }) => value !== undefined && Number.isFinite(fromMs));
   const timesMs = Float64Array.from(numbers, ({ fromMs }) => fromMs);
   const code = `${test} ${unit}`;
-  // The same analyte in another specimen has the same keywords, but is not compared with the limits.
-  const isChecked = numbers.some(({ unchecked }) => unchecked === undefined);
-  const loincs = isChecked ? keywords.flatMap((keyword) => /^loinc:(.+)/.exec(keyword)?.[1] ?? []) : [];
+  const checked = numbers.findLast(({ checkedAs }) => checkedAs)?.checkedAs ?? '';
   return {
     code,
     name,
@@ -185,7 +183,7 @@ export function labResultPlot(
       {
         code,
         usual: bandOf({ range, results }),
-        ...ownLimits(own, loincs, unit),
+        ...ownLimits(own, checked, unit),
         values: Float64Array.from(numbers, ({ value = Number.NaN }) => value),
         isEntered: null,
         bounds: Int8Array.from(numbers, ({ bound }) => sideOf(bound)),
