@@ -41,9 +41,9 @@ export const BUDGETS = {
     'next search word under a cover share':  [[10, 61, 4_100, 18],      [10, 64, 14_000, 18],         [8, 0]],
   },
   morning: {
-    'doctor’s first Home':              [[54, 1_200, 14_500, 770], [330, 77_000, 960_000, 11_000]],
-    'doctor’s Home on the same device': [[30, 180, 1_250, 27],     [40, 410, 1_900, 33],           [14, 0]],
-    'doctor’s Home on another device':  [[32, 190, 1_650, 36],     [41, 410, 2_300, 47],           [14, 0]],
+    'doctor’s first Home':              [[54, 1_200, 14_500, 770], [320, 77_000, 960_000, 11_000]],
+    'doctor’s Home on the same device': [[30, 180, 1_250, 27],     [29, 360, 1_800, 27],           [14, 0]],
+    'doctor’s Home on another device':  [[32, 190, 1_650, 36],     [32, 370, 2_200, 36],           [14, 0]],
   },
   patient: {
     'patient’s sign-in':                     [[5, 11, 100, 15],      [5, 11, 100, 15],        [2, 0]],

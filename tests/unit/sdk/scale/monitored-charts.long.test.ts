@@ -30,7 +30,7 @@ const BUDGETS = {
   'ward row after a reading':     [14, 120],
   'emergency summary':            [14, 270],
   'patient’s Home':               [20, 1_250],
-  'first share':                  [15, 400],
+  'first share':                  [13, 400],
   'colleague’s first screen':     [15, 2_900],
 } as const;
 
