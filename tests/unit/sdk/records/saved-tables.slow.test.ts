@@ -20,6 +20,7 @@ const TABLES = [
     '2026-11-21,Potassium,7.4E+00,mmol/L,3.5E+00-5.1E+00,7',
     '2026-11-21,Sodium,112,mmol/L,1.35E+02-1.45E+02,7',
     '2026-11-21,Platelets,250E9/L,,,7',
+    '2026-11-21,Creatinine,.4,mg/dL,.5-1.1,7',
   ],
 ].map((rows, i) => new File([rows.join('\n')], `table-${i}.csv`));
 
@@ -56,7 +57,7 @@ async function parsedByCommand(patient: Uint8Array) {
     });
 }
 
-it('reads optional timestamps, units in names and exponents', async () => {
+it('reads optional timestamps, units in names, exponents and a missing zero', async () => {
   const { maria, alice } = await openClinic();
   for (const table of TABLES) await maria.chart().import(table, { zone: 'UTC' });
   const { entries } = await maria.chart().search();
@@ -73,6 +74,7 @@ it('reads optional timestamps, units in names and exponents', async () => {
     '17 80.7',
     '18 37.0',
     '18 63.0',
+    '21 0.4',
     '21 112.0',
     '21 250.0',
     '21 7.4',
@@ -100,12 +102,12 @@ it.each(INSTALLED_RELEASES)(
           zone: 'UTC',
           ...(file === TABLES[1] && { people: ['Pound'], units: [{ unit: 'lb' }] }),
         });
-    expect(await count('Observation')).toBe(isAtLeast(release, '0.5.0') ? 11 : 9);
+    expect(await count('Observation')).toBe(isAtLeast(release, '0.5.0') ? 12 : 10);
     const before = await open();
 
     const today = network.client(maria.keys, { localCodes: sampleCodes() });
     for (const file of [...TABLES, ...DOCUMENTS]) await today.chart().import(file, { zone: 'UTC' });
-    expect([await count('Observation'), await count('DocumentReference')]).toEqual([11, 1]);
+    expect([await count('Observation'), await count('DocumentReference')]).toEqual([12, 1]);
     expect(await open()).toEqual(before);
     expect(JSON.stringify((await today.chart().keyInformation()).sections)).toContain('Latex allergy: None');
   },
