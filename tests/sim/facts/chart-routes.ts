@@ -33,6 +33,7 @@ export async function enterByForm(sending: Sending<unknown>): Promise<unknown> {
     const entry = {
       ...BLANK,
       severity: wording.severity ?? '',
+      isOver: wording.event === 'stop',
       kind,
       name,
       detail: kind === 'condition' ? '' : value,
@@ -65,7 +66,7 @@ async function findEntries({
   // HL7 stores a report and its text as two entries.
   const { topic } = stored!;
   const isIt = (row: Row): boolean =>
-    shows(row, stored!) || (event === 'withdraw' && topic.kind === 'report' && topic.pattern.test(row.text));
+    shows(row, stored!) || (event !== 'correct' && topic.kind === 'report' && topic.pattern.test(row.text));
   const all = entries.map(({ resource }) => resource);
   const found = entries.filter(({ resource }) =>
     resourceRows([resource], all).some((row) => row.state === 'current' && isIt(row)),
@@ -80,6 +81,7 @@ export async function changeByForm(sending: Sending<unknown>): Promise<unknown> 
   const records = (await findEntries(sending)).map(({ id }) => toHex(id));
   const { kind } = wording.topic;
   const target = { ...ref, record: records[0]! };
+  if (event === 'review') return await call('alerts.acknowledge', { patient: ref.patient, records });
   if (event === 'withdraw') {
     for (const record of records) await call('entry.markEnteredInError', { ...ref, record });
     return undefined;

@@ -11,9 +11,19 @@ export type Format = 'fhir' | 'hl7' | 'table' | 'cda' | 'device' | 'form';
 
 /**
  * What can happen to a fact. `stale` is its first version again, or with a value an earlier one that was overtaken. `copy` is the same fact by
- * another route, which knows nothing of the first.
+ * another route, which knows nothing of the first. With `review`, her doctor acknowledges the present version.
  */
-export const EVENTS = ['new', 'resend', 'correct', 'stop', 'withdraw', 'delete', 'stale', 'copy'] as const;
+export const EVENTS = [
+  'new',
+  'resend',
+  'correct',
+  'stop',
+  'withdraw',
+  'delete',
+  'stale',
+  'copy',
+  'review',
+] as const;
 export type Event = (typeof EVENTS)[number];
 
 export interface Route {
@@ -21,7 +31,7 @@ export interface Route {
   /** Routes with the same source can change each other's entries. The `chart` can change anybody's. */
   readonly source: string;
   readonly kinds: readonly Kind[];
-  /** Besides `new` and `copy`. */
+  /** Besides `new`, `copy` and `review`. */
   readonly events: readonly Event[];
   /** Whether what it sends names the patient, and so can name somebody else. */
   readonly namesPatient: boolean;

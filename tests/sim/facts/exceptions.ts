@@ -1,5 +1,6 @@
 /** The allowed exceptions to the rule. docs/reference/ROUTES.md states each `reason`, which a test checks. */
 import type { Fault } from './judge.ts';
+import type { Model } from './model.ts';
 import type { PlaceName } from './places.ts';
 import type { Finding } from './play.ts';
 import { isUnreadable, type Wording } from './wording.ts';
@@ -8,12 +9,18 @@ export interface Exception {
   readonly faults: readonly Fault[];
   /** Default: everywhere. */
   readonly places?: readonly (PlaceName | 'route')[];
-  readonly when: (wording: Wording, finding: Finding) => boolean;
+  readonly when: (wording: Wording, finding: Finding, model: Model) => boolean;
   readonly reason: string;
 }
 
 const WORKLISTS = ['worklist', 'sdk-worklist'] as const;
 const isImported = ({ route }: Wording): boolean => /file|import|table/.test(route);
+
+/** Whether any current fact of this topic has such a spelling. */
+const seriesHas = (pattern: RegExp, { topic }: Wording, model: Model): boolean =>
+  model.current.some(
+    (fact) => fact.topic === topic && fact.first.spellings.some((name) => pattern.test(name)),
+  );
 
 export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   'result-in-letter': {
@@ -37,7 +44,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   },
   'unknown-sign': {
     faults: ['missing'],
-    places: ['ward-list', 'trends'],
+    places: ['ward-list', 'plots'],
     when: (wording) => wording.topic.kind === 'vital' && isUnreadable(wording),
     reason:
       "A vital sign with an unconfirmed code, or without a known unit, is missing from the sign's plot and the ward's list.",
@@ -58,11 +65,42 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
       'An urgent value that its own range includes is listed for review, and raises no alert, because it may be another test.',
   },
   'device-reading': {
-    faults: ['missing', 'unmarked', 'unread'],
+    faults: ['missing', 'unmarked', 'unread', 'differs'],
     places: [...WORKLISTS, 'timeline', 'search'],
-    when: ({ route, meaning }) => route === 'gateway' && !meaning.isUrgent,
+    when: ({ route, meaning }, { fault, fact }) =>
+      (route === 'gateway' || (fault === 'differs' && fact.copy?.route === 'gateway')) && !meaning.isUrgent,
     reason:
       "A device's reading that is out of range but not urgent is not listed for review, and the row of its batch has no mark.",
+  },
+  'glucose-sign': {
+    faults: ['unmarked'],
+    when: ({ topic, doubts, meaning }, { place, row }) =>
+      topic.id === 'glucose' &&
+      doubts.size > 0 &&
+      !meaning.isUrgent &&
+      (place === 'ward-list' || row?.list === 'strip'),
+    reason:
+      "Among the vital signs, a laboratory's glucose without a usable range is judged like a meter's, by a wider range. Among the results it says that it has none, and it is listed for review.",
+  },
+  'glucose-category': {
+    faults: ['missing', 'not-latest'],
+    places: ['latest', 'result-table'],
+    when: (wording, { fault, place }, model) =>
+      wording.topic.id === 'glucose' &&
+      (fault === 'not-latest' || place === 'result-table') &&
+      seriesHas(/^category:/, wording, model),
+    reason:
+      "A glucose without the category `laboratory` may be a meter's, so it is among the vital signs. The results may then end with an older glucose, with its date.",
+  },
+  'named-specimen': {
+    faults: ['not-latest', 'missing'],
+    places: ['latest', 'plots'],
+    when: (wording, { fault, place }, model) =>
+      (fault === 'not-latest' || place === 'plots') &&
+      (wording.topic.specimen !== undefined ||
+        seriesHas(/^specimen:(local-blood|obr-coded)/, wording, model)),
+    reason:
+      "Results of one test stand in separate rows and plots, each with its date, if they name a urine or another fluid in different ways, or if one names its specimen by a laboratory's own code. Joining them would be a guess.",
   },
   'ward-day': {
     faults: ['date'],
@@ -100,7 +138,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   },
   'unplaced-result': {
     faults: ['missing'],
-    places: ['latest', 'trends'],
+    places: ['latest', 'result-table', 'plots'],
     when: ({ topic, coding }, { reader, fact }) =>
       topic.kind === 'result' &&
       (reader === 'colleague' ||
@@ -111,24 +149,34 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     reason:
       'An uncommon test without the category `laboratory` is among the entries, and on the worklist if it needs attention. It is missing from the latest values under a share, and for everybody if it is filed as a procedure or an examination, or has no standard code.',
   },
+  'exam-result': {
+    faults: ['missing', 'unmarked'],
+    places: [...WORKLISTS, 'timeline', 'search', 'entry-page'],
+    when: ({ topic, doubts, meaning }, { fault, place, fact }) =>
+      (fault === 'unmarked' || place.includes('worklist')) &&
+      !topic.urgent &&
+      !meaning.isUrgent &&
+      doubts.size > 0 &&
+      fact.first.spellings.includes('category:exam'),
+    reason:
+      'An uncommon test that is filed as an examination is marked and listed for review only by a flag, or by a value and a range that can be read. Most findings of an examination have neither.',
+  },
   'last-note': {
     faults: ['missing'],
     places: ['last-note'],
-    when: (wording, { fact }) =>
-      wording.format === 'hl7' ||
-      isImported(wording) ||
-      wording.route.includes('pull') ||
+    when: (_wording, { fact }) =>
+      /hl7|file|import|pull/.test(fact.first.route) ||
       fact.first.spellings.some((name) => name.startsWith('text:')),
     reason:
       '**Last note** shows notes that were typed in the chart, or sent to the FHIR server as bare `text/plain`. A newer letter, or a note from HL7, a pull or a file, is only among the entries.',
   },
 };
 
-export function exceptionFor(finding: Finding): string | undefined {
+export function exceptionFor(finding: Finding, model: Model): string | undefined {
   return Object.entries(EXCEPTIONS).find(
     ([, { faults, places, when }]) =>
       faults.includes(finding.fault) &&
       places?.includes(finding.place) !== false &&
-      when(finding.wording, finding),
+      when(finding.wording, finding, model),
   )?.[0];
 }

@@ -20,13 +20,14 @@ export const FAULTS = {
   ended: 'a current fact is shown as ended, void or somebody else’s',
   date: 'it has the wrong date',
   mark: 'it has a wrong mark',
-  range: 'it has a range that its source did not send',
+  range: 'it does not have the range that its source sent',
+  author: 'it has the wrong author',
   unqualified: 'something that changes its meaning is left out',
   'not-latest': 'an older value is shown as the latest',
   unmarked: 'an abnormal value has no mark, and nothing says that it was not judged',
   unread: 'a plain fact is not understood',
   'no-alert': 'an urgent value raises no alert',
-  noise: 'it needs no attention, but is listed',
+  noise: 'it is listed, but does not belong there',
   doubled: 'one version is shown twice',
   differs: 'it reads differently by two routes',
 } as const;
@@ -48,7 +49,7 @@ function isSameTime(shown: string, { timeMs, clock }: Wording, isPlotted: boolea
   return clock !== 'day' && Math.abs(Date.parse(shown) - timeMs) < 180_000;
 }
 
-function judgeMarks({ text, flags, isDoubted, list }: Row, wording: Wording): Fault | undefined {
+function judgeMarks({ text, flags, isDoubted }: Row, wording: Wording): Fault | undefined {
   const { meaning, topic } = wording;
   if (!flags || !topic.units || isDiastolic(text)) return undefined;
   const sides = flags.map((flag) =>
@@ -59,30 +60,16 @@ function judgeMarks({ text, flags, isDoubted, list }: Row, wording: Wording): Fa
   if (sides.some((flag) => !allowed.includes(flag))) return 'mark';
   const isMarked =
     meaning.side === 'normal' || (sides.length > 0 && (!meaning.isUrgent || sides.includes('critical')));
-  // A laboratory's glucose is in the strip too, but has its remark among the results.
-  if (!isMarked && isDoubted === false && (list !== 'strip' || topic.kind === 'vital')) return 'unmarked';
+  if (!isMarked && isDoubted === false) return 'unmarked';
   const isPlain = wording.doubts.size === 0;
   return isPlain && (!isMarked || (isDoubted && !topic.hasNoLimits && !wording.comparator))
     ? 'unread'
     : undefined;
 }
 
-function isSentRange(shown: readonly number[], { range, doubts }: Wording): boolean {
-  if (!range || doubts.has('value') || doubts.has('range')) return true;
+function isSentRange(shown: Row['range'], { range, doubts }: Wording): boolean {
+  if (!shown || !range || doubts.has('value') || doubts.has('range')) return true;
   return [range.low ?? -Infinity, range.high ?? Infinity].every((bound, i) => Number(bound) === shown[i]);
-}
-
-/** Whether a later value of its test, which nobody could take for another test's, has replaced it. */
-function isSuperseded(fact: Fact, model: Model): boolean {
-  const isPlain = ({ doubts, format, author, isPreliminary, valueText }: Wording): boolean =>
-    doubts.size === 0 &&
-    format !== 'cda' &&
-    !(fact.topic.hasNoLimits && ['table', 'form'].includes(format)) &&
-    author !== 'patient' &&
-    !isPreliminary &&
-    valueText === undefined;
-  const series = model.current.filter(({ topic }) => topic === fact.topic);
-  return !model.isLatest(fact) && series.every(({ now, copy }) => isPlain(now) && !copy);
 }
 
 /** Whether a row on a list of things to do is there without a reason. */
@@ -107,13 +94,21 @@ function judgeRow(row: Row, fact: Fact, wording: Wording, model: Model): Fault |
   if (wording.subject !== 'her')
     return row.state === 'other' && row.list !== 'alert' ? undefined : 'stranger';
   const isTrue = wording === fact.now || wording === fact.copy;
+  // A letter has no status of its own for each fact, but its text does.
+  if (wording.format === 'cda' && fact.state === 'ended' && /Inactive|Completed|Resolved/.test(row.text))
+    return undefined;
   if (row.state === 'void' || row.state === 'other') return undefined;
   if (!isTrue || fact.state === 'void' || (fact.state === 'ended' && row.state === 'current'))
     return row.state === 'ended' && !isTrue ? undefined : 'outdated';
   if (fact.state === 'current' && row.state === 'ended') return 'ended';
   // An allergy, a medicine or a condition may also be dated by its entry in the chart, or its last change.
   const hasOneDate = !isListed(fact.topic) || (wording.format === 'fhir' && fact.steps.length === 1);
-  if (row.range && !isSentRange(row.range, wording)) return 'range';
+  if (!isSentRange(row.range, wording)) return 'range';
+  // A range is shown without a unit, so a series in two units may leave it out.
+  const isAlone = !fact.copy && model.current.filter(({ topic }) => topic === fact.topic).length === 1;
+  if (row.range === null && wording.range && wording.doubts.size === 0 && isAlone) return 'range';
+  if (fact.steps.length === 1 && row.isByPatient === (wording.author !== 'patient')) return 'author';
+  if (row.list === 'previous' && model.isSeries(fact) && model.countLater(fact) !== 1) return 'not-latest';
   if (row.remarks !== undefined && !wording.qualifiers.every((one) => one.test(row.remarks!)))
     return 'unqualified';
   if (row.date !== undefined && hasOneDate && !isSameTime(row.date, wording, row.list === 'plot'))
@@ -162,9 +157,8 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
     const owesAlert =
       wording.meaning.isUrgent && !isUnreadable(wording) && live.some(({ list }) => list === 'review');
     if (!place.owes(fact, model)) {
-      if (place.isExact && live.length > 0) add('noise', live[0]);
-      if (live.some(({ list }) => list === 'latest' || list === 'strip') && isSuperseded(fact, model))
-        add('not-latest', live[0]);
+      if (live.length > 0 && place.forbids?.(fact, model))
+        add(model.isLatest(fact) ? 'noise' : 'not-latest', live[0]);
     } else if (live.length === 0)
       add(found.some(({ state }) => state !== 'current') ? 'ended' : 'missing', found[0]);
     else if (owesAlert && !isAlerted) add('no-alert', live[0]);
@@ -175,8 +169,15 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
     );
     if (copy && marks.size > 1 && wording.doubts.size + copy.doubts.size === 0 && wording.flag === copy.flag)
       add('differs', live[0]);
-    const whole = live.filter(({ text, list }) => !isDiastolic(text) && list !== 'plot' && list !== 'strip');
+    const whole = live.filter(({ text, list }) => !isDiastolic(text) && list !== 'strip');
     if (!copy && place.isOnce && whole.length > 1) add('doubled', live[0]);
   }
+
+  for (const fact of place.keepsEnded ? facts : [])
+    if (
+      fact.state === 'ended' &&
+      !rows.some(({ text, state }) => state !== 'void' && fact.topic.pattern.test(text))
+    )
+      verdicts.push({ fault: 'missing', fact, wording: fact.now! });
   return verdicts;
 }

@@ -16,6 +16,8 @@ export interface Fact {
   now: Wording | undefined;
   /** The same version, by a second route. */
   copy?: Wording;
+  /** The version that her doctor has acknowledged. */
+  seen?: Wording;
   state: 'current' | 'ended' | 'void';
   /** The events that were not refused. */
   readonly steps: Step[];
@@ -49,6 +51,7 @@ export class Model {
     this.facts.set(step.fact, fact);
     const { first, sent, now } = fact;
     if (event !== 'new' && !now) return undefined;
+    if (event === 'review') return sent.find(({ wording }) => wording === now);
     const own = sent.filter(({ wording }) => ROUTES[wording.route].source === ROUTES[route].source);
     if (event === 'resend' || event === 'delete') return own.at(-1);
     if (event === 'stale' && step.value === undefined) return own[0];
@@ -83,8 +86,10 @@ export class Model {
     fact.steps.push(step);
     if (step.event === 'new' || step.event === 'correct') fact.now = wording;
     if (step.event === 'copy') fact.copy = wording;
-    if (step.event === 'stop') fact.state = 'ended';
-    if (step.event === 'withdraw' || step.event === 'delete') fact.state = 'void';
+    if (step.event === 'review') fact.seen = wording;
+    const event = step.event === 'new' ? wording.event : step.event;
+    if (event === 'stop') fact.state = 'ended';
+    if (event === 'withdraw' || event === 'delete') fact.state = 'void';
   }
 
   /** Her own facts that have arrived and still hold. */
@@ -94,9 +99,26 @@ export class Model {
     );
   }
 
-  /** Whether no other current fact of its topic is later. */
-  isLatest({ topic, now }: Fact): boolean {
-    return this.current.every((other) => other.topic !== topic || other.now.timeMs <= now!.timeMs);
+  /** How many current facts of its topic are later. */
+  countLater({ topic, now }: Fact): number {
+    return this.current.filter((other) => other.topic === topic && other.now.timeMs > now!.timeMs).length;
+  }
+
+  isLatest(fact: Fact): boolean {
+    return this.countLater(fact) === 0;
+  }
+
+  /** Whether its test has several values, each of which plainly replaces the one before. */
+  isSeries({ topic }: Fact): boolean {
+    const isPlain = ({ doubts, format, author, isPreliminary, valueText }: Wording): boolean =>
+      doubts.size === 0 &&
+      format !== 'cda' &&
+      !(topic.hasNoLimits && ['table', 'form'].includes(format)) &&
+      author !== 'patient' &&
+      !isPreliminary &&
+      valueText === undefined;
+    const series = this.current.filter((other) => other.topic === topic);
+    return series.length > 1 && series.every(({ now, copy }) => isPlain(now) && !copy);
   }
 
   /** A message of hers waits until a doctor writes to her afterwards. An older message that is copied in answers nothing. */

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex } from '#crypto';
-import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, type Phrase } from '#client/clinical';
+import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, rowText, type Phrase } from '#client/clinical';
 import { collectInto } from '../../../cli/commands/archive/collect.ts';
 import { ArchiveFolder } from '../../../cli/commands/archive/folder.ts';
 import type { LabValueView } from '../../../dashboard/app/worker/record/measurements/lab-results.ts';
@@ -24,8 +24,10 @@ export interface Place {
   readonly owes: (fact: Fact & { now: Wording }, model: Model) => boolean;
   /** Set if a name without its value is enough. */
   readonly isBrief?: true;
-  /** Set if it must have nothing but what it owes. */
-  readonly isExact?: true;
+  /** Whether a fact that it does not owe must be absent. */
+  readonly forbids?: Place['owes'];
+  /** Set if it must also have what has ended. */
+  readonly keepsEnded?: true;
   /** Set if a version that arrived by one route must be there only once. */
   readonly isOnce?: true;
   /** Set if it needs only the SDK, so that an installed release can show it. */
@@ -54,7 +56,12 @@ const STATES_NOTHING = /^\s*(Original HL7 message|Medication:)/;
 
 /** What a line says of its own standing. */
 function stateIn(text: string): Row['state'] {
-  if (/entered in error|older version|cancelled|refuted|ruled out|replaced by/i.test(text)) return 'void';
+  if (
+    /entered in error|older version|cancelled|refuted|ruled out|replaced by|do not|not taken|not taking/i.test(
+      text,
+    )
+  )
+    return 'void';
   if (/somebody else|fetus|mother|family history/i.test(text)) return 'other';
   return /\b(stopped|resolved|inactive|completed|ended)\b/i.test(text) ? 'ended' : 'current';
 }
@@ -77,6 +84,7 @@ function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
   const common = {
     state: read.struck ? ('void' as const) : isOthers ? ('other' as const) : stateIn(head),
     date: firstDate(read.time),
+    isByPatient: read.author && read.author.kind === 'patient',
     isDoubted: read.unchecked !== undefined || read.rangeNote !== undefined,
   };
   const parts = read.parts.map(({ name, value, flags, rangeNote }) => ({
@@ -126,7 +134,12 @@ function sectionRows(sections: readonly { section: string; lines: readonly { tex
   return sections.flatMap(({ section, lines }) =>
     lines.map(({ text }): Row => {
       const row = lineRow(english(text));
-      const state = section === 'family' ? 'other' : /^drugs-(?!quoted)/.test(section) ? 'ended' : row.state;
+      const state =
+        section === 'family'
+          ? 'other'
+          : /^drugs-(?!quoted)/.test(section) && row.state === 'current'
+            ? 'ended'
+            : row.state;
       return { ...row, state, list: section, remarks: row.text };
     }),
   );
@@ -155,6 +168,14 @@ async function listRows({ call, ref }: Session, keywords?: string[]) {
       ...(keywords && { keywords }),
     })
   ).rows;
+}
+
+async function readEntry({ call, ref }: Session, record: string): Promise<Row[]> {
+  const { read, attachments } = await call('record.recordView', { ...ref, record });
+  const texts = attachments.map(
+    ({ text, letter }) => text ?? letter?.rows.map((row) => rowText(row, ', ')).join(' '),
+  );
+  return viewRows(read, texts.join(' '));
 }
 
 async function readWorklist({ call, ref }: Session): Promise<Row[]> {
@@ -191,7 +212,12 @@ async function readWorklist({ call, ref }: Session): Promise<Row[]> {
 
 async function readConversation({ call, ref }: Session) {
   const { messages } = await call('contact.getConversation', { person: ref.patient, count: 100 });
-  return messages.map((one) => ({ ...one, state: 'current' as const, date: iso(one.timeMs) }));
+  return messages.map((one) => ({
+    ...one,
+    state: 'current' as const,
+    date: iso(one.timeMs),
+    isByPatient: one.author === 'patient',
+  }));
 }
 
 async function searchServer(scene: Scene, queries: readonly string[]): Promise<Row[]> {
@@ -212,19 +238,44 @@ const wordsOf = ({ topic, name, value }: Wording): string[] =>
 
 const isOwnResource: Place['owes'] = ({ now, first }) =>
   now.format !== 'cda' && !first.spellings.includes('panel:contained');
-const needsAttention: Place['owes'] = ({ now }, model) => now.meaning.side !== 'normal' && model.isNew(now);
-const isUrgent: Place['owes'] = ({ now }, model) =>
-  now.meaning.isUrgent && model.isNew(now) && !isUnreadable(now);
+const needsAttention: Place['owes'] = ({ now, seen }, model) =>
+  now.meaning.side !== 'normal' && model.isNew(now) && now !== seen;
+const isSeen: Place['owes'] = ({ now, seen }) => now === seen;
+const isUrgent: Place['owes'] = (fact, model) =>
+  fact.now.meaning.isUrgent && needsAttention(fact, model) && !isUnreadable(fact.now);
+const isSuperseded: Place['owes'] = (fact, model) => model.isSeries(fact) && !model.isLatest(fact);
 const isLatest: Place['owes'] = (fact, model) => isMeasured(fact.topic) && model.isLatest(fact);
 const isKey = ({ topic }: Fact): boolean => isListed(topic);
 const isAllergy = ({ topic }: Fact): boolean => topic.kind === 'allergy';
 const isInChart = ({ topic, first }: Fact): boolean =>
   topic.kind !== 'message' || ROUTES[first.route].source === 'export';
 
+/** A source's own flag is the mark, even if it names no side. */
+const searchByMark = (side: 'high' | 'low'): Place => ({
+  readers: ['doctor'],
+  owes: ({ topic, now }) =>
+    topic.kind === 'result' &&
+    now.meaning.side === side &&
+    now.doubts.size === 0 &&
+    !now.flag?.startsWith('A'),
+  forbids: ({ topic, now }) => topic.kind === 'result' && now.meaning.side !== side && now.doubts.size === 0,
+  isInSdk: true,
+  read: async ({ chart }) =>
+    resourceRows((await chart.search({ text: side })).entries.map(({ resource }) => resource)),
+});
+
+const exportedSummary = (rowsOf: (resources: Json[]) => Row[]): Place => ({
+  readers: ['patient'],
+  owes: isKey,
+  isInSdk: true,
+  read: async ({ chart }) => rowsOf(bundled(parsed((await (await chart.export()).summary()).bytes))),
+});
+
 export const PLACES = {
   worklist: {
     readers: CLINICIANS,
     owes: needsAttention,
+    forbids: isSeen,
     isBrief: true,
     read: readWorklist,
   },
@@ -262,6 +313,7 @@ export const PLACES = {
         fact.topic.id !== 'weight' &&
         model.isLatest(fact) &&
         model.isNew(fact.now)),
+    forbids: (fact, model) => fact.topic.kind === 'vital' && isSuperseded(fact, model),
     isBrief: true,
     async read({ call }, { patient }) {
       const [row] = await call('team.getWardList', { patients: [patient] });
@@ -280,6 +332,7 @@ export const PLACES = {
   latest: {
     readers: EVERYBODY,
     owes: isLatest,
+    forbids: isSuperseded,
     isOnce: true,
     async read({ call, ref }) {
       const { vitals, results } = await call('record.getLatestMeasurements', ref);
@@ -295,16 +348,30 @@ export const PLACES = {
       ];
     },
   },
-  trends: {
+  'result-table': {
     readers: ['doctor', 'colleague'],
-    owes: ({ topic }) => isMeasured(topic),
+    owes: ({ topic }) => topic.kind === 'result',
     isOnce: true,
+    async read({ call, ref }) {
+      const { rows } = await call('record.getResultTable', { ...ref, isWhole: true });
+      return rows.flatMap(({ name, results }) =>
+        results.map((result) => ({
+          ...resultRow(name, result),
+          range: result.range ?? null,
+          remarks: english(result.status),
+        })),
+      );
+    },
+  },
+  plots: {
+    readers: ['doctor', 'colleague'],
+    owes: (fact, model) => fact.topic.kind === 'vital' || model.isSeries(fact),
     async read({ call, ref }) {
       const { rows } = await call('record.getResultTable', { ...ref, isWhole: true });
       const { found: plots } = await call('record.loadSeriesPlots', { ...ref, code: 'all', days: 0 });
       for (const { results } of rows.filter((row) => row.results.length > 1))
         plots.push(...(await call('record.getTrend', { ...ref, record: results[0]!.record })).found);
-      const points = plots.flatMap(({ code, name, unit, timesMs, lines }) =>
+      return plots.flatMap(({ code, name, unit, timesMs, lines }) =>
         [...timesMs].map((timeMs, i): Row => {
           const level = Math.max(...lines.map(({ levels }) => levels[i]!));
           const values = lines.map((line) => Number(line.values[i]!.toFixed(4))).join('/');
@@ -317,10 +384,6 @@ export const PLACES = {
           };
         }),
       );
-      return [
-        ...rows.flatMap(({ name, results }) => results.map((result) => resultRow(name, result))),
-        ...points,
-      ];
     },
   },
   timeline: {
@@ -329,6 +392,17 @@ export const PLACES = {
     isBrief: true,
     read: async (session) =>
       (await listRows(session)).flatMap(({ read, excerpt }) => viewRows(read, excerpt)),
+  },
+  'entry-page': {
+    readers: ['nurse'],
+    owes: ({ topic }) => topic.kind === 'report' || topic.kind === 'note',
+    async read(session) {
+      const rows: Row[] = [];
+      for (const { id, read } of await listRows(session))
+        if (/Report|Reference|Composition/.test(read?.type ?? ''))
+          rows.push(...(await readEntry(session, id)));
+      return rows;
+    },
   },
   // A search costs as much as several writes, so each front end tries only some of the names.
   search: {
@@ -365,23 +439,12 @@ export const PLACES = {
       return rows;
     },
   },
-  'search-by-mark': {
-    readers: ['doctor'],
-    // A source's own flag is the mark, even if it names no side.
-    owes: ({ topic, now }) =>
-      topic.kind === 'result' &&
-      ['high', 'low'].includes(now.meaning.side) &&
-      now.doubts.size === 0 &&
-      !now.flag?.startsWith('A'),
-    isInSdk: true,
-    async read({ chart }) {
-      const found = [await chart.search({ text: 'high' }), await chart.search({ text: 'low' })];
-      return resourceRows(found.flatMap(({ entries }) => entries.map(({ resource }) => resource)));
-    },
-  },
+  'search-high': searchByMark('high'),
+  'search-low': searchByMark('low'),
   'sdk-worklist': {
     readers: ['doctor'],
     owes: needsAttention,
+    forbids: isSeen,
     isBrief: true,
     isInSdk: true,
     async read({ client, chart }) {
@@ -391,6 +454,7 @@ export const PLACES = {
           entries.flatMap(({ id, resource }) =>
             records.some((one) => toHex(one) === toHex(id)) ? [resource] : [],
           ),
+          entries.map(({ resource }) => resource),
         ).map((row) => ({ ...row, list }));
       return (await client.worklist.list()).items.flatMap((item) => {
         if (item.kind === 'urgent-value') return rowsOf(item.records, 'behind an alert');
@@ -415,11 +479,9 @@ export const PLACES = {
     owes: ({ topic, now }, model) =>
       topic.kind === 'note' &&
       model.current.every((other) => other.topic.kind !== 'note' || other.now.timeMs <= now.timeMs),
-    async read({ call, ref }) {
-      const { lastNote: record } = await call('record.getKeyInformation', ref);
-      if (record === undefined) return [];
-      const { read, attachments } = await call('record.recordView', { ...ref, record });
-      return viewRows(read, attachments[0]?.text ?? '');
+    async read(session) {
+      const { lastNote } = await session.call('record.getKeyInformation', session.ref);
+      return lastNote === undefined ? [] : await readEntry(session, lastNote);
     },
   },
   conversation: {
@@ -430,7 +492,7 @@ export const PLACES = {
   'waiting-messages': {
     readers: ['doctor'],
     owes: (fact, model) => model.isWaiting(fact),
-    isExact: true,
+    forbids: () => true,
     async read(session) {
       const { items } = await session.client.worklist.list();
       const waiting = items.flatMap((item) =>
@@ -456,22 +518,20 @@ export const PLACES = {
   export: {
     readers: ['patient', 'colleague'],
     owes: () => true,
+    keepsEnded: true,
     isOnce: true,
     isInSdk: true,
     read: async ({ chart }) => resourceRows(bundled(await (await chart.export()).bundle())),
   },
-  'exported-summary': {
-    readers: ['patient'],
-    isInSdk: true,
-    owes: isKey,
-    async read({ chart }) {
-      const [composition, ...entries] = bundled(parsed((await (await chart.export()).summary()).bytes));
-      const lines = (composition.section as Json[]).flatMap(({ text }) =>
-        (text.div as string).split(/<\/(?:li|p)>/),
-      );
-      return [...lines.map((line) => lineRow(htmlText(line))), ...resourceRows(entries)];
-    },
-  },
+  'summary-text': exportedSummary(([{ section }]) =>
+    (section as Json[])
+      .flatMap(({ text }) => (text.div as string).split(/<\/(?:li|p)>/))
+      .map((line) => {
+        const row = lineRow(htmlText(line));
+        return { ...row, remarks: row.text };
+      }),
+  ),
+  'summary-entries': exportedSummary(resourceRows),
   'fhir-server': {
     readers: ['doctor'],
     owes: () => true,
@@ -487,6 +547,11 @@ export const PLACES = {
     owes: (fact) =>
       isOwnResource(fact) &&
       (isKey(fact) || (isMeasured(fact.topic) && Date.now() - fact.now.timeMs < 6 * DAY_MS)),
+    // A period without an end goes on.
+    forbids: ({ topic, now, first }) =>
+      isMeasured(topic) &&
+      Date.now() - now.timeMs > 10 * DAY_MS &&
+      !first.spellings.includes('effective:start'),
     async read(_session, scene) {
       const since = iso(Date.now() - 8 * DAY_MS);
       const queries = ['Request', 'Statement'].map(
@@ -497,7 +562,10 @@ export const PLACES = {
         'Condition?clinical-status=active',
         `Observation?date=ge${since}`,
       );
-      return await searchServer(scene, queries);
+      // A program that asks for active entries takes what it gets for active.
+      return (await searchServer(scene, queries)).map((row) =>
+        row.state === 'ended' ? { ...row, state: 'current' } : row,
+      );
     },
   },
   'fhir-search-by-code': {
@@ -524,6 +592,16 @@ export const PLACES = {
       isLatest(fact, model) &&
       isOwnResource(fact) &&
       !fact.first.spellings.some((name) => name.startsWith('category:')),
+    // `$lastn` has the newest value of each code.
+    forbids: (fact, model) =>
+      isSuperseded(fact, model) &&
+      model.current.every(
+        ({ topic, now, first }) =>
+          topic !== fact.topic ||
+          (now.format === 'fhir' &&
+            now.code === fact.now.code &&
+            !first.spellings.some((name) => /^(cod|category|panel)/.test(name))),
+      ),
     read: (_session, scene) =>
       searchServer(scene, [
         'Observation/$lastn?category=laboratory,vital-signs&status=preliminary,final,amended,corrected',

@@ -53,7 +53,7 @@ export async function play(
   const excused = new Map<string, number>();
   const excuse = (name: string) => excused.set(name, (excused.get(name) ?? 0) + 1);
   function note(finding: Finding): void {
-    const name = exceptionFor(finding);
+    const name = exceptionFor(finding, model);
     if (name) excuse(name);
     else findings.push(finding);
   }
@@ -87,8 +87,10 @@ export async function play(
   await scene.once(fhirServer);
   for (const [i, step] of story.steps.entries()) {
     // The doctor's pages then have something to remember, which must not outlive its reason.
-    if (i > 0 && i === Math.floor(story.steps.length / 2))
+    if (i > 0 && i === Math.floor(story.steps.length / 2)) {
       await look(['worklist', 'key-information', 'latest'], ['doctor']);
+      await look(['ward-list']);
+    }
     scene.world.wait(STEP_MS / DAY_MS);
     const spelled = model.spell(step);
     if (!spelled) continue;

@@ -14,6 +14,10 @@ const STORIES = {
     'new tsh 46 2h by fhir-create category:text',
     // In `$lastn`, a fetus's heart rate displaced its mother's.
     'new pulse 66 50h by fhir-create; new pulse.2 152 2h of fetus by fhir-create',
+    // A table's `.34` was a text, and its range `.51-1.02` had no lower bound.
+    'new lithium 0.25 1h by table number:no-leading-zero',
+    // A trend left out the results that were contained in their reports.
+    'new platelets 120 130d by pull panel:contained; new platelets.2 85 9h by table',
   ],
   // What release 0.9.0 got wrong
   niamh: [

@@ -14,10 +14,12 @@ export interface Row {
   readonly flags?: readonly string[] | undefined;
   /** Whether it says that the value was not checked, or not compared with a range. Absent if it has no room to. */
   readonly isDoubted?: boolean | undefined;
-  /** The reference range, in the value's unit. An open side is infinite. */
-  readonly range?: readonly [number, number] | undefined;
+  /** The reference range, in the value's unit. An open side is infinite. Null if there is room for one, but none. */
+  readonly range?: readonly [number, number] | null | undefined;
+  /** Absent if it names no author. */
+  readonly isByPatient?: boolean | undefined;
   /** Everything that it says beside the value, if it shows the entry in full. */
-  readonly remarks?: string;
+  readonly remarks?: string | undefined;
   /** The part of the place that it is in. */
   readonly list?: string;
 }
@@ -138,16 +140,14 @@ const UNREAD = new Set([
   'identifier',
 ]);
 
+const TEXTS = new Set(['text', 'display', 'title', 'description', 'conclusion', 'contentString']);
+
 function wordsOf(element: Json, name: string, resolve: (reference: string) => Json): string[] {
   if (typeof element === 'string')
-    return ['text', 'display', 'title', 'description', 'conclusion', 'contentString', 'valueString'].includes(
-      name,
-    )
-      ? [element]
-      : [];
+    return name === 'valueString' ? [`: ${element}`] : TEXTS.has(name) ? [element] : [];
   if (Array.isArray(element)) return element.flatMap((one) => wordsOf(one, name, resolve));
   if (typeof element !== 'object' || element === null || UNREAD.has(name)) return [];
-  if (name === 'valueQuantity')
+  if (name === 'valueQuantity' || name === 'doseQuantity')
     return [
       `: ${element.comparator ?? ''}${element.value?.rawJSON ?? element.value} ${element.unit ?? element.code ?? ''};`,
     ];
@@ -166,13 +166,22 @@ function wordsOf(element: Json, name: string, resolve: (reference: string) => Js
 function stateOf(resource: Json): Row['state'] {
   const statuses = JSON.stringify([resource.status, resource.clinicalStatus, resource.verificationStatus]);
   const isDrug = resource.resourceType.startsWith('Medication');
-  if (/entered-in-error|refuted|superseded/.test(statuses) || (!isDrug && statuses.includes('cancelled')))
+  if (
+    resource.doNotPerform ||
+    /entered-in-error|refuted|superseded|not-taken/.test(statuses) ||
+    (!isDrug && statuses.includes('cancelled'))
+  )
     return 'void';
+  // A summary quotes its alerts in a document.
+  if (resource.description?.includes('Do not give')) return 'void';
   if (resource.focus || resource.resourceType === 'FamilyMemberHistory') return 'other';
   return /stopped|resolved|inactive/.test(statuses) || (isDrug && /completed|cancelled/.test(statuses))
     ? 'ended'
     : 'current';
 }
+
+const numberOf = (quantity: Json, absent: number): number =>
+  Number(quantity?.value?.rawJSON ?? quantity?.value ?? absent);
 
 const STATEMENTS =
   /^(Observation|DiagnosticReport|DocumentReference|Communication|AllergyIntolerance|Medication\w+|Condition|FamilyMemberHistory)$/;
@@ -188,8 +197,15 @@ export function resourceRows(resources: readonly Json[], all: readonly Json[] = 
         all.find(
           (one) => one && (one.fullUrl === reference || reference.endsWith(`${one.resourceType}/${one.id}`)),
         );
+      // An impression takes its name from its report.
+      const report =
+        resource.code?.text === 'Impression' &&
+        all.find((one) => one?.result?.some(({ reference }: Json) => resolve(reference) === resource));
       const state = stateOf(resource);
       const inner = resourceRows(contained).map((row) => (state === 'current' ? row : { ...row, state }));
+      const [{ low, high } = {} as Json, other] = resource.referenceRange ?? [];
+      const range =
+        (low ?? high) && !other ? ([numberOf(low, -Infinity), numberOf(high, Infinity)] as const) : undefined;
       const date =
         resource.effectiveDateTime ??
         resource.effectiveInstant ??
@@ -197,6 +213,15 @@ export function resourceRows(resources: readonly Json[], all: readonly Json[] = 
         resource.context?.period?.start ??
         resource.date ??
         resource.sent;
-      return [{ text: wordsOf(resource, '', resolve).join(' '), state, date }, ...inner];
+      return [
+        {
+          text: wordsOf([report?.code, resource], '', resolve).join(' '),
+          state,
+          date,
+          range,
+          remarks: JSON.stringify(resource),
+        },
+        ...inner,
+      ];
     });
 }

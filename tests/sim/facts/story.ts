@@ -110,8 +110,30 @@ function canBegin({ fact, route, value, hours, subject }: Step): boolean {
   return kind !== 'note' || route !== 'form' || hours === 0;
 }
 
-/** @param history the earlier steps of the same fact */
-export function isPossible(step: Step, history: readonly Step[]): boolean {
+/** A fact that is already over when it arrives can only be repeated. */
+export const mayFollow = ({ event }: Step, spellings: readonly string[]): boolean =>
+  event === 'resend' || !spellings.some((name) => name.startsWith('state:'));
+
+function mayBeReviewed({ fact, route }: Step, [first, ...later]: readonly Step[]): boolean {
+  const { kind } = topicOf(fact);
+  return (
+    route === 'form' &&
+    ['result', 'vital', 'report'].includes(kind) &&
+    first?.subject === 'her' &&
+    !['cda-file', 'gateway'].includes(first.route) &&
+    later.every(({ event }) => event === 'correct' || event === 'resend')
+  );
+}
+
+/** @param earlier the earlier steps of the same fact */
+export function isPossible(step: Step, earlier: readonly Step[]): boolean {
+  if (earlier[0] && !mayFollow(step, earlier[0].spellings)) return false;
+  if (step.event === 'review') return mayBeReviewed(step, earlier);
+  const sent = earlier.filter(({ event }) => event !== 'review');
+  return mayBeSent(step, step.event === 'copy' ? earlier : sent);
+}
+
+function mayBeSent(step: Step, history: readonly Step[]): boolean {
   const { event, route } = step;
   const topic = topicOf(step.fact);
   const { kinds, events, source } = ROUTES[route];

@@ -1,6 +1,6 @@
 /**
  * What a fact can be about, and what its values mean for an adult. The urgent limits are the manual's defaults. The
- * values stay clear of them, so that rounding in another unit changes no meaning.
+ * values lie at a limit only where rounding in another unit changes no meaning.
  */
 
 export type Kind = 'result' | 'vital' | 'report' | 'note' | 'message' | 'allergy' | 'medicine' | 'condition';
@@ -93,19 +93,19 @@ const SPINAL_FLUID = { name: 'Cerebrospinal fluid', hl7: 'CSF', snomed: '2584500
 
 // prettier-ignore
 export const TOPICS: readonly Topic[] = [
-  result('potassium', '2823-3', 'Potassium|POTASSIUM|Potassium [Moles/volume] in Serum or Plasma|Potassium, Serum', /potassium/i, '2.3|3.1|3.5|4|4.4|5.3|5.7|6.4|7', { normal: [3.5, 5], urgent: [2.8, 6], units: [unit('mmol/L', MMOL, 1), unit('meq/L', 'mEq/L|meq/L|MEQ/L', 1)] }),
-  result('sodium', '2951-2', 'Sodium|SODIUM|Sodium [Moles/volume] in Serum or Plasma|Serum sodium', /sodium/i, '118|130|138|141|145|150|161', { normal: [135, 145], urgent: [125, 155], units: [unit('mmol/L', MMOL, 0), unit('meq/L', 'mEq/L|meq/L', 0)] }),
+  result('potassium', '2823-3', 'Potassium|POTASSIUM|Potassium [Moles/volume] in Serum or Plasma|Potassium, Serum', /potassium/i, '2.3|2.8|3.1|3.5|4|4.4|5|5.3|5.7|6|6.4|7', { normal: [3.5, 5], urgent: [2.8, 6], units: [unit('mmol/L', MMOL, 1), unit('meq/L', 'mEq/L|meq/L|MEQ/L', 1)] }),
+  result('sodium', '2951-2', 'Sodium|SODIUM|Sodium [Moles/volume] in Serum or Plasma|Serum sodium', /sodium/i, '118|125|130|138|141|145|150|155|161', { normal: [135, 145], urgent: [125, 155], units: [unit('mmol/L', MMOL, 0), unit('meq/L', 'mEq/L|meq/L', 0)] }),
   result('calcium', '2000-8', 'Calcium|CALCIUM|Calcium, total', /calcium/i, '1.55|2|2.3|2.45|2.8|3.4', { normal: [2.15, 2.6], urgent: [1.8, 3], units: [unit('mmol/L', MMOL, 2), unit('mg/dL', MG_DL, 1, 4.008, { loinc: '17861-6' })] }),
   result('creatinine', '14682-9', 'Creatinine|CREATININE|Creatinine, Serum', /creatinine/i, '30|62|80|130|210|480', { normal: [45, 90], urgent: [null, 350], units: [unit('umol/L', MICROMOL, 0), unit('mg/dL', MG_DL, 2, 1 / 88.42, { loinc: '2160-0' })] }),
   result('glucose', '14749-6', 'Glucose|GLUCOSE|Glucose, Plasma', /glucose/i, '2.1|3.4|4.6|5|9|14.2|27', { normal: [3.9, 5.6], urgent: [3, 20], units: [unit('mmol/L', MMOL, 1), unit('mg/dL', MG_DL, 0, 18.016, { loinc: '2345-7' })] }),
-  result('haemoglobin', '718-7', 'Haemoglobin|Hemoglobin|HEMOGLOBIN|Hemoglobin [Mass/volume] in Blood', /ha?emoglobin(?! a1c)/i, '58|90|104|120|135|172|215', { normal: [120, 160], urgent: [70, 200], units: [unit('g/L', 'g/L|g/l', 0), unit('g/dL', 'g/dL|g/dl|G/DL|gm/dL', 1, 0.1)] }),
-  result('platelets', '777-3', 'Platelets|PLATELETS|Platelet count|Platelets [#/volume] in Blood by Automated count', /platelet/i, '18|85|120|210|330|520|1250', { normal: [150, 400], urgent: [50, 1000], units: [unit('10*9/L', COUNT, 0), unit('/uL', PER_MICROLITRE, 0, 1000), unit('10*3/uL', THOUSANDS, 0)] }),
+  result('haemoglobin', '718-7', 'Haemoglobin|Hemoglobin|HEMOGLOBIN|Hemoglobin [Mass/volume] in Blood', /ha?emoglobin(?! a1c)/i, '58|70|90|104|120|135|172|215', { normal: [120, 160], urgent: [70, 200], units: [unit('g/L', 'g/L|g/l', 0), unit('g/dL', 'g/dL|g/dl|G/DL|gm/dL', 1, 0.1)] }),
+  result('platelets', '777-3', 'Platelets|PLATELETS|Platelet count|Platelets [#/volume] in Blood by Automated count', /platelet/i, '18|50|85|120|210|330|520|1250', { normal: [150, 400], urgent: [50, 1000], units: [unit('10*9/L', COUNT, 0), unit('/uL', PER_MICROLITRE, 0, 1000), unit('10*3/uL', THOUSANDS, 0)] }),
   result('leukocytes', '6690-2', 'Leukocytes|White blood cells|WBC|Leukocytes [#/volume] in Blood by Automated count', /leu[ck]ocytes|white (blood )?cell|\bwbc/i, '0.6|2.8|5|7.4|14|23.5|68', { normal: [4, 11], urgent: [1, 50], units: [unit('10*9/L', COUNT, 1), unit('/uL', PER_MICROLITRE, 0, 1000), unit('10*3/uL', THOUSANDS, 1)] }),
-  result('inr', '6301-6', 'INR|INR in Platelet poor plasma by Coagulation assay', /\binr\b/i, '0.9|1|1.8|3|6.2|8', { normal: [0.8, 1.2], urgent: [null, 5], units: [unit('{INR}', '{INR}|INR|ratio', 1)] }),
-  result('crp', '1988-5', 'C-reactive protein|CRP|C reactive protein [Mass/volume] in Serum or Plasma', /c.reactive|\bcrp/i, '1|3|24|110|380', { normal: [null, 5], urgent: [null, 300], units: [unit('mg/L', 'mg/L|mg/l', 0), unit('mg/dL', MG_DL, 1, 0.1)] }),
+  result('inr', '6301-6', 'INR|INR in Platelet poor plasma by Coagulation assay', /\binr\b/i, '0.9|1|1.8|3|5|6.2|8', { normal: [0.8, 1.2], urgent: [null, 5], units: [unit('{INR}', '{INR}|INR|ratio', 1)] }),
+  result('crp', '1988-5', 'C-reactive protein|CRP|C reactive protein [Mass/volume] in Serum or Plasma', /c.reactive|\bcrp/i, '1|3|24|110|300|380', { normal: [null, 5], urgent: [null, 300], units: [unit('mg/L', 'mg/L|mg/l', 0), unit('mg/dL', MG_DL, 1, 0.1)] }),
   result('alt', '1742-6', 'ALT|Alanine aminotransferase|ALT (SGPT)', /\balt\b|alanine/i, '15|28|70|240|1900', { normal: [7, 35], urgent: [null, 750], units: [unit('U/L', ENZYME, 0), unit('ukat/L', 'ukat/L|µkat/L', 2, 1 / 60)] }),
   result('kinase', '2157-6', 'Creatine kinase|CK|Creatine Kinase, Total', /creatine kinase|\bck\b/i, '60|140|450|2300|9800|41000', { normal: [26, 192], urgent: [null, 5000], units: [unit('U/L', ENZYME, 0)] }),
-  result('lithium', '14334-7', 'Lithium|Lithium level', /lithium/i, '0.25|0.7|0.9|1.3|2.1', { normal: [0.6, 1], urgent: [null, 1.5], units: [unit('mmol/L', MMOL, 2), unit('meq/L', 'mEq/L', 2)] }),
+  result('lithium', '14334-7', 'Lithium|Lithium level', /lithium/i, '0.25|0.7|0.9|1.3|1.5|2.1', { normal: [0.6, 1], urgent: [null, 1.5], units: [unit('mmol/L', MMOL, 2), unit('meq/L', 'mEq/L', 2)] }),
   result('tsh', '3016-3', 'TSH|Thyrotropin|Thyroid stimulating hormone', /\btsh|thyrotropin|thyroid.stim/i, '0.02|1.2|2.5|7.8|46', { normal: [0.4, 4], units: [unit('m[IU]/L', 'mIU/L|mU/L', 2), unit('u[IU]/mL', 'uIU/mL|µIU/mL', 3)] }),
   result('ferritin', '2276-4', 'Ferritin|FERRITIN|Ferritin, Serum', /ferritin/i, '4|9|48|110|620|2400', { normal: [15, 150], units: [unit('ug/L', 'ug/L|µg/L|mcg/L', 0), unit('ng/mL', 'ng/mL|ng/ml', 0)] }),
   result('egfr', '62238-1', 'eGFR|Estimated GFR', /gfr|glomerular/i, '12|27|44|75|90', { normal: [60, null], units: [unit('mL/min/{1.73_m2}', 'mL/min/1.73m2|mL/min/1.73 m²|mL/min', 0)] }),
@@ -117,11 +117,11 @@ export const TOPICS: readonly Topic[] = [
   result('hepatitis', '5196-1', 'Hepatitis B surface antigen|HBsAg', /hepatitis b|hbsag/i, 'Negative|Positive|Equivocal', { hasNoLimits: true }),
   result('covid', '94500-6', 'SARS-CoV-2 RNA|SARS-CoV-2 (COVID-19) PCR', /sars-cov/i, 'Undetected|Detected|Inconclusive', { hasNoLimits: true }),
 
-  vital('pulse', '8867-4', 'Heart rate|Pulse', /heart rate|pulse(?! ox)/i, '34|66|72|84|118|152', { normal: [60, 100], urgent: [40, 131], units: [unit('/min', '/min|bpm|beats/min', 0)] }),
-  vital('pressure', '85354-9', 'Blood pressure|BP', /pressure|\bbp\b|systolic/i, '78/48|112/72|118/76|162/98|205/125', { normal: [100, 120], urgent: [90, 180], units: [unit('mm[Hg]', 'mmHg|mm Hg', 0)] }),
-  vital('temperature', '8310-5', 'Body temperature|Temperature|Temp', /\btemp/i, '34.2|36.6|37|38.5|40', { normal: [36.1, 37.5], urgent: [35, 39.1], units: [unit('Cel', '°C|C|degC', 1), unit('[degF]', '°F|F|degF', 1, 1.8, { offset: 32 })] }),
-  vital('saturation', '2708-6', 'Oxygen saturation|SpO2', /saturation|spo2/i, '82|87|97|99', { normal: [95, null], urgent: [91, null], units: [unit('%', '%', 0)] }),
-  vital('breathing', '9279-1', 'Respiratory rate|Respiration rate', /respirat|breathing/i, '6|14|17|23|32', { normal: [12, 20], urgent: [8, 25], units: [unit('/min', '/min|breaths/min', 0)] }),
+  vital('pulse', '8867-4', 'Heart rate|Pulse', /heart rate|pulse(?! ox)/i, '34|40|66|72|84|118|131|152', { normal: [60, 100], urgent: [40, 131], units: [unit('/min', '/min|bpm|beats/min', 0)] }),
+  vital('pressure', '85354-9', 'Blood pressure|BP', /pressure|\bbp\b|systolic/i, '78/48|112/72|118/76|162/98|168/124|205/125', { normal: [100, 120], urgent: [90, 180], units: [unit('mm[Hg]', 'mmHg|mm Hg', 0)] }),
+  vital('temperature', '8310-5', 'Body temperature|Temperature|Temp', /\btemp/i, '34.2|35|36.6|37|38.5|40', { normal: [36.1, 37.5], urgent: [35, 39.1], units: [unit('Cel', '°C|C|degC', 1), unit('[degF]', '°F|F|degF', 1, 1.8, { offset: 32 })] }),
+  vital('saturation', '2708-6', 'Oxygen saturation|SpO2', /saturation|spo2/i, '82|87|91|97|99', { normal: [95, null], urgent: [91, null], units: [unit('%', '%', 0)] }),
+  vital('breathing', '9279-1', 'Respiratory rate|Respiration rate', /respirat|breathing/i, '6|14|17|23|25|32', { normal: [12, 20], urgent: [8, 25], units: [unit('/min', '/min|breaths/min', 0)] }),
   vital('weight', '29463-7', 'Body weight|Weight', /weight/i, '64|67.5|70|72.4', { normal: [null, null], units: [unit('kg', 'kg|KG', 1), unit('[lb_av]', 'lb|lbs', 1, 2.20462), unit('g', 'g', 0, 1000)] }),
 
   report('ct', '24627-2', 'CT chest|CT CHEST W CONTRAST', /ct chest/i, 'Filling defect in the right pulmonary artery|Spiculated nodule in the left upper lobe', { section: 'CT' }),
@@ -172,10 +172,10 @@ export function meaningOf({ kind, values, normal, urgent }: Topic, value: string
     const isFinding = kind === 'report' || (kind === 'result' && value !== values[0]);
     return { side: isFinding ? 'abnormal' : 'normal', isUrgent: false };
   }
-  const number = Number.parseFloat(value);
+  const [number = 0, diastolic = 0] = value.split('/').map(Number);
   return {
     side: number < (normal[0] ?? -Infinity) ? 'low' : number > (normal[1] ?? Infinity) ? 'high' : 'normal',
-    isUrgent: number <= (urgent?.[0] ?? -Infinity) || number >= (urgent?.[1] ?? Infinity),
+    isUrgent: number <= (urgent?.[0] ?? -Infinity) || number >= (urgent?.[1] ?? Infinity) || diastolic >= 120,
   };
 }
 

@@ -23,8 +23,8 @@ export interface Wording {
   readonly format: Format;
   readonly subject: Subject;
   meaning: Meaning;
-  /** The event that made this version. */
-  readonly event: Event;
+  /** The event that made this version. A fact may also arrive stopped or withdrawn. */
+  event: Event;
   /** Unique to the fact, and the same in all its versions. */
   readonly serial: number;
   /** Counts from 1. A version that the first has overtaken is 0. */
@@ -121,8 +121,14 @@ export function printedRange({ rangeText, range, print }: Wording): string {
   return low && high ? `${print(low)}-${print(high)}` : high ? `<${print(high)}` : `>${print(low ?? '')}`;
 }
 
+const SITE_CLOCK = new Intl.DateTimeFormat('sv', {
+  timeZone: SITE_ZONE,
+  dateStyle: 'short',
+  timeStyle: 'medium',
+});
+
 export function siteOffsetMinutes(timeMs: number): number {
-  const local = new Date(timeMs).toLocaleString('sv', { timeZone: SITE_ZONE }).replace(' ', 'T');
+  const local = SITE_CLOCK.format(timeMs).replace(' ', 'T');
   return Math.round((Date.parse(`${local}Z`) - timeMs) / 60_000);
 }
 

@@ -55,6 +55,7 @@ export const CDA: Spellings<CdaDraft> = {
   },
   'columns:no-stop-date': {
     kinds: ['medicine'],
+    when: ({ event }) => event === 'new',
     apply: ({ columns }) => columns.splice(-1, 1, ['Stop Date', 'Not Indicated'], ['Status', 'Ordered']),
   },
   'columns:not-available': {
@@ -84,6 +85,7 @@ export const CDA: Spellings<CdaDraft> = {
   },
   'entry:coded': {
     kinds: ['allergy'],
+    when: ({ event }) => event === 'new',
     apply: (draft, { code, name }) =>
       (draft.entries = `<entry><act classCode="ACT" moodCode="EVN"><statusCode code="active"/><entryRelationship typeCode="SUBJ">
 <observation classCode="OBS" moodCode="EVN"><code code="ASSERTION" codeSystem="2.16.840.1.113883.5.4"/>

@@ -42,7 +42,11 @@ export const COMMON: Spellings = {
   ...variants('unit', { second: 1, third: 2 }, (index) => ({
     when: (wording) =>
       wording.topic.units?.[index] && (wording.format !== 'form' || wording.topic.kind === 'result'),
-    apply: (wording) => setUnit(wording, wording.topic.units![index]!),
+    apply: (wording) => {
+      setUnit(wording, wording.topic.units![index]!);
+      // In a table of one row, nothing shows whether the point in 2.500 groups thousands.
+      if (wording.format === 'table' && wording.scale!.decimals === 3) wording.doubts.add('value');
+    },
   })),
   ...variants('unit-text', { 1: 0, 2: 1, 3: 2, 4: 3, 5: 4 }, (index) => ({
     when: (wording) => isSent(wording) && wording.scale?.printed[index],
@@ -79,7 +83,7 @@ export const COMMON: Spellings = {
     apply: (wording) => (wording.print = (decimal) => decimal.replace('.', ',')),
   },
   'number:no-leading-zero': {
-    when: (wording) => isSentNumber(wording) && wording.value.startsWith('0.'),
+    when: (wording) => isSentNumber(wording) && numbersOf(wording).some((number) => number > 0 && number < 1),
     apply: (wording) => (wording.print = (decimal) => decimal.replace(/^0\./, '.')),
   },
   'number:thousands-comma': grouped(',', '.'),
@@ -126,7 +130,7 @@ export const COMMON: Spellings = {
   ),
   ...variants(
     'range-text',
-    { dots: 'L..H', labelled: 'Adults: L-H', bis: 'L bis H', 'by-sex': 'F: L-H; M: L-H' },
+    { dots: 'L..H', labelled: 'Adults: L-H', bis: 'L bis H', 'by-sex': 'M: 0-L; F: L-H' },
     (form) => ({
       when: hasBothBounds,
       doubt: 'range',
@@ -238,18 +242,33 @@ export const COMMON: Spellings = {
     },
     (comment) => ({
       kinds: ['result'],
-      when: isSent,
-      apply: (wording) => (wording.comment = comment),
+      when: (wording) => isIn(wording, 'fhir', 'hl7', 'table'),
+      apply: (wording) => {
+        wording.comment = comment;
+        wording.qualifiers.push(new RegExp(comment));
+      },
     }),
   ),
 
   'severity:severe': {
     kinds: ['allergy'],
-    when: ({ format }) => format === 'form',
+    when: ({ format }) => format !== 'cda',
     apply: (wording) => {
       wording.severity = 'severe';
       wording.qualifiers.push(/severe/i);
     },
+  },
+
+  // What is over before it arrives
+  'state:ended': {
+    kinds: ['allergy', 'medicine', 'condition'],
+    when: ({ subject }) => subject === 'her',
+    apply: (wording) => (wording.event = 'stop'),
+  },
+  'state:void': {
+    kinds: ['result', 'vital', 'allergy', 'medicine', 'condition'],
+    when: ({ subject, format }) => subject === 'her' && format === 'fhir',
+    apply: (wording) => (wording.event = 'withdraw'),
   },
 
   // Times

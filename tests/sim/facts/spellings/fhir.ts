@@ -8,6 +8,7 @@ import {
   HL7,
   idOf,
   LOINC,
+  quantity,
   SNOMED,
   SUBJECT,
   type FhirDraft,
@@ -67,6 +68,15 @@ function inEarlierVersion(draft: FhirDraft, version: 'dstu2' | 'stu3'): void {
   }
   if (type === 'Condition' || type === 'MedicationStatement') rename('subject', 'patient');
 }
+
+/** Each schedule as a `Timing.repeat`, and what a place must say of it. */
+const SCHEDULES: Record<string, [Json, RegExp]> = {
+  'every evening': [{ when: ['EVE'] }, /evening|"EVE"/],
+  'every morning': [{ when: ['MORN'] }, /morning|"MORN"/],
+  'once daily': [{ frequency: 1, period: 1, periodUnit: 'd' }, /once (daily|a day)|"periodUnit":"d"/],
+  'twice daily': [{ frequency: 2, period: 1, periodUnit: 'd' }, /twice (daily|a day)|"frequency":2/],
+  'once a week': [{ frequency: 1, period: 1, periodUnit: 'wk' }, /once a week|"wk"/],
+};
 
 export const FHIR: Spellings<FhirDraft> = {
   // Categories
@@ -173,6 +183,25 @@ export const FHIR: Spellings<FhirDraft> = {
     apply: ({ main }, { range, unit }) =>
       (main.referenceRange[0].text = `${range!.low} - ${range!.high} ${unit?.text ?? ''}`.trim()),
   },
+  ...variants(
+    'bounds',
+    {
+      'men-first': { appliesTo: [coded(SNOMED, '248153007', 'Male')] },
+      'children-first': {
+        age: { high: { value: 12, unit: 'years', system: 'http://unitsofmeasure.org', code: 'a' } },
+      },
+    },
+    (scope) => ({
+      when: ({ range, rangeText }) => range?.low && rangeText === undefined,
+      doubt: 'range',
+      apply: ({ main }: FhirDraft, wording) =>
+        main.referenceRange.unshift({
+          low: quantity('0', wording),
+          high: main.referenceRange[0].low,
+          ...scope,
+        }),
+    }),
+  ),
   'interpretation:v2': {
     kinds: ['result', 'vital'],
     when: ({ flag }) => /^[A-Z]+$/.test(flag ?? ''),
@@ -288,7 +317,7 @@ export const FHIR: Spellings<FhirDraft> = {
     kinds: ['allergy'],
     apply: ({ main }, { qualifiers }) => {
       Object.assign(main, { type: 'allergy', criticality: 'high' });
-      qualifiers.push(/high risk/i);
+      qualifiers.push(/high risk|"criticality":"high"/i);
     },
   },
   'verification:unconfirmed': {
@@ -308,8 +337,27 @@ export const FHIR: Spellings<FhirDraft> = {
     kinds: ['medicine'],
     apply: ({ main }, { qualifiers }) => {
       main.dosageInstruction[0].asNeededBoolean = true;
-      qualifiers.push(/as needed/i);
+      qualifiers.push(/as needed|"asNeededBoolean":true/i);
     },
+  },
+  'dosage:structured': {
+    kinds: ['medicine'],
+    when: ({ route, event }) => route !== 'sdk' || event === 'new',
+    apply: ({ main }, wording) => {
+      const [amount = '', unit, ...words] = wording.value.split(' ');
+      const [repeat, said] = SCHEDULES[words.join(' ')]!;
+      main.dosageInstruction = [
+        { timing: { repeat }, doseAndRate: [{ doseQuantity: { value: decimal(amount), unit } }] },
+      ];
+      wording.value = `${amount} ${unit}`;
+      wording.qualifiers.push(said);
+    },
+  },
+  'withdrawal:forbidden': {
+    kinds: ['medicine'],
+    when: ({ route }) => route !== 'sdk',
+    apply: ({ main }, { event }) =>
+      event === 'withdraw' && Object.assign(main, { status: 'active', doNotPerform: true }),
   },
   'allergen:in-reaction': {
     kinds: ['allergy'],
@@ -367,6 +415,8 @@ export const FHIR: Spellings<FhirDraft> = {
   'type:statement': {
     kinds: ['medicine'],
     apply: (draft, wording) => {
+      if (draft.main.doNotPerform) draft.main.status = 'not-taken';
+      replace(draft, 'doNotPerform', {});
       draft.main.resourceType = 'MedicationStatement';
       draft.main.status = draft.main.status.replace('cancelled', 'stopped');
       replace(draft, 'intent', {});

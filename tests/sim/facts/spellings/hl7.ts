@@ -1,5 +1,6 @@
 /** Spellings of HL7 v2, after chapters 2, 3, 7 and 9 of the standard, NIST's test messages and laboratories' samples. */
 import {
+  DAY_MS,
   localCode,
   printedValue,
   variants,
@@ -22,11 +23,11 @@ const asAl1 = (type: string, more: (al1: Segment) => Segment[] = (al1) => [al1])
   kinds: ['allergy'],
   apply: (draft, { event }) => {
     if (event !== 'new') return;
-    const { 2: category, 3: allergen, 5: reaction } = draft.segments.pop()!;
+    const { 2: category, 3: allergen, 4: severity, 5: reaction } = draft.segments.pop()!;
     first(draft, 'MSH')[9] = type;
     draft.segments.push(
       { name: 'PV1', 1: '1', 2: 'N' },
-      ...more({ name: 'AL1', 1: '1', 2: category, 3: allergen, 4: 'SV', 5: reaction }),
+      ...more({ name: 'AL1', 1: '1', 2: category, 3: allergen, 4: severity, 5: reaction }),
     );
   },
 });
@@ -298,8 +299,9 @@ export const HL7: Spellings<Hl7Draft> = {
   'observed:at-analysis': {
     kinds: ['result'],
     when: ({ clock }) => clock !== 'day',
+    // The manual dates a text by OBX-14.
     apply: (draft, { timeMs, clock }) =>
-      all(draft, 'OBX').map((one) => (one[14] = hl7Time(timeMs + 1_200_000, clock))),
+      all(draft, 'OBX').map((one) => /NM|SN/.test(one[2]!) && (one[14] = hl7Time(timeMs + 1_200_000, clock))),
   },
   ...variants('precision', { minutes: '$1', fraction: '$1$2.0000' }, (form) => ({
     kinds: ORDERS,
@@ -318,7 +320,7 @@ export const HL7: Spellings<Hl7Draft> = {
   // Allergies
   'segment:al1': asAl1('ADT^A31'),
   'segment:al1-with-diagnosis': asAl1('ADT^A08', (al1) => [
-    { ...al1, 2: 'DRUG^^HL70127', 4: 'MODERATE^^HL70128', 6: '20100928' },
+    { ...al1, 2: 'DRUG^^HL70127', 4: `${al1[4] ? 'SEVERE' : 'MODERATE'}^^HL70128`, 6: '20100928' },
     { name: 'DG1', 1: '1', 2: 'I10', 3: 'R05^Cough^I10', 6: 'W' },
   ]),
   'segment:al1-in-prescription': {
@@ -335,6 +337,7 @@ export const HL7: Spellings<Hl7Draft> = {
   },
   'allergen:in-text': {
     kinds: ['allergy'],
+    when: ({ severity }) => !severity,
     apply: ({ segments }, { name }) =>
       Object.assign(
         segments.find((one) => /AL1|IAM/.test(one.name))!,
@@ -437,6 +440,35 @@ export const HL7: Spellings<Hl7Draft> = {
       apply: (draft: Hl7Draft) => (first(draft, 'MSH')[12] = version),
     }),
   ),
+  // Nothing of an earlier order may rub off on the next one.
+  'order:second': {
+    kinds: ['result', 'report'],
+    apply: (draft, { serial, timeMs }) =>
+      insertBefore(
+        draft,
+        'OBR',
+        {
+          name: 'OBR',
+          1: '1',
+          3: `U${serial}^LAB`,
+          4: 'U1^Urine chemistry^L',
+          7: hl7Time(timeMs - 3 * DAY_MS, 0),
+          15: 'UR',
+          25: 'F',
+        },
+        {
+          name: 'OBX',
+          1: '1',
+          2: 'NM',
+          3: '2078-4^Chloride^LN',
+          5: '133',
+          6: 'mmol/L',
+          7: '110-250',
+          8: 'N',
+          11: 'F',
+        },
+      ),
+  },
   'identifiers:several': {
     apply: (draft) => (first(draft, 'PID')[3] = `V5512^^^EAST^VN~${first(draft, 'PID')[3]}`),
   },

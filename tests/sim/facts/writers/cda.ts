@@ -14,6 +14,7 @@ export interface CdaDraft {
 
 export function writeCda(wording: Wording): CdaDraft {
   const { topic, name, value, unit } = wording;
+  const status = (ended: string): string => (wording.event === 'stop' ? ended : 'Active');
   const draft = (code: string, title: string, columns: Record<string, string>): CdaDraft => ({
     title: topic.kind === 'note' ? name : 'Summary of care',
     section: { code, title },
@@ -22,10 +23,15 @@ export function writeCda(wording: Wording): CdaDraft {
     entries: '',
   });
   if (topic.kind === 'allergy')
-    return draft('48765-2', 'Allergies', { Substance: name, Reaction: value, Status: 'Active' });
+    return draft('48765-2', 'Allergies', { Substance: name, Reaction: value, Status: status('Inactive') });
   if (topic.kind === 'medicine')
-    return draft('10160-0', 'Medications', { Medication: name, Instructions: value, Status: 'Active' });
-  if (topic.kind === 'condition') return draft('11450-4', 'Problems', { Problem: name, Status: 'Active' });
+    return draft('10160-0', 'Medications', {
+      Medication: name,
+      Instructions: value,
+      Status: status('Completed'),
+    });
+  if (topic.kind === 'condition')
+    return draft('11450-4', 'Problems', { Problem: name, Status: status('Resolved') });
   if (topic.kind === 'note')
     return { ...draft('51848-0', 'Assessment', { Text: value }), shape: 'paragraph' };
   return draft('30954-2', 'Results', {

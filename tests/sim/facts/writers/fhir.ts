@@ -155,7 +155,7 @@ const RESOURCES: Record<Wording['topic']['kind'], (wording: Wording) => Json> = 
     code: concept(wording, SNOMED),
     patient: SUBJECT,
     recordedDate: dateTime(wording),
-    reaction: [{ manifestation: [{ text: wording.value }] }],
+    reaction: [{ manifestation: [{ text: wording.value }], severity: wording.severity }],
   }),
   medicine: (wording) => ({
     resourceType: 'MedicationRequest',

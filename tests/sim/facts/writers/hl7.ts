@@ -106,6 +106,7 @@ const allergy = (wording: Wording): Segment => ({
   1: '1',
   2: 'DA',
   3: identifier(wording, 'SCT'),
+  4: wording.severity && 'SV',
   5: wording.value,
   6: wording.event === 'withdraw' ? 'D' : wording.version <= 1 ? 'A' : 'U',
   7: `A${wording.serial}`,
