@@ -89,10 +89,15 @@ export function drawStory(seed: number, options: DrawOptions = {}): Story {
 
   for (let tries = 0; histories.length < facts && tries < 100 * facts; tries++) {
     // The route and the kind come first, so that those with few topics get their turn.
-    const route = random.pick(routes)!;
+    // Most notes and messages are typed in the chart, where their order decides what is shown.
+    const isTyped = random.chance(0.15);
+    const route = random.pick(routes.filter((one) => !isTyped || ROUTES[one].source === 'chart'));
+    if (!route) continue;
     const subject = random.chance(0.15) ? random.pick(allowed(SUBJECTS))! : 'her';
     const kind = random.pick(
-      ROUTES[route].kinds.flatMap((one) => (one === 'result' ? [one, one, one] : one)),
+      isTyped
+        ? ['note', 'message', 'message']
+        : ROUTES[route].kinds.flatMap((one) => (one === 'result' ? [one, one, one] : one)),
     );
     const topic = random.pick(
       topics.filter((one) => (subject === 'fetus' ? one.id === 'pulse' : one.kind === kind)),
@@ -112,7 +117,7 @@ export function drawStory(seed: number, options: DrawOptions = {}): Story {
       fact: firsts.length === 0 ? topic.id : `${topic.id}.${firsts.length + 1}`,
       route,
       value: unused(),
-      hours: topic.kind === 'message' && random.chance(0.6) ? 0 : random.pick(AGES_HOURS)!,
+      hours: isTyped || (topic.kind === 'message' && random.chance(0.3)) ? 0 : random.pick(AGES_HOURS)!,
       subject,
       spellings: [],
     };

@@ -6,7 +6,7 @@ import type { Fact, Model } from './model.ts';
 import { isOutsider } from './people.ts';
 import type { Place } from './places.ts';
 import { hasValue, isDiastolic, shows, type Row } from './rows.ts';
-import { isListed } from './topics.ts';
+import { isListed, meaningOf } from './topics.ts';
 import { DAY_MS, isoTime, isUnreadable, type Wording } from './wording.ts';
 
 export const FAULTS = {
@@ -49,9 +49,14 @@ function isSameTime(shown: string, { timeMs, clock }: Wording, isPlotted: boolea
   return clock !== 'day' && Math.abs(Date.parse(shown) - timeMs) < 180_000;
 }
 
+/** Whether the row has only one of two pressures, and so need not have the marks of both. */
+const isHalf = (text: string, { topic, value, meaning }: Wording): boolean =>
+  isDiastolic(text) ||
+  (/systolic/i.test(text) && meaning.isUrgent && !meaningOf(topic, value.split('/')[0]!).isUrgent);
+
 function judgeMarks({ text, flags, isDoubted }: Row, wording: Wording): Fault | undefined {
   const { meaning, topic } = wording;
-  if (!flags || !topic.units || isDiastolic(text)) return undefined;
+  if (!flags || !topic.units || isHalf(text, wording)) return undefined;
   const sides = flags.map((flag) =>
     flag.replace('above-therapeutic', 'high').replace('below-therapeutic', 'low'),
   );
@@ -164,7 +169,7 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
     else if (owesAlert && !isAlerted) add('no-alert', live[0]);
     const marks = new Set(
       live.flatMap(({ text, flags, list }) =>
-        flags && list !== 'plot' && !isDiastolic(text) ? flags.toSorted().join() : [],
+        flags && list !== 'plot' && !isHalf(text, wording) ? flags.toSorted().join() : [],
       ),
     );
     if (copy && marks.size > 1 && wording.doubts.size + copy.doubts.size === 0 && wording.flag === copy.flag)

@@ -102,6 +102,8 @@ function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
       ...common,
       text: [text, ...parts.map((part) => part.text)].join('; '),
       flags: read.type === 'Observation' ? read.flags : undefined,
+      // A panel only repeats its members, whose own rows say whether they were checked.
+      ...(parts.length > 0 && english(read.value) === '' && { isDoubted: common.isDoubted || undefined }),
     },
   ];
 }
@@ -479,6 +481,11 @@ export const PLACES = {
     owes: ({ topic, now }, model) =>
       topic.kind === 'note' &&
       model.current.every((other) => other.topic.kind !== 'note' || other.now.timeMs <= now.timeMs),
+    forbids: ({ now }, model) =>
+      model.current.some(
+        (other) =>
+          other.topic.kind === 'note' && other.first.route === 'form' && other.now.timeMs > now.timeMs,
+      ),
     async read(session) {
       const { lastNote } = await session.call('record.getKeyInformation', session.ref);
       return lastNote === undefined ? [] : await readEntry(session, lastNote);

@@ -88,7 +88,7 @@ export async function play(
   for (const [i, step] of story.steps.entries()) {
     // The doctor's pages then have something to remember, which must not outlive its reason.
     if (i > 0 && i === Math.floor(story.steps.length / 2)) {
-      await look(['worklist', 'key-information', 'latest'], ['doctor']);
+      await look(['worklist', 'key-information', 'latest', 'last-note', 'waiting-messages'], ['doctor']);
       await look(['ward-list']);
     }
     scene.world.wait(STEP_MS / DAY_MS);

@@ -134,11 +134,15 @@ export const TOPICS: readonly Topic[] = [
   note('progress', '11506-3', 'Progress note', /progress note/i, 'Wound is dry. Remove the sutures on Friday|Wound is red. Swab taken'),
   note('consultation', '11488-4', 'Consultation note|Consult note', /consult(ation)? note/i, 'Fit for surgery. Fast from midnight|Surgery postponed until the cough settles'),
   note('telephone', '34748-4', 'Telephone encounter note', /telephone encounter/i, 'Dizzy since yesterday. Will come in today|Dizziness has gone. No visit needed'),
+  note('procedure', '28570-0', 'Procedure note', /procedure note/i, 'Mole removed from the back|Joint injected without difficulty'),
+  note('home-visit', '34109-9', 'Home visit', /home visit/i, 'Walks with a frame. Eats well|Stays in bed. Needs a carer'),
 
   message('question', '', 'Question', /my ankle/i, 'My ankle has been swollen for two days', { isHers: true }),
   message('worry', '', 'Worry', /short of breath/i, 'I am short of breath on the stairs', { isHers: true }),
+  message('request', '', 'Request', /run out of/i, 'I have run out of my tablets', { isHers: true }),
   message('advice', '', 'Advice', /book a visit/i, 'Please book a visit this week'),
   message('reassurance', '', 'Reassurance', /nothing to change/i, 'There is nothing to change for now'),
+  message('reminder', '', 'Reminder', /bring your/i, 'Please bring your diary next time'),
 
   allergy('penicillin', '764146007', 'Penicillin|PENICILLINS', /penicillin/i, 'Anaphylaxis|Hives'),
   allergy('latex', '111088007', 'Latex|Natural rubber latex', /latex/i, 'Wheezing|Itching'),

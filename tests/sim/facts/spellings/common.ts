@@ -229,7 +229,7 @@ export const COMMON: Spellings = {
     kinds: ['result', 'report'],
     when: (wording) => isIn(wording, 'fhir', 'hl7'),
     apply: (wording) => {
-      wording.isPreliminary = wording.version === 1;
+      wording.isPreliminary = wording.version <= 1;
       if (wording.isPreliminary) wording.qualifiers.push(/preliminary/i);
     },
   },
