@@ -173,11 +173,14 @@ async function listRows({ call, ref }: Session, keywords?: string[]) {
 }
 
 async function readEntry({ call, ref }: Session, record: string): Promise<Row[]> {
-  const { read, attachments } = await call('record.recordView', { ...ref, record });
+  const { read, attachments, behind } = await call('record.recordView', { ...ref, record });
   const texts = attachments.map(
     ({ text, letter }) => text ?? letter?.rows.map((row) => rowText(row, ', ')).join(' '),
   );
-  return viewRows(read, texts.join(' '));
+  const rows = viewRows(read, texts.join(' '));
+  // The results of a report from HL7 are listed below it, and say there whether they were checked.
+  const below = behind.flatMap((one) => viewRows(one.read));
+  return below.length === 0 ? rows : [...rows.map((row) => ({ ...row, isDoubted: undefined })), ...below];
 }
 
 async function readWorklist({ call, ref }: Session): Promise<Row[]> {
