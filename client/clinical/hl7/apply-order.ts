@@ -275,7 +275,10 @@ export class OrderMerge {
       this.#stored?.['effectiveDateTime'] === collected
     )
       return dated(stored['effectiveDateTime']);
-    const isSeries = this.#results.some((one) => one.test === test && one.id !== id);
+    // The same result has another id if it first came in a file.
+    const isSeries = this.#results.some(
+      (one) => one.test === test && one.id !== id && timeOf(one.resource) !== Date.parse(observed),
+    );
     const isSign = at(elements, 'category', 'coding', 'code') === 'vital-signs';
     // A text from the day of its order may be a note, which is reported as it is written.
     const isLater = ['TX', 'FT'].includes(result.valueType)
