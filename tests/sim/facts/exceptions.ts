@@ -142,12 +142,13 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     when: ({ topic, coding }, { reader, fact }) =>
       topic.kind === 'result' &&
       (reader === 'colleague' ||
+        (!topic.urgent && fact.sent[0]!.wording.author === 'colleague') ||
         coding !== 'standard' ||
         (topic.hasNoLimits === true &&
           fact.first.spellings.some((name) => /^category:(procedure|exam)/.test(name)))) &&
       fact.first.spellings.some((name) => name.startsWith('category:')),
     reason:
-      'An uncommon test without the category `laboratory` is among the entries, and on the worklist if it needs attention. It is missing from the latest values under a share, and for everybody if it is filed as a procedure or an examination, or has no standard code.',
+      'An uncommon test without the category `laboratory` is among the entries, and on the worklist if it needs attention. It is missing from the latest values under a share, and for everybody if it is filed as a procedure or an examination, has no standard code, or was written under a share.',
   },
   'exam-result': {
     faults: ['missing', 'unmarked'],

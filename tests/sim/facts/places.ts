@@ -382,7 +382,7 @@ export const PLACES = {
           const values = lines.map((line) => Number(line.values[i]!.toFixed(4))).join('/');
           return {
             text: `${english(name ?? signName(code))}: ${['<', '', '>'][lines[0]!.bounds[i]! + 1]}${values} ${unit}`,
-            state: 'current',
+            state: stateIn(english(name)),
             date: iso(timeMs),
             flags: ['abnormal', 'critical'].slice(0, level),
             list: 'plot',

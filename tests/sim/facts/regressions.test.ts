@@ -18,6 +18,8 @@ const STORIES = {
     'new lithium 0.25 1h by table number:no-leading-zero',
     // A trend left out the results that were contained in their reports.
     'new platelets 120 130d by pull panel:contained; new platelets.2 85 9h by table',
+    // A feed dated a result by its analysis if the same message had come in a file.
+    'new kinase 450 5d by hl7-file observed:at-analysis; copy kinase by hl7',
   ],
   // What release 0.9.0 got wrong
   niamh: [
