@@ -4,6 +4,7 @@ import { monthAt, parseResource } from '#client/clinical';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { shareConsents } from '../../../../client/sdk/records/sharing/share-consents.ts';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
 import { letter } from '../withholding/letters.ts';
 
 it('gives a researcher no extract under the default purpose', async () => {
@@ -185,4 +186,23 @@ it('shares by the ledger of now, although its preview read the chart before a de
   const { grant } = await chart.share(terms);
   const { entries } = await bob.chart({ grant }).search({ type: 'AllergyIntolerance' });
   expect(entries.map(({ resource }) => resource.code.text)).toEqual(['Latex']);
+});
+
+it('opens a grant’s terms once for concurrent callers, and again if the first of them fails', async () => {
+  using world = await World.open();
+  const grant = await world.share('pat', 'bob', { categories: ['allergy'], months: ['all'] });
+  const { keys, home } = world.person('bob');
+  const openThrice = async (abortsFirst: boolean) => {
+    const first = new AbortController();
+    let fetches = 0;
+    const wire: typeof fetch = (url, init) => {
+      if (fetchUrl(url).includes('/store/') && (fetches += 1) === 1 && abortsFirst) first.abort();
+      return world.network.fetchOf(home)(url, init);
+    };
+    const { sharing } = world.network.clientOver(keys, wire, home);
+    const callers = [{ signal: first.signal }, {}, {}].map((options) => sharing.open(grant, options));
+    return { outcomes: (await Promise.allSettled(callers)).map(({ status }) => status), fetches };
+  };
+  expect(await openThrice(false)).toEqual({ outcomes: ['fulfilled', 'fulfilled', 'fulfilled'], fetches: 1 });
+  expect(await openThrice(true)).toEqual({ outcomes: ['rejected', 'fulfilled', 'fulfilled'], fetches: 2 });
 });
