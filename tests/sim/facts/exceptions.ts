@@ -150,16 +150,16 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
           fact.first.spellings.some((name) => /^category:(procedure|exam)/.test(name)))) &&
       fact.first.spellings.some((name) => name.startsWith('category:')),
     reason:
-      'An uncommon test without the category `laboratory` is among the entries, and on the worklist if it needs attention. It is missing from the latest values under a share, and for everybody if it is filed as a procedure or an examination, has no standard code, or was written under a share.',
+      'An uncommon test without the category `laboratory` is among the entries. It is missing from the latest values under a share, and for everybody if it is filed as a procedure or an examination, has no standard code, or was written under a share.',
   },
   'exam-result': {
     faults: ['missing', 'unmarked'],
     places: [...WORKLISTS, 'timeline', 'search', 'entry-page'],
-    when: ({ topic, doubts, meaning }, { fault, place, fact }) =>
+    when: ({ topic, doubts, meaning, flag }, { fault, place, fact }) =>
       (fault === 'unmarked' || place.includes('worklist')) &&
       !topic.urgent &&
       !meaning.isUrgent &&
-      doubts.size > 0 &&
+      (doubts.size > 0 || (!topic.units && !flag)) &&
       fact.first.spellings.includes('category:exam'),
     reason:
       'An uncommon test that is filed as an examination is marked and listed for review only by a flag, or by a value and a range that can be read. Most findings of an examination have neither.',
