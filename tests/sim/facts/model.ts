@@ -121,9 +121,12 @@ export class Model {
     return series.length > 1 && series.every(({ now, copy }) => isPlain(now) && !copy);
   }
 
-  /** A message of hers waits until a doctor writes to her afterwards. An older message that is copied in answers nothing. */
+  /** A message of hers waits until a doctor writes to her afterwards. A message that is copied in answers nothing. */
   isWaiting({ topic, now }: Fact): boolean {
-    const answers = this.current.filter((other) => other.topic.kind === 'message' && !other.topic.isHers);
+    const answers = this.current.filter(
+      (other) =>
+        other.topic.kind === 'message' && !other.topic.isHers && ROUTES[other.first.route].source === 'chart',
+    );
     return topic.isHers === true && answers.every((answer) => answer.now.timeMs < now!.timeMs);
   }
 
