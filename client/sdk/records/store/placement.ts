@@ -82,7 +82,7 @@ function withWordsLast({ resource: bytes, category, month }: QueuedRecord, keywo
     resource && [...keywordsOf(resource, { category, month }), ...documentWords(resource)],
   );
   const rankOf = (keyword: string): number =>
-    Number(derived.has(keyword) && /^[\p{L}\p{N}]+$/u.test(keyword));
+    Number(derived.has(keyword) && /^(?:contained:|[\p{L}\p{N}]+$)/u.test(keyword));
   return keywords.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 

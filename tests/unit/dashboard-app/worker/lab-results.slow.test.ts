@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { ENGLISH_DISPLAY_MESSAGES, renderPhrase, type Phrase } from '#client/clinical';
+import {
+  ENGLISH_DISPLAY_MESSAGES,
+  KEY_INFORMATION_KEYWORDS,
+  keywordsOf,
+  renderPhrase,
+  type Phrase,
+} from '#client/clinical';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { openClinic, registerAndApprove } from '../../sdk/support/clinic.ts';
 import { fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
@@ -56,5 +62,40 @@ describe('laboratory results in the dashboard', () => {
       '1.4 mg/dL',
       '0.9 mg/dL',
     ]);
+  });
+
+  it('finds the results inside a report for their trends, but takes the report for neither a repeat nor key information', async () => {
+    const patient = await registerAndApprove((await openClinic()).network, 'irma', 'patient');
+    const potassium = (days: number, more = {}) =>
+      result(loinc('2823-3'), days, { valueQuantity: { value: 4.1, unit: 'mmol/L' }, ...more });
+    const antibody = (days: number, more = {}) =>
+      result({ text: 'HIV antibody' }, days, { valueString: 'Negative', ...more });
+    const report = (days: number, contained: object[]) =>
+      result({ text: 'Screen' }, days, {
+        resourceType: 'DiagnosticReport',
+        contained: contained.map((one, i) => ({ ...one, id: `r${i}` })),
+        result: contained.map((_, i) => ({ reference: `#r${i}` })),
+      });
+    const ferritin = result(loinc('2276-4'), 400, { valueQuantity: { value: 8, unit: 'ug/L' } });
+    const serology = report(30, [antibody(30)]);
+    const resources = [
+      report(400, [potassium(400), ferritin]),
+      serology,
+      antibody(2),
+      ...Array.from({ length: 140 }, (_, i) => potassium(1 + 2 * i)),
+    ];
+    await patient.records.upload({ patient: patient.keys.id, records: resources.map(uploadRecordFixture) });
+    const irma = fakeWorkerContext(patient);
+
+    const { results } = await recordCalls['record.getLatestMeasurements'](irma, { patient: '' });
+    const counts: Record<string, number | undefined> = {};
+    for (const { course, record } of results) {
+      const { histories } = await recordCalls['record.getTrend'](irma, { patient: '', record });
+      const name = text(course.name);
+      counts[name] = histories.find((one) => text(one.name) === name)?.results.length ?? 1;
+    }
+    expect(counts).toEqual({ Ferritin: 1, 'HIV antibody': 2, Potassium: 141 });
+    const keywords = keywordsOf(serology, { category: 'laboratory', month: 'all' });
+    expect(keywords.filter((one) => KEY_INFORMATION_KEYWORDS.includes(one))).toEqual([]);
   });
 });
