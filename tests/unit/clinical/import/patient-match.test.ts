@@ -81,6 +81,20 @@ it.each([
 });
 
 it.each([
+  ['Ruth van der Berg', 'unsure'],
+  ['Anna van der Berg', 'same'],
+  ['A. van der Berg', 'same'],
+  ['van der Berg, Anna', 'same'],
+  ['van der Berg', 'same'],
+  ['Mrs van der Berg', 'same'],
+  ['Mevr. van der Berg', 'same'],
+  ['Frau Anna van der Berg', 'same'],
+])('compares %s in a table with Anna van der Berg, who has the same birthday', (name, match) => {
+  const anna = { ...maria, name: [{ family: 'van der Berg', given: ['Anna'] }], birthDate: '1948-02-17' };
+  expect(compareStated({ name, born: '1948-02-17' }, [anna])).toBe(match);
+});
+
+it.each([
   ['Mrs Müller', 'same'],
   ['Mr Berg', 'unsure'],
 ])('compares a person whom a reference only calls %s', (text, match) => {
