@@ -7,7 +7,7 @@ import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt, phrasesAt, referenceText } from '../../meaning/element.ts';
 import { earlierCreationOf } from '../../meaning/event-date.ts';
 import { commentText, narrativeText, normalizeLines, sectionTexts } from '../../datatypes/narrative.ts';
-import { OBSERVATION_TIME_MEMBERS, referencedResults, resultStatus } from './observation.ts';
+import { OBSERVATION_TIME_MEMBERS, referencedResults, resultStatus, uncheckedWithin } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 import { statusRuleOf } from '../../meaning/status.ts';
@@ -160,6 +160,7 @@ export const reportRule: DisplayRule = (report, context) => {
   const isRetracted = results.length === 0 && resultsOf(report, context).some(isEnteredInError);
   // Some systems leave the status `registered` after adding the first finding.
   const isEarly = status.standing === 'planned' && !isSilent;
+  const unchecked = uncheckedWithin(report, context);
   return {
     kind: 'document',
     ...(isEarly ? { standing: 'current' } : status),
@@ -175,6 +176,7 @@ export const reportRule: DisplayRule = (report, context) => {
       '; ',
     ),
     parts: results.filter(({ value }) => !isEmptyPhrase(value)),
+    ...(unchecked && { unchecked }),
     time: displayTimeAt(report, OBSERVATION_TIME_MEMBERS, language),
   };
 };
