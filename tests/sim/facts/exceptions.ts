@@ -121,9 +121,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   'archived-report': {
     faults: ['outdated'],
     places: ['archive'],
-    when: (_wording, { row, fact }) =>
-      /Laboratory panel|Vital signs/.test(row?.text ?? '') ||
-      (fact.first.spellings.includes('text:impression') && /Category: /.test(row?.text ?? '')),
+    when: (_wording, { row }) => row?.list === 'report',
     reason:
       "An archive's page prints a report with the values that it had when it was written. A later change to one result is marked in that result's own row.",
   },

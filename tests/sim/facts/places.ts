@@ -1,6 +1,6 @@
 /** Every place that shows a fact: who can look, which facts it must show, and how to read it. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { toHex } from '#crypto';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, rowText, type Phrase } from '#client/clinical';
 import { collectInto } from '../../../cli/commands/archive/collect.ts';
@@ -160,6 +160,20 @@ const htmlText = (html: string): string =>
     .replaceAll(/&#(\d+);/g, (_, code) => String.fromCodePoint(Number(code)))
     .replaceAll('&amp;', '&')
     .replaceAll(/\s+/g, ' ');
+
+/** The versions on an archive's page. Each links to its file, which tells a report from the results that it quotes. */
+function archiveRows(page: string): Row[] {
+  const [, ...versions] = readFileSync(page, 'utf8').split('<tr id=');
+  return versions.map((html) => {
+    const [, file = ''] = /<a href="([^"]+)" download>/.exec(html) ?? [];
+    const { result, hasMember } = parsed(readFileSync(join(dirname(page), file)));
+    const isQuoting = (result ?? hasMember ?? []).some(({ reference }: Json) => !reference?.startsWith('#'));
+    return {
+      ...lineRow(htmlText(html.slice(html.lastIndexOf('<td>')))),
+      ...(isQuoting && { list: 'report' }),
+    };
+  });
+}
 
 async function listRows({ call, ref }: Session, keywords?: string[]) {
   return (
@@ -628,11 +642,8 @@ export const PLACES = {
       const pages = readdirSync(path, { recursive: true, encoding: 'utf8' }).filter((name) =>
         /\/.*index\.html$/.test(name),
       );
-      const versions = pages.flatMap((name) =>
-        readFileSync(join(path, name), 'utf8').split('<tr id=').slice(1),
-      );
-      return versions
-        .map((html) => lineRow(htmlText(html.slice(html.lastIndexOf('<td>')))))
+      return pages
+        .flatMap((name) => archiveRows(join(path, name)))
         .filter(({ text }) => !STATES_NOTHING.test(text));
     },
   },

@@ -21,6 +21,21 @@ const STORIES = {
     // A feed dated a result by its analysis if the same message had come in a file.
     'new kinase 450 5d by hl7-file observed:at-analysis; copy kinase by hl7',
   ],
+  marijke: [
+    // A twin's given name was taken for a title before a family name of several words.
+    'new egfr 90 3h of twin by table about:nested; new tsh 46 3h of twin by table about:title',
+    'new sodium 130 3h by table about:nested person:first-given',
+    // A report did not say that a result inside it was not checked.
+    'new kinase 450 20d by fhir-transaction panel:contained value:approximate',
+    'new calcium 3.4 5h by fhir-create unit:second unit-text:none panel:contained',
+    // The simulator dropped an impression's flag, and knew an archived report only by its words.
+    'new cytology #1 5d by fhir-transaction text:impression flag:abnormal; copy cytology by hl7',
+    'new ct #1 9h by fhir-update coding:no-text name:2 text:impression; correct ct #2 by fhir-update',
+    // The simulator wrote a grouped `23.500` as a number, which made it 23.5.
+    'new leukocytes 23.5 140h by table unit:second number:thousands-point layout:ref-bounds file:json',
+    'new leukocytes.2 7.4 3h by hl7-file unit:second range:none',
+    'new platelets 120 3h by table unit:second number:thousands-point file:xlsx',
+  ],
   // What release 0.9.0 got wrong
   niamh: [
     'new tsh 46 30h by fhir-update; new potassium 5.7 2h by hl7; new haemoglobin 90 2h by pull unit:second',

@@ -7,6 +7,7 @@ import {
   decimal,
   HL7,
   idOf,
+  interpretation,
   LOINC,
   quantity,
   SNOMED,
@@ -295,6 +296,7 @@ export const FHIR: Spellings<FhirDraft> = {
         effectiveDateTime,
         issued,
         valueString: wording.value,
+        interpretation: interpretation(wording),
       });
       replace(draft, 'conclusion', { result: [{ reference: `Observation/${id}`, display: 'Impression' }] });
     },

@@ -84,8 +84,11 @@ function valueOf(wording: Wording): Json {
   };
 }
 
+export const interpretation = ({ flag }: Wording): Json =>
+  flag && [/^[A-Z]+$/.test(flag) ? coded(`${HL7}v3-ObservationInterpretation`, flag) : { text: flag }];
+
 function observation(wording: Wording): Json {
-  const { topic, range, rangeText, flag, comment, issuedMs, subject } = wording;
+  const { topic, range, rangeText, comment, issuedMs, subject } = wording;
   const bounds = range && {
     low: range.low && quantity(range.low, wording),
     high: range.high && quantity(range.high, wording),
@@ -100,9 +103,7 @@ function observation(wording: Wording): Json {
     effectiveDateTime: dateTime(wording),
     issued: issuedMs && instant(issuedMs, wording),
     ...valueOf(wording),
-    interpretation: flag && [
-      /^[A-Z]+$/.test(flag) ? coded(`${HL7}v3-ObservationInterpretation`, flag) : { text: flag },
-    ],
+    interpretation: interpretation(wording),
     note: comment && [{ text: comment }],
     referenceRange: rangeText === undefined ? bounds && [bounds] : [{ text: printedRange(wording) }],
   };

@@ -9,6 +9,8 @@ export interface TableDraft {
   columns: Record<string, [heading: string, cell: string]>;
   file: 'csv' | 'xlsx' | 'json';
   separator: string;
+  /** Whether a point in a cell is a decimal point. Otherwise it groups thousands. */
+  hasDecimalPoint: boolean;
   encoding: 'utf8' | 'utf8-bom' | 'utf16le';
   /** What the user answers if the import asks. */
   dateOrder?: 'dmy' | 'mdy';
@@ -39,14 +41,17 @@ export function writeTable(wording: Wording): TableDraft {
     columns: { ...(isNamed && about), ...columns },
     file: 'csv',
     separator: ',',
+    hasDecimalPoint: wording.print('1.5') === '1.5',
     encoding: 'utf8',
   };
 }
 
-const NUMBER = /^(0|[1-9]\d*)(\.\d+)?$/;
+/** Whether a workbook or JSON can hold the cell as a number with the same meaning. There, `23.500` would be 23.5. */
+const isNumber = (cell: string, { hasDecimalPoint }: TableDraft): boolean =>
+  /^(0|[1-9]\d*)(\.\d+)?$/.test(cell) && (hasDecimalPoint || !cell.includes('.'));
 
 /** The smallest workbook of ECMA-376. */
-function workbook(rows: readonly string[][]): Uint8Array {
+function workbook(rows: readonly string[][], draft: TableDraft): Uint8Array {
   const [main, office] = [
     'http://schemas.openxmlformats.org/spreadsheetml/2006/main',
     'http://schemas.openxmlformats.org/officeDocument/2006/relationships',
@@ -54,7 +59,7 @@ function workbook(rows: readonly string[][]): Uint8Array {
   const link = (type: string, target: string): string =>
     `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships"><Relationship Id="r1" Type="${office}/${type}" Target="${target}"/></Relationships>`;
   const cell = (text: string, place: string): string =>
-    NUMBER.test(text)
+    isNumber(text, draft)
       ? `<c r="${place}"><v>${text}</v></c>`
       : `<c r="${place}" t="inlineStr"><is><t>${escapeXml(text)}</t></is></c>`;
   const data = rows.map(
@@ -71,7 +76,8 @@ function workbook(rows: readonly string[][]): Uint8Array {
   return zipSync(Object.fromEntries(Object.entries(parts).map(([path, xml]) => [path, strToU8(xml)])));
 }
 
-export function tableBytes({ titles, columns, file, separator, encoding }: TableDraft): Uint8Array {
+export function tableBytes(draft: TableDraft): Uint8Array {
+  const { titles, columns, file, separator, encoding } = draft;
   const pairs = Object.values(columns);
   if (file === 'json') {
     // A heading such as `user.name` stands for a nested object.
@@ -79,7 +85,7 @@ export function tableBytes({ titles, columns, file, separator, encoding }: Table
     for (const [heading, cell] of pairs) {
       const [, outer, inner] = /^(\w+)\.(\w+)$/.exec(heading) ?? [];
       if (outer && inner) row[outer] = { ...(row[outer] as object), [inner]: cell };
-      else row[heading] = NUMBER.test(cell) ? Number(cell) : cell;
+      else row[heading] = isNumber(cell, draft) ? Number(cell) : cell;
     }
     return Buffer.from(JSON.stringify([row]));
   }
@@ -88,7 +94,7 @@ export function tableBytes({ titles, columns, file, separator, encoding }: Table
     pairs.map(([heading]) => heading),
     pairs.map(([, cell]) => cell),
   ];
-  if (file === 'xlsx') return workbook(rows);
+  if (file === 'xlsx') return workbook(rows, draft);
   const quoted = (cell: string): string =>
     cell.includes(separator) || cell.includes('"') ? `"${cell.replaceAll('"', '""')}"` : cell;
   const text = rows.map((cells) => `${cells.map(quoted).join(separator)}\r\n`).join('');
