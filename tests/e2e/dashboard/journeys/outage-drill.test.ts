@@ -248,16 +248,14 @@ describe('when her node is back', () => {
     await home.getByText(uiText('stand-in.go', NAMES)).first().waitFor({ state: 'hidden' });
     await click(guest, uiText('stand-in.back.action', NAMES));
     await guest.waitForURL(/north\.localhost/);
-    const open = async (): Promise<void> => {
-      await guest.locator('#passphrase').or(noteText(guest)).first().waitFor();
-      if ((await noteText(guest).count()) === 0) await signInAtHome(guest);
-      await expect.poll(() => noteText(guest).inputValue()).toBe(NOTES.draft);
-    };
-    await open();
+    // She must sign in, unless the first tab has renewed its session by now.
+    await Promise.race([noteText(guest).waitFor(), signInAtHome(guest)]);
+    const seeDraft = () => expect.poll(() => noteText(guest).inputValue()).toBe(NOTES.draft);
+    await seeDraft();
     await inspect(guest, 'drill-home-again');
     await saveNote(home);
     await guest.reload();
-    await open();
+    await seeDraft();
     await saveNote(guest);
     await expect.poll(storedNotes).toEqual({ home: 1, saved: 1, draft: 1 });
     expect(fixture.complaints).toEqual([]);
