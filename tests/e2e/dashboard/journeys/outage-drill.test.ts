@@ -250,12 +250,11 @@ describe('when her node is back', () => {
     await guest.waitForURL(/north\.localhost/);
     // She must sign in, unless the first tab has renewed its session by now.
     await Promise.race([noteText(guest).waitFor(), signInAtHome(guest)]);
-    const seeDraft = () => expect.poll(() => noteText(guest).inputValue()).toBe(NOTES.draft);
-    await seeDraft();
+    await expect.poll(() => noteText(guest).inputValue()).toBe(NOTES.draft);
     await inspect(guest, 'drill-home-again');
     await saveNote(home);
     await guest.reload();
-    await seeDraft();
+    await expect.poll(() => noteText(guest).inputValue()).toBe(NOTES.draft);
     await saveNote(guest);
     await expect.poll(storedNotes).toEqual({ home: 1, saved: 1, draft: 1 });
     expect(fixture.complaints).toEqual([]);
