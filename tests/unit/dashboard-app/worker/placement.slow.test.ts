@@ -111,7 +111,8 @@ it('the newest value is among the latest, in both tables and on its page, with t
       for (const [i, { flags, status }] of latest.entries()) {
         const { focus, hasRange, between } = shapes[i];
         if (hasRange || (!focus && between < 7)) expect(flags).toContain('high');
-        if (!hasRange && !flags.includes('critical')) expect(english(status)).toContain('no range or flag');
+        if (!hasRange && !flags.includes('critical'))
+          expect(english(status)).toContain(flags.includes('high') ? 'by the range of' : 'no range or flag');
       }
     }
     expect(seen[0]).not.toContain(undefined);
