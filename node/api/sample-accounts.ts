@@ -9,7 +9,7 @@ export interface SampleAccount {
   /** The display name. */
   readonly person: string;
   readonly role: 'patient' | 'doctor' | 'researcher';
-  /** What her button suggests trying. */
+  /** The suggestion on her button. */
   readonly suggestion: 'storage' | 'accesses' | 'network' | 'study';
   /** The name of her institution, and the address of its pages. */
   readonly institution: string;
