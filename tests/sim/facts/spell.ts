@@ -8,7 +8,15 @@ import { FHIR } from './spellings/fhir.ts';
 import { HL7 } from './spellings/hl7.ts';
 import { TABLE } from './spellings/table.ts';
 import { meaningOf, type Topic } from './topics.ts';
-import { DAY_MS, HOUR_MS, setUnit, siteOffsetMinutes, type Spellings, type Wording } from './wording.ts';
+import {
+  DAY_MS,
+  HOUR_MS,
+  printedValue,
+  setUnit,
+  siteOffsetMinutes,
+  type Spellings,
+  type Wording,
+} from './wording.ts';
 import { writeCda } from './writers/cda.ts';
 import { writeDevice } from './writers/device.ts';
 import { writeFhir } from './writers/fhir.ts';
@@ -87,6 +95,14 @@ function plainWording({ patient, value, spellings: _spellings, ...statement }: S
   return wording;
 }
 
+/** Whether the mark before the value's three decimals could group thousands. Only a numeric field rules that out for a point. */
+function mayBeGrouped(wording: Wording): boolean {
+  const isText = wording.valueText !== undefined;
+  if (!isText && wording.format !== 'hl7') return false;
+  const [, mark] = /(?<![\d.,])[1-9]\d{0,2}([.,])\d{3}(?![\d.,])/.exec(printedValue(wording)) ?? [];
+  return mark === ',' || (mark === '.' && isText);
+}
+
 export function spell(statement: Statement): Spelled {
   const wording = plainWording(statement);
   const applied: string[] = [];
@@ -101,5 +117,7 @@ export function spell(statement: Statement): Spelled {
     return draft;
   }
   const { write, spellings } = FORMATS[wording.format] as ReturnType<typeof format<unknown>>;
-  return { wording, draft: applyAll(spellings, write(applyAll(COMMON, wording))), applied };
+  applyAll(COMMON, wording);
+  if (wording.scale && mayBeGrouped(wording)) wording.doubts.add('value');
+  return { wording, draft: applyAll(spellings, write(wording)), applied };
 }
