@@ -2,7 +2,8 @@
  * The use of each field of a result's segments (v2.9, chapters 4, 7 and 13). A field is `shown` under "Also sent"
  * unless this table gives it another use, so a field that nobody foresaw is never dropped.
  */
-import { OTHER_SPECIMEN_CODE, titlesOtherSpecimen } from '../laboratory/specimen-names.ts';
+import { namesBlood } from '../laboratory/analytes.ts';
+import { isOtherSpecimen, OTHER_SPECIMEN_CODE, titlesOtherSpecimen } from '../laboratory/specimen-names.ts';
 import { lookupOwn } from '../resource.ts';
 import type { Field, Segment } from './segments.ts';
 
@@ -192,17 +193,30 @@ export interface SentField extends FieldRule {
   readonly values: readonly Field[];
 }
 
+const namesOtherSpecimen = (text: string): boolean =>
+  OTHER_SPECIMEN_CODE.test(text) || titlesOtherSpecimen(text);
+
 /**
  * Many laboratories write a specimen source as one coded value, such as `U^Urine`. Read by the standard, the specimen would
  * be an unknown `U`, and its results would be judged as blood tests.
  */
 function partsOfSource(source: Field): Field[] {
   const parts = source.components.map((_, i) => source.nested(i + 1));
-  const code = source.at(1);
-  const isUnderstood = source.at(1, 2) !== '' || OTHER_SPECIMEN_CODE.test(code) || titlesOtherSpecimen(code);
+  const isUnderstood = source.at(1, 2) !== '' || namesOtherSpecimen(source.at(1));
   return isUnderstood || !titlesOtherSpecimen(source.at(2))
     ? parts
     : parts.with(0, source.slice(0, 2)).with(1, source.slice(0, 0));
+}
+
+/**
+ * Whether only a source's free text names its specimen, as in `^^Urine`. That text may also be a remark, so it must say
+ * nothing else, and it never overrules blood.
+ */
+function hasSpecimenInText(source: Field): boolean {
+  const isNamed = [source.at(1, 1), source.at(1, 2), source.at(2)].some(
+    (name) => namesBlood(name) || namesOtherSpecimen(name),
+  );
+  return !isNamed && (isOtherSpecimen(source.at(3)) || /^spinal fluid$/i.test(source.at(3)));
 }
 
 export function fieldsOf(segment: Segment): SentField[] {
@@ -214,7 +228,7 @@ export function fieldsOf(segment: Segment): SentField[] {
       if ('use' in rule) return [{ ...rule, place, values }];
       const parts = values.flatMap((one) => partsOfSource(one).map((value, i) => ({ i, value })));
       return [...Map.groupBy(parts, ({ i }) => i)].map(([i, same]) => ({
-        ...(rule[i] ?? shown('')),
+        ...(rule[i === 2 && values.every(hasSpecimenInText) ? 0 : i] ?? shown('')),
         place: `${place}.${i + 1}`,
         values: same.map(({ value }) => value),
       }));

@@ -106,6 +106,12 @@ describe("a laboratory's own way of writing", () => {
     ['BLD^EDTA', 'BLD', 1],
     ['SU^Serum and urine', 'SU', 1],
     ['SER&Serum^Urine', 'Serum', 1],
+    ['^^URINE', 'URINE', 0],
+    ['^^Spinal fluid', 'Spinal fluid', 0],
+    ['U^^Spot urine', 'U, Spot urine', 0],
+    ['UR^^Urine', 'UR', 0],
+    ['BLD^^Urine', 'BLD', 1],
+    ['B^^Urine to follow', 'B', 1],
   ])('reads the specimen source %s as %s', (source, specimen, alerts) => {
     const chart = filed(oru(obr({ 7: '202602030800', 15: source }), potassium));
     expect([each(chart, 'specimen', 'display'), chart.alerts]).toEqual([[specimen], alerts]);
