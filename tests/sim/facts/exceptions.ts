@@ -153,14 +153,16 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   'exam-result': {
     faults: ['missing', 'unmarked'],
     places: [...WORKLISTS, 'timeline', 'search', 'entry-page'],
-    when: ({ topic, doubts, meaning, flag }, { fault, place, fact }) =>
+    when: ({ topic, doubts, meaning }, { fault, place, fact }) =>
       (fault === 'unmarked' || place.includes('worklist')) &&
       !topic.urgent &&
       !meaning.isUrgent &&
-      (doubts.size > 0 || (!topic.units && !flag)) &&
+      (doubts.has('unit') ||
+        doubts.has('value') ||
+        (doubts.size > 0 && ['egfr', 'hba1c'].includes(topic.id))) &&
       fact.first.spellings.includes('category:exam'),
     reason:
-      'An uncommon test that is filed as an examination is marked and listed for review only by a flag, or by a value and a range that can be read. Most findings of an examination have neither.',
+      'An uncommon test that is filed as an examination, and that no flag or range marks, is listed for review only if it is a concentration that can be read, or an answer such as "Positive" or "Detected". Anything else looks like an ordinary finding.',
   },
   'last-note': {
     faults: ['missing'],
