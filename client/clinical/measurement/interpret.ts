@@ -9,7 +9,7 @@ import { fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 import { isFromMessage } from '../codes/hl7-names.ts';
 import { rangesOfMessage } from './reference-range.ts';
-import { flagsInRemark, interpretationFlags, markedFlagCode, sourceFlags } from './flags.ts';
+import { flagsInRemark, interpretationFlags, sourceFlags, standardFlag } from './flags.ts';
 import { parentsOf } from '../meaning/result-parents.ts';
 import { identifyTest, localMeaningOf, type IdentifiedTest } from '../meaning/test-identity.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
@@ -20,7 +20,7 @@ import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { decodeSamples } from '../vitals/sampled-data.ts';
 import { DIASTOLIC, GLUCOSE, LOINC, SYSTOLIC } from '../codes/vital-sign-codes.ts';
 import { convertValue, isBloodPressurePanel, onlyUnitOf, type Test } from '../laboratory/known-tests.ts';
-import { labelsOf, type LocalMeaning } from '../laboratory/local-meaning.ts';
+import type { LocalMeaning } from '../laboratory/local-meaning.ts';
 import { testsByShortName } from './short-names.ts';
 import { parseWrittenValue } from './written-value.ts';
 import { hasReducedConsciousness } from '../vitals/bedside-findings.ts';
@@ -170,7 +170,8 @@ function pressuresIn(
   const assumed = Number(upper) >= SYSTOLIC.plausible[0] ? SYSTOLIC.ucum : undefined;
   const unit = /kPa|[cm]m ?\[?Hg\]?/i.exec(rest)?.[0].replace(' ', '') ?? assumed;
   const interpretation = part['interpretation'] ?? flagsInRemark(rest.match(/\p{L}{2,}/gu) ?? []);
-  const flags = sourceFlags({ interpretation }) ?? [];
+  const flags =
+    sourceFlags({ interpretation: objectsOf(interpretation).map((one) => standardFlag(one, local)) }) ?? [];
   const explainsFlag = [SYSTOLIC, DIASTOLIC].map(({ usual: [low, high] }, i) => {
     const value = Number(i === 0 ? upper : lower);
     return (value > high && flags.includes('high')) || (value < low && flags.includes('low'));
@@ -314,14 +315,6 @@ function quantityOf(part: JsonObject, isUnit: (unit: string) => boolean): Report
   if (written.unit === undefined && words.some((text) => interpretationFlags({ text }) === undefined))
     return undefined;
   return { ...written, comparator: written.comparator ?? comparator, flags };
-}
-
-/** A flag in the institution's own meaning, or else in that of a common spelling such as `H*`. */
-function standardFlag(concept: unknown, local: LocalMeaning | undefined): unknown {
-  const labels = labelsOf(concept);
-  const means =
-    local?.flags.find(({ flag }) => labels.includes(flag))?.means ?? labels.map(markedFlagCode).find(Boolean);
-  return means === undefined ? concept : { coding: [{ code: means }] };
 }
 
 /** In "Low sample volume" the first word describes something other than the value. */

@@ -47,7 +47,7 @@ const cases = fc.record({
   value: fc.integer({ min: 1, max: 4000 }).map((tenths) => tenths / 10),
   comparator: fc.constantFrom('', '', '<', '>'),
   isText: fc.boolean(),
-  more: fc.subarray([flag('H'), flag('CH'), range('1-50'), { specimen: { display: 'Urine' } }, SENSED], {
+  more: fc.subarray([flag('H'), flag('C'), range('1-50'), { specimen: { display: 'Urine' } }, SENSED], {
     maxLength: 2,
   }),
   birthDate: fc.constantFrom(undefined, '2026-11-20', '2020-01-01', '1958-04-12'),

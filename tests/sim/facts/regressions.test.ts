@@ -20,6 +20,13 @@ const STORIES = {
     'new platelets 120 130d by pull panel:contained; new platelets.2 85 9h by table',
     // A feed dated a result by its analysis if the same message had come in a file.
     'new kinase 450 5d by hl7-file observed:at-analysis; copy kinase by hl7',
+    // A laboratory's own critical flag raised an alert only over HL7.
+    'new ferritin 2400 3h by fhir-create flag:critical-letter; new egfr 12 3h by table flag:panic-letter',
+    'new hba1c 12 3h by hl7 flag:bare-c',
+    // A test that was filed as an examination was not listed for review.
+    'new covid #2 3h by fhir-create category:exam',
+    // A specimen in OBR-15.3 and a range with components were not read.
+    'new urine-potassium 61 3h by hl7 specimen:obr-text; new alt 70 3h by hl7 range-text:components',
   ],
   marijke: [
     // A twin's given name was taken for a title before a family name of several words.

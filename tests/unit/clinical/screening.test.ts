@@ -185,7 +185,7 @@ describe('a value that cannot be checked', () => {
     ['an unknown test', 'test', result('Ammonia', [30, 'umol/L'], range('10-50'))],
     ['an unknown test with a flag', 'test, review', result('Ammonia', [300, 'umol/L'], flag('H'))],
     ['an unknown test outside its range', 'test, review', result('Ammonia', '300 ! umol/L', range('10-50'))],
-    ['an unknown test with an unknown flag', 'test, review', result('Ammonia', [300, 'umol/L'], flag('CH'))],
+    ['an unknown test with an unknown flag', 'test, review', result('Ammonia', [300, 'umol/L'], flag('C'))],
     [
       'an unknown flag',
       'flag, review',
@@ -391,7 +391,7 @@ describe('alerts and reviews', () => {
 
   it('raises no alert or review for an old result', () => {
     expect(
-      screen(result('Ammonia', [300, 'umol/L'], flag('CH'), { effectiveDateTime: '2025-01-01' })).needsReview,
+      screen(result('Ammonia', [300, 'umol/L'], flag('C'), { effectiveDateTime: '2025-01-01' })).needsReview,
     ).toBe(false);
   });
 });
@@ -412,7 +412,7 @@ describe("an institution's local codes", () => {
       'explain a flag',
       'test, review',
       'urgent',
-      result('Ammonia', [300, 'umol/L'], { interpretation: [{ text: 'CH' }] }),
+      result('Ammonia', [300, 'umol/L'], { interpretation: [{ text: 'C' }] }),
     ],
     ['move a limit', 'urgent', 'fine, review', result('2823-3', [6.2, 'mmol/L'])],
     [
@@ -649,8 +649,71 @@ it('reads a range from zero as an upper limit', () => {
   expect(outcomes.map((one) => one === 'urgent')).toEqual([true, false]);
 });
 
+describe("a laboratory's own critical flag", () => {
+  const ferritin = (...interpretation: object[]) =>
+    result('2276-4', [900, 'ug/L'], range('30-400'), { interpretation });
+  const flagsOf = (one: Resource) =>
+    displayResource(one, contextOf([one]))
+      .flags.toSorted()
+      .join(' ');
+  const translated = (own: string, code: string) => ({
+    coding: [{ system: 'urn:lab', code: own }, { code }],
+  });
+
+  it.each([
+    ['critical high', { text: 'CH' }],
+    ['critical high', { text: 'hp' }],
+    ['critical low', coded('urn:lab', 'LC')],
+    ['abnormal critical', { text: 'CRIT' }],
+    ['critical high', translated('CRIT', 'H')],
+    ['critical high', translated('PH', 'H')],
+    ['critical high', translated('PH', 'A')],
+    ['high', translated('CL', 'H')],
+    ['high', translated('PH', 'N')],
+    ['high', { text: 'C' }],
+  ])('is marked "%s" for %j', (flags, concept) => {
+    expect(flagsOf(ferritin(concept))).toBe(flags);
+    expect(outcome(ferritin(concept)) === 'urgent').toBe(flags.includes('critical'));
+  });
+
+  it("gives way to the institution's meaning", () => {
+    const local = { codes: [], flags: [{ flag: 'PH', means: 'H' }], limits: [] };
+    expect(flagsOf(withOrigin(ferritin({ text: 'PH' }), { local }))).toBe('high');
+  });
+
+  it('is shown as written if it is a bare C', () => {
+    const one = ferritin({ text: 'C' });
+    expect(displayResource(one, contextOf([one]))).toMatchObject({ unchecked: 'flag' });
+    expect(JSON.stringify(displayResource(one, contextOf([one])).value)).toMatch(/\bC\b/);
+  });
+});
+
+it.each([
+  ['fine', 72, '35-150^35^150'],
+  ['fine', 62, '>40^>40'],
+  ['fine', 62, '<200^^200'],
+  ['fine, review', 72, '35-150^35^60'],
+  ['fine, review', 8, '3-10^3'],
+])('says "%s" of %d under the range %s', (expected, value, text) => {
+  expect(outcome(result('2276-4', [value, 'ug/L'], range(text)))).toBe(expected);
+});
+
+it.each<[string, Resource]>([
+  ['test, review', result('SARS-CoV-2 RNA', 'Detected')],
+  ['test, review', observation({ code: { text: 'HBsAg' }, valueCodeableConcept: snomed('10828004') })],
+  ['test, review', result('Syphilis antibodies', 'Reactive')],
+  ['test, review', result('Ammonia', [300, 'umol/L'])],
+  ['test', result('Ammonia', [30, 'umol/L'], range('10-50'))],
+  ['fine', result('Romberg test', 'Negative')],
+  ['fine', result('Left pupil', 'Reactive')],
+  ['fine', result('Chest', 'Clear')],
+  ['fine', result('Intraocular pressure', [15, 'mmHg'])],
+])('says "%s" of the examination %j', (expected, one) => {
+  expect(outcome({ ...one, category: [{ coding: [{ code: 'exam' }] }] })).toBe(expected);
+});
+
 it("has a local flag reviewed that claims HL7's system", () => {
-  const outcomes = ['CH', 'U'].map((code) => {
+  const outcomes = ['C', 'U'].map((code) => {
     const interpretation = [coded('http://terminology.hl7.org/CodeSystem/v2-0078', code)];
     return outcome(result('2823-3', [5.5, 'mmol/L'], range('3.5-5.6'), { interpretation }));
   });

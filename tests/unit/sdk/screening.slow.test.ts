@@ -71,7 +71,7 @@ describe("a doctor's lists", () => {
     const [, ...notable] = await write([
       result('Ammonia', [30, 'umol/L'], range('10-50')),
       result('Ammonia', '300 ! umol/L', range('10-50')),
-      result('Ammonia', [300, 'umol/L'], flag('CH')),
+      result('Ammonia', [300, 'umol/L'], flag('C')),
       result('718-7', [6.5]),
     ]);
     const ids = notable.map(({ recordId }) => recordId);

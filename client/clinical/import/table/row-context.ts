@@ -1,6 +1,7 @@
 /** The context of a value: the other cells of its row, and the titles above it. */
 import { analyteByName, convertLabValue, namesBlood } from '../../laboratory/analytes.ts';
 import { isNamedAsBloodTest, isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
+import { criticalFlagCode } from '../../measurement/flags.ts';
 import type { RowNote } from '../observation-item.ts';
 import type { ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
@@ -81,13 +82,13 @@ export const CONTEXT_RULES: ContextRules = {
     (!isUsualResult(test, unit) ||
       (isFarTooLarge(unit, test) &&
         !values.some(({ name, index }) => name === test && columns[index + 1]?.role === 'unit'))),
-  isFlag: (status) => interpretation(status)[0]?.coding !== undefined,
+  isFlag: (status) => (interpretation(status)[0]?.coding ?? criticalFlagCode(status)) !== undefined,
   flagIn: (cell) => cell.replace(`${LIST_CELL} `, ''),
   isComparator: (cell) => /^(?:[<>]=?|[≤≥])$/.test(cell),
   isCriticalFlag: (cell) =>
     CONTEXT_RULES.flagIn(cell)
       .split('\0')
-      .some((flag) => /^(?:HH|LL|AA)$|^(?:crit|panic)/i.test(flag)),
+      .some((flag) => /^(?:HH|LL|AA)$|^(?:crit|panic)/i.test(flag) || criticalFlagCode(flag) !== undefined),
 };
 
 /**

@@ -185,13 +185,26 @@ export const COMMON: Spellings = {
     apply: (wording) => (wording.flag = wording.meaning.side === 'low' ? 'LL' : 'HH'),
   },
   // A laboratory may have stricter limits than ours, or limits for a test that has none here.
-  'flag:critical-by-laboratory': {
+  ...variants(
+    'flag',
+    { 'critical-by-laboratory': ['LL', 'HH'], 'critical-letter': ['CL', 'CH'], 'panic-letter': ['LP', 'HP'] },
+    ([low, high]) => ({
+      kinds: ['result'],
+      when: (wording) =>
+        isSentNumber(wording) && wording.meaning.side !== 'normal' && !wording.meaning.isUrgent,
+      apply: (wording) => {
+        wording.flag = wording.meaning.side === 'low' ? low : high;
+        wording.meaning = { ...wording.meaning, isUrgent: true };
+      },
+    }),
+  ),
+  // A bare C means "critical" in one laboratory and "corrected" in another.
+  'flag:bare-c': {
     kinds: ['result'],
-    when: (wording) =>
-      isSentNumber(wording) && wording.meaning.side !== 'normal' && !wording.meaning.isUrgent,
+    when: (wording) => isSentNumber(wording) && wording.meaning.side !== 'normal',
+    doubt: 'flag',
     apply: (wording) => {
-      wording.flag = wording.meaning.side === 'low' ? 'LL' : 'HH';
-      wording.meaning = { ...wording.meaning, isUrgent: true };
+      wording.flag = 'C';
     },
   },
   'flag:abnormal': {

@@ -230,8 +230,19 @@ export const HL7: Spellings<Hl7Draft> = {
     apply: (draft: Hl7Draft) => (first(draft, 'OBR')[24] = section),
   })),
 
+  // Cerner repeats a range's bounds as components.
+  'range-text:components': {
+    kinds: ['result'],
+    when: ({ range, rangeText }) => range && rangeText === undefined,
+    apply: (draft, { range, print }) => {
+      const obx = first(draft, 'OBX');
+      const { low, high } = range!;
+      obx[7] = [obx[7], ...(low && high ? [print(low), print(high)] : [obx[7]])].join('^');
+    },
+  },
+
   // Specimens
-  ...variants('specimen', { spm: 'SPM', obr: 'OBR', 'obr-coded': 'CE' }, (place) => ({
+  ...variants('specimen', { spm: 'SPM', obr: 'OBR', 'obr-coded': 'CE', 'obr-text': 'TX' }, (place) => ({
     kinds: ['result'],
     apply: (draft: Hl7Draft, wording) => {
       const { topic, name } = wording;
@@ -241,6 +252,7 @@ export const HL7: Spellings<Hl7Draft> = {
         first(draft, 'OBX')[3] = first(draft, 'OBX')[3]!.replace(escape(name), wording.name);
       }
       if (place === 'SPM') draft.segments.push({ name: 'SPM', 1: '1', 4: `${hl7}^${type}^HL70487` });
+      else if (place === 'TX') first(draft, 'OBR')[15] = `^^${type}`;
       else first(draft, 'OBR')[15] = place === 'OBR' ? `${hl7}&${type}&HL70070` : `14^${type}^LAB`;
     },
   })),

@@ -207,6 +207,33 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['LL'],
   },
   {
+    name: "a table with a glucose under its laboratory's own critical flag",
+    changedAfter: '0.9.0',
+    file: 'results.csv',
+    content: `Date,Parameter,Value,Unit,Range,Flag\n${TIME},Glucose,58,mg/dL,70-99,CL\n`,
+    show: ({ valueQuantity, interpretation }) => valueQuantity && String(interpretation?.[0].text),
+    shown: ['CL'],
+  },
+  {
+    name: "a table with a laboratory's own critical flag as the status of several dates",
+    changedAfter: '0.9.0',
+    file: 'results.csv',
+    content: 'Test,Unit,2024-03-01,2024-04-01,Status\nFerritin,ug/L,90,2400,CH\n',
+    show: ({ valueQuantity, interpretation }) => interpretation && valueQuantity.value,
+    shown: [2400],
+  },
+  {
+    name: 'an HL7 specimen in free text',
+    changedAfter: '0.9.0',
+    file: 'urine.hl7',
+    content: resultMessage(['OBX|1|NM|K^Potassium||42|mmol/L|||||F']).replace(
+      '101500||||||||',
+      '101500||||||||^^Urine',
+    ),
+    show: ({ valueQuantity, specimen }) => valueQuantity && String(specimen?.display),
+    shown: ['Urine'],
+  },
+  {
     name: 'a table with unknown units',
     file: 'scale.csv',
     content: `Date,Weight\n${TIME},81.4 kg(s)\n${TIME},82 кг\n${TIME},80000 g\n${TIME},79000 gram(s)\n${TIME},83 cm\n`,

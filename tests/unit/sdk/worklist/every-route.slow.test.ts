@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { at, type Resource } from '#client/clinical';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { releasedSdk } from '../../../support/released-programs.ts';
+import { releasedClient, releasedSdk } from '../../../support/released-programs.ts';
 import { changed, openRoutes, report, result, ROUTES, type Fact, type Outcome } from './result-routes.ts';
 import { add, ago, blankDevice, listed, potassium } from './support.ts';
 
@@ -63,6 +63,10 @@ const FACTS: readonly (readonly [string, Outcome, Fact])[] = [
   ['a local unit before UCUM', 'urgent', inUnit('MMOL^^L^mmol/L^^UCUM')],
   ['a local unit with a known text', 'urgent', inUnit('MM^mmol/L^L')],
   ['the flag H*', 'urgent', result(['2276-4', 'Ferritin'], '9000', 'ug/L', ['30', '400'], 'H*')],
+  ['the flag CH', 'urgent', result(['2276-4', 'Ferritin'], '9000', 'ug/L', ['30', '400'], 'CH')],
+  // Over HL7 it also leaves a notice, at which this sender stops. The simulator has that story.
+  ['a bare C within the range', 'review', changed(result(POTASSIUM, '4.0', 'mmol/L', '3.5-5.0', 'C'), {})],
+  ['a normal value under repeated bounds', 'none', result(POTASSIUM, '4.0', 'mmol/L', '3.5-5.0^3.5^5.0')],
   [
     'a routine result in unreadable words',
     'review',
@@ -135,6 +139,22 @@ describe('the worklist', () => {
     const gp = await world.as('gp');
     await gp.createResource(result(HAEMOGLOBIN, '185', 'g/L', ['145', '225']).fhir(ago(0)), { patient });
     expect((await gp.alerts.toReview({ patient })).hits).toEqual([]);
+  });
+
+  it('of 0.9.0 has what only our release can read', async () => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    await routes.send('FHIR', {
+      flag: result(['2276-4', 'Ferritin'], '9000', 'ug/L', '30-400', 'CH'),
+      range: result(POTASSIUM, '5.7', 'mmol/L', '3.5-5.0^3.5^5.0'),
+      exam: under(standard('exam'), result(['94500-6', 'SARS-CoV-2 RNA'], 'Detected', '', '')),
+    });
+    const { items } = await (await releasedClient('0.9.0', world, 'partner')).worklist.list();
+    expect(items.flatMap(({ kind, records = [] }) => records.map(() => kind)).toSorted()).toEqual([
+      'results',
+      'results',
+      'urgent-value',
+    ]);
   });
 
   it('gets no second alert when a report is cancelled', async () => {
