@@ -60,7 +60,12 @@ function reasonToRead(resource: Resource): string | undefined {
 if (process.argv[1] === import.meta.filename) {
   const [since = '', node = '', genesisFile = '', name = '', passphraseFile = '', members] =
     process.argv.slice(2);
-  if (Number.isNaN(Date.parse(since))) throw new Error('Begin with a date, such as 2026-10-01.');
+  if (Number.isNaN(Date.parse(since)) || passphraseFile === '') {
+    console.error(
+      'Give a date such as 2026-10-01, the node, the genesis file, the account and its passphrase file.',
+    );
+    process.exit(2);
+  }
   const [passphrase = ''] = new TextDecoder().decode(readFileSync(passphraseFile)).split(/\r?\n/);
   const root = name.endsWith('.keystore') && (await unwrapRoot({ wrapped: readFileSync(name), passphrase }));
   const doctor = await connect({
