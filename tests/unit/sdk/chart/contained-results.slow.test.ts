@@ -1,7 +1,8 @@
 /** A blood group or an antibody inside a report counts like a separate result, for every reader. */
 import { expect, it } from 'vitest';
 import { DAY_MS } from '#base';
-import { toHex } from '#crypto';
+import { normaliseKeyword, toHex } from '#crypto';
+import { KEY_INFORMATION_KEYWORDS, keywordsOf } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { allergy, everyWord, openScene, wordsIn } from '../withholding/scene.ts';
@@ -103,4 +104,30 @@ it('completes a summary that 0.7.0 wrote without the result, and 0.7.0 then leav
     await visit(await releasedClient('0.7.0', world, 'alice')),
     await visit(await world.fresh('alice')),
   ]).toEqual([count, count]);
+});
+
+it('finds a report or a panel by the code or the name of a result inside it', async () => {
+  using scene = await openScene();
+  const crp = { coding: [{ system: 'http://loinc.org', code: '1988-5' }], text: 'Entzündungswert' };
+  const { result: hasMember, ...panel } = reportOf(result('1', { text: 'Lipase' }, '60'));
+  const report = await scene.doctors.create(reportOf(result('1', crp, '24'), result('2', ANTIBODY, 'none')));
+  const group = await scene.doctors.create({ ...panel, resourceType: 'Observation', hasMember });
+  const found = async (chart: Chart, text: string) =>
+    (await chart.search({ text })).entries.map(({ id }) => toHex(id));
+  for (const chart of [scene.own, (await scene.share()).shared]) {
+    for (const text of ['loinc:1988-5', 'http://loinc.org|888-8', 'CRP', 'Entzündungswert', 'antibody'])
+      expect(await found(chart, text), text).toEqual([toHex(report.recordId)]);
+    expect(await found(chart, 'lipase')).toEqual([toHex(group.recordId)]);
+    expect(await found(chart, 'loinc:2823-3')).toEqual([]);
+  }
+});
+
+it('gives a report no keyword of the key information for the names inside it', () => {
+  const words = KEY_INFORMATION_KEYWORDS.filter((one) => !one.includes(':'));
+  for (const word of words) {
+    const report = reportOf(result('1', { text: word.toUpperCase() }, 'none'));
+    expect(keywordsOf(report, { category: 'laboratory', month: 'all' })).not.toContain(
+      normaliseKeyword(word),
+    );
+  }
 });
