@@ -24,6 +24,7 @@ import { hasSource } from '../entries/find-current.ts';
 import type { FoundRecords } from '../entries/source.ts';
 import { measuresOf, type Measure } from './measures.ts';
 import { OpenedMeasurements } from './opened-measurements.ts';
+import { findInOtherCategories } from './other-categories.ts';
 import type { Unopened } from './repeats.ts';
 import { walk } from './walk.ts';
 import { openingGaps } from '../entries/gaps.ts';
@@ -43,6 +44,11 @@ interface LatestList<Entry = CheckpointEntry> extends Pick<Checkpoint, 'height' 
    * removes them, but they can also become permanent without a new anchor.
    */
   readonly provisionalDays: number;
+  /**
+   * Whether the chart had no measurement in `OTHER_CATEGORIES`, so that a reader needs no older log to look for them. They
+   * are not listed, because release 0.9.0 would show them without their later versions.
+   */
+  readonly hasNoneElsewhere: boolean;
 }
 
 /** The lists that a walk has found and that no checkpoint has yet. An erasure outdates one. */
@@ -56,6 +62,8 @@ const markOf = (height: number, provisionalDays = 0): number =>
 /** Releases up to 0.8.0 leave out the results that a sender filed under another category, and write no such mark. */
 const placementMarkOf = (height: number): number => fingerprintOf(`latest-placed/${height}`);
 
+const noneElsewhereMarkOf = (height: number): number => fingerprintOf(`latest-none-elsewhere/${height}`);
+
 /** A checkpoint's pivots with the marks of `list`, and without those of the checkpoint that it replaces. */
 export function withMarks(
   pivots: ReadonlySet<number>,
@@ -64,9 +72,11 @@ export function withMarks(
 ): Set<number> {
   const marked = new Set(pivots);
   if (replaced) for (const days of [0, ...PROVISIONAL_DAYS]) marked.delete(markOf(replaced.height, days));
-  if (replaced) marked.delete(placementMarkOf(replaced.height));
+  if (replaced)
+    for (const markAt of [placementMarkOf, noneElsewhereMarkOf]) marked.delete(markAt(replaced.height));
   if (list === undefined) return marked;
   const { height, provisionalDays } = list;
+  if (list.hasNoneElsewhere) marked.add(noneElsewhereMarkOf(height));
   return marked.add(markOf(height)).add(markOf(height, provisionalDays)).add(placementMarkOf(height));
 }
 
@@ -76,7 +86,8 @@ export function listOf(checkpoint: Checkpoint | undefined): LatestList | undefin
   const { height, timeMs, history } = checkpoint;
   if (!history.pivots.has(placementMarkOf(height))) return undefined;
   const provisionalDays = PROVISIONAL_DAYS.find((days) => history.pivots.has(markOf(height, days))) ?? 0;
-  return { height, timeMs, entries, provisionalDays };
+  const hasNoneElsewhere = history.pivots.has(noneElsewhereMarkOf(height));
+  return { height, timeMs, entries, provisionalDays, hasNoneElsewhere };
 }
 
 /**
@@ -153,7 +164,7 @@ async function hasWithdrawnReading(
  */
 export async function keepList(
   opened: OpenedMeasurements,
-  state: CheckpointState,
+  state: CheckpointState & Pick<LatestList, 'hasNoneElsewhere'>,
   usable: LatestList | undefined,
 ): Promise<boolean> {
   const list = await chooseList(opened, state);
@@ -178,12 +189,19 @@ export async function updateList(
   const { hits: identity } = await findListed(chart, 'identity', options);
   const opened = new OpenedMeasurements(chart, { identity }, options);
   const read = await openList(opened, last, WRITER_OPENED_MAX).catch(unlessMisfiled);
-  return read && (await chooseList(opened, state));
+  if (read === undefined) return undefined;
+  const added = last.hasNoneElsewhere
+    ? await findInOtherCategories(chart, { sinceMs: last.timeMs + 1 }, options)
+    : undefined;
+  return await chooseList(opened, {
+    ...state,
+    hasNoneElsewhere: added?.complete === true && added.hits.length === 0,
+  });
 }
 
 async function chooseList(
   opened: OpenedMeasurements,
-  { height, timeMs }: CheckpointState,
+  { height, timeMs, hasNoneElsewhere }: Omit<LatestList, 'entries' | 'provisionalDays'>,
 ): Promise<LatestList<Hit> | undefined> {
   const chosen = neededRecords(opened);
   // Undoing a merge changes its copies' standing without a new record.
@@ -194,7 +212,7 @@ async function chooseList(
   const entries = chosen.flatMap((record) => (provisional.has(record) ? [] : record.hit));
   return provisionalDays === undefined || entries.length > LISTED_MAX
     ? undefined
-    : { height, timeMs, entries, provisionalDays };
+    : { height, timeMs, entries, provisionalDays, hasNoneElsewhere };
 }
 
 /** The records of the latest values with those that identify them, unless they would read differently by themselves. */

@@ -8,6 +8,7 @@ import { idOf } from '../checkpoint/key-sources.ts';
 import { monthAfter, newestMeasuredMs } from './filing-time.ts';
 import { keepList, listOf, openList } from './latest-list.ts';
 import type { OpenedMeasurements } from './opened-measurements.ts';
+import { findInOtherCategories, OTHER_CATEGORIES } from './other-categories.ts';
 import type { LatestReach, LatestRecords } from './read-latest.ts';
 import { openStreams } from './streams.ts';
 import { walk } from './walk.ts';
@@ -21,6 +22,7 @@ interface OlderInit {
   readonly recent: readonly Hit[];
   /** The chart's state from before any search. */
   readonly state: CheckpointState | undefined;
+  readonly sharedCategories: readonly string[] | undefined;
   readonly isWhole: boolean;
 }
 
@@ -34,14 +36,20 @@ export async function readOlder(
     : ((await openListed(opened, init)) ?? (await openByWalk(opened, init)));
   const streamed = isWhole ? undefined : await openStreams(opened, months);
   const { since, found } = reach;
-  const isWorthSaving = reach.isCheckpointDue === true && since === undefined && found.complete;
+  const { inOtherCategories, hasNoneElsewhere, isMarkDue } = await searchOtherCategories(opened, init);
+  const isWorthSaving =
+    (reach.isCheckpointDue === true || isMarkDue) && since === undefined && found.complete;
   const isCovered = ({ compartment: { period } }: Hit): boolean => since === undefined || period >= since;
   const unopenedStreams = opened.rest(streamed?.hits ?? []);
   const isCheckpointDue =
     isWorthSaving &&
     state?.canWrite === true &&
     state.isLong &&
-    (await keepList(opened, state, isWhole ? listOf(state.checkpoint) : undefined));
+    (await keepList(
+      opened,
+      { ...state, hasNoneElsewhere },
+      isWhole && !isMarkDue ? listOf(state.checkpoint) : undefined,
+    ));
   const streamedIds = new Set(streamed?.hits.map(idOf));
   // The reading that makes a list has more values than later ones, but draws the same curves.
   const hasList = reach.isListed === true || (isCheckpointDue && !isWhole);
@@ -52,6 +60,7 @@ export async function readOlder(
     ...(hasList && { curveFromMs: Math.max(Date.parse(firstRecent), newestMeasuredMs(skipped)) }),
     // A value from before `since` may not be the latest.
     records: opened.records.filter(({ hit }) => isCovered(hit)),
+    inOtherCategories,
     unavailable: opened.unavailable,
     unreadable: opened.unreadable,
     unopened: uniqueBy(
@@ -68,6 +77,20 @@ export async function readOlder(
     }),
     isCheckpointDue,
   };
+}
+
+/** Searches the whole log, unless the checkpoint says that its older part has no such measurement. */
+async function searchOtherCategories(
+  { chart, options }: OpenedMeasurements,
+  { state, sharedCategories, isWhole }: OlderInit,
+): Promise<{ inOtherCategories: readonly Hit[]; hasNoneElsewhere: boolean; isMarkDue: boolean }> {
+  const list = listOf(state?.checkpoint);
+  const categories = OTHER_CATEGORIES.filter((one) => sharedCategories?.includes(one) ?? true);
+  const period = list?.hasNoneElsewhere && !isWhole ? { sinceMs: list.timeMs + 1 } : {};
+  const { hits, complete } = await findInOtherCategories(chart, { categories, ...period }, options);
+  const hasNoneElsewhere = complete && hits.length === 0;
+  const isMarkDue = complete && list !== undefined && list.hasNoneElsewhere !== hasNoneElsewhere;
+  return { inOtherCategories: hits, hasNoneElsewhere, isMarkDue };
 }
 
 async function openWhole(opened: OpenedMeasurements): Promise<LatestReach> {

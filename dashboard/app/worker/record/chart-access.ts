@@ -124,3 +124,6 @@ export async function requireInCharge(
   summaryScopes(chart.client).set(patient, scope === 'summary');
   return { ...chart, grounds: [...grounds], acts: [...acts], isSummary: scope === 'summary' };
 }
+
+export const readableCategories = ({ share }: ChartAccess, categories: readonly string[]): string[] =>
+  categories.filter((one) => share?.coverage.compartments.some(({ category }) => category === one) ?? true);

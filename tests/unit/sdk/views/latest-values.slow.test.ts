@@ -176,6 +176,28 @@ it('replaces a list of 0.8.0, which lacks a test filed as a vital sign, and 0.8.
   expect((await list())?.height).toBe(ours.height);
 });
 
+it('shows an old test that is filed as a procedure, whoever wrote the checkpoint', async () => {
+  const { network, alice, patient, result, write, read, list, renew, pass } = await openChart();
+  const installed = () => releasedClientOf('0.9.0', network, alice.keys);
+  const isMarked = async () => (await list())!.hasNoneElsewhere;
+  await read();
+  await renew();
+  expect(await isMarked()).toBe(true);
+  await renew(await installed());
+  expect([await isMarked(), (await read()).lines, await isMarked()]).toEqual([false, FIRST, true]);
+  expect(await (await installed()).chart({ patient }).updateCheckpoint()).toBe(false);
+
+  await write([result('potassium', 4.4, 1_400, { category: [{ coding: [{ code: 'procedure' }] }] })]);
+  for (const upkeep of [async () => undefined, renew, async () => renew(await installed())]) {
+    pass(70 * DAY_MS);
+    await upkeep();
+    expect((await read()).lines).toContain('Potassium 4.4');
+  }
+  const { height, hasNoneElsewhere } = (await list())!;
+  await read();
+  expect([hasNoneElsewhere, (await list())!.height]).toEqual([false, height]);
+});
+
 it('lets writers keep the list, and leaves the walk for a withdrawn value’s predecessor to a reader', async () => {
   const { network, alice, patient, doctor, egfr, result, write, read, list, renew } = await openChart();
   await read();

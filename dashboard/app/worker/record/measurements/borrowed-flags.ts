@@ -5,6 +5,7 @@ import {
   measuredByMs,
   MEASUREMENT_CATEGORIES,
   newestMeasuredFirst,
+  OTHER_CATEGORIES,
   parseRecordResource,
   toSeriesRecord,
   ZONES_MS,
@@ -21,12 +22,11 @@ import {
   type RecordContext,
 } from '#client/clinical';
 import { fetchedScript } from '../../rpc/lazy-call.ts';
-import type { ChartAccess } from '../chart-access.ts';
+import { readableCategories, type ChartAccess } from '../chart-access.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import { isUncodedResult } from '../document-reports.ts';
 import { allowingGaps, findHits, openHits, openVersions, recentMonths } from '../find-and-open.ts';
 import type { ChartWithGaps } from '../proof.ts';
-import { OTHER_CATEGORIES, readableCategories } from './filed-elsewhere.ts';
 
 /** The number of records after which the search for one test ends. Other tests may share its keywords. */
 const OPENED_MAX = 128;

@@ -1,23 +1,17 @@
-/** Finds the measurements that their sender filed outside the usual categories. `placementOf` decides where they are shown. */
+/** Finds the results that their sender filed outside `laboratory`. `placementOf` decides where they are shown. */
 import { toHex } from '#crypto';
-import type { Hit, RecordQuery } from '#client/sdk';
-import { ANALYTES, anyValueKeywords, MEASURED } from '#client/clinical';
-import { chartOf, type ChartAccess } from '../chart-access.ts';
+import {
+  findInOtherCategories,
+  OTHER_CATEGORIES,
+  RESULT_TYPES,
+  signKeywords,
+  testKeywords,
+  type Hit,
+  type RecordQuery,
+} from '#client/sdk';
+import { ANALYTES } from '#client/clinical';
+import { chartOf, readableCategories, type ChartAccess } from '../chart-access.ts';
 import { findHits } from '../find-and-open.ts';
-
-/** The categories that an Observation can name, apart from those of measurements. */
-export const OTHER_CATEGORIES = ['survey', 'procedure', 'imaging', 'social-history'];
-
-/** The same for every patient, so that a search tells a node nothing about her tests. */
-const testKeywords = (): string[] =>
-  ANALYTES.flatMap(({ codes, name }) => [
-    ...codes.map((code) => `loinc:${code}`),
-    ...(/^\w{2,}$/.test(name) ? [name] : []),
-  ]);
-const signKeywords = (): string[] => MEASURED.flatMap(anyValueKeywords);
-
-export const readableCategories = ({ share }: ChartAccess, categories: readonly string[]): string[] =>
-  categories.filter((one) => share?.coverage.compartments.some(({ category }) => category === one) ?? true);
 
 type Period = Pick<RecordQuery, 'months' | 'sinceMs'>;
 
@@ -31,21 +25,13 @@ async function find(
   return (await findHits(chart, { ...query, categories, isByPeople: true })).hits;
 }
 
-const RESULT_TYPES = { anyOf: ['type:observation', 'type:diagnosticreport'] };
-
-/** The common tests and the vital signs among surveys, procedures, images and habits. */
-export async function findInOtherCategories(chart: ChartAccess, period: Period): Promise<readonly Hit[]> {
-  const any = await find(chart, OTHER_CATEGORIES, { ...period, ...RESULT_TYPES });
-  if (any.length === 0) return any;
-  return await find(chart, OTHER_CATEGORIES, { ...period, anyOf: [...testKeywords(), ...signKeywords()] });
-}
-
 /** The records that may hold a result outside `laboratory`. Plain vital signs are too many to open, and so are a device's. */
 export async function findOutsideLaboratory(chart: ChartAccess, period: Period): Promise<readonly Hit[]> {
   const categories = ['vital-signs', 'other'];
-  const [all, others] = await Promise.all([
-    find(chart, categories, { ...period, ...RESULT_TYPES }),
-    findInOtherCategories(chart, period),
+  const elsewhere = { ...period, categories: readableCategories(chart, OTHER_CATEGORIES) };
+  const [all, { hits: others }] = await Promise.all([
+    find(chart, categories, { ...period, anyOf: RESULT_TYPES }),
+    findInOtherCategories(chartOf(chart).records, elsewhere, chart.options),
   ]);
   if (all.length === 0) return others;
   const idsOf = async (anyOf: string[]): Promise<Set<string>> =>
