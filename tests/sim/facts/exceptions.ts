@@ -167,11 +167,9 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   'last-note': {
     faults: ['missing'],
     places: ['last-note'],
-    when: (_wording, { fact }) =>
-      /hl7|file|import|pull/.test(fact.first.route) ||
-      fact.first.spellings.some((name) => name.startsWith('text:')),
+    when: ({ format, author }) => format === 'cda' || author === 'patient',
     reason:
-      '**Last note** shows notes that were typed in the chart, or sent to the FHIR server as bare `text/plain`. A newer letter, or a note from HL7, a pull or a file, is only among the entries.',
+      '**Last note** shows the newest note in plain text or HTML. A newer letter in CDA or PDF, or a note that the patient imported, is only among the entries.',
   },
 };
 

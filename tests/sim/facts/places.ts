@@ -175,13 +175,13 @@ function archiveRows(page: string): Row[] {
   });
 }
 
-async function listRows({ call, ref }: Session, keywords?: string[]) {
+async function listRows({ call, ref }: Session, typed?: string) {
   return (
     await call('record.buildRecordList', {
       ...ref,
       count: 1000,
       isWhole: true,
-      ...(keywords && { keywords }),
+      ...(typed && { keywords: [typed] }),
     })
   ).rows;
 }
@@ -250,10 +250,10 @@ async function searchServer(scene: Scene, queries: readonly string[]): Promise<R
 const openEmergency = ({ world }: Scene): Promise<Uint8Array> => world.emergency('bob');
 
 /** What somebody would type to find it. */
-const wordsOf = ({ topic, name, value }: Wording): string[] =>
+const wordsOf = ({ topic, name, value }: Wording): string =>
   (topic.kind === 'message' ? value : topic.specimen ? topic.names[0].split(',')[0]! : name)
     .replace(/ \[.*| \(.*/, '')
-    .split(/,? /);
+    .replaceAll(', ', ' ');
 
 const isOwnResource: Place['owes'] = ({ now, first }) =>
   now.format !== 'cda' && !first.spellings.includes('panel:contained');
@@ -447,7 +447,7 @@ export const PLACES = {
       const all = (await chart.search({})).entries.map(({ resource }) => resource);
       const rows: Row[] = [];
       for (const { now } of model.current.slice(-12)) {
-        const { entries } = await chart.search({ text: wordsOf(now).join(' '), fullText: 'all' });
+        const { entries } = await chart.search({ text: wordsOf(now), fullText: 'all' });
         rows.push(
           ...resourceRows(
             entries.map(({ resource }) => resource),
@@ -500,8 +500,11 @@ export const PLACES = {
       model.current.every((other) => other.topic.kind !== 'note' || other.now.timeMs <= now.timeMs),
     forbids: ({ now }, model) =>
       model.current.some(
-        (other) =>
-          other.topic.kind === 'note' && other.first.route === 'form' && other.now.timeMs > now.timeMs,
+        ({ topic, now: other }) =>
+          topic.kind === 'note' &&
+          other.format !== 'cda' &&
+          other.author !== 'patient' &&
+          other.timeMs > now.timeMs,
       ),
     async read(session) {
       const { lastNote } = await session.call('record.getKeyInformation', session.ref);

@@ -29,6 +29,12 @@ const STORIES = {
     'new urine-potassium 61 3h by hl7 specimen:obr-text; new alt 70 3h by hl7 range-text:components',
   ],
   marijke: [
+    // The simulator searched for the words of a name one by one, which no page does.
+    'new crp 300 50h by sdk name:3 panel:contained',
+    // The last note was an older one if the newest came from another system.
+    'new progress #1 20d by sdk; new telephone #1 5d by hl7; new consultation #1 30h by pull text:html',
+    'new procedure #1 5h by nightly-import; delete procedure by nightly-import',
+    'new home-visit #1 2h of husband by nightly-import',
     // A twin's given name was taken for a title before a family name of several words.
     'new egfr 90 3h of twin by table about:nested; new tsh 46 3h of twin by table about:title',
     'new sodium 130 3h by table about:nested person:first-given',

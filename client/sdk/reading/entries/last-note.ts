@@ -2,37 +2,51 @@ import {
   at,
   authoredDateOf,
   authorshipOf,
+  displayResource,
   isByClinician,
   isEnteredInError,
   mayBeOtherPatient,
+  textOf,
   xmlOriginalsOf,
+  type Resource,
 } from '#client/clinical';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
-import { isReplaced, parseRecordResource } from '../../records/store/versions.ts';
+import { buildDisplayContext, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 
-/**
- * The newest note by a clinician. A note is plain text without a period (which files have), an origin
- * (which imports have) or an original (which hospital letters have).
- */
-export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undefined {
-  const notes = records.filter((record) => {
-    const { hit, origin } = record;
+/** A note is plain text or HTML, without the original that a letter has. */
+function isNote(resource: Resource): boolean {
+  const context = Object.keys(resource['context'] ?? {}).join();
+  // An uploaded file has our id and a period, and a section of an exported summary only relates to its List.
+  const isOurOwn = textOf(resource['id'])?.startsWith('d-') ? context !== '' : context === 'related';
+  return (
+    resource.resourceType === 'DocumentReference' &&
+    /^text\/(?:plain|html)/i.test(textOf(at(resource, 'content', 'attachment', 'contentType')) ?? '') &&
+    xmlOriginalsOf(resource).length === 0 &&
+    !isOurOwn
+  );
+}
+
+/** The newest note about the patient that a clinician or an institution's program has written or imported. */
+export function lastNote(
+  records: readonly OpenedRecord[],
+  context = buildDisplayContext(records, undefined),
+): OpenedRecord | undefined {
+  const notes = records.flatMap((record) => {
     const resource = parseRecordResource(record);
-    return (
-      resource?.resourceType === 'DocumentReference' &&
-      resource['status'] === 'current' &&
-      !isReplaced(hit) &&
-      !isEnteredInError(resource) &&
-      !mayBeOtherPatient(resource) &&
-      resource['context'] === undefined &&
-      at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
-      origin?.fullUrl === undefined &&
-      !authorshipOf(resource)?.isImported &&
-      xmlOriginalsOf(resource).length === 0 &&
-      isByClinician(resource)
-    );
+    return resource && isNote(resource) && !isReplaced(record.hit)
+      ? { record, resource, timeMs: Date.parse(authoredDateOf(resource) ?? '') || 0 }
+      : [];
   });
-  const timeOf = (record: OpenedRecord): number =>
-    Date.parse(authoredDateOf(parseRecordResource(record) ?? {}) ?? '') || 0;
-  return notes.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
+  return notes
+    .toSorted((a, b) => b.timeMs - a.timeMs)
+    .find(
+      ({ resource }) =>
+        resource['status'] === 'current' &&
+        isByClinician(resource) &&
+        ['doctor', 'staff', undefined].includes(authorshipOf(resource)?.claimed) &&
+        !isEnteredInError(resource) &&
+        !mayBeOtherPatient(resource) &&
+        !context.isSuperseded(resource) &&
+        displayResource(resource, context).about === null,
+    )?.record;
 }

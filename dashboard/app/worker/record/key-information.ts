@@ -186,7 +186,6 @@ export async function loadKeyInformation(
       chart,
       { ...scope, defersDocuments: scope.isWhole !== true },
     );
-    const note = lastNote(records);
     const share = await chartOf(chart).records.share?.lists(missing, chart.options);
     const displayContext = buildDisplayContext(records, await patientIdentity(chart, records), {
       calendar: 'reader',
@@ -194,6 +193,7 @@ export async function loadKeyInformation(
       share,
       ...(urls && { urls }),
     });
+    const note = lastNote(records, displayContext);
     // Each list states by itself what is withheld or not shared.
     const reasons = missing.flatMap(({ reason }) =>
       reason === 'withheld' || reason === 'not-shared' ? [] : reason,

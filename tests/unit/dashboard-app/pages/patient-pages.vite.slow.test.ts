@@ -12,6 +12,7 @@ import { Page as UnsealRecord } from '../../../../dashboard/app/pages/patient/un
 import { WardNews } from '../../../../dashboard/app/pages/patient/ward-news.tsx';
 import { Page as RecoverWithCode } from '../../../../dashboard/app/pages/public/recover-with-code.tsx';
 import { Page as VerifyProof } from '../../../../dashboard/app/pages/public/verify-proof.tsx';
+import { decodeAttachment } from '../../../../dashboard/app/worker/record/safe-content.ts';
 import { LastNote } from '../../../../dashboard/app/pages/record/last-note.tsx';
 import { resourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { button, fill, press, screen, show, submit, textOf, upload, within, worker } from './dom.ts';
@@ -218,6 +219,24 @@ it.each([
   await show(LastNote, { chart: {}, state: { kind: 'ready', value } });
   const parts = document.querySelectorAll('.line-facts > :is(strong, bdi), .said');
   expect([...parts].map((part) => textOf(part)).join('')).toBe(expected);
+});
+
+it.each([
+  [[{ display: 'Dr Okafor' }], 'Dr Okafor'],
+  [[], 'Imported'],
+])('shows an imported note in HTML under its own author, and not its importer', async (author, expected) => {
+  const note = { resourceType: 'DocumentReference', status: 'current', author, content: [] };
+  const view = resourceDisplayView(note, createRecordContext([note], { nowMs: 0 }));
+  const attachments = decodeAttachment({ contentType: 'text/html', data: btoa('<p>Wound is dry.</p>') }, '');
+  const value = {
+    read: { ...view, author: { isImported: true } },
+    attachments,
+    writerName: 'Bob',
+    anchoredMs: 0,
+  };
+  await show(LastNote, { chart: {}, state: { kind: 'ready', value } });
+  const parts = document.querySelectorAll('.line-facts > bdi, .said');
+  expect([...parts].map((part) => textOf(part))).toEqual([expected, 'Wound is dry.']);
 });
 
 const showLastNote = (date: string, text: string) => {

@@ -394,3 +394,24 @@ it('lists a report that contains a blood group', async () => {
     text: expect.stringContaining('O negative'),
   });
 });
+
+it('lists the last note by any route, and the older typed one that 0.9.0 shows', async () => {
+  const doctor = network.client(gp.keys);
+  const [typed] = await doctor.records.upload({ patient, records: note(doctor, 'Typed') });
+  const relayed = (minutes) => ({
+    resourceType: 'DocumentReference',
+    status: 'current',
+    subject,
+    date: new Date(network.timeMs + minutes * 60_000).toISOString(),
+    content: [{ attachment: { contentType: 'text/plain; charset=utf-8', data: btoa('Relayed') } }],
+  });
+  const [, , newest] = await writePlainly(doctor, [1, 2, 9, 3, 4].map(relayed));
+  await doctor.chart({ patient }).updateCheckpoint({ isForced: true });
+  const reader = network.client(gp.keys);
+  const listed = (await reader.checkpoints.load(patient)).checkpoint.lists.key.map((one) =>
+    toHex(one.recordId),
+  );
+  const view = await getKeyInformation(fakeWorkerContext(reader, 'doctor'), { patient: toHex(patient) });
+  expect(view).toMatchObject({ lastNote: toHex(newest.recordId), checkpoint: expect.anything() });
+  expect(listed).toContain(toHex(typed.recordId));
+});
