@@ -648,6 +648,18 @@ describe('a sender’s quirks', () => {
     },
   );
 
+  it.each([
+    ['C^Call the doctor', 'critical', 1],
+    ['CL^Clotted', 'abnormal', 0],
+    ['CH^Critical', 'high', 1],
+    ['CH^Value critical', 'normal', 1],
+  ])('read %s by an entry for its code that means %s', (sent, means, alerts) => {
+    const flags = [{ flag: sent.split('^')[0], means }];
+    const chart = new FiledChart(parseLocalCodes(JSON.stringify({ version: 1, flags })));
+    chart.file([oru(obx({ 3: 'X^Test', 8: sent }))]);
+    expect([chart.alerts, chart.problems]).toEqual([alerts, []]);
+  });
+
   it('are validated when the configuration file is read', () => {
     expect(() => codes({ facility: 'EAST', zone: 'Mars' })).toThrow('senders[0].zone');
     expect(() => codes({ facility: 'EAST' }, { facility: 'EAST' })).toThrow('listed twice');
