@@ -8,7 +8,7 @@ import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 import { isFromMessage } from '../codes/hl7-names.ts';
-import { rangesOfMessage } from './reference-range.ts';
+import { rangesOfMessage, referenceRanges } from './reference-range.ts';
 import { flagsInRemark, interpretationFlags, sourceFlags, standardFlag } from './flags.ts';
 import { parentsOf } from '../meaning/result-parents.ts';
 import { identifyTest, localMeaningOf, type IdentifiedTest } from '../meaning/test-identity.ts';
@@ -232,8 +232,13 @@ function measurementOf(
   // A pH has one scale, whatever a laboratory calls it.
   if (test?.unit === '[pH]' && !units.some((one) => parseLabUnit(one))) units.push(test.unit);
   const unit = units.find((one) => convert(1, one) !== undefined) ?? units[0] ?? '';
+  const isBloodGlucose = test?.sign === GLUCOSE && specimen !== 'other' && !isUnmapped;
+  const isRuledOut = (side: 'low' | 'high'): boolean =>
+    quantity !== undefined &&
+    quantity.comparator === undefined &&
+    rulesOut(side, part, quantity.value, unit, isBloodGlucose ? convert(quantity.value, unit) : undefined);
   const interpretation = [...[part['interpretation'] ?? []].flat(), ...(quantity?.flags ?? [])].map(
-    (concept: unknown) => standardFlag(concept, local),
+    (concept: unknown) => standardFlag(concept, local, isRuledOut),
   );
   // Anything but alert is in NEWS2's outermost band, from which the other urgent limits come.
   if (hasReducedConsciousness(part)) interpretation.push({ coding: [{ code: 'AA' }] });
@@ -281,6 +286,24 @@ function measurementOf(
     numbers,
     problem: samples.length === 0 ? 'value' : numbers.length === 0 ? 'unit' : undefined,
   };
+}
+
+/**
+ * Whether every range of a value says that it is not low, or not high.
+ * @param glucose the value in our unit if it is a blood glucose. A diary has no ranges, and may write `PL` for a meal.
+ */
+function rulesOut(
+  side: 'low' | 'high',
+  part: JsonObject,
+  value: number,
+  unit: string,
+  glucose: number | undefined,
+): boolean {
+  const sent = referenceRanges({ ...part, valueQuantity: { value, unit } }, {});
+  if (sent.length === 0) return side === 'low' && glucose !== undefined && glucose > GLUCOSE.usual[0];
+  return sent.every(([low, high]) =>
+    side === 'low' ? value > (low ?? high ?? Infinity) : value < (high ?? low ?? -Infinity),
+  );
 }
 
 /**

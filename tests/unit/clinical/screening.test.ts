@@ -663,7 +663,11 @@ describe("a laboratory's own critical flag", () => {
   it.each([
     ['critical high', { text: 'CH' }],
     ['critical high', { text: 'hp' }],
-    ['critical low', coded('urn:lab', 'LC')],
+    ['critical high', coded('urn:lab', 'HC')],
+    ['critical high', { ...coded('urn:lab', 'CH'), text: 'Kritisch hoch' }],
+    ['critical high', { ...coded('urn:lab', 'CH'), text: 'Very high' }],
+    ['high', { coding: [{ system: 'urn:lab', code: 'HP', display: 'High positive' }] }],
+    ['high', { ...coded('urn:lab', 'PH'), text: 'Phoned' }],
     ['abnormal critical', { text: 'CRIT' }],
     ['critical high', translated('CRIT', 'H')],
     ['critical high', translated('PH', 'H')],
@@ -674,6 +678,23 @@ describe("a laboratory's own critical flag", () => {
   ])('is marked "%s" for %j', (flags, concept) => {
     expect(flagsOf(ferritin(concept))).toBe(flags);
     expect(outcome(ferritin(concept)) === 'urgent').toBe(flags.includes('critical'));
+  });
+
+  it.each<[string, string, Resource]>([
+    ['LC', 'critical low', result('2276-4', [3, 'ug/L'], range('30-400'))],
+    ['CL', 'critical low', result('2276-4', [3, 'ug/L'], range('<400'))],
+    ['CL', 'critical low', result('2276-4', '<40 ug/L', range('30-400'))],
+    ['CH', 'critical high', result('2276-4', [90, 'ug/L'])],
+    ['CL', 'critical low', result('2345-7', [58, 'mg/dL'])],
+    ['H*', 'critical high', result('2276-4', [90, 'ug/L'], range('30-400'))],
+    ['CL', '', result('2276-4', [90, 'ug/L'], range('30-400'))],
+    ['PH', 'low', result('2276-4', [3, 'ug/L'], range('30-400'))],
+    ['CL', 'critical high', result('2823-3', [7.2, 'mmol/L'], range('3.5-5.0'))],
+    ['PL', '', result('2345-7', [120, 'mg/dL'])],
+  ])('%s gives the marks "%s" to %j, which is never silent', (text, flags, value) => {
+    const one = { ...value, interpretation: [{ text }] };
+    expect(flagsOf(one)).toBe(flags);
+    expect(outcome(one)).toMatch(flags.includes('critical') ? 'urgent' : 'review');
   });
 
   it("gives way to the institution's meaning", () => {
@@ -706,6 +727,13 @@ it.each<[string, Resource]>([
   ['test', result('Ammonia', [30, 'umol/L'], range('10-50'))],
   ['fine', result('Romberg test', 'Negative')],
   ['fine', result('Left pupil', 'Reactive')],
+  [
+    'fine',
+    observation({
+      code: { text: 'Pupils' },
+      component: [{ code: { text: 'Left' }, valueString: 'Reactive' }],
+    }),
+  ],
   ['fine', result('Chest', 'Clear')],
   ['fine', result('Intraocular pressure', [15, 'mmHg'])],
 ])('says "%s" of the examination %j', (expected, one) => {
