@@ -241,6 +241,18 @@ it.each([
   [{ user: { firstName: 'Paolo', lastName: 'Rossi' } }, true],
   [{ user: { name: 'Maria Rossi', dob: HER.birthDate } }, false],
   [{ mother: { dob: HIS_BIRTH } }, false],
+  ...['Lucia', 'Maria'].flatMap((first) =>
+    [
+      { owner: { name: `${first} Rossi`, dob: HER.birthDate } },
+      { profile: { name: `${first} Rossi` } },
+      { user: { fullName: `${first} Rossi` } },
+      { subject: { name: { first, last: 'Rossi' } } },
+      { name: 'Morning', user: { name: `${first} Rossi` } },
+      { User: 'Bob Stone', 'Patient name': `${first} Rossi` },
+    ].map((inside) => [inside, first !== HER.given]),
+  ),
+  [{ patient: { name: { given: ['Maria'], family: 'Rossi' } } }, false],
+  [{ 'Profile name': 'Morning round', 'Birth year': '1961' }, false],
 ])('judges readings that each have %j', async (inside, isStranger) => {
   const json = file('a.json', JSON.stringify([{ ...inside, date: DAY, weight_kg: 80 }]));
   const { people, records } = await reader.previewImport(json, UTC);
@@ -275,6 +287,11 @@ it.each([
     true,
   ],
   ['her twin in one column', `Name,DOB,Date,Pulse|"Rossi, Lucia",1961-04-12,${DAY},60`, true],
+  ...['Paolo_Rossi', 'paolo.rossi', 'Paolo Rossi (123)', 'ROSSI PAOLO [MRN 123]'].flatMap((name) => [
+    [name, `Name,Date,Pulse|${name},${DAY},60`, true],
+    [`${name} with her name`, `Name,Date,Pulse|${name.replace(/paolo/i, 'maria')},${DAY},60`, false],
+  ]),
+  ['a numbered user', `Name,Birth year,Date,Pulse|Default User (1),1961,${DAY},60`, false],
   ...['Mrs Rossi', 'Sig.ra Rossi', 'Frau M. Rossi', 'ROSSI MARIA', 'Nonna Maria'].map((name) => [
     name,
     `Name,Date,Pulse|${name},${DAY},60`,

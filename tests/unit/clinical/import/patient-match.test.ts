@@ -95,6 +95,21 @@ it.each([
 });
 
 it.each([
+  ['her married name', { ...maria, name: [{ family: 'Berg', given: ['José María'] }] }],
+  ['no name', { resourceType: 'Patient', birthDate: maria.birthDate }],
+  ['no date of birth', { resourceType: 'Patient', name: maria.name }],
+])('takes neither a twin nor a namesake if her chart also has a Patient with %s', (_, second) => {
+  for (const [given, born, match] of [
+    ['José María', maria.birthDate, 'same'],
+    ['Ana', maria.birthDate, 'unsure'],
+    ['José María', '1943-01-02', 'different'],
+  ]) {
+    expect(compareStated({ name: `${given} Müller`, born }, [second, maria])).toBe(match);
+    expect(matchPatient({ ...maria, ...named('a', given, born) }, [second, maria])).toBe(match);
+  }
+});
+
+it.each([
   ['Mrs Müller', 'same'],
   ['Mr Berg', 'unsure'],
 ])('compares a person whom a reference only calls %s', (text, match) => {
