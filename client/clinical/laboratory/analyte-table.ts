@@ -144,6 +144,31 @@ export const ANALYTES: readonly Analyte[] = [
 ];
 
 /**
+ * What laboratories print for tests with urgent limits, by the analyte's name: words that they add without changing the
+ * test, and further names. They count only when a result is read, because `aliases` decide the code that an import stores.
+ */
+export const PRINTED_NAMES: Readonly<Record<string, { readonly words?: string; readonly names?: string }>> = {
+  'Total CO2': { names: 'Carbon dioxide; CO2' },
+  Calcium: { words: 'total' },
+  Magnesium: { words: 'total' },
+  Phosphate: { words: 'inorganic as' },
+  Glucose: { words: 'random' },
+  'Total bilirubin': { words: 'total' },
+  Amylase: { words: 'total' },
+  Haemoglobin: { words: 'total' },
+  'White blood cells': { words: 'total count', names: 'WCC; Leukocyte count; Leucocyte count' },
+  Platelets: { words: 'count' },
+  Neutrophils: { words: 'absolute abs count' },
+  APTT: { words: 'activated', names: 'PTT; Partial thromboplastin time' },
+  Fibrinogen: { words: 'activity clauss' },
+  CRP: { words: 'quant quantitative' },
+  'Creatine kinase': { words: 'total', names: 'Creatine phosphokinase' },
+  Lithium: { words: 'eskalith' },
+  Phenytoin: { words: 'total dilantin' },
+  Carbamazepine: { words: 'total tegretol' },
+};
+
+/**
  * Codes that use an analyte's units and limits, but each keep their own name and trend, because they state a timing,
  * a correction or a kind of blood that changes the value. The selection is model-labelled.
  */

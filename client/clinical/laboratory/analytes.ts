@@ -4,7 +4,7 @@
  */
 import { codingsOf } from '../resource.ts';
 import { LOINC } from '../codes/vital-sign-codes.ts';
-import { ANALYTES, HBA1C, type Analyte } from './analyte-table.ts';
+import { ANALYTES, HBA1C, PRINTED_NAMES, type Analyte } from './analyte-table.ts';
 import { parseLabUnit, type LabUnit } from './lab-units.ts';
 
 const BY_CODE = new Map(ANALYTES.flatMap((analyte) => analyte.codes.map((code) => [code, analyte])));
@@ -55,7 +55,40 @@ export function analyteByName(name: string, specimen = ''): Analyte | undefined 
   const glossed = BY_NAME.get(nameKey(outside));
   const analyte =
     BY_NAME.get(nameKey(name)) ?? (glossed === BY_NAME.get(nameKey(inside)) ? glossed : undefined);
-  return analyte?.isCellular && /\b(plas(ma)?|ser(um)?)\b/i.test(`${name} ${specimen}`) ? undefined : analyte;
+  return unlessCellFree(analyte, `${name} ${specimen}`);
+}
+
+const unlessCellFree = (analyte: Analyte | undefined, text: string): Analyte | undefined =>
+  analyte?.isCellular && /\b(plas(ma)?|ser(um)?)\b/i.test(text) ? undefined : analyte;
+
+const PRINTED = ANALYTES.filter(({ needsCode }) => !needsCode).map((analyte) => {
+  const { words, names } = PRINTED_NAMES[analyte.name] ?? {};
+  const all = [analyte.name, ...analyte.aliases, ...(names?.split('; ') ?? [])];
+  return { analyte, added: words?.split(' ') ?? [], names: all.map((name) => nameKey(name).split(' ')) };
+});
+
+function analyteOfWords(name: string): Analyte | undefined {
+  const words = nameKey(name).split(' ');
+  return PRINTED.find(({ names, added }) => {
+    const named = names.filter((one) => one.every((word) => words.includes(word))).flat();
+    return named.length > 0 && words.every((word) => named.includes(word) || added.includes(word));
+  })?.analyte;
+}
+
+/**
+ * Like `analyteByName`, but also for a name that consists of several names of one analyte, and of words that laboratories
+ * add to them: "Creatine Kinase (CK), Total", "AST/SGOT", "Sodium, S". Any other word makes it another test.
+ * @param unit the result's unit, if it has one. It must fit such a name, since "CO2" in mmHg is a pressure.
+ */
+export function analyteByPrintedName(name: string, specimen = '', unit?: string): Analyte | undefined {
+  const exact = analyteByName(name, specimen);
+  if (exact !== undefined) return exact;
+  const spelled = name.replace(/, ?[SP]$|^S\./, ' serum ').replace(/, ?B$/, '');
+  // Two different tests around a slash are a ratio.
+  const [analyte, ...others] = new Set(spelled.split(/[/:]/).map(analyteOfWords));
+  const [usual = ''] = Object.keys(analyte?.units ?? {});
+  const fits = unit === undefined || convertLabValue(1, unit, usual, analyte) !== undefined;
+  return fits && others.length === 0 ? unlessCellFree(analyte, `${spelled} ${specimen}`) : undefined;
 }
 
 /** The LOINC code for a result in this unit; undefined if the analyte is not measured in such a unit. */

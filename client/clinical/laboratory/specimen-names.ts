@@ -2,7 +2,7 @@
  * Tells the name of a specimen from a mere mention of one, as in "cold sweat" or "fluid overload". Another specimen lifts
  * the urgent limits for blood, so a mention is not enough.
  */
-import { analyteByName, nameKey, namesBlood } from './analytes.ts';
+import { analyteByName, analyteByPrintedName, nameKey, namesBlood } from './analytes.ts';
 
 export const OTHER_SPECIMEN =
   /\b(urin\w*|harn|orina|csf|cerebrospinal|liquor|pleura\w*|ascit\w*|peritone\w*|synovial|dialysate|drain|fluid|stool|sweat|saliva|arterial|cord)\b/gi;
@@ -63,10 +63,10 @@ export const isNamedAsBloodTest = (name: string): boolean =>
  * Undefined if that cell makes it another test, and a guess if the cell is not understood.
  */
 export function bloodTestIn(whole: string): { readonly name: string; readonly isGuess: boolean } | undefined {
-  if (!whole.endsWith(')') || analyteByName(whole) !== undefined) return undefined;
+  if (!whole.endsWith(')') || analyteByPrintedName(whole) !== undefined) return undefined;
   for (const index of [whole.lastIndexOf(' ('), whole.indexOf(' (')]) {
     const [name, cell] = [whole.slice(0, index), whole.slice(index + 2, -1)];
-    if (index < 0 || analyteByName(name, cell) === undefined) continue;
+    if (index < 0 || analyteByPrintedName(name, cell) === undefined) continue;
     if (isNamedAsBloodTest(name) && cell.search(OTHER_SPECIMEN) >= 0 && !isOtherSpecimen(cell))
       return { name, isGuess: false };
     if (titlesOtherSpecimen(cell) || OTHER_SPECIMEN_CODE.test(cell) || OTHER_FRACTION.test(cell))

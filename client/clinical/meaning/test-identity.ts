@@ -8,7 +8,7 @@ import { isFromMessage } from '../codes/hl7-names.ts';
 import { originOf } from '../identity/origin.ts';
 import { isEnteredInError } from '../identity/versions.ts';
 import type { Analyte } from '../laboratory/analyte-table.ts';
-import { analyteByCode, analyteByName, namesBlood } from '../laboratory/analytes.ts';
+import { analyteByCode, analyteByPrintedName, namesBlood } from '../laboratory/analytes.ts';
 import { isBloodPressurePanel, signCodeByName, testOfCode, type Test } from '../laboratory/known-tests.ts';
 import { mappingOf, type LocalMeaning } from '../laboratory/local-meaning.ts';
 import {
@@ -179,9 +179,10 @@ function codeByName(
   resource: JsonObject,
 ): string | undefined {
   // The slash of "Serum/Plasma" makes no ratio.
-  const analyte = analyteByName(
+  const analyte = analyteByPrintedName(
     name.replaceAll(/(?<=\b(?:ser|serum|plas|plasma|blood)) ?\/ ?(?=ser|plas|bl)/gi, ' '),
     specimen,
+    textOf(at(part, 'valueQuantity', 'unit') ?? at(part, 'valueQuantity', 'code')),
   );
   if (analyte !== undefined) return analyte.codes[0];
   // A component called "Systolic" may be a pulmonary artery pressure, and one called "Heart rate" may be from

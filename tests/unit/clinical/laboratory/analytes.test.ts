@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { ANALYTES } from '../../../../client/clinical/laboratory/analyte-table.ts';
+import { ANALYTES, PRINTED_NAMES } from '../../../../client/clinical/laboratory/analyte-table.ts';
 import {
   analyteByCode,
   analyteByName,
+  analyteByPrintedName,
   analyteCode,
   convertLabValue,
 } from '../../../../client/clinical/laboratory/analytes.ts';
@@ -96,6 +97,58 @@ describe('the table of analytes', () => {
       'Neutrophils %',
       'Non-HDL cholesterol',
     ])
-      expect(analyteByName(name), name).toBeUndefined();
+      expect(analyteByName(name) ?? analyteByPrintedName(name), name).toBeUndefined();
+  });
+});
+
+describe('the names that laboratories print', () => {
+  it('belong to known analytes', () => {
+    expect(ANALYTES.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(PRINTED_NAMES)));
+  });
+
+  it.each([
+    ['CREATINE KINASE, TOTAL', 'U/L', 'Creatine kinase'],
+    ['Creatine Kinase,Total,Serum', 'U/L', 'Creatine kinase'],
+    ['CK (Creatine Kinase, Total)', 'IU/L', 'Creatine kinase'],
+    ['CARBON DIOXIDE', 'mmol/L', 'Total CO2'],
+    ['Carbon Dioxide (CO2)', 'mEq/L', 'Total CO2'],
+    ['PHOSPHATE (AS PHOSPHORUS)', 'mg/dL', 'Phosphate'],
+    ['Serum inorganic phosphate', 'mmol/L', 'Phosphate'],
+    ['ABSOLUTE NEUTROPHILS', 'cells/uL', 'Neutrophils'],
+    ['Neutrophils (Absolute)', 'x10E3/uL', 'Neutrophils'],
+    ['Total White Cell Count (WBC)', '10^9/L', 'White blood cells'],
+    ['C-Reactive Protein, Quant', 'mg/L', 'CRP'],
+    ['FIBRINOGEN ACTIVITY, CLAUSS', 'mg/dL', 'Fibrinogen'],
+    ['PTT, Activated', 'sec', 'APTT'],
+    ['CARBAMAZEPINE(TEGRETOL)', 'umol/L', 'Carbamazepine'],
+    ['AST/SGOT', 'U/L', 'AST'],
+    ['Alkaline Phosphatase, S', 'IU/L', 'Alkaline phosphatase'],
+  ])('include %s, but give an import no code to store', (name, unit, analyte) => {
+    expect(analyteByPrintedName(name, '', unit)?.name).toBe(analyte);
+    expect(analyteByName(name)).toBeUndefined();
+  });
+
+  it.each([
+    'Creatine Kinase, MB',
+    'CK-MB/Total CK',
+    'CK-B',
+    'Phenytoin, Free',
+    'Bilirubin, Total, Direct',
+    'Total Cholesterol:HDL',
+    'AST/ALT',
+    'Glucose, Random Urine',
+    'Calcium, Total, U',
+    'Hemoglobin S',
+    'Hemoglobin, P',
+    'Absolute Band Neutrophils',
+    'Amylase, Pancreatic',
+    'Total',
+  ])('do not include %s', (name) => {
+    expect(analyteByPrintedName(name)).toBeUndefined();
+  });
+
+  it('need a unit that fits', () => {
+    expect(analyteByPrintedName('CO2', '', 'mmHg')).toBeUndefined();
+    expect(analyteByPrintedName('Neutrophils, abs', '', '%')).toBeUndefined();
   });
 });
