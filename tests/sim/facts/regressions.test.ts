@@ -12,6 +12,8 @@ const STORIES = {
     'new progress #1 5h by fhir-update; withdraw progress by sdk; resend progress by fhir-update',
     // The table of results had a test twice if its sender gave it no standard category.
     'new tsh 46 2h by fhir-create category:text',
+    // A laboratory's glucose was stored as a meter's, without its range.
+    'new glucose 9 5h by table headings:german; new glucose.2 2.1 77h by table layout:range-bounds value:text-with-unit',
     // In `$lastn`, a fetus's heart rate displaced its mother's.
     'new pulse 66 50h by fhir-create; new pulse.2 152 2h of fetus by fhir-create',
     // A table's `.34` was a text, and its range `.51-1.02` had no lower bound.
@@ -82,6 +84,12 @@ const STORIES = {
     'new methotrexate #1 5d by sdk; stop methotrexate by sdk',
     'new crp 380 3h by hl7 bound:strict; new histology #1 3h by fhir-create',
     'new inr 3 5h by fhir-file; correct inr 1 by fhir-file',
+    // Once the chart also had her married name, a twin's name was taken for a nickname.
+    'new breathing 17 3h by nightly-import person:married; new saturation 82 2h of twin by table about:nested-user',
+    // "Creatine Kinase, Total" raised no alert.
+    'new kinase 41000 5d by table name:3',
+    // An unknown test under "Parameter" was refused if its range had two columns.
+    'new troponin 52 5h by table headings:german layout:two-bounds name:2',
   ],
 };
 

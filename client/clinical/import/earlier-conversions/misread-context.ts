@@ -2,13 +2,14 @@
  * Recognises the values to which releases up to 0.6.0 gave the wrong context. They took any mention of a specimen for the
  * specimen, and gave a value the repeated column after it even if each stood before its value. They gave a row's only
  * unit to every test, and dropped the critical flag of a glucose and a comparator in its own column. They gave a flag
- * under "Status" to every date of its row, and did not read a list of flags.
+ * under "Status" to every date of its row, and did not read a list of flags. Releases up to 0.9.0 stored a glucose
+ * under "Parameter", or in a table without other tests, as a meter reading without its range.
  */
 import { namesBlood } from '../../laboratory/analytes.ts';
 import { OTHER_SPECIMEN } from '../../laboratory/specimen-names.ts';
 import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import type { TableLayout, ValueColumn } from '../table/layout.ts';
-import { CONTEXT_RULES, type ContextRules } from '../table/row-context.ts';
+import { CONTEXT_RULES, RANGE_ROLES, type ContextRules } from '../table/row-context.ts';
 import type { TableImportOptions } from '../table/table-options.ts';
 import { LIST_CELL, TableRow } from '../table/table-row.ts';
 import { ValueReader, type ReadValue } from '../table/value-reader.ts';
@@ -22,6 +23,7 @@ export const EARLIER_CONTEXT_RULES: ContextRules = {
   isFlag: () => false,
   flagIn: (cell) => (cell.startsWith(LIST_CELL) ? LIST_CELL : cell),
   isComparator: () => false,
+  isRange: () => false,
   isCriticalFlag: () => false,
   isForeignUnit: () => false,
   specimenOf: (_test, unread, titles) =>
@@ -50,6 +52,10 @@ export class MisreadContext {
     const has = (wanted: string): boolean => layout.columns.some(({ role }) => role === wanted);
     this.#affectsEveryRow =
       hasPanel ||
+      (RANGE_ROLES.some(has) &&
+        (layout.at.name?.role === 'kind' ||
+          !layout.isLaboratory ||
+          layout.values.some(({ unit }) => unit))) ||
       (has('status') && layout.values.some(({ date }) => date)) ||
       layout.values.some(({ isIrregular }) => isIrregular) ||
       (has('unit') && has('laboratory')) ||

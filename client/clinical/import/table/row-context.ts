@@ -34,6 +34,8 @@ export interface ContextRules {
   isForeignUnit(test: string, unit: string, layout: TableLayout): boolean;
   /** Whether a flag makes a glucose a laboratory result, since a meter reading has no place for one. */
   isCriticalFlag(flag: string): boolean;
+  /** Whether a cell is a range or a limit, which also makes a glucose a laboratory result. */
+  isRange(cell: string): boolean;
   /** Whether a cell is a comparator that stands apart from its number. */
   isComparator(cell: string): boolean;
   /** The text of a flag cell, which may hold a JSON list. */
@@ -41,6 +43,8 @@ export interface ContextRules {
   /** Whether a status is a flag, which cannot describe all the dates of its row. */
   isFlag(status: string): boolean;
 }
+
+export const RANGE_ROLES = ['range', 'low', 'high'] as const;
 
 const SPECIMEN_HEADING =
   /^$|^(?:body )?fluid$|\b(?:specimen|sample|source|matrix|panel|profile|order|group|category|type|proben?(?:art)?)(?: name)?$/;
@@ -84,6 +88,7 @@ export const CONTEXT_RULES: ContextRules = {
         !values.some(({ name, index }) => name === test && columns[index + 1]?.role === 'unit'))),
   isFlag: (status) => (interpretation(status)[0]?.coding ?? criticalFlagCode(status)) !== undefined,
   flagIn: (cell) => cell.replace(`${LIST_CELL} `, ''),
+  isRange: (cell) => /\d/.test(cell),
   isComparator: (cell) => /^(?:[<>]=?|[≤≥])$/.test(cell),
   isCriticalFlag: (cell) =>
     CONTEXT_RULES.flagIn(cell)

@@ -50,6 +50,7 @@ import { contextQualifier, homonymQualifier, isPlaceWord, isPlannedWord } from '
 import {
   CONTEXT_RULES,
   contextColumns,
+  RANGE_ROLES,
   readRowContext,
   type ContextRules,
   type RowContext,
@@ -267,7 +268,11 @@ export class ValueReader {
     const role = isBreaths && name.role === 'pressure' ? RESPIRATION : name.role;
     const unitColumn = this.#companion(column, 'unit');
     const unit = name.writtenUnit ?? (row.peek(unitColumn) || column.writtenUnit) ?? '';
-    if (!isResultCell(row.peek(column)) || this.#isOtherGlucose(cell, role))
+    if (
+      !isResultCell(row.peek(column)) ||
+      this.#isOtherGlucose(cell, role) ||
+      this.#isRangedGlucose(cell, name, unit)
+    )
       return yield this.#laboratory(cell, name);
     const isLookalike = isVitalRole(role) && this.#isLookalike(cell, name);
     const isVital =
@@ -292,12 +297,21 @@ export class ValueReader {
         name.qualified.role === GLUCOSE ||
         isConcentration(unit) ||
         unit === '%'
-      : isUsualResult(name.name, unit);
+      : isUsualResult(name.name, unit) || (this.#hasBoundedParameters() && isConcentration(unit));
     if (name.text !== '' && isResult && !isPlanned && (isLaboratory || !isLookalike))
       return yield this.#laboratory(cell, name);
     row.take(column);
     row.take(unitColumn);
     this.#warnings.add('measure-unknown', row.line, { column: name.text || column.text });
+  }
+
+  /** Whether each "Parameter" has a lower and an upper limit, as in a laboratory's table of tests that we do not know. */
+  #hasBoundedParameters(): boolean {
+    const { at, columns } = this.#layout;
+    return (
+      at.name?.words.startsWith('param') === true &&
+      ['low', 'high'].every((bound) => columns.some(({ role }) => role === bound))
+    );
   }
 
   /** Whether a row has the name of a vital sign but another meaning, as the saturation of iron or of venous blood has. */
@@ -327,6 +341,18 @@ export class ValueReader {
       quantity.comparator === undefined &&
       fitsSign(quantity.unit ?? GLUCOSE.ucum, GLUCOSE) &&
       isBloodSpecimen(row.peek(this.#companion(column, 'specimen')))
+    );
+  }
+
+  /** Whether a test or parameter is a glucose with its laboratory's range, for which a meter reading has no place. */
+  #isRangedGlucose({ row, column }: ValueCell, { role, name }: ColumnHeading, unit: string): boolean {
+    const { at, mark } = this.#layout;
+    if (role !== GLUCOSE || (at.name?.role !== 'test' && !at.name?.words.startsWith('param'))) return false;
+    const quantity = parseQuantityCell(row.peek(column), GLUCOSE, mark);
+    return (
+      quantity !== undefined &&
+      isUsualResult(name, quantity.unit ?? unit) &&
+      RANGE_ROLES.some((part) => this.#rules.isRange(row.peek(this.#companion(column, part))))
     );
   }
 
