@@ -4,7 +4,7 @@
  */
 import { codingsOf } from '../resource.ts';
 import { LOINC } from '../codes/vital-sign-codes.ts';
-import { ANALYTES, HBA1C, PRINTED_NAMES, type Analyte } from './analyte-table.ts';
+import { ANALYTES, HBA1C, type Analyte } from './analyte-table.ts';
 import { parseLabUnit, type LabUnit } from './lab-units.ts';
 
 const BY_CODE = new Map(ANALYTES.flatMap((analyte) => analyte.codes.map((code) => [code, analyte])));
@@ -61,10 +61,10 @@ export function analyteByName(name: string, specimen = ''): Analyte | undefined 
 const unlessCellFree = (analyte: Analyte | undefined, text: string): Analyte | undefined =>
   analyte?.isCellular && /\b(plas(ma)?|ser(um)?)\b/i.test(text) ? undefined : analyte;
 
-const PRINTED = ANALYTES.filter(({ needsCode }) => !needsCode).map((analyte) => {
-  const { words, names } = PRINTED_NAMES[analyte.name] ?? {};
-  const all = [analyte.name, ...analyte.aliases, ...(names?.split('; ') ?? [])];
-  return { analyte, added: words?.split(' ') ?? [], names: all.map((name) => nameKey(name).split(' ')) };
+const PRINTED = [...new Set(BY_NAME.values())].map((analyte) => {
+  const [added = '', ...more] = analyte.printed?.split('; ') ?? [];
+  const names = [analyte.name, ...analyte.aliases, ...more].map((name) => nameKey(name).split(' '));
+  return { analyte, names, added: added.split(' ') };
 });
 
 function analyteOfWords(name: string): Analyte | undefined {

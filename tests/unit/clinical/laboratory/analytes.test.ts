@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ANALYTES, PRINTED_NAMES } from '../../../../client/clinical/laboratory/analyte-table.ts';
+import { ANALYTES } from '../../../../client/clinical/laboratory/analyte-table.ts';
 import {
   analyteByCode,
   analyteByName,
@@ -102,10 +102,6 @@ describe('the table of analytes', () => {
 });
 
 describe('the names that laboratories print', () => {
-  it('belong to known analytes', () => {
-    expect(ANALYTES.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(PRINTED_NAMES)));
-  });
-
   it.each([
     ['CREATINE KINASE, TOTAL', 'U/L', 'Creatine kinase'],
     ['Creatine Kinase,Total,Serum', 'U/L', 'Creatine kinase'],
