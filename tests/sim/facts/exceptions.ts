@@ -169,7 +169,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     places: ['last-note'],
     when: ({ format, author }) => format === 'cda' || author === 'patient',
     reason:
-      '**Last note** shows the newest note in plain text or HTML. A newer letter in CDA or PDF, or a note that the patient imported, is only among the entries.',
+      '**Last note** shows the newest note by a clinician in plain text or HTML. A newer letter in CDA or PDF, an uploaded file, or a note that the patient wrote or imported, is only among the entries. A note that is dated over 30 days after its visit counts from the visit.',
   },
 };
 

@@ -1,3 +1,4 @@
+import { DAY_MS } from '#base';
 import {
   at,
   authoredDateOf,
@@ -5,25 +6,57 @@ import {
   displayResource,
   isByClinician,
   isEnteredInError,
+  isFromMessage,
   mayBeOtherPatient,
+  objectsOf,
+  parseReference,
   textOf,
   xmlOriginalsOf,
+  type RecordContext,
   type Resource,
 } from '#client/clinical';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { buildDisplayContext, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 
+/** A note that is dated this long after the end of its visit was taken over from an older system. */
+const TAKEN_OVER_MS = 30 * DAY_MS;
+const OTHER_AUTHORS = ['Patient', 'RelatedPerson', 'Device'];
+
 /** A note is plain text or HTML, without the original that a letter has. */
 function isNote(resource: Resource): boolean {
+  const type = textOf(at(resource, 'content', 'attachment', 'contentType')) ?? '';
   const context = Object.keys(resource['context'] ?? {}).join();
-  // An uploaded file has our id and a period, and a section of an exported summary only relates to its List.
-  const isOurOwn = textOf(resource['id'])?.startsWith('d-') ? context !== '' : context === 'related';
+  // An uploaded file has our id, like a typed note. A section of an exported summary only relates to its List.
+  const isOurOwn = textOf(resource['id'])?.startsWith('d-')
+    ? context !== '' || type !== 'text/plain'
+    : context === 'related' && resource['author'] === undefined;
   return (
     resource.resourceType === 'DocumentReference' &&
-    /^text\/(?:plain|html)/i.test(textOf(at(resource, 'content', 'attachment', 'contentType')) ?? '') &&
+    /^text\/(?:plain|html)/i.test(type) &&
     xmlOriginalsOf(resource).length === 0 &&
     !isOurOwn
   );
+}
+
+/** When a note was written. A date in the future would keep every later note out of view. */
+function writtenMs(note: Resource, storedMs: number): number {
+  const datedMs = Date.parse(authoredDateOf(note) ?? '') || 0;
+  // A message without a time of writing gives its note the time of sending, and a period without an end.
+  const visit = at(note, 'context', 'period', isFromMessage(note) ? 'start' : 'end');
+  const visitMs = Date.parse(textOf(visit) ?? '');
+  const timeMs = visitMs < datedMs - TAKEN_OVER_MS ? visitMs : datedMs;
+  return timeMs > storedMs + DAY_MS ? storedMs : timeMs;
+}
+
+/** Whether a note names only the patient, her relatives or devices as its authors, whoever stored it. */
+function hasOtherAuthors(note: Resource, context: RecordContext): boolean {
+  const types = objectsOf(note['author']).map(
+    (one) =>
+      context.resolve(one, note)?.['resourceType'] ??
+      parseReference(textOf(one['reference']) ?? '').type ??
+      one['type'],
+  );
+  return types.length > 0 && types.every((type) => OTHER_AUTHORS.includes(textOf(type) ?? ''));
 }
 
 /** The newest note about the patient that a clinician or an institution's program has written or imported. */
@@ -34,7 +67,7 @@ export function lastNote(
   const notes = records.flatMap((record) => {
     const resource = parseRecordResource(record);
     return resource && isNote(resource) && !isReplaced(record.hit)
-      ? { record, resource, timeMs: Date.parse(authoredDateOf(resource) ?? '') || 0 }
+      ? { record, resource, timeMs: writtenMs(resource, record.hit.timeMs) }
       : [];
   });
   return notes
@@ -44,6 +77,7 @@ export function lastNote(
         resource['status'] === 'current' &&
         isByClinician(resource) &&
         ['doctor', 'staff', undefined].includes(authorshipOf(resource)?.claimed) &&
+        !hasOtherAuthors(resource, context) &&
         !isEnteredInError(resource) &&
         !mayBeOtherPatient(resource) &&
         !context.isSuperseded(resource) &&
