@@ -186,8 +186,8 @@ async function listRows({ call, ref }: Session, typed?: string) {
   ).rows;
 }
 
-async function readEntry({ call, ref }: Session, record: string): Promise<Row[]> {
-  const { read, attachments, behind } = await call('record.recordView', { ...ref, record });
+async function readEntry({ call, ref }: Session, record: string, isExcerpt = false): Promise<Row[]> {
+  const { read, attachments, behind } = await call('record.recordView', { ...ref, record, isExcerpt });
   const texts = attachments.map(
     ({ text, letter }) => text ?? letter?.rows.map((row) => rowText(row, ', ')).join(' '),
   );
@@ -508,7 +508,7 @@ export const PLACES = {
       ),
     async read(session) {
       const { lastNote } = await session.call('record.getKeyInformation', session.ref);
-      return lastNote === undefined ? [] : await readEntry(session, lastNote);
+      return lastNote === undefined ? [] : await readEntry(session, lastNote, true);
     },
   },
   conversation: {

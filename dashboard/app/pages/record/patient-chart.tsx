@@ -320,7 +320,11 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
     .filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1 || !showsBanner(chart));
   const isShared = reader === 'colleague';
   const isForClinician = reader === 'doctor' || isShared;
-  const note = useCall('record.recordView', { ...chartRef, record: lastNote ?? '' }, lastNote !== undefined);
+  const note = useCall(
+    'record.recordView',
+    { ...chartRef, record: lastNote ?? '', isExcerpt: true },
+    lastNote !== undefined,
+  );
   const view = latest.state.kind === 'ready' ? latest.state.value : undefined;
   const isUnshared = (list: 'vitals' | 'results'): boolean =>
     isShared && !view?.periods?.[list].shared?.length && view?.[list].length === 0;

@@ -133,7 +133,7 @@ export interface KeyInformationView {
   unopened?: number | undefined;
   /** The letters whose results are not among the latest results, newest first. */
   resultLetters?: SourceLink[] | undefined;
-  /** Hex id of the newest note that a doctor wrote. */
+  /** Hex id of the newest note by a clinician. */
   lastNote?: string | undefined;
   /**
    * Set if a checkpoint selected the older records. Holds its author's hex id and the time that it covers up

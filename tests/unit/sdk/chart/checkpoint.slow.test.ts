@@ -4,6 +4,8 @@ import { fromHex, toHex } from '#crypto';
 import { readCheckpoint } from '#consensus/ledger';
 import { noteRecords, resourceRecord } from '#client/sdk';
 import { getKeyInformation } from '../../../../dashboard/app/worker/record/read-handlers.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { chartOf as workerChartOf } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { listPatients } from '../../../../dashboard/app/worker/doctor/patients.ts';
 import { getWardList } from '../../../../dashboard/app/worker/team/ward-list.ts';
 import { listUpcomingAppointments } from '../../../../dashboard/app/worker/entry/appointments.ts';
@@ -12,6 +14,7 @@ import { releasedClientOf } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { committedTransactions } from '../support/generations.ts';
+import { hl7Time } from '../support/hospital.ts';
 import { administratorsAt, createTeam, openRegion } from '../support/region.ts';
 
 const { network: first, join, gp, consultant, dayNurse, ward, patient, card } = await openRegion();
@@ -414,4 +417,38 @@ it('lists the last note by any route, and the older typed one that 0.9.0 shows',
   const view = await getKeyInformation(fakeWorkerContext(reader, 'doctor'), { patient: toHex(patient) });
   expect(view).toMatchObject({ lastNote: toHex(newest.recordId), checkpoint: expect.anything() });
   expect(listed).toContain(toHex(typed.recordId));
+});
+
+const ROUNDS = Array.from({ length: 12 }, (_, i) => i + 10);
+const messages = ROUNDS.flatMap((i) => [
+  `MSH|^~\\&|EHR|EAST|||${hl7Time(new Date(network.timeMs).toISOString())}||MDM^T02|M${i}|P|2.5.1`,
+  'PID|1||77^^^EAST^MR',
+  `TXA|1|PR|TX|||${hl7Time(new Date(network.timeMs + i * 60_000).toISOString())}||||||D${i}|||||AU`,
+  `OBX|1|TX|NOTE||Round ${i}||||||F`,
+]);
+const resources = ROUNDS.flatMap((i) => [
+  {
+    resourceType: 'DocumentReference',
+    id: `note-${i}`,
+    status: 'current',
+    subject,
+    date: new Date(network.timeMs + i * 60_000).toISOString(),
+    content: [{ attachment: { contentType: 'text/plain', url: `Binary/text-${i}` } }],
+  },
+  { resourceType: 'Binary', id: `text-${i}`, contentType: 'text/plain', data: btoa(`Round ${i}`) },
+]);
+
+it.each([
+  ['notes.hl7', messages.join('\r'), 0],
+  ['notes.ndjson', resources.map((one) => JSON.stringify(one)).join('\n'), 1],
+])('opens only the text of a last note from %s', async (name, file, expected) => {
+  await chartOf(gp).import(new File([file], name), { zone: 'UTC' });
+  await chartOf(gp).updateCheckpoint({ isForced: true });
+  const context = fakeWorkerContext(fresh(gp), 'doctor');
+  const ref = { patient: toHex(patient) };
+  const { lastNote: record } = await getKeyInformation(context, ref);
+  const { opened } = workerChartOf({ client: context.signedIn().client, patient }).records;
+  const before = opened.size;
+  const view = await recordCalls['record.recordView'](context, { ...ref, record, isExcerpt: true });
+  expect([view.attachments[0].text, opened.size - before]).toEqual(['Round 21', expected]);
 });

@@ -47,7 +47,7 @@ async function showOverview(
     show(view);
     await Promise.all([
       call('alerts.areLimitsMissing', chart),
-      view.lastNote && call('record.recordView', { ...chart, record: view.lastNote }),
+      view.lastNote && call('record.recordView', { ...chart, record: view.lastNote, isExcerpt: true }),
       (chart.grant ?? view.checkpoint) === undefined ? call('entry.getSmoking', chart) : undefined,
     ]);
   };
