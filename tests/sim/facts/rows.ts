@@ -59,7 +59,7 @@ function unitAt(text: string, { units }: Topic): Unit | undefined {
 
 const SIGNS: Record<string, string> = { '≤': '<=', '≥': '>=', below: '<', above: '>' };
 const NUMBER =
-  /(?<![\w.,*^/]|\d )([<>≤≥]=? ?|above |below )?(\d{1,3}(?:\s\d{3})+(?:,\d+)?(?![\d*^])|\d[\d.,]*\d|\d|\.\d+)/g;
+  /(?<![\w.,*^/]|\d[ -])([<>≤≥]=? ?|above |below )?(\d{1,3}(?:\s\d{3})+(?:,\d+)?(?![\d*^])|\d[\d.,]*\d|\d|\.\d+)/g;
 
 /** HL7 sends the two pressures as two results, which some places show apart. */
 export const isDiastolic = (text: string): boolean => /diastolic/i.test(text) && !/systolic/i.test(text);
