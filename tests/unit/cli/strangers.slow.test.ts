@@ -253,10 +253,21 @@ it.each([
   ),
   [{ patient: { name: { given: ['Maria'], family: 'Rossi' } } }, false],
   [{ 'Profile name': 'Morning round', 'Birth year': '1961' }, false],
+  [{ profile: { name: 'Default' }, birthYear: 1961 }, false],
 ])('judges readings that each have %j', async (inside, isStranger) => {
   const json = file('a.json', JSON.stringify([{ ...inside, date: DAY, weight_kg: 80 }]));
   const { people, records } = await reader.previewImport(json, UTC);
   expect([records, people.some(({ isTaken }) => !isTaken)]).toEqual([1, isStranger]);
+});
+
+it.each([
+  [{ firstName: 'Bob', lastName: 'Stone' }, ['Bob Stone']],
+  [{ user: { name: 'Bob Stone', dob: HIS_BIRTH } }, ['Bob Stone']],
+  [{ user: { name: 'Maria Rossi', dob: '1961' } }, []],
+])('prefers %j to the account that owns each reading', async (above, strangers) => {
+  const weights = [{ owner: { name: 'Home account' }, date: DAY, weight_kg: 80 }];
+  const { people } = await reader.previewImport(file('a.json', JSON.stringify({ ...above, weights })), UTC);
+  expect(people.filter(({ isTaken }) => !isTaken).map(({ id }) => id)).toEqual(strangers);
 });
 
 it.each([

@@ -109,6 +109,18 @@ it.each([
   }
 });
 
+it('tells twins apart by birth order and sex if the chart also has a Patient with only a number', () => {
+  const numbered = { resourceType: 'Patient', identifier: [{ system: 'urn:north', value: '7' }] };
+  const first = { ...maria, gender: 'female', multipleBirthInteger: 1 };
+  const twins = [first, { ...first, multipleBirthInteger: 2 }, { ...first, gender: 'male' }];
+  expect(twins.map((one) => matchPatient(one, [numbered, first]))).toEqual(['same', 'different', 'alike']);
+});
+
+it('lends no placeholder to a Patient without a date of birth', () => {
+  const { birthDate: _, ...undated } = maria;
+  expect(matchPatient(maria, [{ ...maria, birthDate: '1900-01-01' }, undated])).toBe('same');
+});
+
 it.each([
   ['Mrs Müller', 'same'],
   ['Mr Berg', 'unsure'],
