@@ -30,6 +30,9 @@ export const EARLIER_CONTEXT_RULES: ContextRules = {
     [...unread.map(({ text }) => text), ...titles].find((text) => MENTION.test(text) && !namesBlood(text)),
 };
 
+/** Releases 0.7.0 to 0.9.0 read a row's specimen and panel as we do, but took more glucoses for meter readings. */
+const METER_RULES: ContextRules = { ...CONTEXT_RULES, isRange: () => false, isCriticalFlag: () => false };
+
 const mayNameSpecimen = (text: string): boolean => text.search(OTHER_SPECIMEN) >= 0;
 const mayBeMisread = (cell: string): boolean =>
   mayNameSpecimen(cell) ||
@@ -39,11 +42,14 @@ const mayBeMisread = (cell: string): boolean =>
 
 export class MisreadContext {
   readonly #values: ValueReader;
+  readonly #meterValues: ValueReader | undefined;
   readonly #affectsEveryRow: boolean;
 
-  /** @param hasPanel whether `layout` names each test after its panel, as those releases did */
-  constructor(layout: TableLayout, options: TableImportOptions, hasPanel: boolean) {
+  /** @param current today's layout. It differs if `layout` names each test after its panel, as those releases did. */
+  constructor(layout: TableLayout, options: TableImportOptions, current: TableLayout) {
     this.#values = new ValueReader(layout, options, new WarningCounter(), 0, EARLIER_CONTEXT_RULES);
+    this.#meterValues =
+      current.at.name && new ValueReader(current, options, new WarningCounter(), 0, METER_RULES);
     const others = layout.columns.filter(({ index }) => !layout.values.some((one) => one.index === index));
     const repeated = [
       ...Map.groupBy(others, ({ text }) => text).values(),
@@ -51,7 +57,7 @@ export class MisreadContext {
     ];
     const has = (wanted: string): boolean => layout.columns.some(({ role }) => role === wanted);
     this.#affectsEveryRow =
-      hasPanel ||
+      layout !== current ||
       (RANGE_ROLES.some(has) &&
         (layout.at.name?.role === 'kind' ||
           !layout.isLaboratory ||
@@ -75,8 +81,10 @@ export class MisreadContext {
       const { rest: _, ...whole } = column;
       return column.isIrregular ? whole : column;
     });
+    const copy = (): TableRow => new TableRow(row.line, row.cells, row.caption);
     const earlier = [
-      ...this.#values.read(new TableRow(row.line, row.cells, row.caption), apart, effective, person),
+      ...this.#values.read(copy(), apart, effective, person),
+      ...(this.#meterValues?.read(copy(), columns, effective, person) ?? []),
     ];
     return values.flatMap((value) => {
       const stored = earlier

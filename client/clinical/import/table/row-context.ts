@@ -44,6 +44,7 @@ export interface ContextRules {
   isFlag(status: string): boolean;
 }
 
+/** @internal */
 export const RANGE_ROLES = ['range', 'low', 'high'] as const;
 
 const SPECIMEN_HEADING =

@@ -242,6 +242,14 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['70-99'],
   },
   {
+    name: 'a table with a glucose that has a range, in a panel that mentions a fluid',
+    changedAfter: '0.9.0',
+    file: 'results.csv',
+    content: `Date,Parameter,Value,Unit,Range,Panel\n${TIME},Glucose,162,mg/dL,70-99,Fluid balance\n`,
+    show: ({ valueQuantity, referenceRange }) => valueQuantity && String(referenceRange?.[0].text),
+    shown: ['70-99'],
+  },
+  {
     name: 'a table with unknown units',
     file: 'scale.csv',
     content: `Date,Weight\n${TIME},81.4 kg(s)\n${TIME},82 кг\n${TIME},80000 g\n${TIME},79000 gram(s)\n${TIME},83 cm\n`,
