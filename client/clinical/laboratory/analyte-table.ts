@@ -72,7 +72,7 @@ export const ANALYTES: readonly Analyte[] = [
   analyte('Calcium; Ca; Total calcium; Kalzium; Calcio', { 'mg/dL': '17861-6', 'mmol/L': '2000-8' }, { molarMass: 40.078, valence: 2, otherCodes: '49765-1 1996-8 42593-4 42857-3 104654-9', printed: 'total' }),
   analyte('Adjusted calcium; Corrected calcium', { 'mmol/L': '29265-6', 'mg/dL': '46099-8' }, { molarMass: 40.078, valence: 2 }),
   analyte('Ionised calcium; Ionized calcium; iCa', { 'mmol/L': '1995-0', 'mg/dL': '17864-0' }, { molarMass: 40.078, valence: 2, otherCodes: '1994-3 34581-9 12180-6 13959-2 17863-2 38230-9 41644-6 41645-3 41646-1 47596-2 59470-5 59471-3' }),
-  analyte('Magnesium; Mg; Magnesio', { 'mg/dL': '19123-9', 'mmol/L': '2601-3' }, { molarMass: 24.305, valence: 2, otherCodes: '2593-2 21377-7', printed: 'total' }),
+  analyte('Magnesium; Mg; Magnesio', { 'mg/dL': '19123-9', 'mmol/L': '2601-3' }, { molarMass: 24.305, valence: 2, otherCodes: '2593-2 21377-7' }),
   analyte('Phosphate; Phosphorus; Phos; PO4; Phosphat', { 'mg/dL': '2777-1', 'mmol/L': '14879-1' }, { molarMass: 30.974, otherCodes: '2774-8 24519-1', printed: 'inorganic as' }),
   analyte('Creatinine; Creat; Crea; Cr; Kreatinin; Creatinina', { 'mg/dL': '2160-0', 'umol/L': '14682-9' }, { molarMass: 113.12, otherCodes: '38483-4 59826-8 21232-4 77140-2 101475-2 103616-9' }),
   analyte('eGFR; GFR; Estimated GFR; Estimated glomerular filtration rate', { 'mL/min/{1.73_m2}': '69405-9' }, { otherCodes: '33914-3 62238-1 77147-7 98979-8', isRoutine: true }),

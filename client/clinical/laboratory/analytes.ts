@@ -79,6 +79,8 @@ function analyteOfWords(name: string): Analyte | undefined {
  * Like `analyteByName`, but also for a name that consists of several names of one analyte, and of words that laboratories
  * add to them: "Creatine Kinase (CK), Total", "AST/SGOT", "Sodium, S". Any other word makes it another test.
  * @param unit the result's unit, if it has one. It must fit such a name, since "CO2" in mmHg is a pressure.
+ * Without a unit, "CO2" may be either.
+ * @internal
  */
 export function analyteByPrintedName(name: string, specimen = '', unit?: string): Analyte | undefined {
   const exact = analyteByName(name, specimen);
@@ -87,7 +89,10 @@ export function analyteByPrintedName(name: string, specimen = '', unit?: string)
   // Two different tests around a slash are a ratio.
   const [analyte, ...others] = new Set(spelled.split(/[/:]/).map(analyteOfWords));
   const [usual = ''] = Object.keys(analyte?.units ?? {});
-  const fits = unit === undefined || convertLabValue(1, unit, usual, analyte) !== undefined;
+  const fits =
+    unit === undefined
+      ? analyte?.name !== 'Total CO2'
+      : convertLabValue(1, unit, usual, analyte) !== undefined;
   return fits && others.length === 0 ? unlessCellFree(analyte, `${spelled} ${specimen}`) : undefined;
 }
 

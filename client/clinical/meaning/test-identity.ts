@@ -182,7 +182,9 @@ function codeByName(
   const analyte = analyteByPrintedName(
     name.replaceAll(/(?<=\b(?:ser|serum|plas|plasma|blood)) ?\/ ?(?=ser|plas|bl)/gi, ' '),
     specimen,
-    textOf(at(part, 'valueQuantity', 'unit') ?? at(part, 'valueQuantity', 'code')),
+    textOf(at(part, 'valueQuantity', 'unit') ?? at(part, 'valueQuantity', 'code')) ??
+      // A text such as "40 mmHg" or "60%" includes its unit.
+      /\d ?([a-z%]\S*)/i.exec(textOf(part['valueString']) ?? '')?.[1],
   );
   if (analyte !== undefined) return analyte.codes[0];
   // A component called "Systolic" may be a pulmonary artery pressure, and one called "Heart rate" may be from

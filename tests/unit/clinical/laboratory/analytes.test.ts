@@ -7,6 +7,8 @@ import {
   analyteCode,
   convertLabValue,
 } from '../../../../client/clinical/laboratory/analytes.ts';
+import { createRecordContext } from '../../../../client/clinical/meaning/record-context.ts';
+import { testIdentity } from '../../../../client/clinical/meaning/test-identity.ts';
 
 /** LOINC uses the Luhn algorithm for its check digit. */
 function hasValidCheckDigit(code: string): boolean {
@@ -141,6 +143,20 @@ describe('the names that laboratories print', () => {
     'Total',
   ])('do not include %s', (name) => {
     expect(analyteByPrintedName(name)).toBeUndefined();
+  });
+
+  it.each([
+    ['Carbon dioxide', '24 mmol/L', 'Total CO2'],
+    ['Carbon dioxide, arterial', '5.3 kPa', undefined],
+    ['CO2', '40', undefined],
+    ['Neutrophils, abs', '60%', undefined],
+    ['Absolute neutrophils', '0.3 10^9/L', 'Neutrophils'],
+    ['Creatine Kinase, Total', 'Haemolysed', 'Creatine kinase'],
+  ])('take the unit of %s from the text %s', (text, valueString, analyte) => {
+    const result = { resourceType: 'Observation', code: { text }, valueString };
+    expect(testIdentity(result, result, createRecordContext([result], { nowMs: 0 })).analyte?.name).toBe(
+      analyte,
+    );
   });
 
   it('need a unit that fits', () => {
