@@ -48,7 +48,7 @@ class MemberNetwork implements Network {
 
   constructor(init: NetworkInit, privateKey: PrivateKey) {
     const limits = { ...NETWORK_LIMITS, ...init.limits };
-    const { logger, blockstore, isPinned } = init;
+    const { logger, blockstore, isPinned, admitFetched } = init;
     const membership = new Membership(init.members, init.self);
     const parts = { membership, limits, logger };
     this.#init = init;
@@ -62,6 +62,7 @@ class MemberNetwork implements Network {
       topics: init.topics,
       blockstore,
       isPinned,
+      admitFetched,
     });
     this.#requests = new RequestResponse(parts, this.#links);
     this.gossip = new MemberGossip(init.topics, parts);

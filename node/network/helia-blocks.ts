@@ -106,8 +106,11 @@ export class HeliaBlocks implements NetworkBlocks {
     // The key is the whole list, which a retry repeats even if some of its blocks have arrived since.
     const fetched = this.#batches.join(cids.join(), options, async (transfer) => {
       const blocks = await this.#exchange.retrieveBatch(missing, transfer);
-      // The store refuses erased blocks, and all blocks when the disk is full.
-      await Promise.allSettled(blocks.map(({ cid, bytes }) => this.put(cid, bytes)));
+      const asFetched: CallOptions = { replace: true, keep: true };
+      // The store refuses erased blocks.
+      await Promise.allSettled(
+        blocks.map(async ({ cid, bytes }) => this.#session.put(cid, bytes, asFetched)),
+      );
     });
     await fetched.catch((error: unknown) => {
       if (options.signal?.aborted !== true) throw error;

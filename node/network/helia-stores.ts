@@ -11,6 +11,7 @@ import { StorageError, type DurableBlockstore } from '#storage';
 import type { NetworkInit } from './network.ts';
 
 type IsPinned = NetworkInit['isPinned'];
+type AdmitFetched = NonNullable<NetworkInit['admitFetched']>;
 type Key = Parameters<BaseDatastore['has']>[0];
 
 const VERSION_KEY = '/version';
@@ -23,7 +24,7 @@ export interface StoreOptions {
   readonly replace?: boolean;
   /** Makes `has` read and verify the block, and leave it in `bytes` for the `get` that follows. */
   readonly read?: { readonly evenErased: boolean; bytes?: Uint8Array | undefined };
-  /** Whether to store a fetched block, if the write succeeds. */
+  /** Whether to store a fetched block, if it is admitted and the write succeeds. */
   readonly keep?: boolean;
 }
 
@@ -31,11 +32,13 @@ export interface StoreOptions {
 export class HeliaBlockstore extends BaseBlockstore {
   readonly #store: DurableBlockstore;
   readonly #isPinned: IsPinned;
+  readonly #admitFetched: AdmitFetched;
 
-  constructor(store: DurableBlockstore, isPinned: IsPinned) {
+  constructor(store: DurableBlockstore, isPinned: IsPinned, admitFetched: AdmitFetched = () => true) {
     super();
     this.#store = store;
     this.#isPinned = isPinned;
+    this.#admitFetched = admitFetched;
   }
 
   override async has(cid: CID, { replace, read }: StoreOptions = {}): Promise<boolean> {
@@ -51,7 +54,8 @@ export class HeliaBlockstore extends BaseBlockstore {
 
   override async put(cid: CID, bytes: Uint8Array, { keep }: StoreOptions = {}): Promise<CID> {
     try {
-      if (keep !== false) return await this.#store.put(cid, bytes);
+      if (keep === undefined || (keep && this.#admitFetched({ cid, bytes })))
+        return await this.#store.put(cid, bytes);
     } catch (error) {
       const isDiskFault = error instanceof StorageError && ['disk-full', 'write-failed'].includes(error.code);
       if (keep === undefined || !isDiskFault) throw error;

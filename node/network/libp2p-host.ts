@@ -28,7 +28,7 @@ export interface Libp2pServices extends ServiceMap {
 
 export type Libp2pHost = HeliaWithLibp2p<Libp2pServices>;
 
-export interface Libp2pHostInit extends Pick<NetworkInit, 'blockstore' | 'isPinned'> {
+export interface Libp2pHostInit extends Pick<NetworkInit, 'blockstore' | 'isPinned' | 'admitFetched'> {
   readonly privateKey: PrivateKey;
   readonly listen: readonly string[];
   readonly topics: readonly string[];
@@ -43,7 +43,7 @@ export interface Libp2pHostInit extends Pick<NetworkInit, 'blockstore' | 'isPinn
  */
 export function createLibp2pHost(init: Libp2pHostInit): Libp2pHost {
   const helia = createHeliaLight({
-    blockstore: new HeliaBlockstore(init.blockstore, init.isPinned),
+    blockstore: new HeliaBlockstore(init.blockstore, init.isPinned, init.admitFetched),
     datastore: new PinDatastore(init.isPinned),
   });
   return withLibp2pLight<typeof helia, Libp2pServices>(helia, {

@@ -31,6 +31,8 @@ export interface NetworkInit {
   readonly blockstore: DurableBlockstore;
   /** Helia's pins: whether the block with this SHA-256 must be kept. */
   readonly isPinned: (digest: Uint8Array) => boolean;
+  /** Whether to store a block that was fetched from another member. By default, every block is stored. */
+  readonly admitFetched?: ((block: { cid: CID; bytes: Uint8Array }) => boolean) | undefined;
   /** The only gossip topics that this node supports. */
   readonly topics: readonly string[];
   readonly logger: Logger;
@@ -76,8 +78,8 @@ export interface MemberRates {
 export interface NetworkBlocks {
   /**
    * Reads a block from the local store, or else from its holders. A damaged local block is quarantined and
-   * fetched again. A fetched block is not stored if `keep` is false or the write fails. Callers share
-   * one fetch of a block.
+   * fetched again. A fetched block is not stored if `keep` is false, `admitFetched` refuses it, or the write
+   * fails. Callers share one fetch of a block.
    * @throws NetworkError `block-unavailable` | `aborted`
    */
   get(
@@ -85,8 +87,8 @@ export interface NetworkBlocks {
     options?: TransferOptions & { holders?: readonly NodeId[]; keep?: boolean },
   ): Promise<Uint8Array>;
   /**
-   * Fetches and stores missing small blocks in one bounded batch. Blocks that it does not get are left to
-   * `get`.
+   * Fetches missing small blocks in one bounded batch, and stores those that `admitFetched` allows. The
+   * others are left to `get`.
    */
   prefetch(cids: readonly CID[], options: TransferOptions): Promise<void>;
   /**

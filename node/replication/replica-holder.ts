@@ -74,12 +74,12 @@ export class ReplicaHolder {
       case 'have':
         return encodeReplicaResponse({ kind: 'missing', cids: await this.#findMissing(request.cids) });
       case 'store':
-        await this.#store(request.blocks);
+        await this.store(request.blocks);
         return encodeReplicaResponse({ kind: 'missing', cids: [] });
       case 'hold':
       case 'receipt':
         if (!equalBytes(request.chainId, this.#init.chainId)) throw new NetworkError('refused');
-        if (request.kind === 'hold') await this.#store(request.blocks);
+        if (request.kind === 'hold') await this.store(request.blocks);
         return encodeReplicaResponse(await this.receipt(request.patient, request.headers));
     }
   }
@@ -108,7 +108,8 @@ export class ReplicaHolder {
     return { kind: 'receipt', signature };
   }
 
-  async #store(offered: readonly ReplicaBlock[]): Promise<void> {
+  /** Stores blocks, which expire unless a receipt or a committed record follows. @throws StorageError */
+  async store(offered: readonly ReplicaBlock[]): Promise<void> {
     const { network, pendingBlocks } = this.#init;
     const blocks = (await pendingBlocks?.withoutErased(offered)) ?? offered;
     await pendingBlocks?.take(blocks);

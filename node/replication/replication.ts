@@ -253,8 +253,13 @@ export class Replication {
     const { parseHeader, network } = this.#init;
     let blocks: ReplicaBlock[] | undefined = [];
     let size = 0;
+    let isStoring = true;
     const { present, records } = await walkRecords(headers, patient, parseHeader, async (cid) => {
       const bytes = await network.blocks.get(cid, options);
+      // A fetch does not store the blocks of an uncommitted record, but this node may be one of its holders.
+      // Storing ends at the first failure, so that no body is stored without its header.
+      if (isStoring && !(await network.blocks.has(cid)))
+        await this.#holder.store([{ cid, bytes }]).catch(() => (isStoring = false));
       size += bytes.length;
       if (size > HOLD_BYTES_MAX || blocks?.length === REPLICA_STORE_BLOCKS_MAX) blocks = undefined;
       blocks?.push({ cid, bytes });

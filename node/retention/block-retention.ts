@@ -1,4 +1,5 @@
-import { CID, concatBytes, equalBytes, markedOwner, toHex, uint64, utf8 } from '#crypto';
+import { BoundedMap } from '#base';
+import { CID, concatBytes, decodeRecordHeader, equalBytes, markedOwner, toHex, uint64, utf8 } from '#crypto';
 import { readPerson, readsOf, type DecodedTransaction, type LedgerState } from '#consensus/ledger';
 import { absentIfUnreadable, type PrivateRow } from '#storage';
 import { REFERENCE_KIND, type BlockReferences, type LinkedBlock } from './block-references.ts';
@@ -42,6 +43,7 @@ const READ_AT_ONCE = 32;
 /** Progress is saved this often when blocks have no effect on retention. */
 const PROGRESS_BLOCKS = 64;
 const ROWS_AT_ONCE = 500;
+const AWAITED_LISTS_MAX = 1024;
 
 /**
  * Write this row when deleting rows that must not remain on disk. They are then scrubbed after the next
@@ -102,6 +104,8 @@ export class BlockRetention {
   #isOnlyPostponedLeft = false;
   /** Deletions in progress, each with a check of whether its block is still unpinned. */
   readonly #deleting = new Set<{ readonly digest: Uint8Array; readonly isDue: () => boolean }>();
+  /** Headers that were read while their list of body blocks was absent, by the list's CID. No row links such a list. */
+  readonly #awaitedLists = new BoundedMap<string, CID>(AWAITED_LISTS_MAX);
 
   constructor(init: BlockRetentionInit) {
     this.#init = init;
@@ -124,23 +128,42 @@ export class BlockRetention {
 
   /** True if every ledger block has been processed and no deletion is pending. */
   settled(): boolean {
-    const { store, height } = this.#init;
+    const { store } = this.#init;
     const isPending = [LEAVING, FORGETTING].some((namespace) => store.range(namespace, NONE, 1).length > 0);
-    return this.through() >= height() && !isPending;
+    return !this.isBehind() && !isPending;
   }
 
   /**
    * Like `settled`, but does not wait for the deletion of unreadable blocks that are already being refused.
    */
   isSafeToServe(): boolean {
-    return this.settled() || (this.#isOnlyPostponedLeft && this.through() >= this.#init.height());
+    return this.settled() || (this.#isOnlyPostponedLeft && !this.isBehind());
   }
 
   /**
    * Called when a block arrives. If it is a header or a list of body blocks, links the body to its record.
    */
   async seen(cid: CID): Promise<void> {
-    await this.#readAll(this.#init.references.ownersOf(cid));
+    const { store, references, read } = this.#init;
+    const header = this.#awaitedLists.get(String(cid));
+    const owners = [...references.ownersOf(cid), ...(header ? references.ownersOf(header) : [])];
+    await this.#readAll(owners);
+    if (header || owners.every((owner) => store.get(UNREAD, owner) === undefined)) return;
+    const bytes = await read(cid);
+    if (bytes !== undefined) this.#awaitedLists.set(String(decodeRecordHeader(bytes).bodyCid), cid);
+  }
+
+  /** Whether the block belongs to a known owner, so that it would be deleted with that owner. */
+  expects(cid: CID): boolean {
+    const { references } = this.#init;
+    if (references.isLinked(cid.multihash.digest)) return true;
+    const header = this.#awaitedLists.get(String(cid))?.multihash.digest;
+    return header !== undefined && references.isLinked(header) && !references.isErased(header);
+  }
+
+  /** True while a ledger block has not been processed. */
+  isBehind(): boolean {
+    return this.through() < this.#init.height();
   }
 
   /**
@@ -189,8 +212,7 @@ export class BlockRetention {
     const { height, logger, clock } = this.#init;
     try {
       this.#recall();
-      while (!this.#task.isStopped && this.through() < height() && (await this.#walk()))
-        await yieldToEventLoop(clock);
+      while (!this.#task.isStopped && this.isBehind() && (await this.#walk())) await yieldToEventLoop(clock);
       await this.#leave();
     } catch (error) {
       // The failure may have occurred between processing an anchor and reading its header.
@@ -396,7 +418,7 @@ export class BlockRetention {
       for (const [owner, person] of rows) await this.#releaseOrPostpone(owner, person).then(step);
     this.#isOnlyPostponedLeft = this.#postponed.size > 0;
     // Scheduling a retry overrides any `wake` call made during this round, so check for new blocks here.
-    if (this.#isOnlyPostponedLeft) this.#schedule(this.through() < this.#init.height() ? 0 : RETRY_MS);
+    if (this.#isOnlyPostponedLeft) this.#schedule(this.isBehind() ? 0 : RETRY_MS);
   }
 
   /**

@@ -7,7 +7,7 @@ import { hashTransaction, storedHashOf } from '#consensus/ledger';
 import { createNetwork } from '../network/create-network.ts';
 import { Replication } from '../replication/replication.ts';
 import { bodyBlocks, summarizeRecordHeader, type RecordDag } from '../replication/record-dag.ts';
-import type { Network, NetworkInit } from '../network/network.ts';
+import type { Network } from '../network/network.ts';
 import { ReencryptionProxy } from '../proxy/reencryption-proxy.ts';
 import { NetworkKeyDealer } from '../proxy/network-key-dealer.ts';
 import { Resharer } from '../proxy/resharer.ts';
@@ -75,6 +75,7 @@ import { ReplicaRepair } from '../replication/replica-repair.ts';
 import { openBucket } from '../bucket/open-bucket.ts';
 import { watchSecret } from '../client-secret.ts';
 import { PackOffloader } from '../bucket/pack-offloader.ts';
+import { admitFetchedBlock } from '../retention/fetched-blocks.ts';
 import { withoutErasedRecords } from '../retention/late-copies.ts';
 import { PackCompactor } from '../retention/pack-compactor.ts';
 import { loadState } from './rebuild.ts';
@@ -153,8 +154,8 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const application = new LedgerApplication({ ...context, ...ledger, now: () => clock.now(), rulesKnownBy });
   const roster = new PeerRoster(context, application);
   const gate = new ServingGate(() => driver.freshness().statements >= quorum(roster.members().length));
-  const isPinned = (digest: Uint8Array): boolean => isBlockPinned(digest, retention, pendingUploads);
-  const network = await openNetwork(context, roster, { blockstore, isPinned }, gate);
+  const storage = { blockstore, retention: () => retention, uploads: () => pendingUploads };
+  const network: Network = await openNetwork(context, roster, storage, gate);
   const own = { rules: application.rules.known, release: nodeVersion };
   const peers = () => roster.members();
   const versions = new VersionExchange({ ...context, self: context.keys.id, own, network, peers });
@@ -274,16 +275,19 @@ function openAttachments({ clock, logger, store, references, network: { blocks }
 function openNetwork(
   context: NodeContext,
   roster: PeerRoster,
-  storage: Pick<NetworkInit, 'blockstore' | 'isPinned'>,
+  storage: { blockstore: DurableBlockstore; retention: () => BlockRetention; uploads: () => PendingUploads },
   gate: ServingGate,
 ): Promise<Network> {
   const { config, keys, logger } = context;
+  const { blockstore, retention, uploads } = storage;
   return createNetwork({
     peerSeed: keys.peerSeed,
     listen: config.listen,
     members: () => roster.peers(),
     self: keys.id,
-    ...storage,
+    blockstore,
+    isPinned: (digest) => isBlockPinned(digest, retention(), uploads()),
+    admitFetched: (block) => admitFetchedBlock(block, retention(), uploads()),
     topics: [TRANSACTIONS_TOPIC, EVIDENCE_TOPIC, BLOCKS_TOPIC],
     logger,
     // Any member may fetch any ciphertext, since it may have to serve, search or convert it; non-members
@@ -549,6 +553,8 @@ function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 're
     prefetch: async (cids, signal) => {
       await disk.require(0);
       await network.blocks.prefetch(cids, { signal });
+      // The next batch has the bodies of these headers, which are stored only once they are linked.
+      for (const cid of cids) await parts.retention.seen(cid);
     },
     discard: (cid) => parts.retention.discard(cid),
     stored: (recordId, header) => recordSignedReceipt(parts, [{ recordId, header }], clock),

@@ -8,10 +8,14 @@ import { Mesh, randomBlock } from './mesh.ts';
 
 const { signal } = new AbortController();
 const refused = new Set<string>();
+const unwanted = new Set<string>();
 let mesh: Mesh;
 
 beforeAll(async () => {
-  mesh = await Mesh.start(3, () => ({ authorizeBlock: (_, cid) => !refused.has(String(cid)) }));
+  mesh = await Mesh.start(3, () => ({
+    authorizeBlock: (_, cid) => !refused.has(String(cid)),
+    admitFetched: ({ cid }) => !unwanted.has(String(cid)),
+  }));
 });
 beforeEach(() => refused.clear());
 afterAll(() => mesh.stop());
@@ -38,6 +42,15 @@ it('fetches a batch with one request per holder, and with no request once it is 
   expect(await prefetched(cids)).not.toContain(false);
   await prefetched(cids);
   expect(request).toHaveBeenCalledTimes(2);
+});
+
+it('stores a fetched block only if it is admitted, in a batch or alone', async () => {
+  const cids = await storedAt([1], 2);
+  const { blocks } = mesh.node(0).network;
+  unwanted.add(String(cids[1]));
+  expect(await prefetched(cids)).toEqual([true, false]);
+  expect(await blocks.get(cids[1]!)).toHaveLength(100);
+  expect(await blocks.has(cids[1]!)).toBe(false);
 });
 
 it('authorizes each block, and gives the same response for a refused block and a missing one', async () => {

@@ -16,7 +16,7 @@ import { Replication, receiptsNeeded, replicaCount } from '../../node/replicatio
 import { REPLICA_PROTOCOL } from '../../node/replication/replica-messages.ts';
 import type { RecordHeaderParser } from '../../node/replication/record-dag.ts';
 import type { ReplicaReceipt } from '../../node/replication/receipt-collection.ts';
-import { placement } from '#storage';
+import { placement, StorageError } from '#storage';
 import { captureRejection, Mesh, randomBlock, text } from './mesh.ts';
 import { untilTrue } from '../until.ts';
 import { damageBlock } from '../support/packs.ts';
@@ -71,28 +71,33 @@ describe('replication', () => {
       nobleBackend.signatures.keyPair(new Uint8Array(randomBytes(32))),
     );
     forgers.clear();
-    mesh = await Mesh.start(size, undefined, (network, index, node) => {
-      replications.push(
-        new Replication({
-          network,
-          chainId,
-          self: node.id,
-          nodes: () => mesh.members.map(({ id }) => id),
-          parseHeader,
-          storedHashOf,
-          signReceipt: (storedHash) =>
-            signTagged(
-              nobleBackend,
-              DOMAIN.receipt,
-              forgers.has(index) ? chainId : storedHash,
-              keys[index]!.secretKey,
-            ),
-          verifyReceipt,
-          stragglerMs,
-          logger: { debug() {}, info() {}, warn() {}, error() {} },
-        }),
-      );
-    });
+    // A node admits no fetched block of an uncommitted record.
+    mesh = await Mesh.start(
+      size,
+      () => ({ admitFetched: () => false }),
+      (network, index, node) => {
+        replications.push(
+          new Replication({
+            network,
+            chainId,
+            self: node.id,
+            nodes: () => mesh.members.map(({ id }) => id),
+            parseHeader,
+            storedHashOf,
+            signReceipt: (storedHash) =>
+              signTagged(
+                nobleBackend,
+                DOMAIN.receipt,
+                forgers.has(index) ? chainId : storedHash,
+                keys[index]!.secretKey,
+              ),
+            verifyReceipt,
+            stragglerMs,
+            logger: { debug() {}, info() {}, warn() {}, error() {} },
+          }),
+        );
+      },
+    );
   };
   const indexOf = (node: Uint8Array): number =>
     mesh.nodes.findIndex(({ id }) => Buffer.compare(id, node) === 0);
@@ -296,6 +301,21 @@ describe('replication', () => {
       replications[0]!.collectReceipts({ patient, headers: [lost.header] }, { signal }),
     );
     expect(failure).toMatchObject({ code: 'block-unavailable' });
+  });
+
+  it('does not store a fetched body after the write of its header has failed', async () => {
+    await start(4);
+    const { record, from, holders } = await uploadUnplaced(() => sealed(2));
+    for (const { cid } of record.blocks) await mesh.node(from).network.blocks.delete(cid);
+    await upload(holders[0]!, record);
+    const { blockstore } = mesh.node(from);
+    vi.spyOn(blockstore, 'put').mockRejectedValueOnce(new StorageError('write-failed'));
+    const receipts = await replications[from]!.collectReceipts(
+      { patient, headers: [record.header] },
+      { signal },
+    );
+    expect(receipts).toHaveLength(3);
+    expect(await Promise.all(record.blocks.map(({ cid }) => blockstore.has(cid)))).not.toContain(true);
   });
 
   it('refuses to sign a receipt for another chain, another patient or a malformed header', async () => {

@@ -21,6 +21,7 @@ import { bodyBlocks } from '../../../node/replication/record-dag.ts';
 import { BlockReferences } from '../../../node/retention/block-references.ts';
 import { BlockRetention, ORPHANED_BODIES } from '../../../node/retention/block-retention.ts';
 import { HeliaBlockstore, PinDatastore } from '../../../node/network/helia-stores.ts';
+import { admitFetchedBlock } from '../../../node/retention/fetched-blocks.ts';
 import { withoutErasedRecords } from '../../../node/retention/late-copies.ts';
 import { PENDING_UPLOAD_TTL_MS, PendingUploads } from '../../../node/retention/pending-uploads.ts';
 import { isBlockPinned } from '../../../node/retention/pins.ts';
@@ -54,10 +55,10 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
       return await blocks.findEvenErased(cid);
     };
     const isPinned = (digest: Uint8Array): boolean => isBlockPinned(digest, retention, uploads);
-    const helia = createHeliaLight({
-      blockstore: new HeliaBlockstore(blocks, isPinned),
-      datastore: new PinDatastore(isPinned),
-    });
+    const blockstore = new HeliaBlockstore(blocks, isPinned, (block): boolean =>
+      admitFetchedBlock(block, retention, uploads),
+    );
+    const helia = createHeliaLight({ blockstore, datastore: new PinDatastore(isPinned) });
     const uploads = new PendingUploads({
       store,
       references,
@@ -87,7 +88,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
       linked: (digests) => linked.push(...digests.map(toHex)),
       onRelease: (owner) => released.push(toHex(owner)),
     });
-    return { store, blocks, references, read, retention, uploads, helia };
+    return { store, blocks, references, read, retention, uploads, helia, blockstore };
   };
   let parts = await open();
   const missing = new Set(lacks.map(String));
@@ -101,6 +102,12 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
     holds: async (cid: CID) => await parts.blocks.has(cid),
     put: async (cid: CID) => await parts.blocks.put(cid, network.everStored(cid)!),
     seen: async (cid: CID) => await parts.retention.seen(cid),
+    /** Handles a block as the node does after fetching it for a reader. Returns whether it is stored. */
+    async fetch(cid: CID): Promise<boolean> {
+      await parts.blockstore.put(cid, network.everStored(cid)!, { keep: true });
+      await parts.retention.seen(cid);
+      return (await parts.read(cid)) !== undefined;
+    },
     settled: () => parts.retention.settled(),
     isScrubbed: () => parts.store.range('unscrubbed', new Uint8Array(0), 1).length === 0,
     /** Holds a read snapshot of the ledger until it is closed, as a backup does. */
@@ -145,9 +152,10 @@ describe('block retention', () => {
     tom = await registerAndApprove(clinic.network, 'tom', 'patient');
   });
 
-  async function upload(): Promise<{ recordId: Uint8Array; header: CID; body: CID }> {
+  async function upload(resource?: Uint8Array): Promise<{ recordId: Uint8Array; header: CID; body: CID }> {
     const { maria, network } = clinic;
-    const [one] = await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(1) });
+    const records = wearableReadings(1).map((reading) => ({ ...reading, ...(resource && { resource }) }));
+    const [one] = await maria.records.upload({ patient: maria.keys.id, records });
     const { recordId, header } = one!;
     return { recordId, header, body: decodeRecordHeader(network.everStored(header)!).bodyCid };
   }
@@ -241,6 +249,50 @@ describe('block retention', () => {
     await node.seen(live.header);
     await offer(foreign.header, foreign.header);
     expect(await node.holds(live.body)).toBe(true);
+  });
+
+  test('a fetched body is kept only with its header, so that an erasure leaves nothing of it', async () => {
+    const { recordId, header, body } = await upload();
+    const node = await openNode(clinic, [header, body]);
+    await node.follow();
+    // The reader has the header from another node.
+    expect(await node.fetch(body)).toBe(false);
+    vi.spyOn(node.parts().blocks, 'put').mockRejectedValueOnce(new StorageError('write-failed'));
+    expect([await node.fetch(header), await node.fetch(body)]).toEqual([false, false]);
+    expect([await node.fetch(header), await node.fetch(body)]).toEqual([true, true]);
+    await clinic.maria.erasure.erase(clinic.maria.keys.id, [recordId]);
+    await node.follow();
+    expect(await Promise.all([header, body].map(node.parts().read))).toEqual([undefined, undefined]);
+  });
+
+  test.each([
+    ['before', true],
+    ['after', false],
+  ])('a body of several blocks that is fetched %s its erasure does not stay', async (_, isBefore) => {
+    const { maria, network } = clinic;
+    const { recordId, header } = await upload(new Uint8Array(1_000_000));
+    const body = (await bodyBlocks(header, async (cid) => network.everStored(cid)))!;
+    const node = await openNode(clinic, [header, ...body]);
+    await node.follow();
+    expect([body.length, await node.fetch(body[0]!), await node.fetch(header)]).toEqual([3, false, true]);
+    if (isBefore) for (const cid of body) expect(await node.fetch(cid)).toBe(true);
+    await maria.erasure.erase(maria.keys.id, [recordId]);
+    await node.follow();
+    if (!isBefore) for (const cid of body) await node.fetch(cid);
+    expect((await Promise.all([header, ...body].map(node.parts().read))).filter(Boolean)).toHaveLength(0);
+  });
+
+  test('a node that is catching up keeps what it fetches, and a body without its header expires', async () => {
+    const [whole, headless] = [await upload(), await upload()];
+    const cids = [whole.header, whole.body, headless.body];
+    const node = await openNode(clinic, [...cids, headless.header]);
+    const { block, certificate } = clinic.network.chain[0]!;
+    node.parts().store.commit({ height: 1, block, certificate, changes: [] });
+    for (const cid of cids) expect(await node.fetch(cid)).toBe(true);
+    await node.follow();
+    node.clock.nowMs += PENDING_UPLOAD_TTL_MS;
+    await node.parts().uploads.sweep();
+    expect(await Promise.all(cids.map(node.holds))).toEqual([true, true, false]);
   });
 
   test('the bodies that a backup lists as orphaned are deleted, unless a live record links them', async () => {
