@@ -128,7 +128,7 @@ export const RESPIRATION: VitalSign = {
     mdc: '151562 151570 151578',
   },
   names: ['Respiratory rate', 'Respiration rate'],
-  words: 'rr',
+  words: 'rr respiration',
 };
 export const HEIGHT: VitalSign = {
   code: '8302-2',
