@@ -14,6 +14,7 @@ import {
   type NodeKeys,
 } from '#crypto';
 import type { NetworkBlocks, TransferOptions } from '../network/network.ts';
+import type { BlockRetention } from '../retention/block-retention.ts';
 import { ServiceError } from '../services/service-types.ts';
 import { createSelfSealer } from './self-sealed-box.ts';
 
@@ -40,14 +41,19 @@ export const sealBlockRequest = ({ backend, keys }: Signer, cids: readonly CID[]
  */
 export async function answerBlockRequest(
   signer: Signer,
-  blocks: Pick<NetworkBlocks, 'get'>,
+  { blocks, retention }: { blocks: Pick<NetworkBlocks, 'get'>; retention: Pick<BlockRetention, 'seen'> },
   request: Uint8Array,
   options: TransferOptions,
 ): Promise<(Uint8Array | null)[]> {
   const cids = openRequest(signer, request);
-  // Store fetched headers and block lists locally, so that the node can tell which blocks an erasure must
-  // delete.
-  const get = (cid: CID) => blocks.get(cid, { ...options, keep: !isLink(cid, 'raw') }).catch(() => null);
+  const get = async (cid: CID): Promise<Uint8Array | null> => {
+    // Headers and block lists are stored locally, so that the node can tell which blocks an erasure must delete.
+    const keep = !isLink(cid, 'raw');
+    const block = await blocks.get(cid, { ...options, keep }).catch(() => null);
+    // A list is stored only once retention has seen its header. The backup gets its block even if that fails.
+    if (keep && block !== null) await retention.seen(cid).catch(() => undefined);
+    return block;
+  };
   const answer: (Uint8Array | null)[] = [];
   const endMs = performance.now() + ANSWER_MS;
   for (let bytes = 0; cids.length > 0 && bytes < ANSWER_BYTES && performance.now() < endMs;) {

@@ -190,7 +190,7 @@ describe('a backup', () => {
     const ask = (name: string) =>
       answerBlockRequest(
         { backend, keys: node('north') },
-        { get: () => Promise.resolve(bytes) },
+        { blocks: { get: () => Promise.resolve(bytes) }, retention: { seen: () => Promise.resolve() } },
         sealBlockRequest({ backend, keys: node(name) }, [linkOf('raw', bytes)]),
         { signal: new AbortController().signal },
       );

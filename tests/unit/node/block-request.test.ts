@@ -22,7 +22,8 @@ it.each([
   ['no seal', 'forbidden', BYTES],
 ])('a node is asked for blocks with %s: %s', async (_case, outcome, request) => {
   const blocks = { get: () => Promise.resolve(BYTES) };
-  const answer = answerBlockRequest(signerOf('north'), blocks, request, {
+  const retention = { seen: () => Promise.resolve() };
+  const answer = answerBlockRequest(signerOf('north'), { blocks, retention }, request, {
     signal: new AbortController().signal,
   });
   expect(

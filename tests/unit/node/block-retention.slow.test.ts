@@ -17,6 +17,7 @@ import {
 } from '#crypto';
 import { decodeTransaction, genesisState, readCheckpoint } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
+import { answerBlockRequest, sealBlockRequest } from '../../../node/backup/block-request.ts';
 import { bodyBlocks } from '../../../node/replication/record-dag.ts';
 import { BlockReferences } from '../../../node/retention/block-references.ts';
 import { BlockRetention, ORPHANED_BODIES } from '../../../node/retention/block-retention.ts';
@@ -29,7 +30,7 @@ import { ServingGate } from '../../../node/retention/serving-gate.ts';
 import { systemClock } from '../../../node/runtime/clock.ts';
 import { openBlockstore, openLedgerStore, StorageError } from '#storage';
 import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../sdk/support/clinic.ts';
-import { genesisOf } from '../ledger/consortium.ts';
+import { backend, genesisOf, node as nodeKeys } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { generationOf, newestSerial } from '../sdk/support/generations.ts';
 
@@ -280,6 +281,27 @@ describe('block retention', () => {
     await node.follow();
     if (!isBefore) for (const cid of body) await node.fetch(cid);
     expect((await Promise.all([header, ...body].map(node.parts().read))).filter(Boolean)).toHaveLength(0);
+  });
+
+  test('a large file that a node has fetched only for its backup is marked as erased, block by block', async () => {
+    const { maria, network } = clinic;
+    const { recordId, header } = await upload(new Uint8Array(1_000_000));
+    const cids = [header, ...(await bodyBlocks(header, async (cid) => network.everStored(cid)))!];
+    const node = await openNode(clinic, cids);
+    await node.follow();
+    const { blockstore, retention, references } = node.parts();
+    const signer = { backend, keys: nodeKeys('north') };
+    const get = async (cid: CID, { keep = true } = {}) => {
+      await blockstore.put(cid, network.everStored(cid)!, { keep });
+      return network.everStored(cid)!;
+    };
+    for (const cid of cids)
+      await answerBlockRequest(signer, { blocks: { get }, retention }, sealBlockRequest(signer, [cid]), {});
+    const held = await Promise.all(cids.map(node.holds));
+    await maria.erasure.erase(maria.keys.id, [recordId]);
+    await node.follow();
+    expect(cids.map((cid) => references.isErased(cid.multihash.digest))).toEqual([true, true, true, true]);
+    expect(held).toEqual([true, true, false, false]);
   });
 
   test('a node that is catching up keeps what it fetches, and a body without its header expires', async () => {
