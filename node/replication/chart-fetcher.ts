@@ -67,6 +67,8 @@ export interface ChartFetcherInit {
   fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
   /** Fetches and stores as many of these blocks as possible in a few requests. */
   prefetch(cids: readonly CID[], signal: AbortSignal): Promise<void>;
+  /** Links the body of a local header to its record. Until then, `prefetch` does not store that body. */
+  linkBody(header: CID): Promise<void>;
   /** Deletes a block unless the ledger still references it. */
   discard(cid: CID): Promise<void>;
   /** Tells retention and the inventory that blocks of a record have arrived. */
@@ -259,7 +261,7 @@ export class ChartFetcher {
 
   /** Fetches the headers, then the first block of each body. Most records have no other. */
   async #prefetch(batch: readonly WantedRecord[], budget: BandwidthLimiter): Promise<void> {
-    const { has, prefetch, read } = this.#init;
+    const { has, linkBody, prefetch, read } = this.#init;
     for (const part of ['header', 'body']) {
       const missing = new Map<CID, WantedRecord>();
       for (const record of batch) {
@@ -267,6 +269,8 @@ export class ChartFetcher {
         if (cid !== undefined && !(await has(cid))) missing.set(cid, record);
       }
       if (missing.size === 0) continue;
+      // A header may have been here for long without being linked, for example since a conversion.
+      if (part === 'body') for (const { header } of missing.values()) await linkBody(header);
       await prefetch([...missing.keys()], this.#task.signal());
       for (const [cid, { fetched }] of missing) fetched.push(cid);
       let bytes = 0;

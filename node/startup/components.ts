@@ -553,9 +553,8 @@ function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 're
     prefetch: async (cids, signal) => {
       await disk.require(0);
       await network.blocks.prefetch(cids, { signal });
-      // The next batch has the bodies of these headers, which are stored only once they are linked.
-      for (const cid of cids) await parts.retention.seen(cid);
     },
+    linkBody: (header) => parts.retention.seen(header),
     discard: (cid) => parts.retention.discard(cid),
     stored: (recordId, header) => recordSignedReceipt(parts, [{ recordId, header }], clock),
   });

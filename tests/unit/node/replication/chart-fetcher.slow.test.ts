@@ -1,18 +1,21 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { HOUR_MS } from '#base';
+import { decodeRecordHeader } from '#crypto';
 import { systemClock } from '#node/runtime/clock.ts';
 import { ChartFetcher, type ChartFetcherInit } from '../../../../node/replication/chart-fetcher.ts';
 import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { WAIT_MS } from '../../../tier.ts';
 
 /** Fetches `count` records, of which the second is erased while its header is in transit. */
-async function fetchChart(count: number, hasBatches: boolean) {
+async function fetchChart(count: number, hasBatches: boolean, hasHeaders = false) {
   const { network, maria } = await openClinic();
   const patient = maria.keys.id;
   const records = await maria.records.upload({ patient, records: wearableReadings(count) });
   const [kept, erased] = records.map(({ header }) => String(header));
   const elsewhere = new Map(network.blocks);
   const disk = new Map<string, Uint8Array>();
+  const linked = new Set(records.map(({ header }) => String(header)));
+  if (hasHeaders) for (const name of linked) disk.set(name, elsewhere.get(name)!);
   const warn = vi.fn<() => void>();
   const stored = vi.fn<ChartFetcherInit['stored']>();
   const requests: number[] = [];
@@ -48,8 +51,10 @@ async function fetchChart(count: number, hasBatches: boolean) {
     prefetch: async (cids) => {
       if (!hasBatches) throw new Error('nobody answers');
       requests.push(cids.length);
-      for (const cid of cids) await receive(String(cid));
+      for (const name of cids.map(String)) if (linked.has(name)) await receive(name);
     },
+    linkBody: async (header) =>
+      void linked.add(String(decodeRecordHeader(disk.get(String(header))!).bodyCid)),
     discard: async (cid) => void disk.delete(String(cid)),
     stored,
   });
@@ -66,6 +71,10 @@ it('retries a failed fetch, and stores nothing of a record that is erased in tra
 
 it('fetches many records in two requests, and keeps nothing of one that is erased meanwhile', async () => {
   expect(await fetchChart(20, true)).toEqual({ blocks: 38, hasFirst: true, warnings: 0, requests: [20, 20] });
+});
+
+it('fetches the bodies in one request if their headers are here already', async () => {
+  expect(await fetchChart(20, true, true)).toMatchObject({ blocks: 40, requests: [20] });
 });
 
 it.each(['care.open', 'care.extend'])('looks for older records after %s', async (kind) => {
