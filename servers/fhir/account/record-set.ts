@@ -211,6 +211,11 @@ export class RecordSet {
       patients.filter((patient) => this.isVisible(patient)),
       scope,
     );
+    return this.listable(charts);
+  }
+
+  /** These loaded records without the types that the caller may not list. */
+  listable(charts: ChartViews): ChartViews {
     const isSeen = (type: string): boolean => this.caller.access.allows(type, 's');
     return new Map(
       [...charts].map(([patient, chart]) => [

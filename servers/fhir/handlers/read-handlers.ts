@@ -1,12 +1,6 @@
 /** Read, history and search. */
 import { formerTypeNames } from '#client/clinical';
-import {
-  chartAsOf,
-  filterChartView,
-  latestUpdateMs,
-  restrictedUnless,
-  type ChartView,
-} from '../account/chart-cache.ts';
+import { chartAsOf, latestUpdateMs, restrictedUnless, type ChartView } from '../account/chart-cache.ts';
 import { disclose, discloseAmong } from '../account/disclosure.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
 import { NO_PATIENT, versionViews, withoutCopies, type ResourceView } from '../account/resource-view.ts';
@@ -170,11 +164,6 @@ export async function search(
   const hasFormerType = [...selected.values()].some(({ byType }) =>
     formerTypes.some((one) => byType.has(one)),
   );
-  for (const [patient, chart] of selected)
-    selected.set(
-      patient,
-      filterChartView(chart, (one) => access.allows(one, 's')),
-    );
   const [first, ...others] = queries;
   if (first === undefined) throw fhirError(403, 'forbidden', 'this token may not search any type');
   const query = {
@@ -183,7 +172,7 @@ export async function search(
     applied: queries.flatMap(({ applied }) => applied),
   };
   const hasAllTypes = asked !== undefined || allowed.length === SUPPORTED_RESOURCE_TYPES.length;
-  const { resource } = await discloseAmong(records, selected, (charts) => {
+  const { resource } = await discloseAmong(records, records.listable(selected), (charts) => {
     const found = searchCharts({ charts, access }, query, others);
     const isCovered = hasAllTypes && !hasFormerType && coversIncludes(access, query, found);
     return {

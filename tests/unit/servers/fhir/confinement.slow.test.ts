@@ -81,6 +81,8 @@ describe.each([
       'Binary/scan',
       'Binary',
       'Binary/_history',
+      '?_type=Binary,Practitioner',
+      '?_lastUpdated=gt2000',
     ]) {
       expect.soft(await contentOf(whole('GET', address)), address).toContain('Benedict');
       expect.soft(await contentOf(call('GET', address)), address).not.toContain('Benedict');
