@@ -69,7 +69,13 @@ export class Destination {
     if (response.ok) return undefined;
     if (response.status !== 404) return describeRefusal(response.status, body);
     const { ok } = await this.#server.request(patient, { method: 'HEAD' });
-    return ok ? undefined : 'the server does not serve this patient at present';
+    if (!ok) return 'the server does not serve this patient at present';
+    // The server also answers 404 for an entry that it cannot read, as when the team has only the summary.
+    const search = await this.#server.request(`${patient}/${key.replace('/', '?_id=')}&_summary=count`);
+    const tags = objectsOf(at(await readJson(search), 'meta', 'tag'));
+    // A token without the scope to search can learn no more.
+    const isGone = search.status === 403 || tags.some(({ code }) => code === 'complete');
+    return isGone ? undefined : "the server cannot read all of this patient's record at present";
   }
 
   #post(path: string, resource: object): Promise<Response> {

@@ -13,8 +13,10 @@ import {
 } from '#servers/fhir';
 import { phr } from '../../../cli/run-phr.ts';
 import { fc } from '../../../../seeded.ts';
-import { fhirUploadRecord, openFhirFixture, responseResources } from '../router-fixture.ts';
-import { mrn, openWard, person, result, to, type Ward } from '../ward.ts';
+import { createTeam } from '../../../sdk/support/region.ts';
+import { openHospital } from '../hospital.ts';
+import { createTestRouter, fhirUploadRecord, openFhirFixture, responseResources } from '../router-fixture.ts';
+import { createFhirClient, mrn, openWard, person, result, to, type Ward } from '../ward.ts';
 import { ndjson, startMockSource } from './mock-source.ts';
 
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
@@ -49,7 +51,7 @@ afterAll(async () => {
   for (const stop of stops) await stop();
 });
 
-async function openFeed() {
+async function openFeed(base = ours) {
   const source = await startMockSource();
   const state = new PullState(':memory:', 'test');
   onTestFinished(() => state.close());
@@ -77,7 +79,7 @@ async function openFeed() {
           signal,
           sleep,
         }),
-        destination: new RemoteServer({ base: ours, token: async () => TOKEN, signal, sleep }),
+        destination: new RemoteServer({ base, token: async () => TOKEN, signal, sleep }),
       }),
   };
 }
@@ -156,6 +158,33 @@ it('applies corrections, deletions and moves, and asks for a full pull when a pa
   await feed.pull();
   expect(feed.problems()).toEqual([]);
   expect(feed.exports()).toEqual([undefined, '2001', undefined, '2002', '2003']);
+});
+
+it('withdraws a copy later if the team has only the summary, and needs no withdrawal for an erased one', async () => {
+  const hospital = await openHospital();
+  const { network, consultant, program } = hospital;
+  const maria = await hospital.join('maria', 'patient', 0);
+  const patient = maria.keys.id;
+  const admit = (team: Uint8Array) => maria.carePeriods.open({ patient, team });
+  await maria.createResource(person('Ann'));
+  await admit(hospital.ward);
+  await admit(await createTeam(network, 'Pharmacy', 1, [consultant, program], { scope: 'summary' }));
+  const server = await hospital.start();
+  const feed = await openFeed(await serve(server.router));
+  feed.publish([ANN, resultOf('a', 'wrong'), resultOf('a', 'erased')]);
+  expect(await feed.pull()).toMatchObject({ stored: 2 });
+  const own = createFhirClient(createTestRouter(maria));
+  expect((await own.call('DELETE', 'Observation?code:text=erased')).status).toBe(204);
+
+  await consultant.carePeriods.end(patient, hospital.ward);
+  feed.publish([], { deleted: ['Observation/wrong', 'Observation/erased'] });
+  expect(await feed.pull()).toMatchObject({ withdrawn: 0 });
+  expect(feed.problems().join()).toContain('not-withdrawn');
+
+  await admit(hospital.ward);
+  feed.publish([]);
+  expect(await feed.pull()).toMatchObject({ withdrawn: 2 });
+  expect([feed.problems(), await server.total('Observation')]).toEqual([[], 0]);
 });
 
 it('stores the results of each patient who has had a device', async () => {
