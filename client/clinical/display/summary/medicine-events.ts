@@ -1,9 +1,9 @@
 /** The days on which a medicine started, changed or stopped, as its entry states them. */
-import { changeOf } from '../../identity/clinical-change.ts';
+import { CHANGE_URL, changeOf } from '../../identity/clinical-change.ts';
 import { mayBeOtherPatient } from '../../identity/undone-merge.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { isDoNotPerform } from '../../meaning/status.ts';
-import { textOf, type Resource } from '../../resource.ts';
+import { objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import type { Phrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import { statusChangeDate } from '../resources/rule.ts';
@@ -23,6 +23,13 @@ export interface MedicineEvent {
   /** The dose from then on; '' if it is not known. */
   readonly dose: Phrase;
 }
+
+/**
+ * Whether an entry has had a change of dose or a stop, even one that an edit has overwritten since.
+ * @internal
+ */
+export const wasChanged = ({ extension }: JsonObject): boolean =>
+  objectsOf(extension).some(({ url }) => url === CHANGE_URL);
 
 /**
  * The events in one version of an entry, which holds only its last change. There are none for a medicine that was never
@@ -46,7 +53,7 @@ export function medicineEvents(resource: Resource, context: RecordContext): Medi
   const { start } = statedPeriod(undated);
   // A stop that was just entered may be ahead of this reader's clock.
   const ended = change?.action === 'stop' ? change.date : endedOn;
-  const firstDose = change === undefined ? display.value : '';
+  const firstDose = wasChanged(resource) ? '' : display.value;
   const events: [MedicineEvent['kind'], string | undefined, Phrase][] = [
     ['started', start, firstDose],
     ['prescribed', start ? undefined : textOf(resource['authoredOn']), firstDose],

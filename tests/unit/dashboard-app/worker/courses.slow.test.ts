@@ -1,8 +1,9 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { DAY_MS, HOUR_MS } from '#base';
-import { toHex } from '#crypto';
-import { HEART_RATE, measure } from '#client/clinical';
+import { fromHex, toHex } from '#crypto';
+import { ENGLISH_DISPLAY_MESSAGES, HEART_RATE, measure, renderPhraseInline } from '#client/clinical';
 import { resourceRecord } from '#client/sdk';
+import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 import { fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
@@ -112,4 +113,55 @@ it('marks a start, every change of dose and a stop, but no medicine that was nev
     ['stopped', 'Metoprolol', ''],
   ]);
   expect([isPartial, new Set(marks.map(({ record }) => record)).size]).toEqual([false, 2]);
+});
+
+/** Plays steps such as `alice dose 50` on a medicine that began with 25 mg, and returns what its plot says. */
+async function marksAfter(writer: string, steps: string) {
+  const clinic = await openClinicNow();
+  const patient = clinic.maria.keys.id;
+  const pageOf = (who) => fakeWorkerContext(clinic[who], who === 'alice' ? 'doctor' : 'patient');
+  const locate = (who, record = '') => ({ patient: who === 'alice' ? toHex(patient) : '', record });
+  const save = async (who, record, entry) =>
+    (await entryCalls['entry.saveEntry'](pageOf(who), { ...locate(who, record), entry })).id;
+  const blank = { kind: 'drug', severity: '', note: '', isOver: false, isNone: false };
+  let record = await save(writer, '', { ...blank, name: 'Metoprolol', detail: '25', since: dayOf(20) });
+  for (const [i, step] of steps.split(', ').entries()) {
+    const [who = '', act, dose] = step.split(' ');
+    const chart = clinic[who].chart({ patient });
+    const date = dayOf(10 - i);
+    if (act === 'edit' || act === 'resume') {
+      const entry = await entryCalls['entry.readEntry'](pageOf(who), locate(who, record));
+      record = await save(who, record, { ...entry, ...(dose ? { detail: dose } : { isOver: false }) });
+    } else {
+      const written = await {
+        dose: () => chart.changeDose('Metoprolol', { dose, date }),
+        stop: () => chart.stopMedication('Metoprolol', { date }),
+        accept: () => chart.acceptCorrection(fromHex(record)),
+        reject: () => chart.rejectCorrection(fromHex(record)),
+      }[act!]!();
+      record = toHex([written].flat()[0].recordId);
+    }
+  }
+  const { marks, isPartial } = await recordCalls['record.getPlottedMedicines'](
+    fakeWorkerContext(clinic.network.client(clinic.alice.keys), 'doctor'),
+    { patient: toHex(patient), fromMs: 0, withVersions: true },
+  );
+  const texts = marks.map(({ kind, dose }) =>
+    `${kind} ${renderPhraseInline(dose, ENGLISH_DISPLAY_MESSAGES)}`.trim(),
+  );
+  return [...texts, ...(isPartial ? ['partial'] : [])].join(', ');
+}
+
+it.each([
+  ['alice', 'alice dose 50, maria dose 10, alice reject', 'started, changed 50'],
+  ['alice', 'alice dose 50, maria dose 10, alice accept', 'started, changed 50, changed 10'],
+  ['alice', 'maria dose 10, alice dose 50', 'started, changed 50'],
+  ['alice', 'alice dose 50, alice dose 75, maria edit 10, alice reject', 'started, changed 50, changed 75'],
+  ['maria', 'maria dose 50, alice stop', 'started, changed 50, stopped'],
+  ['alice', 'alice edit 100', 'started 100'],
+  ['alice', 'alice dose 50, alice dose 1000, alice edit 100', 'started, partial'],
+  ['alice', 'alice dose 50, alice stop, alice resume', 'started, partial'],
+  ['alice', 'alice dose 500, alice edit 50, alice dose 75', 'started, changed 75, partial'],
+])('marks only doses that held, for a medicine from %s after: %s', async (writer, steps, expected) => {
+  expect(await marksAfter(writer, steps)).toBe(expected);
 });

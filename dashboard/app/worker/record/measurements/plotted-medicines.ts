@@ -1,7 +1,7 @@
 /** The medicines that accompany a plot: the current list, and the days on which one started, changed or stopped. */
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
-import { changeOf, medicineEvents, type MedicineEvent } from '#client/clinical';
+import { changeOf, isByClinician, medicineEvents, wasChanged, type MedicineEvent } from '#client/clinical';
 import {
   buildDisplayContext,
   isReplaced,
@@ -83,29 +83,55 @@ export async function getPlottedMedicines(
 
 const startMs = (date: string): number => Date.parse(date.includes('T') ? date : `${date}T00:00`);
 
-/** The changes of dose that later changes have replaced. An edit ends the search, because it corrects what came before. */
+/**
+ * The changes of dose that later changes have replaced. An edit that overwrites a change ends the search, because it
+ * corrects what came before.
+ */
 async function earlierDoses(
   chart: ChartAccess,
   current: OpenedRecord,
   fromMs: number,
   mayOpen: boolean,
 ): Promise<{ doses: { date: string; dose: string }[]; isWhole: boolean }> {
+  const { versions, isWhole } = await openChangedVersions(chart, current, fromMs, mayOpen);
+  // The patient's version of a clinician's entry is only a proposal. If it was accepted, the next version repeats it.
+  const first = versions.findLastIndex((one) => isByClinician(resourceOf(one)));
+  const held = versions.filter((one, i) => i === 0 || i > first || isByClinician(resourceOf(one)));
   const doses: { date: string; dose: string }[] = [];
+  for (const version of held) {
+    const resource = resourceOf(version);
+    const change = changeOf(resource);
+    if (change === undefined) return { doses, isWhole: version.hit.timeMs < fromMs || !wasChanged(resource) };
+    const { action, date, dose = '' } = change;
+    if (action === 'dose' && version !== current) doses.unshift({ date, dose });
+  }
+  return { doses, isWhole };
+}
+
+/** An entry's versions, newest first, back to the first that precedes `fromMs` or every change. */
+async function openChangedVersions(
+  chart: ChartAccess,
+  current: OpenedRecord,
+  fromMs: number,
+  mayOpen: boolean,
+): Promise<{ versions: OpenedRecord[]; isWhole: boolean }> {
+  const versions = [current];
   let version = current;
-  for (let count = 0; count < VERSIONS_MAX; count += 1) {
+  while (versions.length <= VERSIONS_MAX) {
     const { previous, timeMs } = version.hit;
-    if (previous === null || timeMs < fromMs || changeIn(version) === undefined)
-      return { doses, isWhole: true };
+    // Only an older version shows whether the patient's is a proposal.
+    const mayBeProposal = isByClinician(resourceOf(current)) && !isByClinician(resourceOf(version));
+    if (previous === null || (timeMs < fromMs && !mayBeProposal) || !wasChanged(resourceOf(version)))
+      return { versions, isWhole: true };
     const id = toHex(previous);
     const earlier =
       openedRecordCache(chart).get(id) ??
       (mayOpen ? await recordById(chart, id).catch(tolerateFailure(chart.options)) : undefined);
     if (earlier === undefined) break;
-    const { action, date = '', dose = '' } = changeIn(earlier) ?? {};
-    if (action === 'dose') doses.unshift({ date, dose });
+    versions.push(earlier);
     version = earlier;
   }
-  return { doses, isWhole: false };
+  return { versions, isWhole: false };
 }
 
-const changeIn = (record: OpenedRecord) => changeOf(parseRecordResource(record) ?? {});
+const resourceOf = (record: OpenedRecord) => parseRecordResource(record) ?? {};
