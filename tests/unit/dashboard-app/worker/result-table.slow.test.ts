@@ -23,6 +23,8 @@ it('the table has every result in its own unit, without those entered in error',
     });
   await add('Creatinine', 1.1, 'mg/dL', '2019-05-06', 1.2);
   await add('Creatinine', 140, 'umol/L', day, 110);
+  await add('CRP', 0, 'mg/dL', '2019-05-06', 0.5);
+  await add('CRP', 3, 'mg/L', day, 5);
   await add('Potassium', 4.2, 'mmol/L', day);
   const { id: record } = await add('Potassium', 2.4, 'mmol/L', day);
   await entryCalls['entry.markEnteredInError'](doctor, { patient, record });
@@ -36,7 +38,12 @@ it('the table has every result in its own unit, without those entered in error',
   const year = [
     ['Potassium', `${day} 4.2 mmol/L`],
     ['Creatinine', `${day} 140 umol/L high -Infinity 110`],
+    ['CRP', `${day} 3 mg/L -Infinity 5`],
   ];
   expect(await table(false)).toEqual(year);
-  expect(await table(true)).toEqual([year[0], [...year[1], '2019-05-06 1.1 mg/dL']]);
+  expect(await table(true)).toEqual([
+    year[0],
+    [...year[1], '2019-05-06 1.1 mg/dL'],
+    [...year[2], '2019-05-06 0 mg/dL'],
+  ]);
 });
