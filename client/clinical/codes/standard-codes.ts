@@ -81,6 +81,13 @@ export const loincCodesOf = (concept: unknown): string[] =>
     return terminology === 'mdc' ? (MDC_TO_LOINC.get(code) ?? []) : [];
   });
 
+/** Some senders, such as Epic, add this code to every vital sign, so it identifies none. */
+export const VITAL_SIGNS_PANEL = '8716-3';
+
+/** The LOINC codes of a concept that say what was measured. */
+export const testCodesOf = (concept: unknown): string[] =>
+  loincCodesOf(concept).filter((code) => code !== VITAL_SIGNS_PANEL);
+
 /** The UCUM code of an MDC unit. Any other unit stays as it is. */
 export const withoutMdcUnit = (unit: string): string => MDC_TO_UCUM.get(unit) ?? unit;
 

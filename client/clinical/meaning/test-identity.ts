@@ -20,7 +20,7 @@ import {
   titlesOtherSpecimen,
 } from '../laboratory/specimen-names.ts';
 import { isRowId } from '../identity/reference.ts';
-import { loincCodesOf } from '../codes/standard-codes.ts';
+import { loincCodesOf, testCodesOf } from '../codes/standard-codes.ts';
 import { PULSE_OXIMETRY } from '../codes/vital-sign-codes.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
@@ -93,7 +93,7 @@ export function identifyTest(
   confirmed?: string,
 ): IdentifiedTest {
   const local = localMeaningOf(resource, context);
-  const standard = loincCodesOf(part['code']);
+  const standard = testCodesOf(part['code']);
   // The results of one record share its mappings, and a name does not overrule a standard code.
   const mapped = mappingOf(
     standard.length > 0 ? { coding: at(part, 'code', 'coding') } : part['code'],
@@ -311,7 +311,7 @@ function indexReports(context: RecordContext): Map<string, Set<string>> {
   return reports;
 }
 
-export const loincOf = (part: JsonObject): string | undefined => loincCodesOf(part['code'])[0];
+export const loincOf = (part: JsonObject): string | undefined => testCodesOf(part['code'])[0];
 
 const hasAnalyteCode = ({ code }: JsonObject): boolean => loincCodesOf(code).some(analyteByCode);
 

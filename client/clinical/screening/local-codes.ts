@@ -13,7 +13,7 @@ import { observationsIn } from './urgent-findings.ts';
 import type { LocalLimit } from '../laboratory/urgent-limits.ts';
 import { interpretObservation } from '../measurement/interpret.ts';
 import { labelsOf, type LocalFlag, type LocalMeaning, type LocalTest } from '../laboratory/local-meaning.ts';
-import { loincCodesOf } from '../codes/standard-codes.ts';
+import { loincCodesOf, testCodesOf, VITAL_SIGNS_PANEL } from '../codes/standard-codes.ts';
 
 /** The source of a set of codes. If neither member is set, the codes are test names, as in a table. */
 export interface CodeSource {
@@ -103,7 +103,7 @@ export function withLocalCodes(resource: Resource, local: LocalCodes | undefined
     sourcedCodes(concept)
       // Another laboratory may use the same name, so a name does not overrule a standard code.
       .filter(
-        ({ facility, system }) => (facility ?? system) !== undefined || loincCodesOf(concept).length === 0,
+        ({ facility, system }) => (facility ?? system) !== undefined || testCodesOf(concept).length === 0,
       )
       .flatMap(({ code, ...source }) => {
         const test = local.codes.get(codeKey(source, code));
@@ -152,7 +152,8 @@ export const findUnmappedCodes = (resource: JsonObject, context: RecordContext):
     interpretObservation(observation, context).measurements.flatMap((one): UnmappedCode[] => {
       if (one.reported === undefined && !isLabResult(observation)) return [];
       const flags = unknownFlags(one.standard).map((code) => ({ kind: 'flag', code: cut(code) }) as const);
-      const [first] = one.isCoded ? [] : sourcedCodes(one.part['code']);
+      const codes = one.isCoded ? [] : sourcedCodes(one.part['code']);
+      const first = codes.find(({ code }) => code !== VITAL_SIGNS_PANEL);
       if (first === undefined) return flags;
       const name = textOf(conceptName(one.part['code'], 'en'));
       const known = {

@@ -11,6 +11,11 @@ export const snomed = (code: string) => coded('http://snomed.info/sct', code);
 export const mdc = (code: string) => coded('urn:iso:std:iso:11073:10101', code);
 /** A code as the HL7 feed stores it for the facility NORTH. */
 export const northCode = (code: string, text?: string) => coded('urn:phr-mesh:hl7:code:NORTH:L', code, text);
+/** A vital sign's concept with the code of the whole panel, as Epic sends it. */
+export const besidePanel = (concept: { coding: readonly object[]; text?: string | undefined }) => ({
+  ...concept,
+  coding: [{ system: LOINC, code: '8716-3' }, ...concept.coding],
+});
 
 /** A test is a concept, a LOINC code or a name. A value is a text, or a number with a unit and a comparator. */
 export function part(test: string | object, value: string | readonly [number | string, string?, string?]) {

@@ -6,6 +6,8 @@ import {
   createRecordContext,
   displayResource,
   ENGLISH_DISPLAY_MESSAGES,
+  findUnmappedCodes,
+  LOINC,
   measureBloodPressure,
   resourceListLines,
   screenRecord,
@@ -18,6 +20,7 @@ import { screenObservation } from '../../../client/clinical/measurement/screen.t
 import { isLoincCode } from '../../../client/clinical/screening/local-codes-file.ts';
 import { SNOMED_TO_LOINC } from '../../../client/clinical/codes/standard-codes.ts';
 import {
+  besidePanel,
   coded,
   flag,
   mdc,
@@ -54,6 +57,14 @@ function outcome(resource: Resource, birthDate?: string, ...beside: Resource[]):
   expect(shown.isBelieved ? shown.unchecked : 'implausible').toBe(unchecked[0]);
   return findings.length > 0 ? 'urgent' : `${unchecked[0] ?? 'fine'}${needsReview ? ', review' : ''}`;
 }
+
+it('asks for the mapping of a vital sign, but not of the panel code that all of them carry', () => {
+  const signs = [northCode('9', 'Resp'), { coding: [], text: 'Girth' }].map((code) =>
+    result(besidePanel(code), [16, '/min'], VITAL),
+  );
+  const unmapped = signs.flatMap((one) => findUnmappedCodes(one, contextOf(signs)));
+  expect(unmapped.map(({ code }) => code)).toEqual(['9', 'Girth']);
+});
 
 describe('an urgent value', () => {
   it.each(
@@ -118,6 +129,8 @@ describe('an urgent value', () => {
       result('105272-9', [2, 'mmol/L'], { specimen: { display: 'Interstitial fluid' } }),
     ],
     ['a sitting pulse', result('69000-8', [170, '/min'], VITAL)],
+    ["a local code beside the panel's", result(besidePanel(northCode('9', 'Resp')), [40, '/min'], VITAL)],
+    ["a pressure after the panel's code", result(besidePanel(coded(LOINC, '55284-4')), '230/135', VITAL)],
     ['venous plasma', result('32133-1', [9, 'mmol/L'])],
     ['a glucose after a meal', result('1521-4', [520, 'mg/dL'])],
     ['a pH in "units"', result('11558-4', [6.9, 'units'])],

@@ -3,12 +3,14 @@ import {
   createRecordContext,
   encodeSamples,
   labResultSeries,
+  LOINC,
   measure,
   measureBloodPressure,
   seriesOf,
   vitalSignOf,
   type SeriesRecord,
 } from '#client/clinical';
+import { besidePanel, coded, northCode, result, VITAL } from '../results.ts';
 
 const HEART_RATE = vitalSignOf('8867-4')!;
 const START = '2026-11-22T08:00:00Z';
@@ -182,6 +184,16 @@ describe('laboratory results', () => {
       ['Ferritin', 'mg/dL', 2],
       ['Ferritin', 'pmol/L', 1],
       ['Platelets', 'G/L', 1],
+    ]);
+  });
+
+  it('are not joined by the panel code that a sender adds to every vital sign', () => {
+    const codes = [coded(LOINC, '8287-5', 'Head'), coded(LOINC, '8280-0', 'Waist'), northCode('7', 'Calf')];
+    const found = of(...codes.map((code) => result(besidePanel(code), [40, 'cm'], VITAL)));
+    expect(found.map(({ name, keywords }) => [name, ...keywords])).toEqual([
+      ['Head', 'loinc:8287-5'],
+      ['Waist', 'loinc:8280-0'],
+      ['Calf', 'calf'],
     ]);
   });
 
