@@ -15,6 +15,8 @@ const PREGNANT_NAME =
 const STATUS_CODES = ['82810-3', '11449-6'];
 const DUE_DATE_CODES = ['11778-8', '11779-6', '11780-4'];
 const OVERDUE_MS_MAX = 14 * DAY_MS;
+/** The last week of gestation that ICD-10-CM counts. Its code Z3A.49 means any later one. */
+const WEEKS_MAX = 42;
 const START_MEMBERS = ['effective', 'onset', 'recordedDate', 'issued'];
 
 /** Whether the newest statement about a pregnancy, within the time that one can last, affirms it. */
@@ -68,6 +70,15 @@ const namesPregnancy = (concept: unknown): boolean =>
   isNamed([concept], PREGNANT_NAME) ||
   codingsOf(concept).some(({ system, code }) => /icd-?10/i.test(system) && PREGNANT_ICD.test(code));
 
+/** Whether a pregnancy must have ended since a code such as Z3A.39 gave its week. Nobody resolves a visit's diagnosis. */
+function isPastTerm(condition: Resource, nowMs: number): boolean {
+  const [week] = codingsOf(condition['code']).flatMap(({ code }) => /^Z3A\.?(\d\d)$/.exec(code)?.[1] ?? []);
+  // The onset may be that of the whole pregnancy.
+  const statedMs = timeOf(condition, ['recordedDate', 'onset']);
+  if (week === undefined || statedMs === undefined) return false;
+  return nowMs > statedMs + Math.max(0, WEEKS_MAX - Number(week)) * 7 * DAY_MS + OVERDUE_MS_MAX;
+}
+
 function statementIn(resource: Resource, nowMs: number): boolean | undefined {
   const {
     resourceType,
@@ -79,7 +90,8 @@ function statementIn(resource: Resource, nowMs: number): boolean | undefined {
   const standing = standingOf(resource, nowMs);
   if (resourceType === 'Condition' && standing !== 'void' && namesPregnancy(code)) {
     const { verification, isHistory } = conditionStanding(resource, { language: 'en', nowMs });
-    return standing === 'current' && !isHistory && !/provisional|differential/.test(verification.code);
+    const isCertain = !/provisional|differential/.test(verification.code);
+    return standing === 'current' && !isHistory && isCertain && !isPastTerm(resource, nowMs);
   }
   if (resourceType !== 'Observation' || standing !== 'current') return undefined;
   if (isCoded(code, DUE_DATE_CODES))

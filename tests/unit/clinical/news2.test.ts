@@ -175,8 +175,21 @@ const condition = (text: string, more = {}) => ({
   ...more,
 });
 const status = (code: string) => observation(coded('82810-3'), { valueCodeableConcept: snomed(code) });
+const diagnosis = (code: string, recordedDate: string, more = {}) =>
+  condition('', {
+    code: { coding: [{ system: 'http://hl7.org/fhir/sid/icd-10-cm', code }] },
+    category: [coded('encounter-diagnosis')],
+    recordedDate,
+    ...more,
+  });
 
 it.each([
+  ['week 39 a month ago', [diagnosis('Z3A.39', '2026-10-22')], true],
+  ['week 39 in spring', [diagnosis('Z34.93', '2026-05-01'), diagnosis('Z3A.39', '2026-05-01')], false],
+  ['week 12 in spring', [diagnosis('Z3A.12', '2026-05-01')], true],
+  ['week 30, with an early onset', [diagnosis('Z3A30', '2026-11-01', { onsetDateTime: '2026-04-05' })], true],
+  ['more than 42 weeks yesterday', [diagnosis('Z3A.49', '2026-11-21')], true],
+  ['a pregnancy after week 39 of another', [diagnosis('Z3A.39', '2026-03-01'), condition('Pregnancy')], true],
   ['a condition', [condition('Pregnancy')], true],
   ['a coded status', [status('77386006')], true],
   ['a due date', [observation(coded('11778-8'), { valueDateTime: '2027-01-10' })], true],
