@@ -13,6 +13,8 @@ export class TitledSpecimen {
   #stated = '';
   #lastCaption = '';
   #hasOther = false;
+  /** The last label or caption since the last heading or result that names a specimen other than blood. */
+  #named: { readonly text: string; readonly line: number } | undefined;
   /** A specimen's caption directly below a result. It applies only if a heading follows. */
   #unclearPanel: { readonly text: string; readonly line: number } | undefined;
 
@@ -32,6 +34,8 @@ export class TitledSpecimen {
     const isBlood =
       (specimen !== undefined || columnRoleFor(normalizeHeading(cells[0] ?? '')) === 'specimen') &&
       cells.some(namesBlood);
+    const text = specimen ?? captionIn(row);
+    if (isOtherSpecimen(text)) this.#named = { text, line: row.line };
     if (specimen === undefined) return isBlood;
     if (!namesBlood(this.#stated)) this.#stated = isBlood ? 'blood' : specimen;
     if (isBlood && isOtherSpecimen(specimen)) this.#doubt(specimen, row.line);
@@ -45,6 +49,7 @@ export class TitledSpecimen {
 
   noteResult(): void {
     this.#stated = '';
+    this.#named = undefined;
   }
 
   /** The specimen other than blood whose panel this row may begin. */
@@ -80,9 +85,14 @@ export class TitledSpecimen {
   /** The specimen other than blood that the lines above a heading state. */
   take(title: string): string | undefined {
     const specimen = this.statedOr(title);
+    const isOther = isOtherSpecimen(specimen);
+    // Unless the title repeats it, the specimen is either lost or reaches across the title of another panel.
+    const isUnclear = !titlesOtherSpecimen(title) && (!isOther || /^[^:]+$/.test(title));
+    if (this.#named && isUnclear) this.#doubt(this.#named.text, this.#named.line);
     this.#unclearPanel = undefined;
+    this.#named = undefined;
     this.#stated = '';
-    return isOtherSpecimen(specimen) ? specimen : undefined;
+    return isOther ? specimen : undefined;
   }
 
   #doubt(qualifier: string, line: number): void {

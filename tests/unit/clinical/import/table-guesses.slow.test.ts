@@ -217,6 +217,18 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Specimen: Urine,Ward: Blood unit|Date,Test,Result|${DAY},Cl,20`,
     ['20', 'specimen-unclear'],
   ],
+  [
+    'a title of urine above the date',
+    `Urine chemistry|Collected: ${DAY}|Test,Result|Cl,20`,
+    ['20', 'specimen-unclear'],
+  ],
+  [
+    'a label of urine above the title of another panel',
+    `Collected: ${DAY}|Specimen: Urine|No growth||Renal panel|Test,Result|K,7`,
+    ['7', 'specimen-unclear'],
+  ],
+  ['a label of urine above the date', `Specimen: Urine|Collected: ${DAY}|Test,Result|Cl,20`, ['20']],
+  ['a title of urine below a number', `Specimen: A123|Collected: ${DAY}|Urine|Test,Result|Cl,20`, ['20']],
   ['negative pounds', `Date,Weight (st),Weight (lb)|${DAY},11,-2`, ['bad-value']],
   ['the only time of day', `Date,Time (self-reported),Pulse|${DAY},08:00,60`, [`60 ${DAY}T08:00:00Z`]],
 ])('reads %s', async (_, content, expected, options = {}) => {
