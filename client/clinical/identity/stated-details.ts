@@ -1,10 +1,15 @@
 /** The name, phone and address that a person gave for the chart. Imports only fill their gaps. */
+import { fhirDateEndMs } from '../datatypes/date.ts';
+import { deathOf } from '../datatypes/person.ts';
 import { objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { authorshipOf } from './authorship.ts';
 import { isAccountReference, resourceKeyOf } from './reference.ts';
+import { writtenMs } from './versions.ts';
 
 /** The extension that names an element which somebody typed. A removed value is therefore not a gap. */
 export const STATED_DETAIL_URL = 'urn:phr-mesh:stated-detail';
+
+const DEATH_ELEMENTS = ['deceasedBoolean', 'deceasedDateTime'];
 
 export const isStated = (person: JsonObject, element?: string): boolean =>
   objectsOf(person['extension']).some(
@@ -20,27 +25,41 @@ export const lastSavedPatient = (people: readonly Resource[]): Resource | undefi
     .toSorted((a, b) => (authorshipOf(b)?.timeMs ?? 0) - (authorshipOf(a)?.timeMs ?? 0))[0];
 
 /**
- * Completes the chart's own Patient, so that saving a phone number hides no hospital's number or death.
- * @param newestFirst all Patients of the same person
+ * Completes the chart's own Patient, so that saving a phone number hides no hospital's number.
+ * @param newestFirst the current Patients of the same person
  */
 export function withGapsFilled(own: Resource, newestFirst: readonly Resource[]): Resource {
   const source = newestFirst.find((one) => one !== own);
   if (source === undefined) return own;
-  const death = newestFirst.find((one) => (one['deceasedDateTime'] ?? one['deceasedBoolean']) !== undefined);
   const filled: Record<string, unknown> = { ...own };
   const fill = (element: string, value: unknown): void => {
     if (value !== undefined && !isStated(own, element)) filled[element] = value;
   };
   for (const element of ['gender', 'birthDate', 'name', 'address'])
     if ((own[element] ?? 'unknown') === 'unknown') fill(element, source[element]);
-  for (const element of ['deceasedBoolean', 'deceasedDateTime']) {
-    delete filled[element];
-    fill(element, death?.[element]);
-  }
   fill('identifier', union(source['identifier'], own['identifier']));
   // The desk may have taken only an email address, or an older number.
   fill('telecom', union(own['telecom'], source['telecom']));
   return filled as Resource;
+}
+
+/**
+ * Gives a Patient the death that any of her sources states, unless another is known to have denied it later. Many sources
+ * do not date their Patient, so the newest one cannot decide alone.
+ * @param newestFirst the current Patients of the same person
+ */
+export function withKnownDeath(shown: Resource, newestFirst: readonly Resource[]): Resource {
+  const denial = newestFirst.find((one) => one['deceasedBoolean'] === false && deathOf(one) === null);
+  const statedMs = (one: Resource): number =>
+    writtenMs(one) || (fhirDateEndMs(deathOf(one)?.date ?? '') ?? authorshipOf(one)?.timeMs ?? Infinity);
+  const death = newestFirst.find((one) => deathOf(one) && !(denial && writtenMs(denial) > statedMs(one)));
+  const source: JsonObject = death ?? denial ?? {};
+  if (DEATH_ELEMENTS.every((element) => source[element] === shown[element])) return shown;
+  const result: Record<string, unknown> = { ...shown };
+  for (const element of DEATH_ELEMENTS)
+    if (source[element] === undefined) delete result[element];
+    else result[element] = source[element];
+  return result as Resource;
 }
 
 function union(...lists: unknown[]): JsonObject[] | undefined {

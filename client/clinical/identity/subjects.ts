@@ -14,7 +14,7 @@ import {
 import type { ReferenceResolver } from './resolver.ts';
 import { writtenMs } from './versions.ts';
 import { authorshipOf } from './authorship.ts';
-import { isStated, lastSavedPatient, withGapsFilled } from './stated-details.ts';
+import { isStated, lastSavedPatient, withGapsFilled, withKnownDeath } from './stated-details.ts';
 
 /** An `unsure` resource counts as the patient's, with a warning. */
 type Subject = 'patient' | 'other' | 'unsure';
@@ -55,7 +55,7 @@ export const mayFollowDocument = (entry: JsonObject): boolean =>
 
 export class Subjects {
   readonly patient: Resource | null;
-  /** The patient as she is shown; see `withGapsFilled`. */
+  /** The patient as she is shown; see `withGapsFilled` and `withKnownDeath`. */
   readonly details: Resource | null;
   readonly #resolver: ReferenceResolver;
   readonly #known: Resource | undefined;
@@ -69,7 +69,12 @@ export class Subjects {
   /** The most common subject, for a single file without a Patient. */
   readonly #commonSubject: { key: string; source: string | undefined } | undefined;
 
-  constructor(all: readonly Resource[], resolver: ReferenceResolver, init: SubjectsInit) {
+  constructor(
+    all: readonly Resource[],
+    resolver: ReferenceResolver,
+    init: SubjectsInit,
+    superseded: ReadonlySet<unknown>,
+  ) {
     const { known, sharedAs, isOneSource = false } = init;
     this.#resolver = resolver;
     this.#known = known ?? sharedAs;
@@ -83,8 +88,10 @@ export class Subjects {
     const same = hers.filter((one) => named && comparePeople(one, named) === 'same');
     const [newest, own] = [same[0] ?? hers[0] ?? named ?? null, lastSavedPatient(hers)];
     this.patient = own && isStated(own) ? own : newest;
-    this.details =
-      own && (isStated(own) || authorshipOf(newest)?.isImported) ? withGapsFilled(own, same) : newest;
+    const current = same.filter((one) => one === own || !superseded.has(one));
+    const shown =
+      own && (isStated(own) || authorshipOf(newest)?.isImported) ? withGapsFilled(own, current) : newest;
+    this.details = shown && current.length > 0 ? withKnownDeath(shown, current) : shown;
     for (const one of hers) if (resourceKeyOf(one) !== undefined) this.#knowing.add(this.#sourceOf(one));
     for (const one of all)
       if (isAccountReference(isPatient(one) ? resourceKeyOf(one) : resourceSubject(one)))

@@ -102,7 +102,7 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
   // References resolve to the clinician's resource, never to an attached correction.
   const resolver = new ReferenceResolver(all, new Map([...successors, ...corrections]));
   for (const [url, resource] of init.urls ?? []) resolver.add(url, toR4(resource));
-  const subjects = new Subjects(all, resolver, init);
+  const subjects = new Subjects(all, resolver, init, superseded);
   const unsureTargetsOf = (resource: JsonObject): (readonly Resource[])[] =>
     [...new Set(referencesIn(resource))]
       .map((reference) => resolver.resolve(reference, resource))

@@ -137,6 +137,48 @@ it('release 0.6.0 shows a change unless that would hide a death, and lists keep 
   expect(await banner()).toMatchObject({ contact: '0103', hasDied: true });
 });
 
+const died = { deceasedDateTime: '2020-06-01' };
+const alive = { deceasedBoolean: false };
+/** A source's Patient, which has no date unless `lastUpdated` is given. */
+const sentBy = (source: string, more: object, lastUpdated?: string) => ({
+  ...more,
+  id: source,
+  identifier: [{ system: `urn:${source}`, value: '7' }],
+  meta: lastUpdated && { lastUpdated: `${lastUpdated}T00:00:00Z` },
+});
+
+it.each<[string, object[], boolean]>([
+  ['an undated death', [sentBy('a', died)], true],
+  ['an undated file without one', [sentBy('a', alive)], false],
+  ['a death in the next undated file', [sentBy('a', alive), sentBy('a', died)], true],
+  ['a death after another source’s denial', [sentBy('b', alive, '2020-01-01'), sentBy('a', died)], true],
+  ['a denial after the death', [sentBy('a', died), sentBy('b', alive, '2021-01-01')], false],
+  ['a death that its undated source denies', [sentBy('a', died), sentBy('a', alive)], false],
+  [
+    'a death that its source removes',
+    [sentBy('a', died, '2020-07-01'), sentBy('a', {}, '2020-08-01')],
+    false,
+  ],
+  [
+    'a death that another source omits',
+    [sentBy('a', died, '2020-07-01'), sentBy('b', {}, '2020-08-01')],
+    true,
+  ],
+])('the banner follows %s, also after a change of details', async (name, files, hasDied) => {
+  const { her, banner } = await newPatient(name);
+  for (const file of files) await importPatient(her, '0100', file);
+  expect(await banner()).toMatchObject({ hasDied });
+  await her.chart().setDetails({ phone: '0101' });
+  expect(await banner()).toMatchObject({ hasDied });
+});
+
+it('fills a gap from the current version of an undated Patient', async () => {
+  const { her, banner } = await newPatient('moved');
+  await her.chart().setDetails({ family: 'Holm' });
+  for (const phone of ['0100', '0102']) await importPatient(her, phone, sentBy('a', {}));
+  expect(await banner()).toMatchObject({ contact: '0102' });
+});
+
 it('a new address hides no imported phone or death, and raises no doubt about her nickname', () => {
   const [email, phone] = [
     { system: 'email', value: 's@example.org' },
