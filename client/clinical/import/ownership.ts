@@ -185,8 +185,11 @@ function addNames(set: DigestSet, names: readonly Name[]): void {
   for (const { bare, inSource } of names) for (const digest of [bare, inSource]) set.add(...digest);
 }
 
-const identityOf = (item: RecordItem): Digest =>
-  digest64(`${sourceOf(item)} ${item.origin?.fullUrl} ${digestHex(digest64(item.bytes))}`);
+/** Each file's copy of an entry has its own owner, because one server puts the same drug into several patients' files. */
+function identityOf(item: RecordItem): Digest {
+  const { file, fullUrl } = item.origin ?? {};
+  return digest64(`${sourceOf(item)} ${file} ${fullUrl} ${digestHex(digest64(item.bytes))}`);
+}
 
 function linksOf(item: RecordItem): Links {
   const { resource, origin } = item;

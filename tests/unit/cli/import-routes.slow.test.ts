@@ -117,11 +117,14 @@ const ULF = entry('Patient/2', '', {
   birthDate: '1958-04-09',
 });
 const [HER, HIM] = [to('Patient/1'), to('Patient/2')];
-const bundle = (resources) =>
+const bundle = (resources, server?) =>
   JSON.stringify({
     resourceType: 'Bundle',
     type: 'collection',
-    entry: resources.map((resource) => ({ resource })),
+    entry: resources.map((resource) => ({
+      fullUrl: server && `${server}/${resource.resourceType}/${resource.id}`,
+      resource,
+    })),
   });
 const byType = (resources) =>
   Object.fromEntries(
@@ -219,6 +222,29 @@ const CASES = [
       ]),
     }),
     chart: 'drug gout hers',
+  },
+  {
+    name: "two people's files from one server, with the same drug",
+    files: () => {
+      const record = (patient, own) =>
+        bundle(
+          [
+            patient,
+            own,
+            entry('Medication/1', 'drug'),
+            entry(`MedicationRequest/${patient.id}`, '', {
+              subject: to(`Patient/${patient.id}`),
+              medicationReference: to('Medication/1'),
+            }),
+          ],
+          'https://ehr.example/fhir',
+        );
+      return {
+        'a.json': record(ULF, entry('Medication/2', 'hisdrug')),
+        'b.json': record(MARIA, entry('Practitioner/1', 'doctor')),
+      };
+    },
+    chart: 'doctor drug',
   },
   {
     name: 'a result that a report in another file dates',
