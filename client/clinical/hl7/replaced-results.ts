@@ -204,8 +204,7 @@ function replaces(
   const isContradicted = isNoGrowth && hasGrown && !isWithdrawn(later.status);
   if (isContradicted && !isOtherBottle && !isOtherCulture(later, earlier, order)) return true;
   const isFinished = isDraft(earlier.status) && later.isComplete;
-  if (!isSameTest)
-    return isFinished && (isPending || (earlier.kind === 'text' && order.category === 'imaging'));
+  if (!isSameTest) return isFinished && (isPending || isNextReading(later, earlier, order));
   const isSameTime = !(Math.abs(later.timeMs - earlier.timeMs) > 0);
   const isCorrectedText = later.status === 'corrected' && isProse(later, later.elements);
   if (later.kind === earlier.kind && later.kind !== 'value')
@@ -217,6 +216,16 @@ function replaces(
   if (earlier.hasSubId) return isFinished || later.status === 'corrected';
   return isSameTime || isDraft(earlier.status) || later.status === 'corrected';
 }
+
+const isAddendumSection = (test: string, elements: JsonObject): boolean =>
+  ADDENDUM.test(testNameOf(elements)) || test.endsWith('&ADT');
+
+/** A scan's final reading may have another code than its preliminary one. A dose, a link or an addendum is no reading. */
+const isNextReading = (later: Finding, earlier: Finding, order: Order): boolean =>
+  order.category === 'imaging' &&
+  earlier.kind === 'text' &&
+  later.kind !== 'value' &&
+  !isAddendumSection(later.test, later.elements);
 
 /** One order may have several kinds of culture. A routine one is aerobic. */
 function isOtherCulture(later: Finding, earlier: Finding, order: Order): boolean {
@@ -283,7 +292,7 @@ function unrepeatedSections(
     (standing.every(({ kind }) => kind !== 'value') &&
       order.results.every(({ valueType }) => valueType !== 'ST'));
   const isSection = (one: Pick<Result, 'kind' | 'test'>, elements: JsonObject): boolean =>
-    isProse(one, elements) && !ADDENDUM.test(testNameOf(elements)) && !one.test.endsWith('&ADT');
+    isProse(one, elements) && !isAddendumSection(one.test, elements);
   const changed = [...ids].filter(([result, id]) => {
     const before = standing.filter(
       (one) => one.id === id || (replaced.has(one) && one.test === storedTest(result.elements)),

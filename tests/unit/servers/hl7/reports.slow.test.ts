@@ -95,6 +95,19 @@ describe('a narrative report', () => {
     ]);
   });
 
+  it.each([
+    ['an addendum with its own code', text('Seen by Dr Li.', { 3: 'ADD^Addendum' }), true],
+    ['an addendum section', text('Seen by Dr Li.', { 3: 'CT&ADT' }), true],
+    ['the radiation dose', obx({ 3: 'DLP^Dose', 5: '800', 6: 'mGy.cm' }), true],
+    ['a link to the images', text('https://pacs.example/1', { 2: 'RP', 3: 'URL^Images' }), true],
+    ['a text under another code', text('No bleeding is seen.', { 3: 'I^Impression' }), false],
+  ])('drops a preliminary reading only for a final one, in either order: %s', (_, line, isKept) => {
+    const reading = text('Subdural on the left.', { 11: 'P' });
+    const messages = [report(9, { 4: 'CT^CT head', 24: 'CT', 25: 'P' }, reading), scan(12, line)];
+    for (const sent of [messages, messages.toReversed()])
+      expect(filed(...sent).timeline.some((entry) => entry.includes('Subdural'))).toBe(isKept);
+  });
+
   it('a partial change to a report is held until someone confirms it', () => {
     const sections = scan(
       9,
