@@ -52,7 +52,7 @@ export function quotedEntries(
       ITEM_LABEL.test(text) ||
       DENIAL.test(text) ||
       text.includes(STRUCK_OUT);
-    const statuses = [...above, ...statusesOf(row)];
+    const statuses = [...above, ...statusesOf(row, kind)];
     if (isLeft || RELATIVE.test(above.join()) || statuses.some((one) => UNLISTABLE.test(one)))
       return undefined;
     const isOver = statuses.some((one) => OVER.test(one) && !NOT_OVER.test(one));
@@ -61,7 +61,7 @@ export function quotedEntries(
 }
 
 /** The cells that may be a row's status. Longer ones are prose, as in "until the course is completed". */
-function statusesOf({ name, cells, fields }: ShortRow): string[] {
+function statusesOf({ name, cells, fields }: ShortRow, kind: KeyInformationEntry['kind']): string[] {
   const stated = fields.filter(({ column }) => column === 'status').map(({ value }) => value);
   // A reaction that has resolved does not end its allergy.
   const others = cells.filter(
@@ -70,6 +70,8 @@ function statusesOf({ name, cells, fields }: ShortRow): string[] {
   const parts = others.flatMap((cell) => cell.split(/[,;:()]| [/–-] /)).map((part) => part.trim());
   const isStatus = (part: string): boolean =>
     part !== name &&
+    // In "Heart block, complete", the word is part of the diagnosis.
+    !(kind === 'condition' && /^complete$/i.test(part) && !cells.includes(part)) &&
     // "Stop: 2031" only labels a date.
     !/^(?:stop|discontinue)\b/i.test(part) &&
     [OVER, UNLISTABLE].some(
