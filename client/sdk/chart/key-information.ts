@@ -18,7 +18,7 @@ import type { CallOptions } from '../network/transport/call-options.ts';
 import type { ChartContext } from '../reading/entries/context.ts';
 import { readEmergency } from '../reading/entries/emergency-reading.ts';
 import { entriesOf, type ChartEntry } from '../reading/entries/entry.ts';
-import { completenessOf, type Completeness } from '../reading/entries/gaps.ts';
+import { completenessOf, type ChartGap, type Completeness } from '../reading/entries/gaps.ts';
 import type { Reading } from '../reading/entries/read-current.ts';
 import { loadErasure } from './erase/load.ts';
 import type { RemovedEntry } from './removed.ts';
@@ -65,6 +65,14 @@ export interface KeyInformation extends Completeness {
   readonly checkpoint?: { readonly author: Uint8Array; readonly timeMs: number };
 }
 
+const UNOPENED_REASONS: readonly ChartGap['reason'][] = ['unavailable', 'unreadable', 'replaced'];
+
+/** A record that did not open may contradict any "none". */
+const withUnknownAbsence = (group: KeyInformationGroup): KeyInformationGroup => ({
+  ...group,
+  absence: group.absence && { ...group.absence, text: 'unknown: some entries are not available to you' },
+});
+
 /** See `Chart.keyInformation`. */
 export async function readKeyInformation(
   context: ChartContext,
@@ -101,9 +109,13 @@ export async function readKeyInformation(
     ),
   ];
   const words = readerMessages();
+  // A share's lists already account for the records that did not open.
+  const isCut = !share && missing.some(({ reason }) => UNOPENED_REASONS.includes(reason));
   const sections = groups.map((group) => ({
     id: group.section,
-    lines: sectionLines(group).map((line) => renderPhraseInline(attributedLinePhrase(line), words)),
+    lines: sectionLines(isCut ? withUnknownAbsence(group) : group).map((line) =>
+      renderPhraseInline(attributedLinePhrase(line), words),
+    ),
     entries: entriesIn(group.items),
   }));
   const confirmed = groups.find(({ section }) => section === 'drugs')?.confirmation;

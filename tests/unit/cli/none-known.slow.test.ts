@@ -460,6 +460,9 @@ it.each([
     // The newest comes first, and the older allergy record is the statement.
     for (const { header } of category === 'allergy' ? hits.slice(0, 1) : hits)
       world.network.blocks.delete(String(header));
+    expect
+      .soft(await linesIn((await world.fresh(name)).chart({ patient })))
+      .toMatch(/^unknown: some entries/);
     for (const shown of await importedAllergies(scene, (await world.fresh(name)).chart({ patient }), scope))
       expect.soft(shown).toMatch(/^not shown: 1 statement of absence.*not shared/);
   },
