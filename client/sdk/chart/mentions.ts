@@ -86,7 +86,7 @@ function queriesFor(record: OpenedRecord, opened: readonly OpenedRecord[]): stri
     // Other entries seldom repeat a qualifier, as in "Gout (disorder)", or a drug's strength.
     const bare = name
       .replaceAll(/\(.*?\)|\[.*?\]/g, '')
-      .replace(/, .*|(?<=\p{L}) [\d.]+ ?(?:[mµ]?g|mcg|ml|%).*/iu, '');
+      .replace(/, .*|(?<=\p{L}) +[\d.][\d.,/-]* ?(?:[mµ]?g|mcg|ml|%).*/iu, '');
     return wordsOf(bare).slice(0, WORDS_MAX);
   });
   const codes = record.keywords.flatMap(({ keyword }) =>

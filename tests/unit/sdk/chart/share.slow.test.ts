@@ -266,6 +266,25 @@ it('lists the unsorted entries and the summary team’s notes that mention a wit
   ]);
 });
 
+it('finds a withheld drug’s mentions without its brand and strength', async () => {
+  const chart = (await openClinic()).maria.chart();
+  for (const [text, name] of [
+    ['sertraline (ZOLOFT) 50 mg tablet', 'Sertraline'],
+    ['Methadon 2,5 mg Tabletten', 'Methadon'],
+    ['Suboxone 8/2 mg film', 'Suboxone'],
+    ['Truvada 200-300 mg tablet', 'Truvada'],
+  ]) {
+    const { recordId } = await chart.create({ resourceType: 'Basic', code: { text: `Takes ${name}` } });
+    const drug = {
+      resourceType: 'MedicationStatement',
+      status: 'active',
+      medicationCodeableConcept: { text },
+    };
+    const { mentions } = await chart.withhold(await chart.create(drug), { withMentions: true, dryRun: true });
+    expect.soft(mentions.entries, text).toMatchObject([{ id: recordId }]);
+  }
+});
+
 it.each([
   [['2026-03'], true],
   [['2026-01', '2026-02', '2026-03'], true],
