@@ -8,6 +8,7 @@ import {
   textOf,
   withLocalCodes,
   type LocalCodes,
+  type RecordContext,
   type RecordScreening,
   type Resource,
 } from '#client/clinical';
@@ -216,33 +217,39 @@ const mergeLabel = (survivor: string): string => `merge into ${survivor}`;
 export const asHl7Error = (error: unknown): Hl7Error =>
   error instanceof Hl7Error ? error : new Hl7Error('data-type', 'the server failed to read the message');
 
-/** The results as they were sent, with plain numbers. */
-export const sentResults = ({ orders }: PatientMessage): Resource[] =>
-  orders.flatMap(({ results, collected, issued }) =>
-    results.map(({ status, elements }) => {
-      const observation = {
-        resourceType: 'Observation',
-        status,
-        effectiveDateTime: collected,
-        issued,
-        ...elements,
-      };
-      return JSON.parse(JSON.stringify(observation)) as Resource;
-    }),
-  );
+type Order = PatientMessage['orders'][number];
 
-/** Each order is screened as a report, whose name may say what the specimen is. */
+/** The results as they were sent, with plain numbers. */
+const sentResults = ({ results, collected, issued }: Order): Resource[] =>
+  results.map(({ status, elements }) => {
+    const observation = {
+      resourceType: 'Observation',
+      status,
+      effectiveDateTime: collected,
+      issued,
+      ...elements,
+    };
+    return JSON.parse(JSON.stringify(observation)) as Resource;
+  });
+
+/** An order's results, after a report whose name may say what the specimen is. They are judged by the patient's age. */
+export function orderContext(
+  { patient }: PatientMessage,
+  order: Order,
+  local: LocalCodes | undefined,
+): RecordContext {
+  const results = sentResults(order).map((result, i) => withLocalCodes({ ...result, id: String(i) }, local));
+  const result = results.map((_, i) => ({ reference: `Observation/${i}` }));
+  const report = { resourceType: 'DiagnosticReport', code: order.elements['code'], result };
+  const birthDate = textOf(patient['birthDate']);
+  return { ...createRecordContext([report, ...results], { nowMs: Date.now() }), birthDate };
+}
+
 function screenMessage(message: PatientMessage, local: LocalCodes | undefined): RecordScreening[] {
-  const birthDate = textOf(message.patient['birthDate']);
   return message.orders.flatMap((order) => {
     // A control is often extreme by design. Any other blocked result may be the patient's, and calls the pager.
     if (order.block === 'control') return [];
-    const results = sentResults({ ...message, orders: [order] }).map((result, i) =>
-      withLocalCodes({ ...result, id: String(i) }, local),
-    );
-    const result = results.map((_, i) => ({ reference: `Observation/${i}` }));
-    const report = { resourceType: 'DiagnosticReport', code: order.elements['code'], result };
-    const context = { ...createRecordContext([report, ...results], { nowMs: Date.now() }), birthDate };
+    const context = orderContext(message, order, local);
     return context.resources.map((resource) => screenRecord(resource, context));
   });
 }

@@ -7,8 +7,9 @@ import {
   renderDisplayLine,
   textOf,
   type JsonObject,
+  type LocalCodes,
 } from '#client/clinical';
-import { decodeSegments, peekHeader } from '#client/clinical/hl7';
+import { decodeSegments, peekHeader, type PatientMessage } from '#client/clinical/hl7';
 import {
   FhirError,
   type FhirRequest,
@@ -21,7 +22,7 @@ import type { Hl7Feed } from './feed.ts';
 import { HOLD_TEXTS, type HoldReason } from './hold.ts';
 import { numberLabel } from './identities.ts';
 import type { InboxEntry } from './inbox.ts';
-import { sentResults } from './intake.ts';
+import { orderContext } from './intake.ts';
 import {
   detailHtml,
   listHtml,
@@ -87,9 +88,7 @@ export class QueuePage implements StaffPage {
     const canBeFiled = message !== undefined && entry.reason !== 'partly-read';
     const detail: HeldDetail = {
       ...summaryOf(reading, refusal),
-      results: (message === undefined ? [] : sentResults(message)).map((result) =>
-        renderDisplayLine(displayResource(result), ENGLISH_DISPLAY_MESSAGES),
-      ),
+      results: message === undefined ? [] : resultLines(message, this.#init.localCodes),
       segments: segmentsOf(bytes)
         .slice(0, SEGMENTS_MAX)
         .map((text) => (text.length > SEGMENT_LENGTH_MAX ? `${text.slice(0, SEGMENT_LENGTH_MAX)}…` : text)),
@@ -209,6 +208,15 @@ function summaryOf(
     patient: personOf(message?.patient ?? people[0] ?? {}),
   };
 }
+
+/** The results are judged as they were at intake, so that their marks agree with the message's urgency. */
+const resultLines = (message: PatientMessage, local: LocalCodes | undefined): string[] =>
+  message.orders.flatMap((order) => {
+    const context = orderContext(message, order, local);
+    return context.resources
+      .filter(({ resourceType }) => resourceType === 'Observation')
+      .map((result) => renderDisplayLine(displayResource(result, context), ENGLISH_DISPLAY_MESSAGES));
+  });
 
 function segmentsOf(bytes: Uint8Array): string[] {
   try {

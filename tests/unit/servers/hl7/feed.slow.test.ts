@@ -222,6 +222,18 @@ it('shows the queue as plain text and only after sign-in, and accepts a discarde
   expect(await deliver(sent)).toEqual(['details-differ']);
 });
 
+it.each([
+  ['55', '55/min (critical, low),'],
+  ['160', '160/min,'],
+])('judges a newborn’s held pulse of %s by her age', async (value, shown) => {
+  const baby = pid('Zed', { 3: 'Ann^^^EAST', 7: '20260201' });
+  await deliver(message(msh(), baby, obr(), obx({ 3: '8867-4^Heart rate^LN', 5: value, 6: '/min' })));
+  const headers = { authorization: `Bearer ${TOKEN}`, accept: 'application/json' };
+  expect(await (await fetch(`${url}/staff/hl7/1`, { headers })).json()).toMatchObject({
+    results: [expect.stringContaining(shown)],
+  });
+});
+
 it('answers 404 for a message that is not in the queue, or that a colleague has just resolved', async () => {
   await deliver(adt(1, 'A01', pid('Zed', { 3: 'Ann^^^EAST' })));
   const discard = async (id: number) => {
