@@ -118,7 +118,7 @@ export class WriteGraph {
     if (this.#linked.has(node)) return;
     this.#linked.add(node);
     for (const reference of listReferences(node.resource)) {
-      if (node.links.has(reference)) continue;
+      if (node.links.has(reference) && !mayMeanOriginal(node, reference)) continue;
       const view = await this.#findStored(reference, node.patient ?? this.only, false);
       if (view !== undefined) node.links.set(reference, this.#nodeOf(view, node.place));
     }
@@ -380,6 +380,13 @@ function ownerOf(view: ResourceView | undefined): string | undefined {
   if (view === undefined || view.patient === NO_PATIENT || isShared(view.resource)) return undefined;
   return view.resource.resourceType !== 'Patient' || isRecordOwner(view) ? view.patient : undefined;
 }
+
+/** A create ignores its id, so a posted copy that refers to that id means the original, if its record has one. */
+const mayMeanOriginal = (node: WriteNode, reference: string): boolean =>
+  node.draft?.method === 'POST' &&
+  node.patient !== undefined &&
+  node.resource.resourceType !== 'Patient' &&
+  node.links.get(reference) === node;
 
 const keepsSubjects = ({ resource, stored }: WriteNode): boolean =>
   stored !== undefined &&

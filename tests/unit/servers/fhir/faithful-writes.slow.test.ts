@@ -487,3 +487,24 @@ describe('conditions and transactions', () => {
     ).toMatchObject([provenance]);
   });
 });
+
+it('links a posted copy to its original, although it still has the original’s id', async () => {
+  const own = await ward.create(person('Copied'));
+  const other = await ward.create(person('Unrelated'));
+  const drug = (text: string, more = {}): SentResource => ({
+    resourceType: 'MedicationRequest',
+    status: 'active',
+    intent: 'order',
+    subject: to(own),
+    medicationCodeableConcept: { text },
+    ...more,
+  });
+  const first = await ward.create(drug('Warfarin'));
+  const copy = await ward.post(drug('Apixaban', { id: first.split('/')[1], priorPrescription: to(first) }));
+  expect(copy).toMatchObject({ status: 201, body: { priorPrescription: to(first) } });
+  // Without an original in her record, the id still means the resource itself.
+  const { body } = await ward.post(
+    drug('Edoxaban', { id: first.split('/')[1], subject: to(other), basedOn: [to(first)] }),
+  );
+  expect(body).toMatchObject({ basedOn: [to(`MedicationRequest/${body.id}`)] });
+});
