@@ -1,8 +1,10 @@
 import {
   authorshipOf,
   categoryOf,
+  compareDetails,
   createRecordContext,
   describeEntry,
+  detailsAgree,
   elementsOf,
   hasSeveralSubjects,
   isNeverPersonal,
@@ -10,6 +12,7 @@ import {
   isSamePerson,
   isShared,
   isStated,
+  lastSavedPatient,
   mapSubjects,
   markCorrection,
   mayCollide,
@@ -30,7 +33,7 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
-import type { Hit } from '#client/sdk';
+import { DESK_SYSTEM, deskSystemOf, type Hit } from '#client/sdk';
 import { mapReferences, splitVersion } from '../format/exact-json.ts';
 import {
   aliasesOf,
@@ -129,10 +132,12 @@ export function buildResourceViews(
       return author && isSaid ? { ...rest, author } : rest;
     };
   };
-  // A typed phone number must not hide the imported numbers by which senders find the patient.
-  const isCompleted = person !== undefined && !wasWrittenHere(person) && isStated(newestResource(person));
-  const complete = (stored: Resource): Resource =>
-    link(isCompleted && toR4(stored) === context.patient ? (context.details ?? stored) : stored);
+  // Senders find the patient by her numbers. Typed details must not hide an import's, nor an import the desk's.
+  const isCompleted = person !== undefined && !wasWrittenHere(person);
+  const complete = (stored: Resource): Resource => {
+    if (!isCompleted || toR4(stored) !== context.patient) return link(stored);
+    return link(isStated(stored) ? (context.details ?? stored) : withDeskNumbers(stored, duplicates));
+  };
   const views = [...keys]
     .filter(([kept]) => !duplicates.includes(kept))
     .map(([kept, key]) => {
@@ -256,6 +261,29 @@ function ownPatients(standing: readonly StoredResource[], { patient }: RecordCon
   const isOwner = (kept: StoredResource): boolean =>
     first.versions.some(({ resource }) => isSamePerson(toR4(newestResource(kept)), toR4(resource)));
   return [first, ...people.filter((kept) => kept !== first && isOwner(kept))];
+}
+
+/**
+ * Adds the desk's numbers from the account's own Patient. Messages are then checked against the details of `served`, so
+ * those must identify the person whom the desk enrolled.
+ */
+function withDeskNumbers(served: Resource, duplicates: readonly StoredResource[]): Resource {
+  const own = lastSavedPatient(duplicates.map(newestResource));
+  if (own === undefined) return served;
+  const details = compareDetails(own, toR4(served));
+  const isCertain =
+    detailsAgree(details) && details.born === 'same' && ![details.given, details.family].includes('unknown');
+  const numbers = objectsOf(own['identifier']).filter(({ system }) => String(system).startsWith(DESK_SYSTEM));
+  if (!isCertain || numbers.length === 0) return served;
+  // A write copies the numbers into the imported Patient, where their issuer is unknown.
+  const isCopy = ({ system, value }: JsonObject): boolean =>
+    numbers.some(
+      (one) => one['value'] === value && [one['system'], deskSystemOf(undefined)].includes(system),
+    );
+  return {
+    ...served,
+    identifier: [...objectsOf(served['identifier']).filter((one) => !isCopy(one)), ...numbers],
+  };
 }
 
 function keysOf(standing: readonly StoredResource[]): Map<StoredResource, string> {

@@ -8,7 +8,7 @@ import { draftKeys, toHex, utf8 } from '#crypto';
 import { MESSAGE_BYTES_MAX } from '#client/clinical/hl7';
 import { MetricsServer, sealFile } from '#servers/fhir';
 import { ArrivalLists, Hl7Feed, Hl7Monitor, Inbox, type Hl7FeedInit } from '#servers/hl7';
-import { ClientError, type PhrClient } from '#client/sdk';
+import { ClientError, DESK_SYSTEM, type PhrClient } from '#client/sdk';
 import { openHospital, type Hospital } from '../fhir/hospital.ts';
 import { administratorsAt, approvePending, createTeam } from '../../sdk/support/region.ts';
 import { messagesOf } from './filed-chart.ts';
@@ -647,3 +647,45 @@ it("files a duplicate's later results in the surviving record, as corrections of
   expect(resources.map(({ valueQuantity }) => valueQuantity.value).toSorted()).toEqual([4.4, 7.8]);
   expect(await alertsOf(survivor)).toBe(1);
 });
+
+async function importPatient(patient: Uint8Array, given: string, more: object = {}): Promise<void> {
+  const person = {
+    resourceType: 'Patient',
+    id: 'elsewhere',
+    meta: { lastUpdated: '2024-01-01T00:00:00Z' },
+    identifier: [{ system: 'urn:elsewhere', value: `E-${given}` }],
+    name: [{ family: 'Lind', given: [given] }],
+    birthDate: '2020-02-02',
+    ...more,
+  };
+  await hospital.consultant.chart({ patient }).import(utf8(JSON.stringify(person)));
+}
+
+it.each<[string, string, object]>([
+  ['another institution', 'Wilma', {}],
+  ['a source without dates', 'Xena', { meta: undefined }],
+  ['a source with her middle name', 'Yara', { name: [{ family: 'Lind', given: ['Yara', 'Maj'] }] }],
+])('files by the desk’s number after an import from %s', async (_, given, more) => {
+  const { patient } = await enrol(given);
+  await importPatient(patient, given, more);
+  const reference = `Patient/${toHex(patient)}`;
+  await server.put({ ...(await server.get(reference)).body, active: true });
+  expect([await deliver(result(pid(given))), await alertsOf(patient)]).toEqual([[], 1]);
+  expect((await server.get(reference)).body).toMatchObject({
+    identifier: ['urn:elsewhere', 'urn:mrn', DESK_SYSTEM].map((system) => ({ system })),
+  });
+});
+
+// These come last, because a patient with so few details resembles the strangers of other tests.
+it.each<[string, string, object, Fields]>([
+  ['no given name', 'Zita', { name: [{ family: 'Lind' }] }, { 5: 'Lind^Zoe' }],
+  ['only a year of birth', 'Zola', { birthDate: '2020' }, { 7: '20200909' }],
+])(
+  'files nobody else’s result by the desk’s number after an import with %s',
+  async (_, given, more, sent) => {
+    const { patient } = await enrol(given);
+    await importPatient(patient, given, more);
+    await deliver(result(pid(given, sent)));
+    expect(await server.total(`Observation?patient=${toHex(patient)}`)).toBe(0);
+  },
+);
