@@ -91,7 +91,9 @@ export class Subjects {
     const current = same.filter((one) => one === own || !superseded.has(one));
     const shown =
       own && (isStated(own) || authorshipOf(newest)?.isImported) ? withGapsFilled(own, current) : newest;
-    this.details = shown && current.length > 0 ? withKnownDeath(shown, current) : shown;
+    // A feed may have written a death into an imported Patient, of which that source's next version knows nothing.
+    const standing = same.filter((one) => current.includes(one) || isOwnLastVersion(one, people));
+    this.details = shown && standing.length > 0 ? withKnownDeath(shown, standing) : shown;
     for (const one of hers) if (resourceKeyOf(one) !== undefined) this.#knowing.add(this.#sourceOf(one));
     for (const one of all)
       if (isAccountReference(isPatient(one) ? resourceKeyOf(one) : resourceSubject(one)))
@@ -182,6 +184,12 @@ export class Subjects {
         .toSorted(([, a], [, b]) => b.length - a.length)[0] ?? [];
     return key === undefined ? undefined : { key, source: this.#sourceOf(group?.[0]) };
   }
+}
+
+/** Whether a Patient was written in this chart, and no later version has replaced it there. */
+function isOwnLastVersion(person: Resource, people: readonly Resource[]): boolean {
+  const author = authorshipOf(person);
+  return author?.isImported === false && !people.some((one) => authorshipOf(one)?.previous === author.record);
 }
 
 /** Returns the Patient that most resources refer to, unless a document names its subject explicitly. */

@@ -172,6 +172,18 @@ it.each<[string, object[], boolean]>([
   expect(await banner()).toMatchObject({ hasDied });
 });
 
+it('keeps a death that was written into an imported Patient when its source sends a newer version', async () => {
+  const { her, patient, banner } = await newPatient('overtaken');
+  await importPatient(her, '0100', sentBy('a', {}, '2020-01-01'));
+  const call = createRouterCaller(createTestRouter(alice));
+  const { body } = await call('GET', `Patient/${patient}`);
+  expect(await call('PUT', `Patient/${patient}`, { body: { ...body, ...died } })).toMatchObject({
+    status: 200,
+  });
+  await importPatient(her, '0102', sentBy('a', {}, '2099-01-01'));
+  expect(await banner()).toMatchObject({ hasDied: true });
+});
+
 it('fills a gap from the current version of an undated Patient', async () => {
   const { her, banner } = await newPatient('moved');
   await her.chart().setDetails({ family: 'Holm' });
