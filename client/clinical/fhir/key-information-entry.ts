@@ -89,7 +89,11 @@ export function keyInformationResource(
   const isChanged = (...fields: (keyof KeyInformationEntry)[]): boolean =>
     was === undefined || fields.some((field) => (was[field] ?? '') !== (entry[field] ?? ''));
   const isResumed = entry.kind === 'drug' && was?.isOver === true && !entry.isOver;
-  const hasNewEnd = entry.kind === 'drug' && entry.until !== undefined && isChanged('until');
+  // The form clears the last day when a medicine is reopened, so any day that it then has was entered anew.
+  const hasNewEnd =
+    entry.kind === 'drug' &&
+    entry.until !== undefined &&
+    (isChanged('until') || (isResumed && entry.until !== ''));
   const end = hasNewEnd ? entry.until : isResumed ? '' : textOf(at(before, 'effectivePeriod', 'end'));
   const since = isChanged('since') ? entry.since : (textOf(startOf(before)) ?? '').slice(0, 10);
   const extensions = objectsOf(before?.['extension']).filter(

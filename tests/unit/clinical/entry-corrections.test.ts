@@ -202,6 +202,12 @@ it('replaces the end in the instructions of a medicine that is extended or resum
   expect(corrected({ ...before, status: 'completed' }, { isOver: false })).toBe('Warfarin: 5 mg');
 });
 
+it('keeps the last day that is entered again for a reopened medicine', () => {
+  const before = { ...drug, status: 'stopped', effectivePeriod: { end: '2026-06-10' } };
+  expect(corrected(before, { isOver: false, until: '2026-06-10' })).toBe('Warfarin, until 10-Jun-2026');
+  expect(corrected(before, { isOver: false, until: '' })).toBe('Warfarin');
+});
+
 it.each([allergy.code, undefined])('corrects an allergen that a reaction names, with the code %o', (code) => {
   const before = {
     ...allergy,

@@ -131,7 +131,10 @@ async function marksAfter(writer: string, steps: string) {
     const date = dayOf(10 - i);
     if (act === 'edit' || act === 'resume') {
       const entry = await entryCalls['entry.readEntry'](pageOf(who), locate(who, record));
-      record = await save(who, record, { ...entry, ...(dose ? { detail: dose } : { isOver: false }) });
+      record = await save(who, record, {
+        ...entry,
+        ...(dose ? { detail: dose } : { isOver: false, until: '' }),
+      });
     } else {
       const written = await {
         dose: () => chart.changeDose('Metoprolol', { dose, date }),
