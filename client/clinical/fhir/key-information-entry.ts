@@ -219,17 +219,20 @@ function withCourseEnd(extensions: readonly JsonObject[], end = ''): JsonObject[
   return end === '' ? others : [...others, { url: COURSE_END_URL, valueString: end }];
 }
 
-/** The form edits only the first reaction or dosage; the others are preserved. */
+/** The form edits all instructions of a medicine as one text, but only the first reaction of an allergy. */
 function detailed(entry: KeyInformationEntry, before: Resource | undefined, isReworded: boolean): JsonObject {
   if (entry.kind === 'condition') return {};
-  const member = entry.kind === 'drug' ? 'dosage' : 'reaction';
-  const [former = {}, ...others] = objectsOf(before?.[member]);
-  const first =
-    entry.kind === 'drug'
-      ? filled(entry.detail, (text) => withBounds({ sequence: former['sequence'], text }, boundsOf(former)))
-      : reactionOf(entry, former, isReworded);
+  if (entry.kind === 'drug') {
+    const dosages = objectsOf(before?.['dosage']);
+    const sequence = dosages.length === 1 ? dosages[0]?.['sequence'] : undefined;
+    return {
+      dosage: filled(entry.detail, (text) => [withBounds({ sequence, text }, commonBounds(dosages) ?? {})]),
+    };
+  }
+  const [former = {}, ...others] = objectsOf(before?.['reaction']);
+  const first = reactionOf(entry, former, isReworded);
   const all = first === undefined ? others : [first, ...others];
-  return { [member]: all.length === 0 ? undefined : all };
+  return { reaction: all.length === 0 ? undefined : all };
 }
 
 function reactionOf(
@@ -253,7 +256,6 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
   if (kind === undefined) return undefined;
   const concept = resource['code'] ?? resource['medicationCodeableConcept'];
   const [reaction] = objectsOf(resource['reaction']);
-  const [dosage] = objectsOf(resource['dosage']);
   const signs = [...objectsOf(reaction?.['manifestation']).map(nameIn), textOf(reaction?.['description'])];
   const manifestations = [...new Set(signs)].filter((name) => name && name !== UNSPECIFIED_REACTION);
   const until = formDay(at(resource, 'effectivePeriod', 'end'));
@@ -262,7 +264,7 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
     name:
       nameIn(concept ?? exposurePart(resource, 'substance') ?? reaction?.['substance']) ||
       (textOf(at(resource, 'medicationReference', 'display')) ?? ''),
-    detail: kind === 'drug' ? formDosage(dosage) : manifestations.join(', '),
+    detail: kind === 'drug' ? formDosages(objectsOf(resource['dosage'])) : manifestations.join(', '),
     severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',
     since: formDay(startOf(resource)),
     ...(until && { until }),
@@ -279,10 +281,25 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
 
 /** All that an instruction says except its dates, because a corrected text replaces all of that. */
 export function formDosage(dosage: JsonObject = {}): string {
-  const wordsOf = (one: JsonObject): string =>
-    renderPhraseInline(dosageText(one, 'en'), ENGLISH_DISPLAY_MESSAGES);
   const [text, all] = [textOf(dosage['text']) ?? '', wordsOf(withBounds(dosage, {}))];
   return all === wordsOf({ text }) ? text : all;
+}
+
+/** Every instruction of a medicine. Dates that differ between them are part of the text, and are replaced with it. */
+function formDosages(dosages: readonly JsonObject[]): string {
+  if (dosages.length <= 1) return formDosage(dosages[0]);
+  return wordsOf(commonBounds(dosages) ? dosages.map((one) => withBounds(one, {})) : dosages);
+}
+
+const wordsOf = (dosages: unknown): string =>
+  renderPhraseInline(dosageText(dosages, 'en'), ENGLISH_DISPLAY_MESSAGES);
+
+/** The dates that all instructions share; undefined if they differ. */
+function commonBounds(dosages: readonly JsonObject[]): JsonObject | undefined {
+  const [first = {}, ...others] = dosages.map(boundsOf);
+  return others.every(({ start, end }) => start === first['start'] && end === first['end'])
+    ? first
+    : undefined;
 }
 
 const boundsOf = (dosage: JsonObject): JsonObject =>

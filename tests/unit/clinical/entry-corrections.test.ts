@@ -60,7 +60,7 @@ it('keeps the parts of a reaction that were not corrected', () => {
   expect(corrected(plain, { detail: '' })).toBe(lineOf(allergy));
 });
 
-it('shows only the corrected dose, in its place among the steps', () => {
+it('shows only the corrected dose', () => {
   const url =
     'http://hl7.org/fhir/5.0/StructureDefinition/extension-MedicationStatement.renderedDosageInstruction';
   const before = {
@@ -70,8 +70,34 @@ it('shows only the corrected dose, in its place among the steps', () => {
   };
   expect(corrected(before, { detail: '1 mg daily' })).not.toContain('10 mg');
   expect(corrected(before, { detail: '1 mg daily', until: '2026-07-01' })).not.toContain('10 mg');
-  const dosage = ['9 mg', '3 mg'].map((text, i) => ({ sequence: i + 1, text }));
-  expect(corrected({ ...drug, dosage }, { detail: '6 mg' })).toContain('6 mg; then 3 mg');
+});
+
+const ending = (text: string, end: string) => ({ text, timing: { repeat: { boundsPeriod: { end } } } });
+
+it.each<[string, object[], string]>([
+  ['5 mg morning; 10 mg evening', [{ text: '5 mg morning' }, { text: '10 mg evening' }], ''],
+  [
+    '5 mg; then 3 mg',
+    [
+      { sequence: 2, text: '3 mg' },
+      { sequence: 1, text: '5 mg' },
+    ],
+    '',
+  ],
+  ['5 mg; 3 mg', [ending('5 mg', '2026-06-20'), ending('3 mg', '2026-06-20')], ', until 20-Jun-2026'],
+  [
+    '5 mg, until 15-Jun-2026; 3 mg, until 20-Jun-2026',
+    [ending('5 mg', '2026-06-15'), ending('3 mg', '2026-06-20')],
+    '',
+  ],
+])('offers and replaces every instruction of "%s"', (shown, dosage, dates) => {
+  const before = { ...drug, dosage };
+  const entry = toKeyInformationEntry(before)!;
+  expect(entry.detail).toBe(shown);
+  for (const detail of ['5 mg twice daily', shown.replace('5', '6')])
+    expect(corrected(before, { detail })).toBe(`Warfarin: ${detail}${dates}`);
+  expect(corrected(before, { detail: '' })).toBe('Warfarin');
+  expect(keyInformationResource({ ...entry, note: 'Checked' }, by, before)['dosage']).toEqual(dosage);
 });
 
 it.each([
