@@ -10,6 +10,7 @@ import { withSignatureCache } from '#node/consensus/signature-cache.ts';
 import { createNode } from '#node/node.ts';
 import { systemClock } from '#node/runtime/clock.ts';
 import type { Logger } from '#node/runtime/logger.ts';
+import { StorageError } from '#storage';
 import { pageSteps } from '../../../cli/commands/check/damage.ts';
 import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import type { Chain } from './chain.ts';
@@ -156,8 +157,14 @@ export class Member {
   status(ageMs = 0): NodeStatus | undefined {
     const serving = this.#serving;
     if (!serving?.process.isAlive) return undefined;
-    if (serving.last === undefined || serving.last.atMs + ageMs <= loop.nowMs)
-      serving.last = { status: serving.process.run(serving.status), atMs: loop.nowMs };
+    try {
+      if (serving.last === undefined || serving.last.atMs + ageMs <= loop.nowMs)
+        serving.last = { status: serving.process.run(serving.status), atMs: loop.nowMs };
+    } catch (error) {
+      // The status reads the database, so a failing disk can fail it like any request.
+      if (error instanceof StorageError && this.hasFailingDisk) return undefined;
+      throw error;
+    }
     return serving.last.status;
   }
 
