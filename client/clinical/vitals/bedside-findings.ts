@@ -108,9 +108,11 @@ export function oxygenTherapyIn(part: JsonObject): OxygenTherapy | undefined {
   }
   const amount = decimalOf(at(part, 'valueQuantity', 'value'));
   if (amount !== undefined) {
-    const isFlow = asksForOxygen && /^l\/min$/i.test(unitOf(part['valueQuantity']) ?? '');
+    const isConcentration = codes.includes(OXYGEN_CONCENTRATION);
+    const isFlow =
+      (asksForOxygen || isConcentration) && /^l\/min$/i.test(unitOf(part['valueQuantity']) ?? '');
     if (isFlow || codes.includes(OXYGEN_FLOW) || finding === 'oxygen') return amount > 0 ? 'oxygen' : 'air';
-    if (codes.includes(OXYGEN_CONCENTRATION)) {
+    if (isConcentration) {
       const inAir = amount > 1 ? 21 : 0.21;
       const isAbove = at(part, 'valueQuantity', 'comparator') === '>' ? amount >= inAir : amount > inAir;
       return isAbove ? 'oxygen' : 'air';

@@ -79,6 +79,7 @@ describe('NEWS2', () => {
   it.each([
     ['a flow of oxygen', measured('3151-8', 2, 'L/min'), 2],
     ['no flow', measured('3151-8', 0, 'L/min'), 0],
+    ['a flow under the code of a concentration', measured('3150-0', 2, 'L/min'), 2],
     ['the oxygen of room air', measured('3150-0', 21, '%'), 0],
     ['more oxygen than in air', measured('3150-0', 21, '%', '>'), 2],
     ['"not on air"', observation(snomed('722742002'), { valueBoolean: false }), 2],
