@@ -3,7 +3,8 @@
  * specimen, and gave a value the repeated column after it even if each stood before its value. They gave a row's only
  * unit to every test, and dropped the critical flag of a glucose and a comparator in its own column. They gave a flag
  * under "Status" to every date of its row, and did not read a list of flags. Releases up to 0.9.0 stored a glucose
- * under "Parameter", or in a table without other tests, as a meter reading without its range.
+ * under "Parameter", or in a table without other tests, as a meter reading without its range. They also named
+ * uncommon tests after their panel.
  */
 import { namesBlood } from '../../laboratory/analytes.ts';
 import { OTHER_SPECIMEN } from '../../laboratory/specimen-names.ts';
@@ -42,14 +43,15 @@ const mayBeMisread = (cell: string): boolean =>
 
 export class MisreadContext {
   readonly #values: ValueReader;
-  readonly #meterValues: ValueReader | undefined;
+  readonly #meterValues: readonly ValueReader[];
   readonly #affectsEveryRow: boolean;
 
   /** @param current today's layout. It differs if `layout` names each test after its panel, as those releases did. */
   constructor(layout: TableLayout, options: TableImportOptions, current: TableLayout) {
     this.#values = new ValueReader(layout, options, new WarningCounter(), 0, EARLIER_CONTEXT_RULES);
-    this.#meterValues =
-      current.at.name && new ValueReader(current, options, new WarningCounter(), 0, METER_RULES);
+    this.#meterValues = [...new Set([current, layout])]
+      .filter(({ at }) => at.name !== undefined)
+      .map((one) => new ValueReader(one, options, new WarningCounter(), 0, METER_RULES));
     const others = layout.columns.filter(({ index }) => !layout.values.some((one) => one.index === index));
     const repeated = [
       ...Map.groupBy(others, ({ text }) => text).values(),
@@ -84,7 +86,7 @@ export class MisreadContext {
     const copy = (): TableRow => new TableRow(row.line, row.cells, row.caption);
     const earlier = [
       ...this.#values.read(copy(), apart, effective, person),
-      ...(this.#meterValues?.read(copy(), columns, effective, person) ?? []),
+      ...this.#meterValues.flatMap((reader) => [...reader.read(copy(), columns, effective, person)]),
     ];
     return values.flatMap((value) => {
       const stored = earlier

@@ -162,6 +162,8 @@ export function inferTableLayout(
   };
 }
 
+const COMPONENT = /^(?:component|analyte?)(?: name)?$/;
+
 /** Takes the names of tests from a column such as "Component", if the "Test" column only names their panel. */
 export function withPanel(layout: TableLayout, rows: SampleRows): TableLayout {
   const { columns, at, values } = layout;
@@ -169,12 +171,20 @@ export function withPanel(layout: TableLayout, rows: SampleRows): TableLayout {
   if (first?.role !== 'test') return withNamingKind(layout, rows);
   const analytesIn = ({ index }: ImportColumn): number =>
     [...new Set(sampleCells(rows, index))].filter((cell) => analyteByName(cell) !== undefined).length;
+  // A panel of uncommon tests has no analytes to count, so the headings decide. A component names no test if it is
+  // "Result", or if several panels have it, as with "IgG".
+  const namesComponents = (column: ImportColumn): boolean =>
+    COMPONENT.test(column.words) &&
+    !COMPONENT.test(first.words) &&
+    !subdivides(first, [column], rows) &&
+    ![...new Set(sampleCells(rows, column.index))].some((cell) => parseHeading(cell).role === 'value');
   const inner = columns.find(
     (column) =>
       (column.role === 'test' || column.role === 'kind') &&
       values.every(({ index }) => index > column.index) &&
       subdivides(column, [first], rows) &&
-      analytesIn(column) > analytesIn(first),
+      (analytesIn(column) > analytesIn(first) ||
+        (analytesIn(column) === analytesIn(first) && namesComponents(column))),
   );
   if (inner === undefined) return layout;
   const name: ImportColumn = { ...inner, role: 'test' };
