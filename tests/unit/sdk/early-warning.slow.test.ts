@@ -217,6 +217,18 @@ describe('NEWS2', () => {
     expect(await urgent()).not.toContainEqual(atLeast(9));
   });
 
+  it.each([
+    ['Z3A.39', [atLeast(9)]],
+    ['Z3A.12', []],
+  ])('scores only past term, ten weeks after the diagnosis %s', async (code, expected) => {
+    const { nowMs, set, write, urgent } = await practice();
+    const coding = [{ system: 'http://hl7.org/fhir/sid/icd-10-cm', code }];
+    const recordedDate = new Date(nowMs - 70 * DAY_MS).toISOString();
+    await write([{ resourceType: 'Condition', code: { coding }, recordedDate }]);
+    await write(set());
+    expect(await urgent()).toEqual(expected);
+  });
+
   it('scores despite a pregnancy that may be another patient’s', async () => {
     const { set, write, urgent } = await practice();
     const meta = { tag: [{ system: 'urn:phr-mesh:merge', code: 'undone' }] };
