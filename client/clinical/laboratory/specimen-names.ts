@@ -50,6 +50,9 @@ export const titlesOtherSpecimen = (title: string): boolean =>
   !(WHOLE_ORDER.test(title) && BLOOD_PANEL.test(title)) &&
   !/\b(?:output|leak|infection|review)\b/i.test(title);
 
+/** Whether a title names blood, or a panel that is usually measured in blood. */
+export const mayTitleBlood = (title: string): boolean => ALSO_BLOOD.test(title) || BLOOD_PANEL.test(title);
+
 /** Whether a text is another specimen wherever it stands. "Ascites" and "Sweat" may also be findings. */
 export const isOtherSpecimen = (text: string): boolean => PLAINLY_OTHER.test(text) && isSpecimenLabel(text);
 

@@ -11,6 +11,8 @@ const OPEN_DATE = /^\s*\d\d?\s?[-./]/;
 export class TableSurvey {
   /** Whether earlier releases may have read the table in another way. */
   wasMisread = false;
+  /** Whether a label or title names a specimen other than blood, to which earlier releases may have given other results. */
+  namesSpecimen = false;
   /** Whether it has a heading of readings, unlike a cover sheet. */
   hasHeading = false;
   /** See `TitledPerson.trailingDetails`. */

@@ -4,22 +4,39 @@ import { isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-
 import type { WarningCounter } from '../import-item.ts';
 import { normalizeHeading } from './column-heading.ts';
 import { columnRoleFor } from './column-names.ts';
+import {
+  describesReport,
+  isPanelTitle,
+  isSampleNumber,
+  specimenAbove,
+  specimenIn,
+  specimensIn,
+  type SpecimenAbove,
+} from './specimen-above.ts';
 import type { SourceRow } from './table-row.ts';
-import { captionIn, filledCells, labelsIn } from './title-lines.ts';
+import { captionIn, filledCells } from './title-lines.ts';
+
+/** The most rows above a heading that are searched for its specimen. */
+const ROWS_MAX = 100;
 
 export class TitledSpecimen {
   readonly #warnings: WarningCounter;
+  readonly #isEarlier: boolean;
   /** The text after "Specimen:" since the last heading or result. */
   #stated = '';
   #lastCaption = '';
   #hasOther = false;
-  /** The last label or caption since the last heading or result that names a specimen other than blood. */
-  #named: { readonly text: string; readonly line: number } | undefined;
+  #isNamed = false;
+  #isFirst = true;
+  /** The rows since the last heading or result. */
+  #rows: SourceRow[] = [];
   /** A specimen's caption directly below a result. It applies only if a heading follows. */
   #unclearPanel: { readonly text: string; readonly line: number } | undefined;
 
-  constructor(warnings: WarningCounter) {
+  /** @param isEarlier whether to read as releases up to 0.9.0 did: only the first label of a row, and the last title */
+  constructor(warnings: WarningCounter, isEarlier: boolean) {
     this.#warnings = warnings;
+    this.#isEarlier = isEarlier;
   }
 
   /** Whether any caption so far has named a specimen other than blood. */
@@ -27,17 +44,28 @@ export class TitledSpecimen {
     return this.#hasOther;
   }
 
+  /** Whether any label or caption so far has been a specimen other than blood. */
+  get isNamed(): boolean {
+    return this.#isNamed;
+  }
+
+  /** The text after a label such as "Specimen:". */
+  labelIn(row: SourceRow): string | undefined {
+    return this.#isEarlier ? specimensIn(row)[0] : specimenIn(row);
+  }
+
   /** Notes the specimen of a line such as "Specimen: Urine". @returns whether the line says that it is blood */
   noteLabel(row: SourceRow): boolean {
-    const specimen = specimenIn(row);
+    const specimen = this.labelIn(row);
     const cells = filledCells(row);
     const isBlood =
       (specimen !== undefined || columnRoleFor(normalizeHeading(cells[0] ?? '')) === 'specimen') &&
       cells.some(namesBlood);
-    const text = specimen ?? captionIn(row);
-    if (isOtherSpecimen(text)) this.#named = { text, line: row.line };
+    this.#isNamed ||= isOtherSpecimen(specimen ?? captionIn(row));
+    if (this.#rows.push(row) > ROWS_MAX) this.#rows.shift();
     if (specimen === undefined) return isBlood;
-    if (!namesBlood(this.#stated)) this.#stated = isBlood ? 'blood' : specimen;
+    const stated = !this.#isEarlier && isSampleNumber(specimen) ? '' : specimen;
+    if (!namesBlood(this.#stated)) this.#stated = isBlood ? 'blood' : stated;
     if (isBlood && isOtherSpecimen(specimen)) this.#doubt(specimen, row.line);
     return isBlood;
   }
@@ -49,14 +77,20 @@ export class TitledSpecimen {
 
   noteResult(): void {
     this.#stated = '';
-    this.#named = undefined;
+    this.#rows = [];
+  }
+
+  /** Notes a row with a digit in its time column. A title such as "Accession: 123" has one too. */
+  noteData(row: SourceRow): void {
+    if (this.#isEarlier || !isLabelled(row)) return this.noteResult();
+    this.noteLabel(row);
+    if (!describesReport(row)) this.#stated = '';
   }
 
   /** The specimen other than blood whose panel this row may begin. */
   panelIn(row: SourceRow): string | undefined {
-    // Unlike these titles, "Urine sodium" may be a test without a result.
-    const isTitle = /chemistry|electrolytes/i.test(filledCells(row)[0] ?? '');
-    const panel = specimenIn(row) === undefined ? (isTitle ? captionIn(row) : '') : this.#stated;
+    const isTitle = isPanelTitle(filledCells(row)[0] ?? '');
+    const panel = this.labelIn(row) === undefined ? (isTitle ? captionIn(row) : '') : this.#stated;
     return isOtherSpecimen(panel) ? panel : undefined;
   }
 
@@ -77,22 +111,27 @@ export class TitledSpecimen {
     if (titlesOtherSpecimen(this.#lastCaption)) this.#doubt(this.#lastCaption, line);
   }
 
-  /** The label or else the title that applies to the next heading. */
-  statedOr(title: string): string {
-    return this.#stated || title;
+  /** The label or else the title that applies to the heading in this line. */
+  statedOr(title: string, line: number): string {
+    const above = this.#above(title, line);
+    return above ? (above.applies ? above.text : '') : this.#stated || title;
   }
 
   /** The specimen other than blood that the lines above a heading state. */
-  take(title: string): string | undefined {
-    const specimen = this.statedOr(title);
-    const isOther = isOtherSpecimen(specimen);
-    // Unless the title repeats it, the specimen is either lost or reaches across the title of another panel.
-    const isUnclear = !titlesOtherSpecimen(title) && (!isOther || /^[^:]+$/.test(title));
-    if (this.#named && isUnclear) this.#doubt(this.#named.text, this.#named.line);
+  take(title: string, line: number): string | undefined {
+    const specimen = this.statedOr(title, line);
+    const above = this.#above(title, line);
+    if (above?.isUnclear) this.#doubt(above.text, above.line);
     this.#unclearPanel = undefined;
-    this.#named = undefined;
-    this.#stated = '';
-    return isOther ? specimen : undefined;
+    this.#isFirst = false;
+    this.noteResult();
+    return isOtherSpecimen(specimen) ? specimen : undefined;
+  }
+
+  #above(title: string, line: number): SpecimenAbove | undefined {
+    if (this.#isEarlier || titlesOtherSpecimen(title)) return undefined;
+    const rows = this.#rows.filter((row) => row.line < line);
+    return specimenAbove(rows, this.#stated, this.#isFirst);
   }
 
   #doubt(qualifier: string, line: number): void {
@@ -100,6 +139,5 @@ export class TitledSpecimen {
   }
 }
 
-/** The text after a label such as "Specimen:". */
-export const specimenIn = (row: SourceRow): string | undefined =>
-  labelsIn(row).find(({ label }) => columnRoleFor(label) === 'specimen')?.text;
+/** Whether a row begins with a label. Every dated row is asked, so this is quick. */
+export const isLabelled = ({ fields }: SourceRow): boolean => /^[^:\d]+:/.test(fields?.[0] ?? '');

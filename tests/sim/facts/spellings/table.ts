@@ -212,6 +212,17 @@ export const TABLE: Spellings<TableDraft> = {
       draft.file = 'json';
     },
   })),
+  // This follows the slot `about`, which may replace the titles or choose JSON, which has none.
+  'specimen:title': {
+    kinds: ['result'],
+    apply: (draft, { topic }) => {
+      const { test } = draft.columns;
+      if (draft.file === 'json' || !test) return;
+      if (topic.specimen) test[1] = topic.names[0].split(',')[0]!;
+      const culture = ['Specimen: Urine', 'No growth', '', 'Blood tests'];
+      draft.titles.push(...(topic.specimen ? [topic.specimen.name] : culture), 'Accession: A1234');
+    },
+  },
 
   ...variants('file', { xlsx: 'xlsx', json: 'json' } as const, (file) => ({
     apply: (draft: TableDraft) => draft.file === 'csv' && draft.titles.length === 0 && (draft.file = file),

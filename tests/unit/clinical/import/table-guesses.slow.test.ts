@@ -217,16 +217,6 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Specimen: Urine,Ward: Blood unit|Date,Test,Result|${DAY},Cl,20`,
     ['20', 'specimen-unclear'],
   ],
-  [
-    'a title of urine above the date',
-    `Urine chemistry|Collected: ${DAY}|Test,Result|Cl,20`,
-    ['20', 'specimen-unclear'],
-  ],
-  [
-    'a label of urine above the title of another panel',
-    `Collected: ${DAY}|Specimen: Urine|No growth||Renal panel|Test,Result|K,7`,
-    ['7', 'specimen-unclear'],
-  ],
   ['a label of urine above the date', `Specimen: Urine|Collected: ${DAY}|Test,Result|Cl,20`, ['20']],
   ['a title of urine below a number', `Specimen: A123|Collected: ${DAY}|Urine|Test,Result|Cl,20`, ['20']],
   ['negative pounds', `Date,Weight (st),Weight (lb)|${DAY},11,-2`, ['bad-value']],
@@ -244,6 +234,38 @@ it('compares daily steps that are stamped at midnight with the hours of their da
   const steps = await new StepSourceByDay().survey(files, async ({ text }) => parse(text));
   expect(steps.isCountedBy('days.csv', `${DAY}T00:00:00Z`)).toBe(true);
   expect(steps.isCountedBy('hours.csv', `${DAY}T11:00:00Z`)).toBe(false);
+});
+
+const COLLECTED = `Collected: ${DAY}`;
+const [BELOW_REPORT, BELOW_TABLE] = [`${COLLECTED}|Test,Result|Cl,99|`, `Date,Test,Result|${DAY},Cl,99|`];
+
+// A question mark stands for the warning that the specimen is unclear.
+it.each([
+  [`Urine chemistry|${COLLECTED}`, 'K (Urine chemistry)'],
+  [`City Lab|Urine||Patient: Maria|Accession: A123|Ordering doctor: Dr Stone|${COLLECTED}|`, 'K (Urine)'],
+  [`${BELOW_REPORT}|Urine chemistry|${COLLECTED}`, 'K (Urine chemistry)'],
+  [`${BELOW_TABLE}|Urine chemistry|Accession: 123`, 'K (Urine chemistry)'],
+  ['Sample: 1234,Specimen: Urine', 'K (Urine)'],
+  ['Sample: A123  Specimen: Urine', 'K (Urine)'],
+  ['Specimen: Urine|Sample: 1234', 'K (Urine)'],
+  [`${BELOW_TABLE}|Sample: 1234|Urine|`, 'K (Urine)'],
+  ['Sample: SST,Specimen: Urine', 'K'],
+  ['Sample: 111|Specimen: Urine|Sample: 222', 'K?'],
+  ['Urine|Result: no growth', 'K?'],
+  [`Urine|${COLLECTED}|Renal panel`, 'K?'],
+  [`Renal panel|Urine chemistry|${COLLECTED}`, 'K?'],
+  [`${BELOW_REPORT}Urine electrolytes|${COLLECTED}`, 'K?'],
+  [`${BELOW_REPORT}|Urine sodium|${COLLECTED}`, 'K?'],
+  ['Specimen: Urine|No growth||Renal panel', 'K'],
+  [`Urine culture|Specimen: Urine||Renal panel|${COLLECTED}`, 'K'],
+  ['Specimen: Urine|Culture: pending||Chemistry', 'K?'],
+  ['Specimen: Urine||Serum chemistry', 'K?'],
+  ['Specimen: Urine|Volume: 1500 mL||Electrolytes', 'K (Urine)'],
+  ['Specimen: Urine||Microscopy', 'K (Urine)?'],
+])('finds the specimen below %s', async (titles, expected) => {
+  const items = await Array.fromAsync(parse(`${titles}|Date,Test,Result|${DAY},K,7`));
+  const { text } = items.findLast(({ kind }) => kind === 'record').resource.code;
+  expect(text + (items.some(({ code }) => code === 'specimen-unclear') ? '?' : '')).toBe(expected);
 });
 
 const REPORT = `Collected: ${DAY}|Test,Result|Cl,140|`;

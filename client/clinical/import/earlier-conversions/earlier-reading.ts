@@ -1,0 +1,68 @@
+/** Reads a table a second time, as an earlier release read it, to recognise what that release stored. */
+import { digest64, DigestSet } from '../../identity/digest-set.ts';
+import { RecordsError } from '../../records-error.ts';
+import type { ParsedItem } from '../import-item.ts';
+import type { SourceRow } from '../table/table-row.ts';
+import { withForm } from './earlier-forms.ts';
+
+/** Takes the rows of a table one by one, as `TableReader` does. */
+export interface RowSink {
+  readonly width: number | undefined;
+  push(row: SourceRow): Iterable<ParsedItem>;
+  end(): Iterable<ParsedItem>;
+}
+
+/** Reads a table, and adds to each record the form that an earlier release gave it. */
+export class WithEarlierReading implements RowSink {
+  readonly #table: RowSink;
+  readonly #asEarlier: (row: SourceRow) => SourceRow;
+  /** Undefined once it has refused the table. */
+  #earlier: RowSink | undefined;
+  /** The earlier records of each line, in the order of their columns. */
+  readonly #stored = new Map<number, (ParsedItem | undefined)[]>();
+  /** A stored record stands for one row only, so that an equal value of another day is not lost. */
+  readonly #claimed = new DigestSet();
+
+  /** @param asEarlier changes a row before the earlier reader gets it */
+  constructor(table: RowSink, earlier: RowSink, asEarlier = (row: SourceRow) => row) {
+    this.#asEarlier = asEarlier;
+    this.#table = table;
+    this.#earlier = earlier;
+  }
+
+  get width(): number | undefined {
+    return this.#table.width;
+  }
+
+  push(row: SourceRow): Iterable<ParsedItem> {
+    this.#readEarlier((earlier) => earlier.push(this.#asEarlier(row)));
+    return this.#withForms(this.#table.push(row));
+  }
+
+  end(): Iterable<ParsedItem> {
+    this.#readEarlier((earlier) => earlier.end());
+    return this.#withForms(this.#table.end());
+  }
+
+  #readEarlier(read: (earlier: RowSink) => Iterable<ParsedItem>): void {
+    try {
+      for (const item of this.#earlier ? read(this.#earlier) : []) {
+        if (item.kind !== 'record') continue;
+        const own = this.#claimed.add(...digest64(item.key ?? item.bytes)) ? item : undefined;
+        this.#stored.set(item.line, [...(this.#stored.get(item.line) ?? []), own]);
+      }
+    } catch (error) {
+      if (!(error instanceof RecordsError)) throw error;
+      this.#earlier = undefined;
+    }
+  }
+
+  *#withForms(items: Iterable<ParsedItem>): Generator<ParsedItem> {
+    for (const item of items) {
+      const stored = item.kind === 'record' ? this.#stored.get(item.line) : undefined;
+      const old = stored?.shift();
+      if (stored?.length === 0) this.#stored.delete(item.line);
+      yield old ? withForm(item, old) : item;
+    }
+  }
+}
