@@ -275,7 +275,7 @@ function withDeskNumbers(served: Resource, duplicates: readonly StoredResource[]
     detailsAgree(details) && details.born === 'same' && ![details.given, details.family].includes('unknown');
   const numbers = objectsOf(own['identifier']).filter(({ system }) => String(system).startsWith(DESK_SYSTEM));
   if (!isCertain || numbers.length === 0) return served;
-  // A write copies the numbers into the imported Patient, where their issuer is unknown.
+  // An imported export may have the same numbers, whose issuer is then unknown.
   const isCopy = ({ system, value }: JsonObject): boolean =>
     numbers.some(
       (one) => one['value'] === value && [one['system'], deskSystemOf(undefined)].includes(system),
@@ -284,6 +284,20 @@ function withDeskNumbers(served: Resource, duplicates: readonly StoredResource[]
     ...served,
     identifier: [...objectsOf(served['identifier']).filter((one) => !isCopy(one)), ...numbers],
   };
+}
+
+/**
+ * Removes the numbers that `withDeskNumbers` added to an imported Patient. Stored there, they would make it pass for the
+ * account's own, and would outlast a correction.
+ */
+export function withoutAddedNumbers(resource: Resource, current: ResourceView): Resource {
+  const stored = newestResource(current.kept);
+  if (!isRecordOwner(current) || !hasSource(stored) || isStated(stored)) return resource;
+  const has = ({ identifier }: Resource, { system, value }: JsonObject): boolean =>
+    objectsOf(identifier).some((one) => one['system'] === system && one['value'] === value);
+  const { identifier: sent, ...rest } = resource;
+  const identifier = objectsOf(sent).filter((one) => has(stored, one) || !has(current.resource, one));
+  return identifier.length === 0 ? rest : { ...resource, identifier };
 }
 
 function keysOf(standing: readonly StoredResource[]): Map<StoredResource, string> {

@@ -9,6 +9,7 @@ import {
   newestVersion,
   NO_PATIENT,
   patientAliases,
+  withoutAddedNumbers,
   type ResourceView,
 } from '../account/resource-view.ts';
 import { fhirError } from '../fhir-error.ts';
@@ -302,7 +303,8 @@ export class WritePlanner {
     return {
       ...planned,
       isNeeded,
-      resource: resource.resourceType === 'Patient' ? withTime(resource) : resource,
+      resource:
+        resource.resourceType === 'Patient' ? withTime(withoutAddedNumbers(resource, current)) : resource,
     };
   }
 
@@ -381,7 +383,8 @@ export class WritePlanner {
 const differs = (planned: Resource, current: ResourceView): boolean =>
   isMarkedDeleted(planned) !== current.isDeleted ||
   aliasesOf(planned).length !== patientAliases(current).length ||
-  contentOf(current.link(planned)) !== contentOf(current.resource);
+  contentOf(withoutAddedNumbers(current.link(planned), current)) !==
+    contentOf(withoutAddedNumbers(current.resource, current));
 
 const withTime = ({ meta, ...rest }: Resource): Resource => ({
   ...rest,

@@ -676,6 +676,24 @@ it.each<[string, string, object]>([
   });
 });
 
+it('stores no desk’s number in an imported Patient, which would then pass for the account’s own', async () => {
+  const { patient } = await enrol('Vilja');
+  await importPatient(patient, 'Vilja');
+  const { body } = await server.get(`Patient/${toHex(patient)}`);
+  const changed = { ...body, active: true };
+  // A resend is no change, with or without the desk's number.
+  for (const sent of [
+    changed,
+    changed,
+    { ...changed, identifier: [{ system: 'urn:elsewhere', value: 'E-Vilja' }] },
+  ])
+    expect((await server.put(sent)).body).toMatchObject({ ...changed, meta: { versionId: '2' } });
+  const { resources } = await hospital.consultant.searchResources({ patient, type: 'Patient' });
+  expect(resources.filter((one) => JSON.stringify(one).includes(DESK_SYSTEM))).toHaveLength(1);
+  await hospital.consultant.chart({ patient }).setDetails({ phone: '0101' });
+  expect([await deliver(result(pid('Vilja'))), await alertsOf(patient)]).toEqual([[], 1]);
+});
+
 // These come last, because a patient with so few details resembles the strangers of other tests.
 it.each<[string, string, object, Fields]>([
   ['no given name', 'Zita', { name: [{ family: 'Lind' }] }, { 5: 'Lind^Zoe' }],
