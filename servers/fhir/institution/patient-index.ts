@@ -6,6 +6,7 @@ import type { Scope } from '#crypto';
 import type { ChartVersion, PhrClient } from '#client/sdk';
 import { indexResources, type ChartView, type ErasureMemory } from '../account/chart-cache.ts';
 import { buildResourceView, type ResourceView } from '../account/resource-view.ts';
+import { canonicalJson } from '../format/exact-json.ts';
 import { IndexFile } from './index-file.ts';
 import { outlineOf, type Outline } from './outline.ts';
 import { chartTerms } from './terms.ts';
@@ -97,11 +98,13 @@ export class PatientIndex {
 
   /**
    * Whether a part of a record has the same owner as the whole. They can differ if the record has several
-   * Patient resources.
+   * Patient resources. Her numbers count too, because they may come from a Patient that is not served.
    */
   hasSameOwner(patient: string, part: ChartView): boolean {
     const key = `Patient/${patient}`;
-    return part.byKey.get(key)?.kept.id === this.people(patient).byKey.get(key)?.kept.id;
+    const ownerIn = ({ byKey }: ChartView): string =>
+      canonicalJson({ id: byKey.get(key)?.kept.id, numbers: byKey.get(key)?.resource['identifier'] });
+    return ownerIn(part) === ownerIn(this.people(patient));
   }
 
   /** The Patient resources in a record. */

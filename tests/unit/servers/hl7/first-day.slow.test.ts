@@ -694,6 +694,18 @@ it('stores no desk’s number in an imported Patient, which would then pass for 
   expect([await deliver(result(pid('Vilja'))), await alertsOf(patient)]).toEqual([[], 1]);
 });
 
+it('follows a correction of the desk’s number beside an imported Patient', async () => {
+  const { consultant } = hospital;
+  const { patient } = await enrol('Ulrika', 'MISTYPED');
+  const { hits, resources } = await consultant.searchResources({ patient, type: 'Patient' });
+  await importPatient(patient, 'Ulrika');
+  expect(await server.total('Patient?identifier=MISTYPED')).toBe(1);
+  const identifier = [{ system: DESK_SYSTEM, value: 'Ulrika' }];
+  await consultant.createResource({ ...resources[0]!, identifier }, { patient, amends: hits[0]! });
+  expect(await server.total('Patient?identifier=MISTYPED')).toBe(0);
+  expect([await deliver(result(pid('Ulrika'))), await alertsOf(patient)]).toEqual([[], 1]);
+});
+
 // These come last, because a patient with so few details resembles the strangers of other tests.
 it.each<[string, string, object, Fields]>([
   ['no given name', 'Zita', { name: [{ family: 'Lind' }] }, { 5: 'Lind^Zoe' }],
