@@ -60,6 +60,8 @@ export interface TableLayout {
   readonly at: Readonly<
     Record<'zone' | 'name' | 'panel' | 'event' | 'person' | 'control', ImportColumn | undefined>
   >;
+  /** Whether an unknown test's name needs its panel's, because it may be as general as "IgG". */
+  readonly needsPanelNames?: boolean;
   /** Whether every named row is a laboratory result, even if its test is unknown. */
   readonly isLaboratory: boolean;
   /** The measures that the first rows name, as normalised words. */
@@ -169,15 +171,19 @@ export function withPanel(layout: TableLayout, rows: SampleRows): TableLayout {
   const { columns, at, values } = layout;
   const { name: first } = at;
   if (first?.role !== 'test') return withNamingKind(layout, rows);
-  const analytesIn = ({ index }: ImportColumn): number =>
-    [...new Set(sampleCells(rows, index))].filter((cell) => analyteByName(cell) !== undefined).length;
+  const namesIn = ({ index }: ImportColumn): string[] => [...new Set(sampleCells(rows, index))];
+  const analytesIn = (column: ImportColumn): number =>
+    namesIn(column).filter((cell) => analyteByName(cell) !== undefined).length;
   // A panel of uncommon tests has no analytes to count, so the headings decide. A component names no test if it is
-  // "Result", or if several panels have it, as with "IgG".
+  // "Result", or if several panels have it, as with "IgG", or if only its panel names a measure, as with "Standing".
   const namesComponents = (column: ImportColumn): boolean =>
     COMPONENT.test(column.words) &&
     !COMPONENT.test(first.words) &&
     !subdivides(first, [column], rows) &&
-    ![...new Set(sampleCells(rows, column.index))].some((cell) => parseHeading(cell).role === 'value');
+    !namesIn(column).some((cell) => parseHeading(cell).role === 'value') &&
+    namesIn(first)
+      .filter(isMeasure)
+      .every((panel) => namesIn(column).some((cell) => isSameAnalyte(cell, panel)));
   const inner = columns.find(
     (column) =>
       (column.role === 'test' || column.role === 'kind') &&
@@ -193,9 +199,13 @@ export function withPanel(layout: TableLayout, rows: SampleRows): TableLayout {
     ...layout,
     columns: columns.with(name.index, name).with(panel.index, panel),
     at: { ...at, name, panel },
+    needsPanelNames: analytesIn(inner) === analytesIn(first),
     isLaboratory: true,
   };
 }
+
+const isSameAnalyte = (a: string, b: string): boolean =>
+  analyteByName(a) !== undefined && analyteByName(a) === analyteByName(b);
 
 const isMeasure = (cell: string): boolean =>
   analyteByName(cell) !== undefined || isVitalRole(parseHeading(cell).role);

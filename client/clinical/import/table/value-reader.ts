@@ -1,5 +1,5 @@
 /** Turns the value cells of a row into Observations or rejections. */
-import { analyteByName } from '../../laboratory/analytes.ts';
+import { analyteByName, analyteByPrintedName } from '../../laboratory/analytes.ts';
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { lookupOwn } from '../../resource.ts';
@@ -183,7 +183,8 @@ export class ValueReader {
       )
         continue;
       const cell = { row, column, effective, person };
-      if (column.role === 'value') yield { columns: [column], items: [...this.#named(cell)] };
+      if (column.role === 'value')
+        yield { columns: [column], items: this.#component(cell) ?? [...this.#named(cell)] };
       else if (column.role === 'laboratory' || this.#isOtherGlucose(cell, column.role))
         yield { columns: [column], items: [this.#laboratory(cell, column)] };
       else {
@@ -255,6 +256,17 @@ export class ValueReader {
     const heading = parseHeading(text.replace(/^HK(?:Quantity|Category)TypeIdentifier/, ''));
     if (this.#names.size < KEPT_MAX) this.#names.set(text, heading);
     return heading;
+  }
+
+  /** Reads an unknown test whose name needs its panel's. The "Heart rate" of a "Fetal ultrasound" is no vital sign. */
+  #component(cell: ValueCell): ParsedItem[] | undefined {
+    const { row, column } = cell;
+    const { at, needsPanelNames } = this.#layout;
+    if (!needsPanelNames || EARLIER_RESULT.test(column.name)) return undefined;
+    const name = row.peek(at.name);
+    const panel = row.peek(at.panel);
+    if (name === '' || name === panel || isBlankCell(panel) || analyteByPrintedName(name)) return undefined;
+    return [this.#laboratory(cell, this.#nameOf(row.take(at.name)), panel)];
   }
 
   /** Reads a value whose measure is named in its row. */
@@ -356,7 +368,7 @@ export class ValueReader {
     );
   }
 
-  #laboratory(cell: ValueCell, heading: ColumnHeading): ParsedItem {
+  #laboratory(cell: ValueCell, heading: ColumnHeading, panel = ''): ParsedItem {
     const { row, column } = cell;
     const said = (role: ColumnRole): string => {
       const companion = this.#companion(column, role);
@@ -386,14 +398,15 @@ export class ValueReader {
     const placed = this.#companion(column, 'specimen');
     const context = this.#rowContext(cell, [placed]);
     const specimen = said('specimen') || context.specimen;
-    const cells = { ...details, specimen, name, value: this.#resultOf(cell), unit };
+    const fullName = panel === '' || panel === specimen ? name : `${name} (${panel})`;
+    const cells = { ...details, specimen, name: fullName, value: this.#resultOf(cell), unit };
     if (cells.value === LIST_CELL) return reject(cell, 'bad-value');
     const { mark } = this.#layout;
     const mayGuess = specimen !== '' || !context.hasUnreadWords;
     // Earlier releases recognised a specimen column only by its heading.
     const headed = columnRoleFor(placed?.words ?? '') === 'specimen' ? said('specimen') : '';
     const earlier = earlierResults({ ...cells, specimen: headed }, mark);
-    const codedName = mayGuess ? name : '';
+    const codedName = mayGuess ? fullName : '';
     const asText = laboratoryResult(cells, mark, codedName, WITHOUT_EXPONENTS);
     return this.#result(cell, laboratoryResult(cells, mark, codedName), context.notes, earlier, asText);
   }

@@ -99,6 +99,14 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['Potassium', 'Sodium'],
   },
   {
+    name: 'a table with a panel of uncommon tests',
+    changedAfter: '0.9.0',
+    file: 'results.csv',
+    content: `Date,Test,Component,Comparator,Result,Unit,Range\n${TIME},Allergy panel,Birch IgE,<,0.1,kU/L,0-0.35\n${TIME},Allergy panel,Cat IgE,,5,kU/L,0-0.35\n`,
+    show: ({ code, valueQuantity }) => valueQuantity && code.text,
+    shown: ['Birch IgE (Allergy panel)', 'Cat IgE (Allergy panel)'],
+  },
+  {
     name: 'a table with a column of comparators',
     file: 'results.csv',
     content: `Date,Test,Operator,Result,Unit\n${TIME},CRP,<,5,mg/L\n`,
