@@ -18,9 +18,15 @@ export interface SpecimenAbove {
 
 /** Labels of a report's patient, order and sender. */
 const REPORT_LABEL =
-  /\b(?:patient|name|sex|gender|age|mrn|id|no|number|accession|order(?:ed|ing)?|request(?:ed|ing)|doctor|physician|provider|ward|lab|laboratory|date|received|reported)\b/;
+  /\b(?:patient|name|sex|gender|age|mrn|id|no$|number|accession|order(?:ed|ing)?|request(?:ed|ing)|doctor|physician|provider|ward|lab|laboratory|date|received|reported)\b/;
+/** Labels of free text, which may say anything about the title above them. */
+const REMARK_LABEL = /^no |\b(?:comment|note|remark)s?\b/;
+/** Labels of what was ordered or is reported. */
+const ORDER_LABEL = /test|panel|profile|section|order(?: name)?$/;
 /** Words of a line that stands in place of a table of results. */
 const OUTCOME = /cultur|growth|pending/i;
+/** The title of a table that belongs to the culture above it. */
+const SUSCEPTIBILITY = /susceptib|sensitivit/i;
 
 /** Unlike these titles, "Urine sodium" may be a test without a result. */
 export const isPanelTitle = (text: string): boolean => /chemistry|electrolytes/i.test(text);
@@ -48,13 +54,22 @@ function titleIn(row: SourceRow): string {
   return /\p{L}/u.test(text) && titleParts(row).length === 1 ? text : '';
 }
 
+/** Whether a line such as "Test name: Bone profile" may announce blood tests. */
+const namesOtherOrder = (row: SourceRow): boolean =>
+  labelsIn(row).some(
+    ({ label, text }) =>
+      ORDER_LABEL.test(label) &&
+      columnRoleFor(label) !== 'time' &&
+      !isSampleNumber(text) &&
+      !titlesOtherSpecimen(text),
+  );
+
 /** Whether a line such as "Collected: 2026-03-13" or "Accession: A123" only describes its report. */
 export function describesReport(row: SourceRow): boolean {
   const parts = titleParts(row);
   if (parts.length < 2 || parts.some((text) => OUTCOME.test(text))) return false;
-  if (labelsIn(row).some(({ label, text }) => /test|panel|profile|order$/.test(label) && mayTitleBlood(text)))
-    return false;
   const label = labelOf(row);
+  if (namesOtherOrder(row) || REMARK_LABEL.test(label)) return false;
   const role = columnRoleFor(label);
   if (role === 'specimen') return isSampleNumber(parts[1] ?? '') || isOtherSpecimen(specimenIn(row) ?? '');
   return role === 'time' || role === 'person' || namesBirth(label) || REPORT_LABEL.test(label);
@@ -77,7 +92,16 @@ export function specimenAbove(
   const filled = rows.filter((row) => filledCells(row).length > 0);
   const above = filled.filter((row) => row.line < line);
   const below = filled.filter((row) => row.line > line);
-  if (isOtherSpecimen(stated)) return { text: stated, line, ...reachOfLabel(stated, above, below) };
+  if (isOtherSpecimen(stated))
+    return {
+      text: stated,
+      line,
+      ...reachOfLabel(
+        stated,
+        above,
+        rows.filter((row) => row.line > line),
+      ),
+    };
   const text = textIn(named);
   // Below results, the line may also be a test or a panel that has no result yet, and ends the report above.
   const isAfterGap = rows.some((row) => row.line < line && !filled.includes(row));
@@ -88,27 +112,39 @@ export function specimenAbove(
     beginsReport &&
     stated === '' &&
     below.every(describesReport) &&
+    !above.some(namesOtherOrder) &&
     !above.some((row) => !describesReport(row) && filledCells(row).some(mayTitleBlood)) &&
     // A label that is repeated begins another report.
     new Set(labels).size === labels.length;
   return { text, line, applies, isUnclear: !applies };
 }
 
-/** A label ends at a title of blood tests, and at any title if its specimen has had an outcome such as "No growth". */
+/**
+ * A label ends at a title of blood tests, and at a title that follows its specimen's outcome. Any remark before an empty
+ * row may be that outcome. Without an empty row, only words such as "No growth" are.
+ */
 function reachOfLabel(stated: string, above: readonly SourceRow[], below: readonly SourceRow[]) {
   const last = below.findLast(titleIn);
   const title = last ? titleIn(last) : '';
   if (last === undefined || titlesOtherSpecimen(title)) return { applies: true, isUnclear: false };
   // "Electrolytes" and "Results" suit any specimen.
   const suits = (text: string): boolean => isOtherSpecimen(`${stated} ${text}`) && !namesBlood(text);
-  const isOutcome = (row: SourceRow): boolean =>
-    titleIn(row)
-      ? !suits(titleIn(row))
-      : columnRoleFor(labelOf(row)) === 'value' || filledCells(row).some((cell) => OUTCOME.test(cell));
-  const hasOutcome =
-    above.some((row) => OUTCOME.test(titleIn(row))) ||
-    below.some((row) => row.line < last.line && isOutcome(row));
+  const saysOutcome = (row: SourceRow): boolean => filledCells(row).some((cell) => OUTCOME.test(cell));
+  const remarks = below
+    .filter((row) => row.line < last.line)
+    .filter((row) =>
+      titleIn(row)
+        ? !suits(titleIn(row))
+        : columnRoleFor(labelOf(row)) === 'value' || (saysOutcome(row) && !labelOf(row).startsWith('order')),
+    );
+  const gap = below.findLast((row) => row.line < last.line && filledCells(row).length === 0)?.line ?? 0;
+  const hasEnded =
+    !SUSCEPTIBILITY.test(title) &&
+    remarks.some((row) => row.line < gap || (saysOutcome(row) && !suits(title)));
   const isBlood = mayTitleBlood(title) && !suits(title);
-  const applies = !hasOutcome && !isBlood;
-  return { applies, isUnclear: applies ? !suits(title) : !(hasOutcome && isBlood) };
+  if (!isBlood) return { applies: !hasEnded, isUnclear: remarks.length > 0 || !suits(title) };
+  return {
+    applies: false,
+    isUnclear: remarks.length === 0 && !above.some((row) => OUTCOME.test(titleIn(row))),
+  };
 }

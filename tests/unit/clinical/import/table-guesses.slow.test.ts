@@ -262,6 +262,18 @@ it.each([
   ['Specimen: Urine||Serum chemistry', 'K?'],
   ['Specimen: Urine|Volume: 1500 mL||Electrolytes', 'K (Urine)'],
   ['Specimen: Urine||Microscopy', 'K (Urine)?'],
+  ['Specimen: Urine|Negative||Bone profile', 'K?'],
+  ['Specimen: Urine|No growth|Bone profile', 'K?'],
+  ['Specimen: Urine|Routine examination|Chemistry', 'K (Urine)?'],
+  ['Specimen: CSF|Culture: pending|Chemistry', 'K (CSF)?'],
+  ['Specimen: Urine|Culture: E. coli||Susceptibility', 'K (Urine)?'],
+  ['Urine culture|Specimen: Urine||Microscopy', 'K (Urine)?'],
+  ['Specimen: Urine|Order: Urinalysis with reflex to culture||Results', 'K (Urine)'],
+  ['Urinalysis|Test name: Bone profile', 'K?'],
+  ['Urinalysis|Lab comment: not received', 'K?'],
+  ['Urinalysis|No specimen received: please repeat', 'K?'],
+  ['Urine chemistry|Lab section: Blood sciences', 'K?'],
+  ['Tests ordered:|Bone profile|Urinalysis|Patient: Maria', 'K?'],
 ])('finds the specimen below %s', async (titles, expected) => {
   const items = await Array.fromAsync(parse(`${titles}|Date,Test,Result|${DAY},K,7`));
   const { text } = items.findLast(({ kind }) => kind === 'record').resource.code;
