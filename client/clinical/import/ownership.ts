@@ -185,10 +185,13 @@ function addNames(set: DigestSet, names: readonly Name[]): void {
   for (const { bare, inSource } of names) for (const digest of [bare, inSource]) set.add(...digest);
 }
 
-/** Each file's copy of an entry has its own owner, because one server puts the same drug into several patients' files. */
+/**
+ * Each file's copy of a drug or a practitioner has its own owner, because one server puts them into several patients'
+ * files. Any other entry has one owner for all its copies.
+ */
 function identityOf(item: RecordItem): Digest {
-  const { file, fullUrl } = item.origin ?? {};
-  return digest64(`${sourceOf(item)} ${file} ${fullUrl} ${digestHex(digest64(item.bytes))}`);
+  const file = isShared(item.resource) ? item.origin?.file : '';
+  return digest64(`${sourceOf(item)} ${file} ${item.origin?.fullUrl} ${digestHex(digest64(item.bytes))}`);
 }
 
 function linksOf(item: RecordItem): Links {

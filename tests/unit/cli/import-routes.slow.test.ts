@@ -224,7 +224,7 @@ const CASES = [
     chart: 'drug gout hers',
   },
   {
-    name: "two people's files from one server, with the same drug",
+    name: "two people's files from one server, with the same drug and the same stray letter",
     files: () => {
       const record = (patient, own) =>
         bundle(
@@ -232,6 +232,7 @@ const CASES = [
             patient,
             own,
             entry('Medication/1', 'drug'),
+            binary('1', 'stray'),
             entry(`MedicationRequest/${patient.id}`, '', {
               subject: to(`Patient/${patient.id}`),
               medicationReference: to('Medication/1'),
