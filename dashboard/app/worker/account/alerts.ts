@@ -19,7 +19,7 @@ import {
   type Get,
   type Moment,
 } from '#consensus/ledger';
-import { recoveryKeyFingerprint } from './recovery-request.ts';
+import { recoveryKeyFingerprint } from './recovery-fingerprint.ts';
 import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { erasureWindowMs, followState, listGuardianships } from '#client/sdk';

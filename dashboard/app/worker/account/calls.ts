@@ -4,18 +4,18 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { restartCalls } from './restart-calls.ts';
 import { findUnsentDrafts } from '../browser-store/drafts.ts';
 import { activateAccount, unlockKeys, type UnlockInput } from './sign-in.ts';
-import { getKeyChangeTasks, restoreWithCode, restoreWithDeposit } from './key-change.ts';
+import { getKeyChangeTasks } from './key-change.ts';
 import { cachedNodeStatus, nodePasskeySalt } from './node-status.ts';
 import { getServingNode } from './serving-node.ts';
 import { restoreSession, wrapSession } from './resume-session.ts';
 import { alertCalls } from './alert-calls.ts';
-import { requestRecovery } from './recovery-request.ts';
 import { loadFastCrypto } from './worker-backend.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { rememberUnits } from './own-units.ts';
 
 const registration = () => import('./registration.ts');
 const replacement = () => import('./key-replacement.ts');
+const restoring = () => import('./restore-keys.ts');
 
 export const accountCalls = {
   'account.rememberUnits': rememberUnits,
@@ -174,10 +174,13 @@ export const accountCalls = {
   'account.replaceKeysAndSignIn': lazyCall(replacement, (module) => module.replaceKeysAndSignIn),
   'account.getAccessReview': lazyCall(replacement, (module) => module.getAccessReview),
   'account.getKeyChangeTasks': getKeyChangeTasks,
-  'account.restoreWithCode': restoreWithCode,
-  'account.restoreWithDeposit': restoreWithDeposit,
+  'account.restoreWithCode': lazyCall(restoring, (module) => module.restoreWithCode),
+  'account.restoreWithDeposit': lazyCall(restoring, (module) => module.restoreWithDeposit),
 
-  'account.requestRecovery': requestRecovery,
+  'account.requestRecovery': lazyCall(
+    () => import('./recovery-request.ts'),
+    (module) => module.requestRecovery,
+  ),
 
   'account.checkUploadedProof': lazyCall(
     () => import('./verify-proof.ts'),

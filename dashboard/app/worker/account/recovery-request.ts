@@ -1,6 +1,7 @@
-import { derivePersonKeys, fromHex, recoveryCodeOf, toBase64Url, toHex } from '#crypto';
+import { derivePersonKeys, fromHex, recoveryCodeOf, toBase64Url } from '#crypto';
 import { signKeyChange } from '#consensus/ledger';
 import type { WorkerContext } from '../rpc/context.ts';
+import { recoveryKeyFingerprint } from './recovery-fingerprint.ts';
 import { getServingNode } from './serving-node.ts';
 
 /**
@@ -54,7 +55,3 @@ export async function requestRecovery(
     fingerprint: recoveryKeyFingerprint(keys.id),
   };
 }
-
-/** The first digits of the new keys' id, which the person and the administrator compare. */
-export const recoveryKeyFingerprint = (id: Uint8Array): string =>
-  (toHex(id).slice(0, 16).match(/.{4}/g) ?? []).join(' ');

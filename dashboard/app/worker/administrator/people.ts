@@ -34,7 +34,7 @@ import {
   parseHexId,
   type DirectoryPerson,
 } from '../directory.ts';
-import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
+import { recoveryKeyFingerprint } from '../account/recovery-fingerprint.ts';
 import { callerOf, departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 import { requireOtherCarer, type DoctorDeparture } from '../team/ending-care.ts';

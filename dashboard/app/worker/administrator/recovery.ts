@@ -9,7 +9,7 @@ import { ClientError } from '#client/sdk';
 import * as z from 'zod/mini';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { lookUpPeople, lookUpPerson, parseHexId, type DirectoryPerson } from '../directory.ts';
-import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
+import { recoveryKeyFingerprint } from '../account/recovery-fingerprint.ts';
 import { needsConsent } from '../desk/claim.ts';
 import { peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';

@@ -5,7 +5,7 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import { homePeriods, readPerson, RULES, rulesAt, worksFor } from '#consensus/ledger';
 import { followState, type AwaitedConsent } from '#client/sdk';
-import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
+import { recoveryKeyFingerprint } from '../account/recovery-fingerprint.ts';
 import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
 import { callerOf, type Caller, type WorkerContext } from '../rpc/context.ts';
 

@@ -1,4 +1,4 @@
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import {
   auditCsvWithRecipients,
   auditRange,
@@ -6,6 +6,7 @@ import {
   recordedBy,
   verifyAudit,
   type NodeRefusal,
+  type NumberedAuditLine,
 } from '#client/sdk';
 import { institutionDisplayName, lookUpPeople } from '../directory.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
@@ -118,4 +119,34 @@ export async function exportAuditLog(
     mediaType: 'application/fhir+ndjson',
     bytes: new TextEncoder().encode(`${events.join('\n')}\n`),
   };
+}
+
+/**
+ * Reads the whole history, and returns each use of a card and the latest entry for each key holder in each
+ * team, newest first.
+ */
+export async function getKeyHistory(context: WorkerContext, input: WriteTarget) {
+  const chart = await requireWriteAccess(context, input.patient);
+  const { client, patient, options } = chart;
+  const uses: NumberedAuditLine[] = [];
+  const requests = new Map<string, NumberedAuditLine>();
+  const starts = new Map<string, NumberedAuditLine>();
+  for await (const line of client.audit.eachLine(patient, options)) {
+    const { kind, action, actor, subject } = line;
+    if (action === 'card') uses.push(line);
+    if (equalBytes(actor, patient)) continue;
+    if (kind === 'key.request') requests.set(`${toHex(actor)}/${subject ? toHex(subject) : ''}`, line);
+    // An emergency that is served from a deposit makes no key request.
+    if (kind === 'emergency.countersign' && subject) requests.set(`${toHex(subject)}/`, line);
+    // Whoever starts a key generation, such as the enrolling desk, holds its keys without making a key
+    // request.
+    if (kind === 'keyring.start') starts.set(toHex(actor), line);
+  }
+  for (const { actor } of requests.values()) starts.delete(toHex(actor));
+  const holders = [...requests.values(), ...starts.values()].toSorted((a, b) => b.position - a.position);
+  const [keys, card] = await Promise.all([
+    describeAuditEntries(chart, holders),
+    describeAuditEntries(chart, uses.toReversed()),
+  ]);
+  return { keys, card };
 }

@@ -9,7 +9,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import type { LengthenInput, RevokeInput, ShareInput } from '../sharing/share-calls.ts';
-import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
+import { acknowledgeCardUses, getNewCardUses } from '../team/history.ts';
 
 const claim = () => import('../desk/claim.ts');
 const closure = () => import('./closure.ts');
@@ -128,7 +128,7 @@ export const patientCalls = {
   'team.barTeam': lazyCall(teams, (module) => module.barTeam),
   'team.blockCard': lazyCall(teams, (module) => module.blockCard),
   'team.issueOwnCard': lazyCall(teams, (module) => module.issueOwnCard),
-  'team.getKeyHistory': getKeyHistory,
+  'team.getKeyHistory': lazyCall(auditLog, (module) => module.getKeyHistory),
   'team.getNewCardUses': getNewCardUses,
   'team.acknowledgeCardUses': acknowledgeCardUses,
   'desk.requestClaim': lazyCall(claim, (module) => module.requestClaim),
