@@ -225,8 +225,10 @@ function detailed(entry: KeyInformationEntry, before: Resource | undefined, isRe
   if (entry.kind === 'drug') {
     const dosages = objectsOf(before?.['dosage']);
     const sequence = dosages.length === 1 ? dosages[0]?.['sequence'] : undefined;
+    // A medicine's line has no breaks, and "1" above "2 at night" must not become "1 2 at night".
+    const detail = entry.detail.trim().replaceAll(/[;,]?\s*\n\s*/g, '; ');
     return {
-      dosage: filled(entry.detail, (text) => [withBounds({ sequence, text }, commonBounds(dosages) ?? {})]),
+      dosage: filled(detail, (text) => [withBounds({ sequence, text }, commonBounds(dosages) ?? {})]),
     };
   }
   const [former = {}, ...others] = objectsOf(before?.['reaction']);

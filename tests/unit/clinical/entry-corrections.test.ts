@@ -72,6 +72,12 @@ it('shows only the corrected dose', () => {
   expect(corrected(before, { detail: '1 mg daily', until: '2026-07-01' })).not.toContain('10 mg');
 });
 
+it('keeps instructions apart that are typed on separate lines', () => {
+  expect(corrected(drug, { detail: 'Take 1\n2 at night;\nwith food\n' })).toBe(
+    'Warfarin: Take 1; 2 at night; with food',
+  );
+});
+
 const ending = (text: string, end: string) => ({ text, timing: { repeat: { boundsPeriod: { end } } } });
 
 it.each<[string, object[], string]>([

@@ -133,7 +133,7 @@ function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: All
       working={t('design.commit.waiting')}
     >
       {record === '' ? <p class="hint">{t('entry.lead')}</p> : <CorrectionLead {...props} />}
-      {isNone ? null : <Fields form={form} allergyCheck={allergyCheck} />}
+      {isNone ? null : <Fields {...props} />}
       {record === '' && name + detail + note === '' && !chartRef.grant ? (
         <NoneKnown patient={chartRef.patient} form={form} />
       ) : null}
@@ -173,9 +173,12 @@ function NoneKnown({ patient, form: { values, set } }: { patient: string; form: 
   );
 }
 
-function Fields({ form, allergyCheck }: { form: EntryState; allergyCheck: AllergyCheck | undefined }) {
+function Fields({ form, record, allergyCheck }: Parameters<typeof FormBody>[0]) {
   const { values: entry, set, bind } = form;
   const { kind } = entry;
+  // A correction replaces all of a medicine's instructions, and one line would hide the later ones.
+  const isLong = kind === 'drug' && record !== '';
+  const DetailField = isLong ? TextArea : TextField;
   return (
     <>
       <TextField
@@ -191,12 +194,12 @@ function Fields({ form, allergyCheck }: { form: EntryState; allergyCheck: Allerg
         </div>
       )}
       {kind === 'condition' ? null : (
-        <TextField
+        <DetailField
           {...bind('detail')}
           label={t(`entry.${kind}.detail`)}
           hint={t(`entry.${kind}.detail.hint`)}
           isOptional
-          lengthMax={400}
+          lengthMax={isLong ? 1000 : 400}
         />
       )}
       {kind === 'allergy' ? (

@@ -5,7 +5,7 @@ import { DateField } from '../../../../dashboard/app/design/index.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { DraftForm } from '../../../../dashboard/app/pages/common/draft-form.tsx';
 import { AppointmentForm } from '../../../../dashboard/app/pages/entry/appointment-form.tsx';
-import { AllergyForm } from '../../../../dashboard/app/pages/entry/key-information-forms.tsx';
+import { AllergyForm, MedicineForm } from '../../../../dashboard/app/pages/entry/key-information-forms.tsx';
 import { ObservationsForm } from '../../../../dashboard/app/pages/entry/observations-form.tsx';
 import { UpcomingAppointments } from '../../../../dashboard/app/pages/entry/upcoming-appointments.tsx';
 import { MessageForm } from '../../../../dashboard/app/pages/messaging/message-form.tsx';
@@ -96,6 +96,15 @@ it('"No known allergies" is not edited in a form without fields', async () => {
   await show(AllergyForm, { chart, record: 'cd' });
   expect(textOf()).toContain('entered in error');
   expect(document.forms).toHaveLength(0);
+});
+
+it('the form that corrects a medicine has room for all its instructions', async () => {
+  const detail = 'Take four tablets each morning with food for 7 days; then '.repeat(7);
+  worker.answer('entry.readEntry', { kind: 'drug', name: 'Prednisolone', detail, since: '', note: '' });
+  await show(MedicineForm, { chart, record: 'cd' });
+  const input = field(t('entry.drug.detail'));
+  expect([input.tagName, input.value]).toEqual(['TEXTAREA', detail]);
+  expect(Number(input.getAttribute('maxlength'))).toBeGreaterThan(detail.length);
 });
 
 it('appointments that could not be fetched do not vanish', async () => {
