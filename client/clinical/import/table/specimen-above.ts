@@ -120,8 +120,8 @@ export function specimenAbove(
 }
 
 /**
- * A label ends at a title of blood tests, and at a title that follows its specimen's outcome. Any remark before an empty
- * row may be that outcome. Without an empty row, only words such as "No growth" are.
+ * A label ends at a title that names blood, and at a title that follows its specimen's outcome. Any remark before an
+ * empty row may be that outcome. Without an empty row, only words such as "No growth" are.
  */
 function reachOfLabel(stated: string, above: readonly SourceRow[], below: readonly SourceRow[]) {
   const last = below.findLast(titleIn);
@@ -143,8 +143,7 @@ function reachOfLabel(stated: string, above: readonly SourceRow[], below: readon
     remarks.some((row) => row.line < gap || (saysOutcome(row) && !suits(title)));
   const isBlood = mayTitleBlood(title) && !suits(title);
   if (!isBlood) return { applies: !hasEnded, isUnclear: remarks.length > 0 || !suits(title) };
-  return {
-    applies: false,
-    isUnclear: remarks.length === 0 && !above.some((row) => OUTCOME.test(titleIn(row))),
-  };
+  // A label without an outcome has nothing else to describe, as with "Specimen: CSF" above "Haematology".
+  const isUnused = remarks.length === 0 && !above.some((row) => OUTCOME.test(titleIn(row)));
+  return { applies: isUnused && !namesBlood(title), isUnclear: isUnused };
 }

@@ -260,6 +260,8 @@ it.each([
   [`Urine culture|Specimen: Urine||Renal panel|${COLLECTED}`, 'K'],
   ['Specimen: Urine|Culture: pending||Chemistry', 'K?'],
   ['Specimen: Urine||Serum chemistry', 'K?'],
+  ['Specimen: CSF|Haematology', 'K (CSF)?'],
+  ['Specimen: CSF||Hematology', 'K (CSF)?'],
   ['Specimen: Urine|Volume: 1500 mL||Electrolytes', 'K (Urine)'],
   ['Specimen: Urine||Microscopy', 'K (Urine)?'],
   ['Specimen: Urine|Negative||Bone profile', 'K?'],
