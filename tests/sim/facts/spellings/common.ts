@@ -19,7 +19,11 @@ function changeDigits(wording: Wording, change: (decimal: string) => string): vo
 }
 
 const grouped = (mark: string, point: string): Spelling => ({
-  when: (wording) => isSentNumber(wording) && numbersOf(wording).some((number) => number >= 1000),
+  when: (wording) =>
+    isSentNumber(wording) &&
+    numbersOf(wording).some((number) => number >= 1000) &&
+    // In HL7, a value of 2.400 means 2.4, so only a range can be grouped in that way.
+    (mark !== '.' || wording.format !== 'hl7' || Number(wording.value) < 1000),
   doubt: 'value',
   apply: (wording) =>
     (wording.print = (decimal) =>
