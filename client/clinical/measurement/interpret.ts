@@ -212,6 +212,9 @@ function fitsItsTest({ test, numbers }: Measurement): boolean {
   return numbers.some(({ value }) => value >= low && value <= high);
 }
 
+/** An eGFR is often printed in this unit, which converts to no other. */
+const CLEARANCE = /^ml\/min$/i;
+
 // oxlint-disable-next-line complexity -- split `measurementOf` before adding a branch
 function measurementOf(
   part: JsonObject,
@@ -224,7 +227,8 @@ function measurementOf(
   const isLitresOrHours = test?.unit === undefined && /^[\d.,]+ ?[Llh]$/.test(valueTextOf(part) ?? '');
   const quantity = quantityOf(
     part,
-    (unit) => isLitresOrHours || (convert(1, unit) ?? parseLabUnit(unit)) !== undefined,
+    (unit) =>
+      isLitresOrHours || CLEARANCE.test(unit) || (convert(1, unit) ?? parseLabUnit(unit)) !== undefined,
   );
   const holder = part['valueQuantity'] ?? at(part, 'valueSampledData', 'origin');
   const assumed = assumedUnit ?? (test && isCoded ? onlyUnitOf(test) : undefined);

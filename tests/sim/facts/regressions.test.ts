@@ -22,6 +22,8 @@ const STORIES = {
     'new platelets 120 130d by pull panel:contained; new platelets.2 85 9h by table',
     // The simulator took the day of her birth in a letter for a value.
     'new inr 5 by table digits:two; new inr.2 0.9 20d by cda-file range-text:bis name:2',
+    // An eGFR that was sent as text was not read with its shortened unit.
+    'new egfr 75 2h by fhir-update unit-text:3 value:text-with-unit',
     // A search did not find a vital sign by the name that its table gave it.
     'new breathing 32 3h by table name:2',
     // A feed dated a result by its analysis if the same message had come in a file.
