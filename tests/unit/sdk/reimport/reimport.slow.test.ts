@@ -4,7 +4,7 @@ import { CATEGORIES } from '#client/clinical';
 import { formatImportReport, reportJson } from '../../../../cli/commands/import/report.ts';
 import { INSTALLED_RELEASES, PACKED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
 import { diagonal, IS_LONG } from '../../../tier.ts';
-import { openClinic, type Clinic } from '../support/clinic.ts';
+import { openClinic } from '../support/clinic.ts';
 import { CONVERSIONS, FIXTURES, resultMessage, type Conversion, type ReimportCase } from './corpus.ts';
 
 const RELEASES = PACKED_RELEASES.slice(PACKED_RELEASES.indexOf('0.6.0'));
@@ -97,13 +97,12 @@ it('counts no stored letter as rejected', async () => {
 });
 
 describe.each(RELEASES)('importing again what %s imported', (release) => {
-  let clinic: Clinic | undefined;
   const column = RELEASES.indexOf(release);
   // CI gives each of the last three releases a different tenth of the fixtures.
   const fixtures = FIXTURES.filter((_, row) => IS_LONG || row % 10 === INSTALLED_RELEASES.indexOf(release));
 
   it.each(fixtures)('looks for every record of the fixture $name', async (input) => {
-    const { network, maria } = (clinic ??= await openClinic());
+    const { network, maria } = await openClinic();
     const stored = await formsOf(await releasedClientOf(release, network, maria.keys), input);
     const sought = new Set((await formsOf(maria, input)).flat());
     expect(stored.map(([first]) => first).filter((form) => !sought.has(form))).toEqual([]);
