@@ -66,7 +66,7 @@ export class Model {
       serial: [...this.facts.keys()].indexOf(step.fact) + 1,
       version: isOvertaken ? 0 : isFirst ? 1 : sent.length + 1,
       value: step.value ?? fact.steps.findLast(({ value }) => value !== undefined)!.value!,
-      timeMs: now?.timeMs ?? nowMs - step.hours * HOUR_MS,
+      timeMs: now?.timeMs ?? this.#unusedTime(nowMs - step.hours * HOUR_MS),
       writtenMs: isOvertaken ? own[0]!.wording.writtenMs - 180_000 : nowMs,
       // The doctor makes every change in the chart.
       spellings: first.spellings.filter(
@@ -78,6 +78,12 @@ export class Model {
       spelled.wording.qualifiers.push(...now.qualifiers);
     sent.push(spelled);
     return spelled;
+  }
+
+  /** No two facts have the same minute, so that one of them is the later. */
+  #unusedTime(timeMs: number): number {
+    const isUsed = [...this.facts.values()].some(({ now }) => now?.timeMs === timeMs);
+    return isUsed ? this.#unusedTime(timeMs - 60_000) : timeMs;
   }
 
   /** Notes that a route has accepted the step. */
