@@ -262,11 +262,18 @@ export const isSameServer = (a: Resource, b: Resource): boolean =>
   originOf(a).server !== undefined && originOf(a).server === originOf(b).server;
 
 /** Whether two resources with the same id are known to describe different things. */
-export const areDistinct = (a: Resource, b: Resource): boolean =>
-  !isSameServer(a, b) &&
-  (differ(subjectOf(a), subjectOf(b)) ||
-    (!isGloballyUnique(sourceIdOf(a)) &&
-      (differ(originOf(a).server, originOf(b).server) || differ(declaredHostOf(a), declaredHostOf(b)))));
+export function areDistinct(a: Resource, b: Resource): boolean {
+  if (isSameServer(a, b)) return false;
+  const differInSubject = differ(subjectOf(a), subjectOf(b));
+  // A correction in the chart may name the patient by her id here, in place of her id at the source.
+  if (isGloballyUnique(sourceIdOf(a)))
+    return differInSubject && [a, b].every((one) => authorshipOf(one)?.previous === undefined);
+  return (
+    differInSubject ||
+    differ(originOf(a).server, originOf(b).server) ||
+    differ(declaredHostOf(a), declaredHostOf(b))
+  );
+}
 
 function membersOf(resource: Resource, names: RegExp): string | undefined {
   const members = Object.keys(resource).filter((name) => names.test(name));

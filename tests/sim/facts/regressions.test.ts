@@ -10,6 +10,8 @@ const STORIES = {
     'new sodium 118 5h by fhir-transaction; correct sodium 138 by sdk; resend sodium by fhir-transaction',
     'new ct #1 5h by fhir-message; withdraw ct by sdk; resend ct by fhir-message',
     'new progress #1 5h by fhir-update; withdraw progress by sdk; resend progress by fhir-update',
+    // A doctor's correction of an imported correction brought back the first value.
+    'new crp 1 1h by hl7-file; correct crp 3 by hl7-file; correct crp 380 by sdk',
     // The table of results had a test twice if its sender gave it no standard category.
     'new tsh 46 2h by fhir-create category:text',
     // A laboratory's glucose was stored as a meter's, without its range.
@@ -22,8 +24,6 @@ const STORIES = {
     'new platelets 120 130d by pull panel:contained; new platelets.2 85 9h by table',
     // The simulator took the day of her birth in a letter for a value.
     'new inr 5 by table digits:two; new inr.2 0.9 20d by cda-file range-text:bis name:2',
-    // An eGFR that was sent as text was not read with its shortened unit.
-    'new egfr 75 2h by fhir-update unit-text:3 value:text-with-unit',
     // A search did not find a vital sign by the name that its table gave it.
     'new breathing 32 3h by table name:2',
     // A feed dated a result by its analysis if the same message had come in a file.
@@ -92,6 +92,8 @@ const STORIES = {
     'new inr 3 5h by fhir-file; correct inr 1 by fhir-file',
     // Once the chart also had her married name, a twin's name was taken for a nickname.
     'new breathing 17 3h by nightly-import person:married; new saturation 82 2h of twin by table about:nested-user',
+    // An eGFR that was sent as text was not read with its shortened unit.
+    'new egfr 75 2h by fhir-update unit-text:3 value:text-with-unit',
     // "Creatine Kinase, Total" raised no alert.
     'new kinase 41000 5d by table name:3',
     // An unknown test under "Parameter" was refused if its range had two columns.
