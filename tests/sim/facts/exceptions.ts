@@ -102,6 +102,16 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     reason:
       "Results of one test stand in separate rows and plots, each with its date, if they name a urine or another fluid in different ways, or if one names its specimen by a laboratory's own code. Joining them would be a guess.",
   },
+  'short-egfr-unit': {
+    faults: ['not-latest', 'missing'],
+    places: ['latest', 'plots'],
+    when: (wording, { fault, place }, model) =>
+      (fault === 'not-latest' || place === 'plots') &&
+      wording.topic.id === 'egfr' &&
+      seriesHas(/^unit-text:3/, wording, model),
+    reason:
+      'An eGFR in "mL/min" and one in "mL/min/1.73 m²" stand in separate rows and plots, each with its date. The first may be an absolute rate, so joining them would be a guess.',
+  },
   'ward-day': {
     faults: ['date'],
     places: ['ward-list'],

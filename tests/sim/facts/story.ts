@@ -143,8 +143,11 @@ function mayBeSent(step: Step, history: readonly Step[]): boolean {
   const had = (...some: Event[]): boolean => history.some((one) => some.includes(one.event));
   const origin = ROUTES[first.route];
   if (first.subject !== 'her' || had('copy') || topic.kind === 'message') return false;
-  if (event === 'copy')
-    return history.length === 1 && source !== origin.source && canBegin({ ...first, route });
+  if (event === 'copy') {
+    // A note that is typed later has a later date, so it is another fact.
+    const isRetyped = topic.kind === 'note' && route === 'form';
+    return history.length === 1 && source !== origin.source && !isRetyped && canBegin({ ...first, route });
+  }
   if (!events.includes(event) || had('delete')) return false;
   const isChangedInChart = history.some((one) => ROUTES[one.route].source !== origin.source);
   if (source !== origin.source) {

@@ -237,7 +237,8 @@ export const HL7: Spellings<Hl7Draft> = {
     apply: (draft, { range, print }) => {
       const obx = first(draft, 'OBX');
       const { low, high } = range!;
-      obx[7] = [obx[7], ...(low && high ? [print(low), print(high)] : [obx[7]])].join('^');
+      const bounds = low && high ? [print(low), print(high)] : [obx[7]!.replaceAll(/[()]/g, '')];
+      obx[7] = [obx[7], ...bounds].join('^');
     },
   },
 
