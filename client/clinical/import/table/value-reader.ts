@@ -62,6 +62,7 @@ const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)
 const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
 const DEVICE_ERROR = /^(?:e|er|err|error|fehler|erreur) ?\d*$/;
 const EARLIER_RESULT = /\((?:previous|prev|prior|vorwert|vorbefund|change|delta)\b/i;
+const VITAL_SIGNS_PANEL = /^vital(?:s| ?signs?)\b/i;
 const BOTH_PRESSURES = /^(\d{2,3})\s*[/|\\-]\s*(\d{2,3})\s*(.*)$/;
 const LABORATORY_ROLES: readonly LaboratoryRole[] = [
   'range',
@@ -266,6 +267,7 @@ export class ValueReader {
     const name = row.peek(at.name);
     const panel = row.peek(at.panel);
     if (name === '' || name === panel || isBlankCell(panel) || analyteByPrintedName(name)) return undefined;
+    if (VITAL_SIGNS_PANEL.test(panel)) return undefined;
     return [this.#laboratory(cell, this.#nameOf(row.take(at.name)), panel)];
   }
 

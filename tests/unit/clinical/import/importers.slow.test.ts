@@ -433,6 +433,7 @@ describe('misleading tables', () => {
     ['a panel of uncommon tests', `Date,Test,Component,Result\n${D},Hepatitis panel,HBsAg,0.2\n${D},Hepatitis panel,Anti-HBs,120`, ['HBsAg (Hepatitis panel) 0.2', 'Anti-HBs (Hepatitis panel) 120']],
     ['components with general names', `Date,Test,Component,Result\n${D},Lyme serology,IgG,12\n${D},Lyme serology,IgM,3`, ['IgG (Lyme serology) 12', 'IgM (Lyme serology) 3']],
     ['components that resemble vital signs', `Date,Test,Component,Result,Unit\n${D},Fetal ultrasound,Heart rate,150,bpm\n${D},Fetal ultrasound,Weight,2.1,kg`, ['Heart rate (Fetal ultrasound) 150', 'Weight (Fetal ultrasound) 2.1']],
+    ['a panel of vital signs', `Date,Test,Component,Result,Unit\n${D},Vital signs,Pulse,180,bpm\n${D},Vital signs,Respiratory rate,32,/min`, ['Heart rate 180', 'Respiratory rate 32']],
     ['components of a vital sign', `Date,Test,Component,Result,Unit\n${D},Pulse,Lying,80,bpm\n${D},Pulse,Standing,150,bpm`, ['Heart rate 80', 'Heart rate 150']],
     ['components of a common test beside a panel', `Date,Test,Component,Result,Unit\n${D},Troponin I,0 hour,5,ng/L\n${D},Troponin I,3 hour,900,ng/L\n${D},Thyroid screen,TSH,2,mU/L`, ['Troponin I 5', 'Troponin I 900', 'Thyroid screen 2']],
     ['a panel that is named after one of its tests', `Date,Test,Component,Result,Unit\n${D},INR,Prothrombin time,14,s\n${D},INR,INR,1.1,`, ['Prothrombin time (INR) 14', 'INR 1.1']],
