@@ -27,6 +27,8 @@ const ORDER_LABEL = /test|panel|profile|section|order(?: name)?$/;
 const OUTCOME = /cultur|growth|pending/i;
 /** The title of a table that belongs to the culture above it. */
 const SUSCEPTIBILITY = /susceptib|sensitivit/i;
+/** Specimens that rarely have a title such as "Haematology", unlike spinal or pleural fluid. */
+const EXCRETED = /urin|stool/i;
 
 /** Unlike these titles, "Urine sodium" may be a test without a result. */
 export const isPanelTitle = (text: string): boolean => /chemistry|electrolytes/i.test(text);
@@ -145,5 +147,9 @@ function reachOfLabel(stated: string, above: readonly SourceRow[], below: readon
   if (!isBlood) return { applies: !hasEnded, isUnclear: remarks.length > 0 || !suits(title) };
   // A label without an outcome has nothing else to describe, as with "Specimen: CSF" above "Haematology".
   const isUnused = remarks.length === 0 && !above.some((row) => OUTCOME.test(titleIn(row)));
-  return { applies: isUnused && !namesBlood(title), isUnclear: isUnused };
+  // A line such as "Protein: negative" may be an outcome too.
+  const mayHaveEnded =
+    EXCRETED.test(stated) &&
+    below.some((row) => row.line < gap && titleParts(row).length > 1 && !describesReport(row));
+  return { applies: isUnused && !mayHaveEnded && !namesBlood(title), isUnclear: isUnused };
 }
