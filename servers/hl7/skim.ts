@@ -55,21 +55,21 @@ export function originOf(bytes: Uint8Array): Origin {
 
 /**
  * Splits a message into lines, decoded as Latin-1 so that the original bytes can be restored in any character
- * set.
+ * set. Their ends are not trimmed, because the last byte of a letter such as "à" in UTF-8 looks like a no-break space.
  */
 export const rawLines = (bytes: Uint8Array): string[] =>
   Buffer.from(bytes)
     .toString('latin1')
     .split(/[\r\n]+/)
-    .map((line) => line.trim())
+    .map((line) => line.trimStart())
     .filter(Boolean);
 
 /** A digest that is the same for a message and its retransmission, even if MSH-7 has changed. */
 export function rawDigest(bytes: Uint8Array): string {
   const header = peekHeader(bytes);
-  const lines = rawLines(bytes).map((line, i) =>
-    i === 0 && header ? line.replace(header.raw(7), '') : line,
-  );
+  const lines = rawLines(bytes)
+    .map((line) => line.trimEnd())
+    .map((line, i) => (i === 0 && header ? line.replace(header.raw(7), '') : line));
   return createHash('sha256').update(lines.join('\r')).digest('hex');
 }
 

@@ -351,6 +351,14 @@ it.each(['late', 'repeated'])('lists a %s admission after the end of an emergenc
   expect(init.inbox.visits.running()).toMatchObject([{ place: { ward: 'W5' } }]);
 });
 
+it.each(['Geburtshilfe', 'Maternità', 'ХИР'])(
+  'expects an urgent result whose PV1 ends with the ward %s',
+  async (ward) => {
+    start({ wards: new Map([[ward, 'Ward 4']]) });
+    expect(await deliver(result(pid('Vic'), '7.8', `PV1||I|${ward}`))).toEqual(['not-in-care!']);
+  },
+);
+
 it.each(['A07', 'A42', 'A50'])('ends a visit under the number that an %s gave it', (event) => {
   receive(movement('A01', pid('Vic'), place('W4')));
   receive(movement(event, pid('Vic'), segment('MRG', { 5: 'V1' }), place('W4', { 2: 'O', 19: 'V2' })));
