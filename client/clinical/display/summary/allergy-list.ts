@@ -69,8 +69,7 @@ export function shortAllergyPhrase(main: Item, context: RecordContext): Phrase {
   const disputed = current.length < entries.length ? keyedPhrase('entries-disagree') : '';
   if (!current.some(isAllergyResource)) {
     // An observation names the substance in its value.
-    const observed = current.filter(({ resource }) => resource.resourceType === 'Observation');
-    const phrases = [main, ...observed].map(({ resource, display }) => {
+    const phrases = [main, ...current].map(({ resource, display }) => {
       const named = { ...withoutHeadingLabels(display), qualifiers: [...display.qualifiers, disputed] };
       return resource.resourceType === 'Observation' ? contentPhrase(named) : headPhrase(named);
     });
