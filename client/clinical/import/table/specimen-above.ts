@@ -26,7 +26,7 @@ const ORDER_LABEL = /test|panel|profile|section|order(?: name)?$/;
 /** Words of a line that stands in place of a table of results. */
 const OUTCOME = /cultur|growth|pending/i;
 /** The title of a table that belongs to the culture above it. */
-const SUSCEPTIBILITY = /susceptib|sensitivit/i;
+const SUSCEPTIBILITY = /susceptib|(?<!high[ -])sensitivit/i;
 /** Specimens that rarely have a title such as "Haematology", unlike spinal or pleural fluid. */
 const EXCRETED = /urin|stool/i;
 

@@ -267,6 +267,8 @@ it.each([
   ['Specimen: Urine|Status: cancelled||Renal panel', 'K?'],
   ['Specimen: Stool|Occult blood: negative||CBC', 'K?'],
   [`Specimen: Urine|${COLLECTED}||Renal panel`, 'K (Urine)?'],
+  ['Specimen: Urine|No growth||High-sensitivity troponin', 'K?'],
+  ['Specimen: Urine|Culture: E. coli||Antibiotic sensitivities', 'K (Urine)?'],
   ['Specimen: Urine|Volume: 1500 mL||Electrolytes', 'K (Urine)'],
   ['Specimen: Urine||Microscopy', 'K (Urine)?'],
   ['Specimen: Urine|Negative||Bone profile', 'K?'],
