@@ -14,16 +14,24 @@ import {
 import type { DeviceTableFormat } from './device-formats.ts';
 import { deviceFormatOf, tableContext, type ImportColumn, type TableHints } from './header-row.ts';
 import { isBloodSpecimen, isConcentration } from './laboratory-result.ts';
-import { inferDateOrder, toFhirDateTime, type DateOrder, type TimeCell } from './parse-time.ts';
+import {
+  inferDateOrder,
+  parseTimeCell,
+  toFhirDateTime,
+  type DateOrder,
+  type TimeCell,
+} from './parse-time.ts';
 import {
   inferDecimalMark,
   inferUnit,
   isBlankCell,
   minorUnit,
+  parseNumberCell,
   parseQuantityCell,
+  splitComparator,
   type DecimalMark,
 } from '../../datatypes/parse-value.ts';
-import type { TableContext } from './qualifiers.ts';
+import { isNeutralWord, type TableContext } from './qualifiers.ts';
 import {
   describeTimeColumn,
   sampleCells,
@@ -44,6 +52,8 @@ export interface ValueColumn extends ImportColumn {
   readonly rest?: ImportColumn;
   /** Set if a cell of the two columns is no plain number in its range. Releases up to 0.6.0 then read them apart. */
   readonly isIrregular?: boolean;
+  /** Set if the column holds other results than those of its rows' time, as "Result (old)" does beside "Result". */
+  readonly isOtherResult?: boolean;
 }
 
 /** The meaning of each column of a table, and the conventions of its cells. */
@@ -104,6 +114,8 @@ export function inferTableLayout(
   const values = joinParts(
     measured.map((column) => withUnit(column, rows, { hints, format, mark, hasUnits })),
     rows,
+  ).map((column) =>
+    isOtherResult(column, columns, rows, mark) ? { ...column, isOtherResult: true } : column,
   );
   const described = columns
     .filter(({ role }) => role === 'time')
@@ -227,6 +239,41 @@ function withNamingKind(layout: TableLayout, rows: SampleRows): TableLayout {
  */
 const isNamedValue = (column: ImportColumn, columns: readonly ImportColumn[]): boolean =>
   column.date !== undefined || column.words === columns.find(({ role }) => role === 'value')?.words;
+
+/** Whether a heading has a date or unknown words in brackets. A date with slashes has the form of a unit. */
+function hasUnreadRemark({ name, writtenUnit = '' }: ImportColumn): boolean {
+  const remark = /\((.*)\)/.exec(name)?.[1] ?? '';
+  return (
+    [remark, writtenUnit].some((text) => parseTimeCell(text)?.date !== undefined) ||
+    normalizeHeading(remark)
+      .split(' ')
+      .some((word) => word !== '' && !isNeutralWord(word))
+  );
+}
+
+/** Whether a column with an unread remark gives a row another number than the column without one, in no other unit. */
+function isOtherResult(
+  column: ImportColumn,
+  columns: readonly ImportColumn[],
+  rows: SampleRows,
+  mark: DecimalMark | undefined,
+): boolean {
+  if (column.role !== 'value' || column.date !== undefined || !hasUnreadRemark(column)) return false;
+  const plain = columns.find(
+    (one) =>
+      one.role === 'value' && one.words === column.words && !one.name.includes('(') && !hasUnreadRemark(one),
+  );
+  if (plain === undefined) return false;
+  return rows.some((row) => {
+    const [number, other] = [column, plain].map(({ index }) =>
+      parseNumberCell(splitComparator(row[index] ?? '')[1].split(' ')[0] ?? '', false, mark),
+    );
+    const units = [column, plain].flatMap(
+      ({ index, writtenUnit }) => (columns[index + 1]?.role === 'unit' ? row[index + 1] : writtenUnit) || [],
+    );
+    return number !== undefined && other !== undefined && number !== other && new Set(units).size < 2;
+  });
+}
 
 const BREATHS_MAX = 60;
 

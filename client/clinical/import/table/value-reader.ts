@@ -99,6 +99,9 @@ export interface ReadValue {
   readonly items: readonly ParsedItem[];
 }
 
+const isLeftOut = ({ name, isOtherResult }: ValueColumn): boolean =>
+  isOtherResult === true || EARLIER_RESULT.test(name);
+
 const reject = ({ row, column }: ValueCell, code: RejectCode, about: RejectDetails = {}): ParsedItem => ({
   kind: 'reject',
   line: row.line,
@@ -263,7 +266,7 @@ export class ValueReader {
   #component(cell: ValueCell): ParsedItem[] | undefined {
     const { row, column } = cell;
     const { at, needsPanelNames } = this.#layout;
-    if (!needsPanelNames || EARLIER_RESULT.test(column.name)) return undefined;
+    if (!needsPanelNames || isLeftOut(column)) return undefined;
     const name = row.peek(at.name);
     const panel = row.peek(at.panel);
     if (name === '' || name === panel || isBlankCell(panel) || analyteByPrintedName(name)) return undefined;
@@ -276,7 +279,7 @@ export class ValueReader {
     const { row, column } = cell;
     const { at, context, format, isLaboratory } = this.#layout;
     // The cell stays unused, and is therefore reported.
-    if (EARLIER_RESULT.test(column.name)) return;
+    if (isLeftOut(column)) return;
     const name = this.#nameOf(row.take(at.name) || row.take(at.panel));
     const isBreaths = name.words === 'rr' && /^[1-5]?\d$/.test(row.peek(column));
     const role = isBreaths && name.role === 'pressure' ? RESPIRATION : name.role;
