@@ -36,6 +36,10 @@ const OTHER_FRACTION =
 const mentionsOtherSpecimen = (text: string): boolean =>
   text.replace(/urinat\w*|arterial/gi, '').search(OTHER_SPECIMEN) >= 0;
 
+/** Whether a remark beside a test's name makes it another test, as "urine/24h" and "free/total" do. */
+export const namesOtherTest = (remark: string): boolean =>
+  !namesBlood(remark) && (mentionsOtherSpecimen(remark) || OTHER_FRACTION.test(remark));
+
 /** Whether a text says nothing but another specimen and what was ordered, as "Spot urine" and "Sweat chloride" do. */
 const isSpecimenLabel = (text: string): boolean =>
   mentionsOtherSpecimen(text) &&

@@ -3,6 +3,7 @@
  * does.
  */
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
+import { namesOtherTest } from '../../laboratory/specimen-names.ts';
 import { knownUnit } from '../../codes/units.ts';
 import { DIASTOLIC, SYSTOLIC } from '../../codes/vital-sign-codes.ts';
 import {
@@ -67,7 +68,13 @@ export const normalizeHeading = (text: string): string =>
     .replaceAll(/[^\p{L}\p{N}]+/gu, ' ')
     .trim();
 
-export function parseHeading(heading: string): ColumnHeading {
+export const parseHeading = (heading: string): ColumnHeading => parseHeadingWith(heading, {});
+
+/** @param hasEarlierSpecimens whether "urine/24h" is a unit even beside another, as it was in releases up to 0.9.0 */
+export function parseHeadingWith(
+  heading: string,
+  { hasEarlierSpecimens = false }: { readonly hasEarlierSpecimens?: boolean },
+): ColumnHeading {
   const text = heading.trim();
   // Samsung prefixes each column name with the table name.
   const written = text
@@ -85,9 +92,14 @@ export function parseHeading(heading: string): ColumnHeading {
   const notes = brackets
     .flatMap((inner) => (isUnit(inner) ? inner : inner.split(/[,;]/)))
     .map((note) => note.trim());
+  const hasKnownUnit = trailingUnit !== undefined || notes.some(isKnownUnit);
+  const isRemark = (note: string): boolean =>
+    !isUnit(note) || (hasKnownUnit && !hasEarlierSpecimens && !isKnownUnit(note) && namesOtherTest(note));
   const writtenUnit =
-    trailingUnit ?? notes.find((note) => knownUnit(note) !== undefined) ?? notes.find(isUnit);
-  const remarks = notes.filter((note) => note !== '' && !isUnit(note));
+    trailingUnit ??
+    notes.find((note) => knownUnit(note) !== undefined) ??
+    notes.find((note) => !isRemark(note));
+  const remarks = notes.filter((note) => note !== '' && isRemark(note));
   const unit = writtenUnit === undefined ? knownUnit(outside) : (knownUnit(writtenUnit) ?? writtenUnit);
   const unitText =
     brackets.find((inner) => knownUnit(inner) !== undefined) ??
@@ -112,11 +124,13 @@ export function parseHeading(heading: string): ColumnHeading {
   return isValue ? { ...parsed, role: 'value' } : parsed;
 }
 
+const isKnownUnit = (text: string): boolean =>
+  knownUnit(text) !== undefined || (!/^(?:inr|1|)$/i.test(text) && parseLabUnit(text) !== undefined);
+
 /** Whether a text is a known unit, or has the form of one, such as `mg/24h` or `°R`. */
 function isUnit(text: string): boolean {
   if (text === '') return false;
-  if (knownUnit(text) !== undefined || (!/^(?:inr|1)$/i.test(text) && parseLabUnit(text) !== undefined))
-    return true;
+  if (isKnownUnit(text)) return true;
   return /^(?:°\S+|[^\s/,]{0,7}\/[^\s,]{1,12}|pg|s|sec)$/.test(text) && vitalSignIn(text) === undefined;
 }
 

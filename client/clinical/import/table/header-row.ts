@@ -14,7 +14,7 @@ import {
 import { lookupOwn } from '../../resource.ts';
 import { earlierHeading } from '../earlier-conversions/unknown-times.ts';
 import type { ImportAnswers } from '../import-item.ts';
-import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
+import { normalizeHeading, parseHeading, parseHeadingWith, type ColumnHeading } from './column-heading.ts';
 import { columnRoleFor, isVitalRole, type ColumnRole } from './column-names.ts';
 import { DEVICE_TABLE_FORMATS, type DeviceTableFormat } from './device-formats.ts';
 import { isConcentration, isUsualResult } from './laboratory-result.ts';
@@ -44,6 +44,8 @@ export type TableHints = ImportAnswers & {
   readonly part?: string;
   /** Reads names and headings as releases up to 0.7.0 did; see `WithFoldedText`. @internal */
   readonly isEarlierReading?: boolean;
+  /** See `TableImportOptions`. @internal */
+  readonly hasEarlierSpecimens?: boolean;
 };
 
 /** Whether this is a valid answer for a column's meaning. */
@@ -82,7 +84,7 @@ export function parseHeaderRow(
   areDatesUnits = false,
 ): ImportColumn[] {
   const headings = row
-    .map(parseHeading)
+    .map((text) => parseHeadingWith(text, hints))
     .map((one, index): ImportColumn => ({ ...(hints.isEarlierReading ? earlierHeading(one) : one), index }));
   const context = tableContext(headings, hints);
   const columns = withLaboratoryColumns(

@@ -26,6 +26,6 @@ export type TableImportOptions = ImportOptions &
     readonly cover?: StatedPerson | undefined;
     /** See `TableHints`. @internal */
     readonly isEarlierReading?: boolean;
-    /** Whether to find the specimen above a heading as releases up to 0.9.0 did. @internal */
+    /** Whether to find the specimen above or in a heading as releases up to 0.9.0 did. @internal */
     readonly hasEarlierSpecimens?: boolean;
   };

@@ -1,5 +1,6 @@
 /** What a first pass over a table finds out before any row is stored. Its people are in `TablePeople`. */
 import type { StatedPerson } from '../stated-person.ts';
+import { hasMisreadRemark } from '../earlier-conversions/misread-remarks.ts';
 import { mayBeMisread } from '../earlier-conversions/misread-text.ts';
 import { inferDateOrder, parseTimeCell, type DateOrder } from './parse-time.ts';
 import type { TableHeader } from './table-header.ts';
@@ -13,6 +14,8 @@ export class TableSurvey {
   wasMisread = false;
   /** Whether a label or title names a specimen other than blood, to which earlier releases may have given other results. */
   namesSpecimen = false;
+  /** Whether releases up to 0.9.0 misread a remark in a heading or a test's name. */
+  hasMisreadRemark = false;
   /** Whether it has a heading of readings, unlike a cover sheet. */
   hasHeading = false;
   /** See `TitledPerson.trailingDetails`. */
@@ -23,6 +26,7 @@ export class TableSurvey {
   /** @param header the heading above the row */
   add(row: SourceRow, header: TableHeader | undefined): void {
     this.wasMisread ||= mayBeMisread(row);
+    this.hasMisreadRemark ||= hasMisreadRemark(row);
     for (const { role, index } of header?.columns ?? []) {
       const cell = role === 'time' ? plainText(row.fields?.[index] ?? '') : '';
       const order = OPEN_DATE.test(cell) ? inferDateOrder(parseTimeCell(cell) ?? {}) : undefined;

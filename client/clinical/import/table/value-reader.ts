@@ -23,7 +23,7 @@ import {
 } from '../../codes/vital-sign-codes.ts';
 import type { ParsedItem, RejectCode, RejectDetails, WarningCounter } from '../import-item.ts';
 import { observationItem, type ReadingForm } from '../observation-item.ts';
-import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
+import { normalizeHeading, parseHeadingWith, type ColumnHeading } from './column-heading.ts';
 import { columnRoleFor, isVitalRole, type ColumnRole, type LaboratoryRole } from './column-names.ts';
 import type { DeviceCode } from './device-formats.ts';
 import type { ImportColumn } from './header-row.ts';
@@ -257,7 +257,10 @@ export class ValueReader {
   #nameOf(text: string): ColumnHeading {
     const known = this.#names.get(text);
     if (known) return known;
-    const heading = parseHeading(text.replace(/^HK(?:Quantity|Category)TypeIdentifier/, ''));
+    const heading = parseHeadingWith(
+      text.replace(/^HK(?:Quantity|Category)TypeIdentifier/, ''),
+      this.#options,
+    );
     if (this.#names.size < KEPT_MAX) this.#names.set(text, heading);
     return heading;
   }

@@ -253,6 +253,17 @@ export const CONVERSIONS: readonly Conversion[] = [
     show: ({ code, valueQuantity }) => valueQuantity && String(code.text),
     shown: [shown],
   })),
+  ...[
+    ['heading', `Date,Sodium (mmol/L),Urea (mmol/L),Potassium (urine/24h) (mmol/L)\n${TIME},140,5,45\n`],
+    ['row', `Date,Test,Result\n${TIME},Sodium (mmol/L),140\n${TIME},Potassium (urine/24h) (mEq/L),45\n`],
+  ].map(([place, content]): Conversion => ({
+    name: `a table with a specimen that looks like a unit, in a ${place}`,
+    changedAfter: '0.9.0',
+    file: 'results.csv',
+    content,
+    show: ({ code, valueQuantity }) => (valueQuantity?.value === 45 ? code.text : undefined),
+    shown: ['Potassium (urine/24h)'],
+  })),
   {
     name: 'a table with a glucose that has a range',
     changedAfter: '0.9.0',
