@@ -15,7 +15,13 @@ import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resour
 import { importedCorrections } from './imported-corrections.ts';
 import { declaredHostOf, isSameFile, originOf, withOrigin, type Origin } from './origin.ts';
 import { rewordsOwnWishes, speakerOf } from './own-statement.ts';
-import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from './reference.ts';
+import {
+  isAccountReference,
+  isGloballyUnique,
+  referenceKeyOf,
+  resourceKeyOf,
+  resourceSubject,
+} from './reference.ts';
 import { contentDigest, differingElements, judgeArrival, type ClinicianEdit } from './source-version.ts';
 import { isForeignTo } from './undone-merge.ts';
 
@@ -261,13 +267,16 @@ const subjectOf = (resource: Resource): string | undefined =>
 export const isSameServer = (a: Resource, b: Resource): boolean =>
   originOf(a).server !== undefined && originOf(a).server === originOf(b).server;
 
+/** A correction in the chart may name the patient by her id here, in place of her id at the source. */
+const mayRenameSubject = (pair: readonly Resource[]): boolean =>
+  pair.some((one) => authorshipOf(one)?.previous !== undefined && isAccountReference(subjectOf(one))) &&
+  pair.every((one) => originOf(one).about !== 'other');
+
 /** Whether two resources with the same id are known to describe different things. */
 export function areDistinct(a: Resource, b: Resource): boolean {
   if (isSameServer(a, b)) return false;
   const differInSubject = differ(subjectOf(a), subjectOf(b));
-  // A correction in the chart may name the patient by her id here, in place of her id at the source.
-  if (isGloballyUnique(sourceIdOf(a)))
-    return differInSubject && [a, b].every((one) => authorshipOf(one)?.previous === undefined);
+  if (isGloballyUnique(sourceIdOf(a))) return differInSubject && !mayRenameSubject([a, b]);
   return (
     differInSubject ||
     differ(originOf(a).server, originOf(b).server) ||

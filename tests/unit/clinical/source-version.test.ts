@@ -210,3 +210,26 @@ it('replaces an appointment whose cancellation has another description', () => {
   }));
   expect([...findVersions(all).superseded]).toEqual([all[0]]);
 });
+
+const ACCOUNT = 'ab'.repeat(32);
+it.each([
+  ['names her by her account', ACCOUNT, {}, true],
+  ['keeps another subject', 'ulf', {}, false],
+  ['names her, and the import is somebody else’s', ACCOUNT, { about: 'other' }, false],
+] as const)('a correction with an import’s UUID that %s', (_, subject, origin, isVersion) => {
+  const about = (id: string): Resource => ({
+    ...medicine('active'),
+    id: '3f2a9c1e-7b4d-4e8a-9c21-5d6e7f8a9b0c',
+    subject: { reference: `Patient/${id}` },
+  });
+  const by = {
+    kind: 'doctor',
+    writer: 'w',
+    isImported: false,
+    record: 'c',
+    timeMs: 1,
+    previous: 'b',
+  } as const;
+  const all = [withOrigin(about('maria'), origin), withAuthorship(about(subject), by)];
+  expect(findVersions(all).superseded.size).toBe(Number(isVersion));
+});
