@@ -42,6 +42,20 @@ it.each([
   ['her twin', [named('a', 'Ana', '1971-03-14')], []],
   ["the patient's mother, who has the same name", [named('a', 'María', '1943-01-02')], []],
   ['a husband without a birth date', [named('a', 'Peter')], []],
+  ['a stranger and then herself, under one id', [named('a', 'Nils', '2020-01-01'), named('a', 'María')], []],
+  [
+    'her twin and then herself twice, under one id',
+    [named('a', 'Ana', '1971-03-14'), { ...maria, id: 'a' }, { ...maria, id: 'a' }],
+    [],
+  ],
+  [
+    'herself before and after a change of name',
+    [
+      { ...maria, id: 'a', name: [{ family: 'Berg', given: ['José María'] }] },
+      { ...maria, id: 'a' },
+    ],
+    ['a'],
+  ],
   ['somebody without a name', [{ id: 'a' }], ['a']],
   ['herself among others', [named('a', 'Nils', '2020-01-01'), named('b', 'María'), { id: 'c' }], ['b']],
 ])("imports only the patient's records from a file about %s", async (_, people, taken) => {
