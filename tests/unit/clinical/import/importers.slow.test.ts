@@ -403,8 +403,16 @@ describe('the standing of a Bundle entry', () => {
     expect(await codeOf(items)).toBe('breaks-off');
   });
 
+  it('is reported if it is a conditional deletion, and deletes nothing that its condition names', async () => {
+    const request = { method: 'DELETE', url: `MedicationAdministration?request=${url}` };
+    const bundle = { resourceType: 'Bundle', type: 'transaction', entry: [{ request }, { resource }] };
+    expect(said(await all(importBundle([utf8(JSON.stringify(bundle))])))).toEqual([
+      [1, 'not-a-resource'],
+      [1, 'record'],
+    ]);
+  });
+
   it.each([
-    ['record', { request: { method: 'DELETE', url: `MedicationAdministration?request=${url}` } }],
     ['deleted', { request: { method: 'DELETE', url: `${url}?_cascade=delete` } }],
     ['record', { resource, request: { method: 'PUT', url }, response: { status: '204 No Content' } }],
     ['deleted', { fullUrl: 'urn:uuid:1', request: { method: 'DELETE', url } }],
