@@ -101,6 +101,12 @@ export function decodeSamples(startMs: number, sampled: unknown): TimedSample[] 
   });
 }
 
+/** Whether `decodeSamples` leaves a gap for a sample that is beyond this end of the sensor's range. */
+export const hasUnstatedLimit = (sampled: unknown, side: 'low' | 'high'): boolean =>
+  isObject(sampled) &&
+  decimalOf(sampled[side === 'low' ? 'lowerLimit' : 'upperLimit']) === undefined &&
+  (side === 'low' ? /\bL\b/ : /\bU\b/).test(textOf(sampled['data']) ?? '');
+
 function offsetsOf(sampled: Readonly<Record<string, unknown>>): number[] | undefined {
   const found = objectsOf(sampled['extension']).find(({ url }) => url === OFFSETS);
   return textOf(found?.['valueCode'])?.trim().split(/\s+/, SAMPLES_MAX).map(Number);

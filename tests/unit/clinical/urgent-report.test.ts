@@ -10,7 +10,7 @@ import {
   withLocalCodes,
   withOrigin,
 } from '#client/clinical';
-import { observation, range, result, RESULT_TIME } from './results.ts';
+import { observation, range, result, RESULT_TIME, VITAL } from './results.ts';
 
 const potassium = (value: number, ...more: object[]) => result('2823-3', [value, 'mmol/L'], ...more);
 const screened = (resource, ...others) =>
@@ -144,4 +144,20 @@ it('does not list a withdrawn result as a late report', () => {
   const late = potassium(5.4, range('3.5-5.1'), { effectiveDateTime: '2026-07-01', issued: RESULT_TIME });
   expect(screened(late).isLate).toBe(true);
   expect(screened({ ...late, status: 'entered-in-error' }).isLate).toBeUndefined();
+});
+
+it.each([
+  ['5.5 L L 5.1', {}, ['bound']],
+  ['5.5 U', { lowerLimit: 2.2 }, ['bound']],
+  ['5.5 E 5.1', {}, []],
+])('says whether the glucose series %s with %j was checked', (data, limits, unchecked) => {
+  const valueSampledData = {
+    origin: { value: 0, code: 'mmol/L' },
+    period: 300_000,
+    dimensions: 1,
+    data,
+    ...limits,
+  };
+  const series = observation({ code: result('15074-8', '').code, valueSampledData }, VITAL);
+  expect(screened(series)).toMatchObject({ unchecked, needsReview: unchecked.length > 0 });
 });
