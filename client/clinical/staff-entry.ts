@@ -5,7 +5,7 @@
 import { concatBytes, utf8 } from '#crypto';
 import { findJsonMember, jsonValueSpan, tryParseJson, withoutBom } from './json-bytes.ts';
 import { RecordsError } from './records-error.ts';
-import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from './resource.ts';
+import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject, type Resource } from './resource.ts';
 
 const STAFF_TAG = {
   system: 'urn:phr-mesh:writer',
@@ -26,10 +26,14 @@ const NOT_ORDERS = new Set<string | undefined>(['proposal', 'plan', 'option']);
 
 const metaOf = ({ meta }: JsonObject): JsonObject => (isObject(meta) ? meta : {});
 
+const isStaffTag = ({ system, code }: JsonObject): boolean =>
+  system === STAFF_TAG.system && code === STAFF_TAG.code;
+
 export const isStaffEntry = (resource: JsonObject): boolean =>
-  objectsOf(metaOf(resource)['tag']).some(
-    ({ system, code }) => system === STAFF_TAG.system && code === STAFF_TAG.code,
-  );
+  objectsOf(metaOf(resource)['tag']).some(isStaffTag);
+
+const isOrder = (resource: JsonObject): boolean =>
+  resourceTypeOf(resource) === 'MedicationRequest' && !NOT_ORDERS.has(textOf(resource['intent']));
 
 /**
  * Marks a record written by staff when it is read. A prescription gains a tag, and a medication order becomes
@@ -42,11 +46,18 @@ export function markStaffEntry(stored: Uint8Array): Uint8Array {
   const meta = metaOf(resource);
   if (!isStaffEntry(resource))
     bytes = withMember(bytes, 'meta', { ...meta, tag: [...objectsOf(meta['tag']), STAFF_TAG] });
-  const isOrder =
-    resourceTypeOf(resource) === 'MedicationRequest' && !NOT_ORDERS.has(textOf(resource['intent']));
-  return isOrder && !isObject(resource['reportedReference'])
+  return isOrder(resource) && !isObject(resource['reportedReference'])
     ? withMember(bytes, 'reportedBoolean', true)
     : bytes;
+}
+
+/** Removes what `markStaffEntry` adds, for a version that a doctor orders. */
+export function unmarkStaffEntry(resource: Resource): Resource {
+  if (!isStaffEntry(resource)) return resource;
+  const { reportedBoolean: _, ...unreported } = resource;
+  const { tag: tags, ...meta } = metaOf(resource);
+  const tag = objectsOf(tags).filter((one) => !isStaffTag(one));
+  return { ...(isOrder(resource) ? unreported : resource), meta: tag.length === 0 ? meta : { ...meta, tag } };
 }
 
 /** Sets one member of a JSON object, and keeps all other bytes. */

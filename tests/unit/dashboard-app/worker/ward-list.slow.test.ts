@@ -144,3 +144,29 @@ it.each(['MedicationRequest', 'MedicationOrder', 'VisionPrescription'])(
     expect(resource.reportedBoolean).toBe(resourceType === 'MedicationRequest' ? true : undefined);
   },
 );
+
+it.each([
+  ['doctor', { intent: 'order' }, false, undefined],
+  ['doctor', { intent: 'plan', reportedBoolean: true }, false, true],
+  ['nurse', { intent: 'order' }, true, true],
+])('a %s changes the dose of a nurse’s %j', async (role, members, isByStaff, reportedBoolean) => {
+  const [{ patient }] = written;
+  const medicationCodeableConcept = { text: `Drug of a ${role}’s ${members.intent}` };
+  const order = {
+    resourceType: 'MedicationRequest',
+    status: 'active',
+    medicationCodeableConcept,
+    ...members,
+  };
+  const { recordId } = await nightNurse.createResource(order, { patient });
+  await (role === 'doctor' ? consultant : nightNurse)
+    .chart({ patient })
+    .changeDose(recordId, { dose: '10 mg' });
+  const { entries } = await consultant.chart({ patient }).search({ type: 'MedicationRequest' });
+  const { resource } = entries.find(
+    (one) => one.resource.medicationCodeableConcept.text === medicationCodeableConcept.text,
+  )!;
+  const line = renderDisplayLine(displayResource(resource), ENGLISH_DISPLAY_MESSAGES);
+  expect(line).toContain('10 mg');
+  expect([line.includes('by staff'), resource.reportedBoolean]).toEqual([isByStaff, reportedBoolean]);
+});
