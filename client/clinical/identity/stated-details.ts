@@ -1,6 +1,6 @@
 /** The name, phone and address that a person gave for the chart. Imports only fill their gaps. */
 import { fhirDateEndMs } from '../datatypes/date.ts';
-import { deathOf } from '../datatypes/person.ts';
+import { contactPointsOf, deathOf } from '../datatypes/person.ts';
 import { objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { authorshipOf } from './authorship.ts';
 import { isAccountReference, resourceKeyOf } from './reference.ts';
@@ -40,7 +40,20 @@ export function withGapsFilled(own: Resource, newestFirst: readonly Resource[]):
   fill('identifier', union(source['identifier'], own['identifier']));
   // The desk may have taken only an email address, or an older number.
   fill('telecom', union(own['telecom'], source['telecom']));
+  if (isStated(own, 'telecom')) filled['telecom'] = union(own['telecom'], furtherContacts(own, source));
   return filled as Resource;
+}
+
+/** The contacts of a source that a typed phone number does not replace: email addresses, and a further number at work. */
+function furtherContacts(own: Resource, source: Resource): JsonObject[] {
+  const typed = objectsOf(own['telecom']);
+  const hasPhone = typed.some(({ system }) => system === 'phone');
+  const [replaced] = contactPointsOf(source);
+  return objectsOf(source['telecom']).filter(
+    (one) =>
+      !typed.some(({ value }) => value === one['value']) &&
+      (one['system'] === 'email' || (hasPhone && one['use'] === 'work' && one !== replaced)),
+  );
 }
 
 /**

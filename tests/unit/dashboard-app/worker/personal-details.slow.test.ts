@@ -216,6 +216,19 @@ it('a new address hides no imported phone or death, and raises no doubt about he
 });
 
 it.each([
+  ['0222', ['home', 'work', 'email'], ['0222', 'work', 'email']],
+  ['0222', ['work', 'email'], ['0222', 'email']],
+  ['', ['home', 'work', 'email'], ['email']],
+])('saving the phone "%s" keeps the other contacts of an import with %j', (phone, sent, kept) => {
+  const telecom = sent.map((value) =>
+    value === 'email' ? { system: 'email', value } : { system: 'phone', use: value, value },
+  );
+  const own = withDetails({ ...PERSON, id: 'own' }, { phone }, 0);
+  const { details } = createRecordContext([own, { ...PERSON, id: 'a', telecom }], { nowMs: 0, known: own });
+  expect(details).toMatchObject({ telecom: kept.map((value) => ({ value })) });
+});
+
+it.each([
   [{ text: 'Signe Lund' }, 'Holm (Signe Lund)'],
   [{ text: 'Signe Holm' }, 'Signe Holm'],
   [{ text: 'Signe Lund', family: 'Lund' }, 'Signe Holm'],
