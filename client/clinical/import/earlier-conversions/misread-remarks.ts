@@ -1,4 +1,7 @@
-/** Recognises the headings that releases up to 0.9.0 misread. They dropped a remark such as "(urine/24h)" beside a unit. */
+/**
+ * Recognises the headings that releases up to 0.9.0 misread. They dropped a remark such as "(urine/24h)" beside a unit,
+ * and took the German "am Mittag" for AM.
+ */
 import { parseHeading, parseHeadingWith } from '../table/column-heading.ts';
 import type { SourceRow } from '../table/table-row.ts';
 
@@ -7,4 +10,15 @@ const hadOtherName = (cell: string): boolean =>
   /[([{<]/.test(cell) &&
   parseHeading(cell).name !== parseHeadingWith(cell, { hasEarlierSpecimens: true }).name;
 
-export const hasMisreadRemark = ({ fields }: SourceRow): boolean => (fields ?? []).some(hadOtherName);
+const NOON = /\bam\s+\w*mittag\b/i;
+const wasMorning = (cell: string): boolean =>
+  NOON.test(cell) && (cell.replace(NOON, '').trim() === '' || parseHeading(cell).role === 'time');
+
+export const hasMisreadRemark = ({ fields }: SourceRow): boolean =>
+  (fields ?? []).some((cell) => hadOtherName(cell) || wasMorning(cell));
+
+/** A row that today's reader reads as those releases read the original. */
+export const withNoonAsAm = (row: SourceRow): SourceRow => ({
+  ...row,
+  fields: row.fields?.map((cell) => (wasMorning(cell) ? cell.replace(NOON, 'am') : cell)) ?? null,
+});

@@ -222,8 +222,8 @@ export function parseMeridiem(text: string): Meridiem | undefined {
   const words = normalizeHeading(text.replaceAll(/\b([ap])\.\s?m\b/gi, '$1m')).split(' ');
   const isAm = words.some((word) => /^(?:am|上午|午前|오전)$/.test(word));
   const isPm = words.some((word) => /^(?:pm|下午|午後|오후)$/.test(word));
-  // The German "am Abend" is not in the morning.
-  if (isAm && words.includes('abend')) return undefined;
+  // The German "am" of "am Abend" and "am Mittag" is not AM.
+  if (isAm && words.some((word) => word === 'abend' || word.endsWith('mittag'))) return undefined;
   if (isAm !== isPm) return isAm ? 'am' : 'pm';
   return words.some(isEvening) ? 'evening' : undefined;
 }

@@ -475,6 +475,7 @@ describe('misleading tables', () => {
     ['a second result of the day', `Date,Test,Result,Result (evening),Unit\n${D},Potassium,4.1,6.9,mmol/L`, ['Potassium 4.1', 'Potassium 6.9']],
     ['a result in words and in numbers', `Date,Test,Result,Result (numeric),Unit\n${D},Potassium,,6.9,mmol/L\n${D},HIV,negative,,`, ['Potassium 6.9', 'HIV negative']],
     ['remarks with a slash', `Date,Sodium (serum/plasma) (mmol/L),Urea (mmol/L),Potassium (urine/24h) (mmol/L),Calcium (ionized/free) (mEq/L),Glucose (urine/24h) (mg/dL)\n${D},140,5,45,2.4,30`, ['Sodium 140', 'Urea 5', 'Potassium (urine/24h) 45', 'Calcium (ionized/free) 2.4', 'Glucose (urine/24h) 30']],
+    ['a German noon', `Datum,Uhrzeit am Mittag,Puls\n${D},12:30,60\n${D},13:30,61`, ['Heart rate 60 2024-03-13T12:30:00Z', 'Heart rate 61 2024-03-13T13:30:00Z']],
     ['a comparator in its own column', `Date,Test,Operator,Result,Unit\n${D},CRP,<,5,mg/L\n${D},Urea,=,5,mmol/L`, [expect.stringMatching(/^CRP <\s?5/), 'Urea 5']],
     ['one cancelled test in a row', `Date,Potassium (mmol/L),Status,Sodium (mmol/L),Status\n${D},7.1,Final,140,Cancelled`, ['not-a-reading', 'Potassium 7.1']],
     ['checks of a meter', `Date,Type,Glucose (mg/dL)\n${D},Control,45\n${D},QC,44`, ['not-a-reading', 'not-a-reading']],

@@ -264,6 +264,18 @@ export const CONVERSIONS: readonly Conversion[] = [
     show: ({ code, valueQuantity }) => (valueQuantity?.value === 45 ? code.text : undefined),
     shown: ['Potassium (urine/24h)'],
   })),
+  ...[
+    ['heading', 'Datum,Uhrzeit am Mittag,Puls\n2024-04-12,12:30,61\n'],
+    ['cell', 'Datum,Uhrzeit,Tageszeit,Puls\n2024-04-12,12:30,am Mittag,61\n2024-04-12,7:30,abends,70\n'],
+  ].map(([place, content]): Conversion => ({
+    name: `a table with a German noon in a ${place}`,
+    changedAfter: '0.9.0',
+    file: 'diary.csv',
+    content,
+    show: ({ valueQuantity, effectiveDateTime }) =>
+      valueQuantity?.value === 61 ? effectiveDateTime : undefined,
+    shown: ['2024-04-12T12:30:00Z'],
+  })),
   {
     name: 'a table with a glucose that has a range',
     changedAfter: '0.9.0',
