@@ -12,6 +12,8 @@ const STORIES = {
     'new progress #1 5h by fhir-update; withdraw progress by sdk; resend progress by fhir-update',
     // A doctor's correction of an imported correction brought back the first value.
     'new crp 1 1h by hl7-file; correct crp 3 by hl7-file; correct crp 380 by sdk',
+    // A cancellation missed the results of an order that had followed one of another kind in its file.
+    'new echo #1 9h by hl7-file withdrawal:order-cancelled order:second; withdraw echo by hl7-file',
     // The table of results had a test twice if its sender gave it no standard category.
     'new tsh 46 2h by fhir-create category:text',
     // A laboratory's glucose was stored as a meter's, without its range.

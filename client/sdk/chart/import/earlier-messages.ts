@@ -15,7 +15,10 @@ import {
   parseRecordResource,
 } from '../../records/store/versions.ts';
 
-/** Every HL7 original has this keyword in its type, and a message's results are filed in the same compartment. */
+/** A message can have allergies and orders of any kind, but its original is filed under only one category. */
+const MESSAGE_CATEGORIES = ['allergy', 'laboratory', 'imaging', 'procedure', 'vital-signs'];
+
+/** Every HL7 original has this keyword in its type, and is filed in the month of its first order. */
 const findOriginals = async (records: ChartRecords, options: CallOptions): Promise<readonly Hit[]> =>
   (await records.find({ keywords: ['hl7'], isByPeople: true }, options)).hits;
 
@@ -35,11 +38,12 @@ export async function loadEarlierMessages(
 ): Promise<Resource[]> {
   const originals = await findOriginals(records, options);
   if (originals.length === 0) return [];
-  const places = new Set(originals.map(({ compartment }) => `${compartment.category} ${compartment.period}`));
-  const categories = [...new Set(['allergy', ...originals.map(({ compartment }) => compartment.category)])];
+  const months = new Set(originals.map(({ compartment }) => compartment.period));
+  const categories = [
+    ...new Set([...MESSAGE_CATEGORIES, ...originals.map(({ compartment }) => compartment.category)]),
+  ];
   const hits = (await records.find({ categories, isByPeople: true }, options)).hits.filter(
-    ({ compartment: { category, period } }) =>
-      category !== 'vital-signs' || places.has(`${category} ${period}`),
+    ({ compartment: { category, period } }) => category !== 'vital-signs' || months.has(period),
   );
   const own = new Set(resumed);
   for (const { recordId, previous } of hits.toSorted(oldestFirst))
