@@ -83,14 +83,22 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
       "Among the vital signs, a laboratory's glucose without a usable range is judged like a meter's, by a wider range. Among the results it says that it has none, and it is listed for review.",
   },
   'glucose-category': {
-    faults: ['missing', 'not-latest'],
-    places: ['latest', 'result-table'],
-    when: (wording, { fault, place }, model) =>
-      wording.topic.id === 'glucose' &&
-      (fault === 'not-latest' || place === 'result-table') &&
-      seriesHas(/^category:/, wording, model),
+    faults: ['missing', 'not-latest', 'unmarked'],
+    when: (wording, { fault, place, fact }, model) => {
+      const isJudgedAsSign =
+        fact.first.spellings.includes('category:exam') &&
+        wording.doubts.size > 0 &&
+        !wording.meaning.isUrgent;
+      return (
+        wording.topic.id === 'glucose' &&
+        seriesHas(/^category:/, wording, model) &&
+        ((fault === 'not-latest' && place === 'latest') ||
+          (fault !== 'unmarked' && place === 'result-table') ||
+          (isJudgedAsSign && (fault === 'unmarked' || place.includes('worklist'))))
+      );
+    },
     reason:
-      "A glucose without the category `laboratory` may be a meter's, so it is among the vital signs. The results may then end with an older glucose, with its date.",
+      "A glucose without the category `laboratory` may be a meter's, so it is among the vital signs. The results may then end with an older glucose, with its date. As an examination without a usable range, it is judged by a meter's wider range.",
   },
   'named-specimen': {
     faults: ['not-latest', 'missing'],
@@ -150,7 +158,8 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     faults: ['missing'],
     places: ['latest', 'result-table', 'plots'],
     when: ({ topic, coding }, { reader, fact }) =>
-      topic.kind === 'result' &&
+      (topic.kind === 'result' ||
+        (topic.kind === 'vital' && coding !== 'standard' && reader === 'colleague')) &&
       (reader === 'colleague' ||
         (!topic.urgent && fact.sent[0]!.wording.author === 'colleague') ||
         coding !== 'standard' ||
@@ -158,7 +167,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
           fact.first.spellings.some((name) => /^category:(procedure|exam)/.test(name)))) &&
       fact.first.spellings.some((name) => name.startsWith('category:')),
     reason:
-      'An uncommon test without the category `laboratory` is among the entries. It is missing from the latest values under a share, and for everybody if it is filed as a procedure or an examination, has no standard code, or was written under a share.',
+      'An uncommon test without the category `laboratory`, or a sign with neither its code nor its category, is among the entries. It is missing from the latest values under a share, and for everybody if it is filed as a procedure or an examination, has no standard code, or was written under a share.',
   },
   'exam-result': {
     faults: ['missing', 'unmarked'],

@@ -113,7 +113,7 @@ const pullFrom = (base: string, runs: readonly boolean[]) => {
     for (const isFull of runs) problems = await source.pull(isFull);
     // The export has all of this Patient's records, so it needs no full pull.
     const problem = problems.find(
-      (line) => (line.includes(id) || line.includes(resources[0].id)) && !line.includes('needs-full-pull'),
+      (line) => new RegExp(`(${id}|${resources[0].id})\\b`).test(line) && !line.includes('needs-full-pull'),
     );
     return problem ? `refused: ${problem}` : 'stored';
   };
