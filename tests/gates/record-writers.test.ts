@@ -21,6 +21,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'reading/emergency/summary-writer.ts': 'keyword',
   'reading/extracts/update-extracts.ts': 'keyword',
   'records/duplicates/flag.ts': 'keyword own',
+  'records/files/document-files.ts': 'own',
   'records/files/documents.ts': 'own',
   'records/files/restore-file.ts': 'own',
   'records/files/upload.ts': 'own',

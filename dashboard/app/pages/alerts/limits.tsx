@@ -27,7 +27,7 @@ import { currentLocale } from '../../i18n/locale.ts';
 import { hasTranslation, t } from '../../i18n/translate.ts';
 import { useCall, useInitialCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
-import type { LimitsView } from '../../worker/alerts/calls.ts';
+import type { LimitsView } from '../../worker/alerts/limits.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import { parseTypedNumber, typedText } from '../common/typed-number.ts';

@@ -1,17 +1,11 @@
 import { toHex } from '#crypto';
-import {
-  ALERT_AGE_MS_MAX,
-  defaultLimits,
-  GLUCOSE,
-  urgentMeasureOf,
-  type PatientLimits,
-} from '#client/clinical';
+import { ALERT_AGE_MS_MAX, GLUCOSE, urgentMeasureOf } from '#client/clinical';
 import { isReplaced } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
-import { requireInCharge } from '../record/chart-access.ts';
 import { loadOwnLimits } from '../record/display-context.ts';
 import { requireReadAccess, requireWriteAccess, type ChartRef } from '../record/resolve-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
 import { alertView, type AlertView } from './alert-view.ts';
 
 /** How long the patient can see who acknowledged a value. */
@@ -85,48 +79,7 @@ async function getPatientAlerts(context: WorkerContext, input: { patient: string
   };
 }
 
-export interface LimitsView {
-  /** The default limits for the patient's age. */
-  defaults: PatientLimits;
-  own: PatientLimits;
-  /** Null while the defaults apply. */
-  silenceHours: number | null;
-  settling: readonly string[];
-  birthDate: string | undefined;
-  saturationScale: 1 | 2;
-  /** The number of devices that have not received the limits. */
-  unreached: number;
-  /** Pass it to `setLimits` as `seenHeight`. */
-  height: number;
-}
-
-async function getLimits(context: WorkerContext, input: { patient: string }): Promise<LimitsView> {
-  const { client, patient, options } = await requireInCharge(context, input.patient);
-  // This call is read-only, so each state entry needs to be proven only once.
-  const once = { ...options, known: new Map() };
-  const {
-    limits,
-    birthDate,
-    local,
-    silenceHours,
-    isSilenceChosen,
-    settling = [],
-    saturationScale = 1,
-    unreached,
-    height = 0,
-  } = await client.alerts.limits(patient, once);
-  const defaults = defaultLimits(birthDate, Date.now(), local);
-  return {
-    defaults,
-    own: limits,
-    silenceHours: isSilenceChosen ? silenceHours : null,
-    settling,
-    saturationScale,
-    birthDate,
-    unreached: unreached.length,
-    height,
-  };
-}
+const limits = () => import('./limits.ts');
 
 /**
  * The worker calls for urgent values: the doctor's worklist, the patient's view of alerts, and the patient's
@@ -153,22 +106,8 @@ export const alertCalls = {
     await client.alerts.setNotices(patient, input.isOn, options);
     return true;
   },
-  'alerts.getLimits': getLimits,
+  'alerts.getLimits': lazyCall(limits, (module) => module.getLimits),
   'alerts.areLimitsMissing': async (context: WorkerContext, chartRef: ChartRef) =>
     (await loadOwnLimits(await requireReadAccess(context, chartRef))) === undefined,
-  'alerts.setLimits': async (
-    context: WorkerContext,
-    input: {
-      patient: string;
-      limits: PatientLimits;
-      silenceHours: number | null;
-      saturationScale?: 1 | 2;
-      settling?: string[];
-      seenHeight?: number;
-    },
-  ) => {
-    const { client, patient, options } = await requireInCharge(context, input.patient);
-    const { height } = await client.alerts.setLimits(patient, input, options);
-    return { height };
-  },
+  'alerts.setLimits': lazyCall(limits, (module) => module.setLimits),
 };

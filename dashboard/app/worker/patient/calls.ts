@@ -2,7 +2,6 @@ import { getClaimStep } from '../desk/claim-step.ts';
 import * as home from './home.ts';
 import { addObservations } from '../record/measurements/add-observations.ts';
 import { markEnrolmentsSeen } from './enrolments.ts';
-import * as uploads from './uploads.ts';
 import * as guardians from './guardians.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -24,6 +23,7 @@ const invitations = () => import('../sharing/invitations.ts');
 const withholding = () => import('../sharing/withholding.ts');
 const otherShares = () => import('../sharing/other-shares.ts');
 const lateEntries = () => import('../sharing/late-entries.ts');
+const uploads = () => import('./uploads.ts');
 const unseal = () => import('./unseal.ts');
 const teams = () => import('../team/patient-teams.ts');
 const devices = () => import('./devices.ts');
@@ -38,13 +38,13 @@ export const patientCalls = {
   /** The number of pending tasks, by page. */
   'patient.countPatientTasks': home.countPatientTasks,
   'patient.addObservations': addObservations,
-  'patient.uploadDocument': uploads.uploadDocument,
+  'patient.uploadDocument': lazyCall(uploads, (module) => module.uploadDocument),
   'patient.eraseEntry': lazyCall(
     () => import('./erase.ts'),
     (module) => module.eraseEntry,
   ),
-  'patient.setUploadPaused': uploads.setUploadPaused,
-  'patient.eraseUnfinishedUpload': uploads.eraseUnfinishedUpload,
+  'patient.setUploadPaused': lazyCall(uploads, (module) => module.setUploadPaused),
+  'patient.eraseUnfinishedUpload': lazyCall(uploads, (module) => module.eraseUnfinishedUpload),
   'patient.previewImport': lazyCall(imports, (module) => module.previewImport),
   'patient.undoBrowserImport': lazyCall(imports, (module) => module.undoBrowserImport),
   'patient.lastImport': lazyCall(imports, (module) => module.lastImport),

@@ -15,7 +15,7 @@ export const fetchedScript = <Module>(loading: Promise<Module>): Promise<Module>
  */
 export function lazyCall<Module, Input extends unknown[], Output>(
   load: () => Promise<Module>,
-  pick: (module: Module) => (...input: Input) => Promise<Output>,
+  pick: (module: Module) => (...input: Input) => Output | Promise<Output>,
 ): (...input: Input) => Promise<Output> {
   return async (...input) => pick(await fetchedScript(load()))(...input);
 }
