@@ -15,6 +15,7 @@ import { identifyTest, localMeaningOf, type IdentifiedTest } from '../meaning/te
 import type { RecordContext } from '../meaning/record-context.ts';
 import { originOf } from '../identity/origin.ts';
 import { splitComparator } from '../datatypes/parse-value.ts';
+import { knownUnit } from '../codes/units.ts';
 import { parseLabUnit } from '../laboratory/lab-units.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { decodeSamples } from '../vitals/sampled-data.ts';
@@ -215,6 +216,12 @@ function fitsItsTest({ test, numbers }: Measurement): boolean {
 /** An eGFR is often printed in this unit, which converts to no other. */
 const CLEARANCE = /^ml\/min$/i;
 
+/** Whether a text is only a number and its unit, as "70 kg" is. In "3.5 L" and "24 h" the letter is no flag. */
+function isPlainQuantity(text: string): boolean {
+  const [, unit] = /^[\d.,]+ (\S{2,})$/.exec(text) ?? [];
+  return unit === undefined ? /^[\d.,]+ ?[Llh]$/.test(text) : knownUnit(unit) !== undefined;
+}
+
 // oxlint-disable-next-line complexity -- split `measurementOf` before adding a branch
 function measurementOf(
   part: JsonObject,
@@ -223,12 +230,10 @@ function measurementOf(
 ): Measurement {
   const convert = (value: number, unit: string): number | undefined =>
     test?.unit === undefined ? undefined : convertValue(value, unit, test.unit, test);
-  // In an unknown test, "3.5 L" and "24 h" are not flagged.
-  const isLitresOrHours = test?.unit === undefined && /^[\d.,]+ ?[Llh]$/.test(valueTextOf(part) ?? '');
+  const hasOwnUnit = test?.unit === undefined && isPlainQuantity(valueTextOf(part) ?? '');
   const quantity = quantityOf(
     part,
-    (unit) =>
-      isLitresOrHours || CLEARANCE.test(unit) || (convert(1, unit) ?? parseLabUnit(unit)) !== undefined,
+    (unit) => hasOwnUnit || CLEARANCE.test(unit) || (convert(1, unit) ?? parseLabUnit(unit)) !== undefined,
   );
   const holder = part['valueQuantity'] ?? at(part, 'valueSampledData', 'origin');
   const assumed = assumedUnit ?? (test && isCoded ? onlyUnitOf(test) : undefined);

@@ -14,6 +14,8 @@ const STORIES = {
     'new crp 1 1h by hl7-file; correct crp 3 by hl7-file; correct crp 380 by sdk',
     // A cancellation missed the results of an order that had followed one of another kind in its file.
     'new echo #1 9h by hl7-file withdrawal:order-cancelled order:second; withdraw echo by hl7-file',
+    // A weight without a code was not among the latest values if it was sent as text.
+    'new weight 70 2h by nightly-import code:none value:text-with-unit',
     // The table of results had a test twice if its sender gave it no standard category.
     'new tsh 46 2h by fhir-create category:text',
     // A laboratory's glucose was stored as a meter's, without its range.
