@@ -98,6 +98,8 @@ const STORIES = {
     'new breathing 17 3h by nightly-import person:married; new saturation 82 2h of twin by table about:nested-user',
     // An eGFR that was sent as text was not read with its shortened unit.
     'new egfr 75 2h by fhir-update unit-text:3 value:text-with-unit',
+    // A range of "150 000,000" began at 150 million.
+    'new platelets 330 by table unit:second number:thousands-space digits:three',
     // "Creatine Kinase, Total" raised no alert.
     'new kinase 41000 5d by table name:3',
     // An unknown test under "Parameter" was refused if its range had two columns.
