@@ -84,6 +84,8 @@ function showsNumber({ text, list }: Row, wording: Wording): boolean {
     // Plots and words cannot say "or equal".
     if (bound !== (list === 'plot' || /\w/.test(sign) ? comparator.slice(0, 1) : comparator)) return false;
     const rest = text.slice(index + whole.length);
+    // A range's lower bound is no value.
+    if (/^-\d/.test(rest)) return false;
     const unit = unitAt(rest.replace(/^\*/, ''), topic);
     // A number may lack its unit only if it was sent without one, or has none.
     const mayLackUnit =
