@@ -31,7 +31,7 @@ import {
   splitComparator,
   type DecimalMark,
 } from '../../datatypes/parse-value.ts';
-import { isNeutralWord, type TableContext } from './qualifiers.ts';
+import type { TableContext } from './qualifiers.ts';
 import {
   describeTimeColumn,
   sampleCells,
@@ -240,28 +240,29 @@ function withNamingKind(layout: TableLayout, rows: SampleRows): TableLayout {
 const isNamedValue = (column: ImportColumn, columns: readonly ImportColumn[]): boolean =>
   column.date !== undefined || column.words === columns.find(({ role }) => role === 'value')?.words;
 
-/** Whether a heading has a date or unknown words in brackets. A date with slashes has the form of a unit. */
-function hasUnreadRemark({ name, writtenUnit = '' }: ImportColumn): boolean {
+/** A year, or a word for the past. Other remarks, such as "corrected" or "SI", may head the result that counts. */
+const PAST = /\b((19|20)\d\d|old(er)?|earlier|former|past|last|ago|baseline|alt|ancien|anterior)\b/;
+
+/** Whether a heading names another time in brackets. A date with slashes has the form of a unit. */
+function namesOtherTime({ name, writtenUnit = '' }: ImportColumn): boolean {
   const remark = /\((.*)\)/.exec(name)?.[1] ?? '';
   return (
     [remark, writtenUnit].some((text) => parseTimeCell(text)?.date !== undefined) ||
-    normalizeHeading(remark)
-      .split(' ')
-      .some((word) => word !== '' && !isNeutralWord(word))
+    PAST.test(normalizeHeading(remark))
   );
 }
 
-/** Whether a column with an unread remark gives a row another number than the column without one, in no other unit. */
+/** Whether a column for another time gives a row another number than the plain column, in no other unit. */
 function isOtherResult(
   column: ImportColumn,
   columns: readonly ImportColumn[],
   rows: SampleRows,
   mark: DecimalMark | undefined,
 ): boolean {
-  if (column.role !== 'value' || column.date !== undefined || !hasUnreadRemark(column)) return false;
+  if (column.role !== 'value' || column.date !== undefined || !namesOtherTime(column)) return false;
   const plain = columns.find(
     (one) =>
-      one.role === 'value' && one.words === column.words && !one.name.includes('(') && !hasUnreadRemark(one),
+      one.role === 'value' && one.words === column.words && !one.name.includes('(') && !namesOtherTime(one),
   );
   if (plain === undefined) return false;
   return rows.some((row) => {
