@@ -22,7 +22,6 @@ const WRITERS: Readonly<Record<string, string>> = {
   'reading/extracts/update-extracts.ts': 'keyword',
   'records/duplicates/flag.ts': 'keyword own',
   'records/files/document-files.ts': 'own',
-  'records/files/documents.ts': 'own',
   'records/files/restore-file.ts': 'own',
   'records/files/upload.ts': 'own',
   'records/patient/owner-resource.ts': 'own+flagged own',
