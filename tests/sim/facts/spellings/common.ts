@@ -213,7 +213,9 @@ export const COMMON: Spellings = {
   },
   'flag:abnormal': {
     kinds: ['result', 'report'],
-    when: ({ meaning }) => meaning.side !== 'normal',
+    // A FHIR report has no flag.
+    when: ({ meaning, topic, format }) =>
+      meaning.side !== 'normal' && !(topic.kind === 'report' && format === 'fhir'),
     apply: (wording) => (wording.flag = wording.meaning.isUrgent ? 'AA' : 'A'),
   },
   ...variants('flag', { signs: ['-', '+'], words: ['Low', 'High'], arrows: ['↓', '↑'] }, ([low, high]) => ({
