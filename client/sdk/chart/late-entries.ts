@@ -3,11 +3,9 @@
  * had records when it was given, so older history that arrives later can lie outside it. Loaded on demand.
  */
 import { DAY_MS } from '#base';
-import { equalBytes, fromHex, toHex } from '#crypto';
-import { reshareThreshold } from '#consensus/ledger';
+import { equalBytes } from '#crypto';
 import { monthAt, PART_TYPES } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
-import { uniqueIds } from '../network/collections.ts';
 import { withView } from '../network/ledger/proven-view.ts';
 import { unlogged, type CallOptions } from '../network/transport/call-options.ts';
 import { idOf } from '../reading/checkpoint/key-sources.ts';
@@ -30,7 +28,7 @@ import { distinct } from '../records/store/placement.ts';
 import { entryIdOf } from '../records/store/refiled.ts';
 import { isId } from '../records/store/resources.ts';
 import { isReplaced } from '../records/store/versions.ts';
-import { repairChart } from '../writing/repair/repair.ts';
+import { addMonths, isMeantWhole, type KnownShare } from '../writing/repair/add-months.ts';
 import { findNewPregnancies } from '../writing/withholding/new-pregnancies.ts';
 import type { ChartClient } from './chart-client.ts';
 import { shareChart } from './share.ts';
@@ -66,7 +64,6 @@ export interface LateEntriesOptions extends CallOptions {
 }
 
 type Context = ChartContext<ChartClient>;
-type KnownShare = GivenShare & { readonly terms: ShareTerms };
 
 /** See `Chart.lateEntries`. */
 export async function listLateEntries(
@@ -129,7 +126,7 @@ export async function shareLateEntries(
     );
   if (places.length === 0) return undefined;
   if (equalBytes(share.issuer, context.client.keys.id)) {
-    await addPart(context, share, scopeOf(places), options);
+    await addMonths(context, share, scopeOf(places), options);
     return share.grant;
   }
   // Every category gets every month. Otherwise a repair could take one for a month that was added for a current entry.
@@ -141,9 +138,6 @@ export async function shareLateEntries(
   };
   return (await shareChart(context, init, options)).grant;
 }
-
-const isMeantWhole = ({ isWholeHistory, mayTreat, includesNew }: GivenShare): boolean =>
-  isWholeHistory && (mayTreat || includesNew);
 
 /** The running shares for treatment. There are none for somebody who may not share. */
 async function treatmentShares(context: Context, options: CallOptions): Promise<KnownShare[]> {
@@ -192,37 +186,4 @@ async function findOutside(
   }
   const hits = candidates.filter((hit) => !settled.has(idOf(hit)));
   return { hits: hits.toSorted((a, b) => b.compartment.period.localeCompare(a.compartment.period)), missing };
-}
-
-/** Adds months to the caller's own share, as a further grant that every release lists, reads and revokes with it. */
-async function addPart(
-  context: Context,
-  { grant, delegate, expiresAtMs, parts, terms }: KnownShare,
-  added: ShareTerms['scope'],
-  options: CallOptions,
-): Promise<void> {
-  const { client } = context;
-  const [[head], [selection, ...further]] = [parts, added];
-  if (head === undefined || selection === undefined) return;
-  const { patient } = head;
-  const next = { scope: [...terms.scope, ...added], isLimited: false, isForTreatment: true };
-  const { withheld } = await repairChart(context, next, options);
-  // Each grant has marks of its own, and a record can have slots in the months of several.
-  const marks = await client.records.marks({ patient, grant: parts.at(-1)?.id }, options);
-  const inherited = [...marks.ofShare].flatMap(([id, mark]) => (mark === 'lifted' ? [] : [fromHex(id)]));
-  const members = await client.consortium.members(options);
-  await client.sharing.grantInParts(
-    {
-      ...selection,
-      further,
-      patient,
-      delegate,
-      expiresAtMs,
-      purpose: TREATMENT,
-      threshold: reshareThreshold(client.genesis, head, members.length),
-      letter: { partOf: toHex(grant) },
-      withheld: uniqueIds([...withheld, ...inherited]),
-    },
-    options,
-  );
 }

@@ -27,6 +27,8 @@ export interface ShareCoverage {
   readonly compartments: readonly CategoryMonth[];
   /** The shared lists that may have a current entry in other months. */
   readonly incompleteLists: readonly string[];
+  /** The months that a share of the whole history should have, and does not have yet. @internal */
+  readonly skipped?: readonly CategoryMonth[];
   readonly isOver: boolean;
   /** The categories in which the delegate may write. Absent if he can only read. */
   readonly writable?: readonly string[] | undefined;
@@ -94,16 +96,17 @@ export abstract class ShareSource implements ChartSource {
     question: Pick<RecordQuery, 'categories' | 'months'> & { readonly type?: string },
     options: CallOptions,
   ): Promise<ChartGap[]> {
-    const { compartments: shared, incompleteLists } = await this.coverage(options);
+    const { compartments: shared, incompleteLists, skipped = [] } = await this.coverage(options);
     const { type, categories, months } = question;
     const hasType =
       type === undefined ||
       categoriesOfType(type).some((name) => shared.some(({ category }) => category === name));
-    const isAsked = (list: string): boolean =>
-      (categories?.includes(list) ?? true) &&
-      (type === undefined || categoriesOfType(type).some((name) => name === list));
-    const hasLists = months !== undefined || !incompleteLists.some(isAsked);
-    return hasType && hasLists && isAllShared(shared, question)
+    const isAsked = (category: string): boolean =>
+      (categories?.includes(category) ?? true) &&
+      (type === undefined || categoriesOfType(type).some((name) => name === category));
+    const lacking = [...incompleteLists, ...skipped.map(({ category }) => category)];
+    const hasMonths = months !== undefined || !lacking.some(isAsked);
+    return hasType && hasMonths && isAllShared(shared, question)
       ? []
       : [{ reason: 'not-shared', records: [] }];
   }
