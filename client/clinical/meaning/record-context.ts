@@ -33,7 +33,7 @@ export interface RecordContext extends Clock {
     JsonObject,
     { readonly flags: readonly ResultFlag[]; readonly rangeNote: Phrase }
   >;
-  /** Set while the emergency summary is composed. See `withoutRangeNotes`. @internal */
+  /** Set while the emergency summary is composed. See `isListable`. @internal */
   readonly isStored?: boolean | undefined;
   /** The patient who owns the record; null if no Patient resource identifies the owner. */
   readonly patient: Resource | null;

@@ -18,7 +18,7 @@ import {
   MEDICATION_SECTIONS,
   type KeyInformationSectionId,
 } from '../../meaning/sections.ts';
-import { renderDisplayLine, withoutRangeNotes } from '../line.ts';
+import { renderDisplayLine } from '../line.ts';
 import { keyedPhrase, renderPhrase, renderPhraseInline, type Phrase } from '../../wording/phrase.ts';
 import { newestResults } from '../measurements/newest-results.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
@@ -103,9 +103,7 @@ export function patientSummarySections(
   const isOther = (one: Resource): boolean =>
     isResult(one) && !known.has(one) && keyInformationSectionFor(one) !== 'directives';
   const newest = (isMeant: (one: Resource) => boolean): Entry[] =>
-    newestResults(context, (one) => isMeant(one) && isListable(one, context)).map((one) =>
-      context.isStored ? { ...one, display: withoutRangeNotes(one.display) } : one,
-    );
+    newestResults(context, (one) => isMeant(one) && isListable(one, context));
   const results = newest(isOther);
   const blood = keySection('', '', bloodGroups === undefined ? [] : [bloodGroups], words);
   const vitals = newest(isVital);

@@ -27,6 +27,7 @@ import {
   saysUnreadable,
   SUMMARY_SOURCE_CATEGORIES,
   unreadKeywordsIn,
+  withKeyResultsOnly,
   withoutOlderSummaries,
 } from './summary-document.ts';
 import { readSummaryState, type SummaryState } from './summary-audience.ts';
@@ -87,7 +88,7 @@ export async function openSummaryScope(
       ? await readLive(chart, options)
       : { entries: [], versions: [], missing: [], isLive: false };
   const wasConfirmed = stored.filter(isSummary).every(({ hit }) => hit.height < coveredHeight);
-  const kept = isCurrent || wasConfirmed ? withoutOlderSummaries(stored) : stored;
+  const kept = await withKeyResultsOnly(isCurrent || wasConfirmed ? withoutOlderSummaries(stored) : stored);
   const all = withCorrectionsMarked(uniqueBy([...entries, ...kept], ({ hit }) => idOf(hit)));
   const live = { records: all, hits: versions, erased: chart.erased };
   const lacking = missing.find(({ reason }) => reason === 'unavailable')?.records ?? [];

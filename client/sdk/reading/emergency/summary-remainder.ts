@@ -56,8 +56,14 @@ export const hasQuotes = ({ resource }: OpenedRecord): boolean =>
 /** A narrative lists the entries, or says that there are none. Quotes and counts follow the list. */
 function sectionWith(urls: ReadonlySet<unknown>, section: JsonObject): JsonObject {
   const all = objectsOf(section['entry']);
-  const entry = all.filter(({ reference }) => urls.has(reference));
-  if (entry.length > 0 && entry.length === all.length) return section;
+  return all.length > 0 && all.every(({ reference }) => urls.has(reference))
+    ? section
+    : withoutList(urls, section);
+}
+
+/** A section with only these entries, whose narrative keeps its quotes and counts. */
+export function withoutList(urls: ReadonlySet<unknown>, section: JsonObject): JsonObject {
+  const entry = objectsOf(section['entry']).filter(({ reference }) => urls.has(reference));
   const { title, code, text } = section;
   const div = textOf(at(text, 'div'))?.replace(/<ul>.*<\/ul>/s, '');
   return { title, code, text: { status: 'additional', div }, ...(entry.length > 0 && { entry }) };

@@ -13,7 +13,7 @@ import { SUMMARY_READING_KEYWORD } from '../../../../client/sdk/reading/emergenc
 import { ChartRecords } from '../../../../client/sdk/reading/entries/chart-records.ts';
 import { openEmergencyAsDoctor } from '../../../../dashboard/app/worker/doctor/emergency.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { allergyFixture, fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { diagonal } from '../../../tier.ts';
 
@@ -108,7 +108,7 @@ it('accepts a summary of release 0.5.0 as complete', async () => {
 });
 
 it.each([0, 40])(
-  'renews a summary in which release 0.7.0 hid a directive %i days ago, and both releases then keep it',
+  'renews a summary in which release 0.7.0 hid a directive %i days ago, and that release leaves it',
   async (days) => {
     const { world, patient, alice } = await openChart({ isDeposit: true });
     const released = () => releasedClient('0.7.0', world, 'alice');
@@ -165,7 +165,7 @@ it('checks an old summary without the log since its date and without an audit li
   expect(isAudited()).toBe(true);
 });
 
-it('removes the results that are no key information from a summary of release 0.9.0, and both releases then keep it', async () => {
+it('shows no other results from a summary of release 0.9.0, and that release does not put them back', async () => {
   const { world, patient, alice } = await openChart({ isDeposit: true });
   const released = () => releasedClient('0.9.0', world, 'alice');
   const chart = (await released()).chart({ patient });
@@ -191,18 +191,80 @@ it('removes the results that are no key information from a summary of release 0.
   ])
     await chart.create(resource);
   const opened = async () => JSON.stringify(await read(world));
-  expect(await opened()).toContain('HIV');
+  const stored = async () =>
+    JSON.stringify(
+      (await alice.chart({ patient }).search({ type: 'Bundle' })).entries.map(({ resource }) => resource),
+    );
+  const expectKeyResultsOnly = async () => {
+    const text = await opened();
+    expect(text).not.toMatch(/HIV|Hepatitis/);
+    for (const word of ['Antibody screen', 'B positive', 'Anti-Jka', 'anti-Fya', 'Epilepsy'])
+      expect(text).toContain(word);
+  };
+  expect(await stored()).toContain('HIV');
+  await expectKeyResultsOnly();
   await alice.emergencies.refresh(patient);
   const summaries = async () =>
     (await alice.records.search({ patient, categories: ['emergency'], keywords: '*' })).hits.length;
   const count = await summaries();
-  for (const client of [await released(), await world.fresh('alice')])
+  for (const client of [
+    await released(),
+    await releasedClient(LAST_RELEASE, world, 'alice'),
+    await world.fresh('alice'),
+  ])
     await client.emergencies.refresh(patient);
   expect(await summaries()).toBe(count);
-  const text = await opened();
-  expect(text).not.toMatch(/HIV|Hepatitis|other results?/);
-  for (const word of ['Antibody screen', 'B positive', 'Anti-Jka', 'anti-Fya', 'Epilepsy'])
-    expect(text).toContain(word);
+  expect(await stored()).not.toMatch(/HIV|Hepatitis|other results?/);
+  await expectKeyResultsOnly();
+
+  // A program that was not updated writes its own summary after a new allergy.
+  await (await released()).createResource(allergyFixture('Latex'), { patient });
+  expect(await stored()).toContain('HIV');
+  await expectKeyResultsOnly();
+  expect(await opened()).toContain('Latex');
+});
+
+it('shows a ward with the summary scope no other results from a summary of release 0.9.0', async () => {
+  const { world, patient } = await openChart();
+  await world.refer('alice', 'ward', 'summary');
+  const result = (text, valueString) => ({
+    resourceType: 'Observation',
+    status: 'final',
+    code: { text },
+    valueString,
+  });
+  const laboratory = { category: [{ coding: [{ code: 'laboratory' }] }], effectiveDateTime: '2024-01-05' };
+  const chart = (await releasedClient('0.9.0', world, 'alice')).chart({ patient });
+  await chart.create({ ...result('HIV 1 and 2 Ab', 'Reactive'), ...laboratory });
+  await chart.create({ ...result('Blood group', 'B positive'), ...laboratory });
+  const ward = await (await world.as('chief')).chart({ patient }).keyInformation();
+  for (const text of [JSON.stringify(ward.sections), JSON.stringify(await read(world))]) {
+    expect(text).toContain('B positive');
+    expect(text).not.toContain('HIV');
+  }
+});
+
+it('adds the range notes to a summary of the last release, and both releases then keep it', async () => {
+  const { world, patient } = await openChart();
+  const released = () => releasedClient(LAST_RELEASE, world, 'alice');
+  await (await released()).chart({ patient }).create({
+    resourceType: 'Observation',
+    status: 'final',
+    category: [{ coding: [{ code: 'laboratory' }] }],
+    code: { text: 'Haemoglobin' },
+    effectiveDateTime: '2024-01-05',
+    valueQuantity: { value: 92, unit: 'g/L' },
+    component: [{ code: { text: 'Blood group' }, valueString: 'B positive' }],
+  });
+  const summaries = async () =>
+    (await (await world.fresh('alice')).chart({ patient }).records.find({ keywords: [SUMMARY_KEYWORD] })).hits
+      .length;
+  const [before, opened] = [await summaries(), async () => (await read(world)).files.join()];
+  expect(await opened()).not.toContain('no range or flag');
+  for (const client of [await world.fresh('alice'), await released(), await world.fresh('alice')])
+    await client.emergencies.refresh(patient);
+  expect(await summaries()).toBe(before + 1);
+  expect(await opened()).toContain('no range or flag');
 });
 
 it('shows no stale line of a summary that is behind', async () => {

@@ -42,7 +42,12 @@ import {
 import { askCurrentHolders } from '../../../keys/threshold/collect-shares.ts';
 import { search, type Hit } from '../../../records/search/search.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from '../compartment.ts';
-import { hasOtherFormat, saysUnreadable, withoutOlderSummaries } from '../summary-document.ts';
+import {
+  hasOtherFormat,
+  saysUnreadable,
+  withKeyResultsOnly,
+  withoutOlderSummaries,
+} from '../summary-document.ts';
 import { readSummaryStatus } from '../summary-status.ts';
 import { uniqueBy } from '../../../network/collections.ts';
 import { hasEntriesElsewhere } from '../../../records/duplicates/uncopied-entries.ts';
@@ -123,7 +128,9 @@ export async function openDeposit(
   const isLacking = unavailable.length + unreadable.length > 0;
   const status = hasOtherFormat(records) || isElsewhere || isLacking ? 'behind' : summary;
   return {
-    records: status === 'current' || status === 'devices' ? withoutOlderSummaries(records) : records,
+    records: await withKeyResultsOnly(
+      status === 'current' || status === 'devices' ? withoutOlderSummaries(records) : records,
+    ),
     unavailable,
     hasUnreadable,
     complete: status === 'current' && found.complete && isAll && !hasUnreadable,
