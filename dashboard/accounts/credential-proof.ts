@@ -4,7 +4,6 @@ import { ServiceError, type NodeServices } from '#node/services';
 import { decodeBase64Field, type HandlerRequest } from '../api/handler-types.ts';
 import { HttpError } from '../api/errors.ts';
 import type { Challenges } from '../security/challenges.ts';
-import type { Sessions } from '../security/sessions.ts';
 
 const SIGNATURE_BYTES = 64;
 
@@ -12,26 +11,21 @@ export interface CredentialProofDeps {
   services: Pick<NodeServices, 'chainId' | 'nodeId'>;
   backend: Backend;
   challenges: Challenges;
-  sessions: Sessions;
 }
 
 /**
  * Requires the account's signature on a request that adds or removes a credential, because the session may
- * have been left open or stolen. Clients of earlier releases do not sign the request, so a sign-in within the
- * last minute is accepted instead. Those clients respond to `unauthorized` by signing in again and retrying.
+ * have been left open or stolen.
  * @throws ServiceError `unauthorized` without a signature, `forbidden` for one that is wrong, expired or
  * already used
  */
 export function requireCredentialProof(
-  { services, backend, challenges, sessions }: CredentialProofDeps,
-  { actor, token = '', body }: HandlerRequest<CredentialChange & { proof?: CredentialProof | undefined }>,
+  { services, backend, challenges }: CredentialProofDeps,
+  { actor, body }: HandlerRequest<CredentialChange & { proof?: CredentialProof | undefined }>,
 ): void {
   const { proof, ...change } = body;
   if (actor.kind !== 'account') throw new ServiceError('unauthorized');
-  if (proof === undefined) {
-    if (sessions.isFreshProgram(token)) return;
-    throw new ServiceError('unauthorized', { signature: 'missing' });
-  }
+  if (proof === undefined) throw new ServiceError('unauthorized', { signature: 'missing' });
   const { id: person, signPublicKey, state } = actor.account;
   const challenge = decodeBase64Field(proof.challenge, 'challenge');
   const signature = decodeBase64Field(proof.signature, 'signature', SIGNATURE_BYTES);

@@ -4,7 +4,7 @@ import { DAY_MS } from '#base';
 import { DOMAIN, fromBase64Url, signTagged, toBase64Url, toHex, type PersonKeys } from '#crypto';
 import { listItemKey, signTransaction, stateKeys } from '#consensus/ledger';
 import { deviceAnswer, type PhrClient } from '#client/sdk';
-import { API_PREFIX, directoryListKeys, ROUTES, sessionStatement } from '#node/api';
+import { API_PREFIX, credentialChangeDigest, directoryListKeys, ROUTES, sessionStatement } from '#node/api';
 import { sampleOf, titleOf } from '../unit/dashboard/route-samples.ts';
 import { FourNodes, pollUntilDefined } from './support/four-nodes.ts';
 
@@ -104,10 +104,16 @@ const MATRIX: Record<string, readonly string[] | Record<string, Variant>> = {
   'POST /wraps': {
     'an own credential': {
       allowed: UNSUSPENDED,
-      json: (session) => ({ lookup: toHex(id(session)), kind: 'passkey', box: 'AAAA', label: 'AAAA' }),
+      json: (session) =>
+        signed(session, { lookup: toHex(id(session)), kind: 'passkey', box: 'AAAA', label: 'AAAA' }),
     },
   },
-  'POST /wraps/removal': UNSUSPENDED,
+  'POST /wraps/removal': {
+    'an own credential': {
+      allowed: UNSUSPENDED,
+      json: (session) => signed(session, { lookup: toHex(id(session)) }),
+    },
+  },
   'GET /views/:view': UNSUSPENDED,
   'POST /views': ACTIVE,
   'GET /advice': ACTIVE,
@@ -221,6 +227,25 @@ async function signIn(name: string): Promise<void> {
   tokens.set(name, token);
 }
 
+/** Adds the account's signature to a change of credentials. */
+async function signed(name: string, change): Promise<object> {
+  const keys = accounts.get(name);
+  const init = { method: 'POST', headers: { 'content-type': 'application/json' } };
+  const asked = await fetch(urlOf(`${API_PREFIX}/session/challenge`), {
+    ...init,
+    body: JSON.stringify({ person: toHex(keys.id) }),
+  });
+  const { challenge } = await asked.json();
+  const { chainId, nodeId } = nodes.client(keys, 'north');
+  const digest = credentialChangeDigest(
+    { chainId, nodeId, person: keys.id },
+    fromBase64Url(challenge),
+    change,
+  );
+  const signature = toBase64Url(signTagged(nodes.backend, DOMAIN.credential, digest, keys.sign.secretKey));
+  return { ...change, proof: { challenge, signature } };
+}
+
 beforeAll(async () => {
   nodes = await FourNodes.open('access-matrix', 23_300);
   const [first, second] = nodes.administrators('north');
@@ -292,7 +317,7 @@ it('lets only the listed sessions through', async () => {
     for (const [what, { allowed, json, parameter }] of Object.entries(variants)) {
       const path = parameter ? API_PREFIX + route.path.replace(/:[a-z]+/, parameter()) : sample.path;
       const isLetThrough = async (session: string): Promise<boolean> => {
-        const value = json?.(session) ?? sample.json;
+        const value = (await json?.(session)) ?? sample.json;
         const headers = {
           ...(value && { 'content-type': 'application/json' }),
           ...(tokens.has(session) && { authorization: `Bearer ${tokens.get(session)}` }),

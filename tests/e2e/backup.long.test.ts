@@ -11,6 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { changeCredential } from '../../client/sdk/people/account/credentials.ts';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
 import { signalNode, startDevnetNode, stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
@@ -75,7 +76,7 @@ beforeAll(async () => {
   const record = { resource: utf8('note'), category: 'vital-signs', month: '2026-11', keywords: ['note'] };
   await client.records.upload({ patient: keys.id, records: [record] });
   const wayIn = { lookup: toHex(sha256(utf8('way in'))), kind: 'passkey', box: 'AAAA', label: 'BBBB' };
-  await connection.api.bytes({ method: 'POST', path: '/wraps', json: wayIn }, 1024, {});
+  await changeCredential(connection, '/wraps', wayIn, {});
 });
 afterAll(async () => {
   await stopNodes(dataDir);

@@ -3,18 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  concatBytes,
-  DOMAIN,
-  fromBase64Url,
-  fromHex,
-  nobleBackend,
-  signTagged,
-  toBase64Url,
-  toHex,
-  utf8,
-} from '#crypto';
+import { fromHex, nobleBackend, toBase64Url, toHex, utf8 } from '#crypto';
 import { emptyProfile, type PhrClient } from '#client/sdk';
+import { Connection } from '../../../client/sdk/network/connection.ts';
+import { changeCredential } from '../../../client/sdk/people/account/credentials.ts';
 import {
   encodedNeedles,
   findNeedles,
@@ -197,10 +189,10 @@ describe('searching for the entered text', () => {
       box: toBase64Url(utf8(control.word('box'))),
       label: toBase64Url(utf8(control.word('label'))),
     };
-    const token = await tokenOf(alice);
-    const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` };
-    const init = { method: 'POST', headers, body: JSON.stringify(json) };
-    expect((await fetch(`${fixture.node().apiUrl}/api/v1/wraps`, init)).status).toBe(204);
+    const { genesisBytes: genesis } = fixture.nodes;
+    const node = { baseUrl: fixture.node().apiUrl, genesis, nodeId: await fixture.nodeId() };
+    const connection = new Connection({ ...node, backend: nobleBackend, keys: structuredClone(alice.keys) });
+    await changeCredential(connection, '/wraps', json, {});
   });
 
   it('no browser request contains the text', async () => {
@@ -268,30 +260,3 @@ describe('searching for the entered text', () => {
     expect(seen(scan.hits)).toEqual([]);
   });
 });
-
-/** A separate bearer session for the same user as the client. */
-async function tokenOf(client: PhrClient): Promise<string> {
-  const post = async (path: string, json: object): Promise<Record<string, string>> => {
-    const init = {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(json),
-    };
-    return (await (await fetch(`${fixture.node().apiUrl}/api/v1${path}`, init)).json()) as Record<
-      string,
-      string
-    >;
-  };
-  const person = toHex(client.keys.id);
-  const { challenge = '' } = await post('/session/challenge', { person });
-  const message = concatBytes(
-    client.chainId,
-    fromHex(await fixture.nodeId()),
-    client.keys.id,
-    fromBase64Url(challenge),
-  );
-  const signature = toBase64Url(
-    signTagged(nobleBackend, DOMAIN.session, message, client.keys.sign.secretKey),
-  );
-  return (await post('/session', { person, challenge, signature }))['token'] ?? '';
-}

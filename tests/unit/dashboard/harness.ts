@@ -1,7 +1,8 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { expect } from 'vitest';
 import { createDashboard, type DashboardLimits, type DashboardOptions } from '#dashboard';
-import { concatBytes, DOMAIN, fromBase64Url, signTagged, toBase64Url, utf8 } from '#crypto';
+import { concatBytes, DOMAIN, fromBase64Url, signTagged, toBase64Url, toHex, utf8 } from '#crypto';
+import { credentialChangeDigest, type CredentialChange } from '#node/api';
 import type { Clock, Logger } from '#node/services';
 import { DIST } from '../../../dashboard/assets.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
@@ -94,6 +95,8 @@ export interface TestDashboard {
   ask: (ask: TestRequest) => Promise<TestResponse>;
   /** Signs in and returns the token; the account must exist. */
   signIn: (person: Person) => Promise<string>;
+  /** Adds the person's signature to the body of a request that adds or removes a credential. */
+  signed: (person: Person, change: object) => Promise<object>;
 }
 
 /** What a test's dashboard serves unless it asks for `builtPages`, so that tests of the API need no build. */
@@ -135,7 +138,19 @@ export async function startTestDashboard(
     if (reply.status !== 200) throw new Error(`sign-in answered ${reply.status}`);
     return reply.json<{ token: string }>().token;
   };
-  return { services, clock, logger, dashboard, port, host, origin: `http://${host}`, ask, signIn };
+  const signed = async ({ id, secretKey }: Person, change: object): Promise<object> => {
+    const asked = await ask({
+      method: 'POST',
+      path: '/api/v1/session/challenge',
+      json: { person: toHex(id) },
+    });
+    const { challenge } = asked.json<{ challenge: string }>();
+    const signer = { chainId: services.chainId, nodeId: services.nodeId, person: id };
+    const digest = credentialChangeDigest(signer, fromBase64Url(challenge), change as CredentialChange);
+    const signature = toBase64Url(signTagged(backend, DOMAIN.credential, digest, secretKey));
+    return { ...change, proof: { challenge, signature } };
+  };
+  return { services, clock, logger, dashboard, port, host, origin: `http://${host}`, ask, signIn, signed };
 }
 
 /** Gets and signs a challenge, and returns the response of POST /session. */

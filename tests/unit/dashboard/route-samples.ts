@@ -1,8 +1,8 @@
 import { encode, linkOf, toBase64Url, utf8 } from '#crypto';
 import { API_PREFIX, ROUTES } from '#client/sdk';
 import { STORE_CONTENT_TYPE } from '#node/api';
-import { hexOf, type FakeServices } from './fake-services.ts';
-import { transactionOf, type TestRequest } from './harness.ts';
+import { hexOf, type FakeServices, type Person } from './fake-services.ts';
+import { transactionOf, type TestDashboard, type TestRequest } from './harness.ts';
 
 export type Route = (typeof ROUTES)[number];
 
@@ -69,6 +69,17 @@ export function sampleOf(route: Route): TestRequest {
   }
   const json = BODIES[route.path];
   return route.method === 'POST' ? { method: 'POST', path, json } : { method: route.method, path };
+}
+
+/** The sample, with the person's signature if the route adds or removes a credential. */
+export async function signedSampleOf(
+  route: Route,
+  served: TestDashboard,
+  person: Person,
+): Promise<TestRequest> {
+  const sample = sampleOf(route);
+  const needsSignature = route.method === 'POST' && route.path.startsWith('/wraps');
+  return needsSignature ? { ...sample, json: await served.signed(person, sample.json as object) } : sample;
 }
 
 export function holdSampleBlock(services: FakeServices): void {

@@ -78,7 +78,10 @@ describe('a passphrase hardened by other institutions', () => {
     const lookup = toHex(secrets.lookup);
     const box = toBase64Url(wrapAccount(secrets, { root: maria.root, person: maria.id }));
     const token = await served.signIn({ id: maria.id, ...maria.sign });
-    const json = { lookup, kind: 'passphrase', box, label: box };
+    const json = await served.signed(
+      { id: maria.id, ...maria.sign },
+      { lookup, kind: 'passphrase', box, label: box },
+    );
     expect((await served.ask({ method: 'POST', path: '/api/v1/wraps', token, json })).status).toBe(204);
     sent.length = 0;
     return { lookup, box };
@@ -225,18 +228,19 @@ describe('a passphrase hardened by other institutions', () => {
     expect(hardener.answer(nodeId, blinded).length).toBeGreaterThan(100);
   });
 
-  it.each<[string, () => Response]>([
-    ['nobody answered', () => Response.json({ answers: [], hasFormer: true })],
+  it.each<[string, () => Response, string]>([
+    ['nobody answered', () => Response.json({ answers: [], hasFormer: true }), 'unreachable'],
     [
-      'it comes from the first release',
+      'it has no such route',
       () =>
         Response.json({ error: { code: 'not-found', message: '', safe: '', action: '' } }, { status: 404 }),
+      'refused',
     ],
-  ])('never uses or stores an unhardened passphrase when the node claims that %s', async (_, lie) => {
+  ])('never uses or stores an unhardened passphrase when the node claims that %s', async (_, lie, code) => {
     lies = { '/unlock/evaluations': lie };
     sent.length = 0;
-    expect(await opens()).toBe('unreachable');
-    await expect(client().account.addPassphrase(MINE)).rejects.toMatchObject({ code: 'unreachable' });
+    expect(await opens()).toBe(code);
+    await expect(client().account.addPassphrase(MINE)).rejects.toMatchObject({ code });
     expect(sent.map(({ path }) => path)).toEqual(['/unlock/evaluations', '/unlock/evaluations']);
   });
 

@@ -19,7 +19,7 @@ import { createSelfSealer } from '../../../../node/backup/self-sealed-box.ts';
 import { createNodeKeyFile } from '../../../../node/node-key.ts';
 import { LocalOpenIdProvider } from '../../../../scripts/devnet/openid-provider.ts';
 import { signInAtProvider } from '../../../support/openid.ts';
-import { INSTALLED_RELEASES, releasedSdk } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedSdk } from '../../../support/released-programs.ts';
 import { diagonal } from '../../../tier.ts';
 import { StandInMembers } from '../../node/network/stand-in-members.ts';
 import { FakeNetwork, fakeNodeRoot } from '../../sdk/support/fake-network.ts';
@@ -180,15 +180,10 @@ const ROUTES: Record<string, (name: Name, credential: Credential) => Promise<cur
   'pages, after a colleague’s staff sign-in': async (name, credential) =>
     connect(name, credential, { fetch: await browser('colleague') }),
   SDK: connect,
-  ...Object.fromEntries(
-    INSTALLED_RELEASES.map((release) => [
-      `SDK of ${release}`,
-      async (name: Name, credential: Credential) => {
-        const old = await releasedSdk(release);
-        return connect(name, credential, { backend: remembering(old.backend) }, old.sdk);
-      },
-    ]),
-  ),
+  'SDK of the last release': async (name, credential) => {
+    const old = await releasedSdk(LAST_RELEASE);
+    return connect(name, credential, { backend: remembering(old.backend) }, old.sdk);
+  },
   phr: connectCli,
 };
 
@@ -785,10 +780,9 @@ describe('phr doctor', () => {
   });
   afterEach(() => void vi.restoreAllMocks());
 
-  it('warns without the setting, lists whom it would stop, and names the members that ignore it', async () => {
+  it('warns without the setting, lists whom it would stop, and names the members that may not know it', async () => {
     const members = [
       { name: 'east', answer: 'applies' },
-      { name: 'south', answer: 'ignores' },
       { name: 'west', answer: 'silent' },
     ] as const;
     services.staffPolicies.exchange = () => Promise.resolve([...members]);
@@ -798,7 +792,6 @@ describe('phr doctor', () => {
         `would stop 1 account .*: ${toHex(keysOf('server').id).slice(0, 8)} \\(staff\\)$`,
       ),
       expect.stringContaining('1 linked account without a passkey'),
-      expect.stringMatching(/ignores staff.secondFactor: south$/),
       expect.stringMatching(/did not answer.*: west$/),
       expect.stringContaining('the log cannot say'),
     ]);

@@ -5,11 +5,11 @@ import { GuestLists } from '../../../../dashboard/accounts/guest-list.ts';
 import { accountHandlers } from '../../../../dashboard/accounts/handlers.ts';
 import { canGainHardeners } from '../../../../dashboard/accounts/pilot-passphrases.ts';
 import { requireSecondFactor } from '../../../../dashboard/accounts/second-factor.ts';
-import { hexOf, idOf, personOf } from '../fake-services.ts';
+import { backend, hexOf, idOf, personOf } from '../fake-services.ts';
 import { startTestDashboard } from '../harness.ts';
 
 const UNLIMITED = { perSecond: 1e6, burst: 1e6 };
-const { services, clock, dashboard, ask, signIn } = await startTestDashboard({
+const { services, clock, dashboard, ask, signIn, signed } = await startTestDashboard({
   limits: { signInRate: UNLIMITED, addressRate: UNLIMITED },
   options: { staff: { secondFactor: true } },
 });
@@ -28,7 +28,11 @@ async function unlock(name: string, token?: string): Promise<string> {
 }
 
 const store = async (kind: string) =>
-  post('/wraps', { lookup: hexOf(kind), kind, box: toBase64Url(box), label: 'AAAA' }, await signIn(ada));
+  post(
+    '/wraps',
+    await signed(ada, { lookup: hexOf(kind), kind, box: toBase64Url(box), label: 'AAAA' }),
+    await signIn(ada),
+  );
 
 it('withholds a professional’s root from a passphrase, and anybody’s while her role is unknown', async () => {
   setAda({ home: services.nodeId });
@@ -73,7 +77,7 @@ it.each([
   const cy = personOf('cy');
   services.addAccount(cy, 'active', { home: services.nodeId });
   const wrap = { lookup: hexOf('cy'), kind: 'passphrase', box: toBase64Url(box), label: 'AAAA' };
-  await post('/wraps', wrap, await signIn(cy));
+  await post('/wraps', await signed(cy, wrap), await signIn(cy));
   services.addAccount(cy, 'active', { role: 'doctor', ...account });
   const request = toBase64Url(services.selfSealer.seal(utf8(''), utf8(String(clock.now()))));
   const { passphraseOnly, linkedOnly } = (await post('/staff/report', { request })).json();
@@ -173,20 +177,24 @@ describe('at the stand-in', () => {
     ['a linked guest whose node is back', { login: 'hers' }, false],
     ['a linked applicant', { login: 'hers', state: 'pending' }, true],
     ['a linked researcher', { login: 'hers', role: 'researcher' }, true],
-  ])('%s may add a passphrase: %o, %s', (_, account, mayAdd) => {
+  ])('%s may add a passphrase: %o, %s', async (_, account, mayAdd) => {
     const standIn = { isStandInOf: () => true, isStandingInFor: () => false };
     const deps = {
-      services: { standIn },
-      sessions: { isFreshProgram: () => true },
+      services: { standIn, chainId: services.chainId, nodeId: services.nodeId },
+      backend,
+      challenges: { redeem: () => 'redeemed' },
       wraps: { put: () => 'kept' },
       guests: { passphrasesOf: () => [], added() {} },
       guestLists: { isOwnStaff: () => false },
       clock,
     };
-    const actor = { kind: 'account', account: { role: 'doctor', state: 'active', ...account } };
-    const body = { lookup: hexOf('new'), kind: 'passphrase', box: 'AAAA', label: 'AAAA' };
+    const actor = {
+      kind: 'account',
+      account: { id: ada.id, signPublicKey: ada.publicKey, role: 'doctor', state: 'active', ...account },
+    };
+    const body = await signed(ada, { lookup: hexOf('new'), kind: 'passphrase', box: 'AAAA', label: 'AAAA' });
     const added = accountHandlers(deps)['POST /wraps']({ actor, body });
-    return expect(
+    await expect(
       added.then(
         () => true,
         ({ facts }) => facts.why !== 'set-at-home',

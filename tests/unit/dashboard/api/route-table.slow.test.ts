@@ -3,7 +3,14 @@ import { errorSchema, ROUTES } from '#client/sdk';
 import { ERROR_TEXTS } from '#node/services';
 import { hexOf, personOf } from '../fake-services.ts';
 import { startTestDashboard, transactionOf, type TestDashboard, type TestResponse } from '../harness.ts';
-import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, needsOtherServer } from '../route-samples.ts';
+import {
+  FINITE_ROUTES,
+  holdSampleBlock,
+  sampleOf,
+  signedSampleOf,
+  titleOf,
+  needsOtherServer,
+} from '../route-samples.ts';
 
 const maria = personOf('maria');
 let served: TestDashboard;
@@ -165,8 +172,9 @@ describe.each(MATRIX_ROUTES.map((route) => ({ route, title: titleOf(route), acce
     });
 
     it.each(STATES)('gives the expected status to an account that is %s', async (state) => {
+      const sample = await signedSampleOf(route, served, maria);
       served.services.addAccount(maria, state);
-      const reply = await served.ask({ ...sampleOf(route), token });
+      const reply = await served.ask({ ...sample, token });
       expectAnswer(reply, MATRIX[access][state]);
     });
 

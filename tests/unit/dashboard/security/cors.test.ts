@@ -64,14 +64,14 @@ describe('an allowed origin', () => {
     expect(await statusOf('/session/wrapping-key', fromApp, token)).toBe(403);
   });
 
-  it('must sign a credential change, although a non-browser client that has just signed in need not', async () => {
+  it('must sign a credential change, like any other client', async () => {
     const removal = async (headers) => {
       const { token } = (await signInFrom(headers)).json();
       const json = { lookup: hexOf('a credential') };
       return (await served.ask({ method: 'POST', path: '/api/v1/wraps/removal', json, token, headers }))
         .status;
     };
-    expect([await removal(fromApp), await removal({})]).toEqual([401, 204]);
+    expect([await removal(fromApp), await removal({})]).toEqual([401, 401]);
   });
 
   it('can read the event stream, but not the pages', async () => {

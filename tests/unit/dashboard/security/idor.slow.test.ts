@@ -121,12 +121,18 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   },
   'GET /wraps': nobodys('GET /wraps'),
   'POST /wraps': {
-    ask: ({ lookup }) => to('POST', '/wraps', { lookup, kind: 'passkey', box: 'AAAA', label: 'BBBB' }),
+    ask: async ({ lookup }, { person }) =>
+      to(
+        'POST',
+        '/wraps',
+        await served.signed(person, { lookup, kind: 'passkey', box: 'AAAA', label: 'BBBB' }),
+      ),
     status: forOwn(204, 409),
     changes: isOwn,
   },
   'POST /wraps/removal': {
-    ask: ({ lookup }) => to('POST', '/wraps/removal', { lookup }),
+    ask: async ({ lookup }, { person }) =>
+      to('POST', '/wraps/removal', await served.signed(person, { lookup })),
     status: () => 204,
     changes: isOwn,
   },
@@ -255,9 +261,9 @@ async function settle(
   const lookup = hexOf(`lookup of ${name}`);
   await served.ask({ ...to('DELETE', '/sessions'), token });
   await served.signIn(person);
-  await served.ask({ ...to('POST', '/wraps/removal', { lookup }), token });
+  await served.ask({ ...to('POST', '/wraps/removal', await served.signed(person, { lookup })), token });
   const wrap = { lookup, kind: 'passphrase', box: 'AAAA', label: 'AAAA' };
-  await served.ask({ ...to('POST', '/wraps', wrap), token });
+  await served.ask({ ...to('POST', '/wraps', await served.signed(person, wrap)), token });
   served.services.accounts.get(idText(person))!.state = about.state;
   const listed = await served.ask({ ...to('GET', '/sessions'), token });
   const { sessions } = listed.json<{ sessions: { id: string; current: boolean }[] }>();

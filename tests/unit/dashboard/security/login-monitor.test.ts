@@ -177,7 +177,7 @@ describe('after the clock is set back', () => {
       logger,
     });
     const user = { recheck: () => Promise.resolve() };
-    const { token } = sessions.open(idOf('alice'), idOf('key'), false, undefined, false, { login: 'alice' })!;
+    const { token } = sessions.open(idOf('alice'), idOf('key'), false, undefined, { login: 'alice' })!;
     monitor.signedIn('alice', user);
     monitor.start();
     await setImmediate();

@@ -152,7 +152,7 @@ describe('a linked account', () => {
     const token = await node.signIn(alice);
     for (const kind of WRAP_KINDS) {
       const doors = kind === 'passphrase' ? [{ lookup: hexOf('hardened'), box: 'AAAA' }] : [];
-      const json = { lookup: hexOf(kind), kind, box: 'AAAA', label: 'AAAA', doors };
+      const json = await node.signed(alice, { lookup: hexOf(kind), kind, box: 'AAAA', label: 'AAAA', doors });
       await node.ask({ method: 'POST', path: '/api/v1/wraps', token, json });
     }
     await linked();

@@ -98,11 +98,21 @@ describe('the log of a node', () => {
     await unlock();
     expect(linesOf(served, 'unlock-missed')).toHaveLength(1);
     const wrap = { ...json, kind: 'passphrase', box: 'AAAA', label: 'AAAA' };
-    await served.ask({ method: 'POST', path: '/api/v1/wraps', json: wrap, token });
+    await served.ask({
+      method: 'POST',
+      path: '/api/v1/wraps',
+      json: await served.signed(maria, wrap),
+      token,
+    });
     await unlock();
     expect(linesOf(served, 'unlock-missed')).toHaveLength(1);
     for (let i = 0; i < 2; i++)
-      await served.ask({ method: 'POST', path: '/api/v1/wraps/removal', json, token });
+      await served.ask({
+        method: 'POST',
+        path: '/api/v1/wraps/removal',
+        json: await served.signed(maria, json),
+        token,
+      });
     expect(linesOf(served, 'way-in-added')).toHaveLength(1);
     expect(linesOf(served, 'way-in-removed')).toHaveLength(1);
   });

@@ -11,7 +11,14 @@ import {
   type TestRequest,
   type TestResponse,
 } from '../harness.ts';
-import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, needsOtherServer } from '../route-samples.ts';
+import {
+  FINITE_ROUTES,
+  holdSampleBlock,
+  sampleOf,
+  signedSampleOf,
+  titleOf,
+  needsOtherServer,
+} from '../route-samples.ts';
 
 const maria = personOf('maria');
 const bob = personOf('bob');
@@ -190,7 +197,7 @@ describe('security headers on every route and page', () => {
     const answered = ASKED.filter((route) => !needsOtherServer(route));
     for (const route of answered.toSorted((a) => (a.method === 'DELETE' ? 1 : -1))) {
       const token = await served.signIn(maria);
-      const reply = await served.ask({ ...sampleOf(route), token });
+      const reply = await served.ask({ ...(await signedSampleOf(route, served, maria)), token });
       expect([titleOf(route), ...unsafe(reply)]).toEqual([titleOf(route)]);
     }
   });

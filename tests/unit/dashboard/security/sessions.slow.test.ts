@@ -89,14 +89,6 @@ describe('the session table', () => {
     ]);
   });
 
-  it('does not make a session fresh again when the clock is set back', () => {
-    const { sessions, clock } = table();
-    const { token } = sessions.open(maria.id, idOf('key'), false, undefined, true)!;
-    clock.advance(60_000);
-    setBack(clock, 60_000);
-    expect(sessions.isFreshProgram(token)).toBe(false);
-  });
-
   it('does not let unapproved accounts fill the table', () => {
     const { sessions, open } = table();
     const approved = open('maria');
