@@ -224,8 +224,7 @@ function statusRows(status: NodeStatus): Row[] {
     ['waiting', `${status.mempool} transactions`],
     ['copies', copiesText(status)],
     ...(status.lost ?? []).map((part): Row => ['MISSING', DATA_LOSS_MESSAGES[part], 'red']),
-    // A node of an earlier release reports neither its disk nor its backups.
-    ...(status.disk ? [['backup', describeBackup(status.backup)] satisfies Row] : []),
+    ['backup', describeBackup(status.backup)],
     ...(status.backup?.jobs ?? []).map((job): Row => ['', describeBackupJob(job)]),
     ...bucketRows(status),
     ...standInRows(status),

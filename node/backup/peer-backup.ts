@@ -1,5 +1,4 @@
 import { compareBytes, concatBytes, toHex, uint64, utf8, type Backend, type NodeKeys } from '#crypto';
-import { NetworkError } from '../network/network-error.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { PeerBackupSource } from '../services/service-types.ts';
@@ -191,8 +190,6 @@ export class PeerBackup {
       return true;
     } catch (error) {
       if (this.#task.isStopped) return false;
-      // Members on an earlier release do not support peer backups.
-      if (error instanceof NetworkError && error.code === 'refused') return true;
       logger.warn({ peer: toHex(node), code: errorCode(error) }, 'accounts-wait');
       return false;
     }

@@ -42,11 +42,10 @@ export interface HeadStatement {
 
 /** The messages between validators: the consensus protocol's own, and those that support it. */
 export type PeerMessage =
-  /** `standby` comes with a proposal and names the validators to leave out of the votes. Earlier releases ignore it. */
+  /** `standby` comes with a proposal and names the validators to leave out of the votes. */
   | { readonly kind: 'vote'; readonly message: Uint8Array; readonly standby?: readonly number[] }
   /**
    * The sender signs no votes if it may have lost some (`isSilent`), or if its clock has jumped (`isPaused`).
-   * Release 0.3.0 reads both as `isSilent`, and earlier releases reject the message.
    */
   | {
       readonly kind: 'head';
@@ -58,10 +57,7 @@ export type PeerMessage =
   | { readonly kind: 'range'; readonly blocks: readonly CertifiedBytes[] }
   | { readonly kind: 'need'; readonly height: number; readonly hash: Uint8Array }
   | { readonly kind: 'body'; readonly block: Uint8Array }
-  /**
-   * Announces that the sender will vote again only above this height. Releases before 0.2 reject this
-   * message, and rely on heartbeat blocks instead.
-   */
+  /** Announces that the sender will vote again only above this height. */
   | { readonly kind: 'await'; readonly height: number };
 
 const KINDS = ['vote', 'head', 'sync', 'range', 'need', 'body', 'await'] as const;

@@ -57,10 +57,7 @@ export class RulesVersionGate {
    * other transaction. The ledger cannot see which releases its members run, so this is a local check on new
    * blocks, like the timestamp check.
    *
-   * While version 1 is in force, a member may run the first release, which does not know such proposals. It
-   * would refuse the block and stop once the others commit it, so every member must be ready. Later releases
-   * know the proposal and wait safely under unknown rules, so a quorum is enough and no member can hold up
-   * the others.
+   * A member waits safely under unknown rules, so a quorum is enough and no member can hold up the others.
    */
   unready({ transaction }: DecodedTransaction): Refusal | undefined {
     if (transaction.kind !== 'rules.propose') return undefined;
@@ -68,7 +65,7 @@ export class RulesVersionGate {
     const { version } = transaction.body;
     const members = membersAt(get, height() + 1);
     const unready = members.filter(({ id }) => (knownBy(id) ?? 0) < version);
-    const spared = this.version === 1 ? 0 : members.length - quorum(members.length);
+    const spared = members.length - quorum(members.length);
     if (unready.length <= spared) return undefined;
     const institutions = unready.map(({ name }) => name).join(', ');
     return { ok: false, code: 'rules-not-ready', facts: { version, institutions } };

@@ -10,7 +10,7 @@ const BATCH_TRANSACTIONS_MAX = 256;
  */
 export interface TransactionBatch {
   readonly transactions: Uint8Array[];
-  /** Whether the sender sent the batch directly to every member. Release 0.1.0 never sets this. */
+  /** Whether the sender sent the batch directly to every member. */
   readonly isEverywhere: boolean;
 }
 

@@ -126,7 +126,7 @@ export class TransactionForwarder {
     if (open === undefined) return this.#spread(this.#own.splice(0));
     if (!open.isNear || equalBytes(open.proposer, self)) return;
     if (open.height <= this.#height && !isAgain) return this.#sendLater();
-    // The proposer is offline or runs an earlier release. Gossip the transactions, so that every member sees
+    // The proposer is offline. Gossip the transactions, so that every member sees
     // pending work and times out the round.
     if (!link.reaches(open.proposer)) return this.#spread(this.#own.splice(0));
     // Hashes are compared by identity. If the block holds a different copy of a transaction, the only cost is

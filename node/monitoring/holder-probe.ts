@@ -7,8 +7,8 @@ import type { Clock } from '../runtime/clock.ts';
 
 const INTERVAL_MS = 5_000;
 /**
- * The number of successful probes needed to clear a refusal of a real request. One is not enough, because an
- * earlier release passes the probe unless its disk is full.
+ * The number of successful probes needed to clear a refusal of a real request. One is not enough, because the
+ * probe may not meet the same fault.
  */
 const REAL_REFUSAL_PROBES = 6;
 /**

@@ -15,7 +15,6 @@ const FAULTS = {
     'Remove standIn until a third member has joined. Staff can use their recovery codes at the other member.',
   ],
   silent: ['does not answer', 'Ask its operator. It keeps the last list that it got.'],
-  'old-release': ['runs a release that cannot stand in', 'Ask its operator to update the node.'],
   'no-consent': [
     'has not consented',
     'Ask its operator to add the name of this institution to standsInFor, and to restart the node.',

@@ -112,7 +112,7 @@ export class BlockExchange implements BlockBroker {
 
   /**
    * Fetches one batch of small blocks, asking each connected member for those that are still missing. It returns what it
-   * got, verified, and leaves the rest to `retrieve`: members of earlier releases do not know the protocol.
+   * got, verified, and leaves the rest to `retrieve`.
    */
   async retrieveBatch(cids: readonly CID[], options: Required<TransferOptions>): Promise<Block[]> {
     const { isConnected, limits, logger } = this.#init;

@@ -8,7 +8,6 @@ import { decode, encode, equalBytes, toHex } from '#crypto';
 import type { StaffReport } from '#node/api';
 import { StorageError, type LedgerStore } from '#storage';
 import type { Clock } from '../runtime/clock.ts';
-import { NetworkError } from './network-error.ts';
 import type { Network } from './network.ts';
 
 const PROTOCOL = '/phr/staff-policy/1.0.0';
@@ -88,9 +87,8 @@ export class StaffPolicies {
     try {
       this.#keep(member, await network.request(member, PROTOCOL, encode(own), options));
       return 'applies';
-    } catch (error) {
-      // Releases up to 0.8.0 lack the protocol.
-      return error instanceof NetworkError && error.code === 'refused' ? 'ignores' : 'silent';
+    } catch {
+      return 'silent';
     }
   }
 

@@ -176,7 +176,7 @@ export class StandInFeed {
     if (typeof standIn !== 'object') return standIn;
     // The stand-in takes a list only from a member whose policy names it.
     const answer = await this.#init.policies.exchangeWith(standIn.id);
-    if (answer !== 'applies') return answer === 'ignores' ? 'old-release' : 'silent';
+    if (answer !== 'applies') return 'silent';
     const prepared = await this.#source?.prepare();
     if (prepared === undefined) return 'starting';
     const { list, ...counts } = prepared;
@@ -217,8 +217,7 @@ export class StandInFeed {
   }
 
   #faultOf(error: unknown): StandInFault {
-    if (error instanceof NetworkError && error.code !== 'remote-failed')
-      return error.code === 'refused' ? 'old-release' : 'silent';
+    if (error instanceof NetworkError && error.code !== 'remote-failed') return 'silent';
     if (this.#source !== undefined)
       this.#init.logger.error(
         { what: error instanceof Error ? error.name : 'unknown' },

@@ -35,10 +35,10 @@ export interface VersionExchangeInit {
 
 /**
  * Nodes report which versions of the ledger rules they support, so that administrators can see who is not
- * ready before they vote. The first release lacks this protocol, and counts as not having reported.
+ * ready before they vote.
  *
  * Nodes also report their chain ids. A connection depends only on node keys, so it succeeds between members
- * that were given different genesis files. Releases up to 0.4.0 neither send nor read the chain id.
+ * that were given different genesis files.
  */
 export class VersionExchange {
   readonly #init: VersionExchangeInit;
@@ -93,14 +93,12 @@ export class VersionExchange {
         await this.#init.network.request(node, VERSION_EXCHANGE_PROTOCOL, encode([]), options),
       );
       if (report === undefined) return;
-      const { chainId = this.#init.chainId, ...version } = report;
+      const { chainId, ...version } = report;
       this.#forget(node);
       if (equalBytes(chainId, this.#init.chainId)) this.#peerVersions.set(toHex(node), version);
       else this.#withOtherGenesis.add(toHex(node));
-    } catch (error) {
-      // A refusal means that the member was downgraded. A member that is merely offline keeps its last
-      // report.
-      if (error instanceof Error && 'code' in error && error.code === 'refused') this.#forget(node);
+    } catch {
+      // A member that is offline keeps its last report.
     }
   }
 
@@ -110,13 +108,13 @@ export class VersionExchange {
   }
 }
 
-function decodeReport(bytes: Uint8Array): (PeerVersion & { chainId?: Uint8Array }) | undefined {
+function decodeReport(bytes: Uint8Array): (PeerVersion & { chainId: Uint8Array }) | undefined {
   try {
     const value = decode(bytes, VERSION_MESSAGE_BYTES_MAX);
     const [rules, release, chainId]: unknown[] = Array.isArray(value) ? value : [];
     const isVersion = Number.isInteger(rules) && Number(rules) >= 1 && Number(rules) <= VERSION_MAX;
     if (!isVersion || typeof release !== 'string' || !RELEASE.test(release)) return undefined;
-    return { rules: Number(rules), release, ...(chainId instanceof Uint8Array && { chainId }) };
+    return chainId instanceof Uint8Array ? { rules: Number(rules), release, chainId } : undefined;
   } catch {
     return undefined;
   }

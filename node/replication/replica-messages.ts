@@ -34,7 +34,7 @@ interface ReceiptRequest {
   readonly headers: readonly CID[];
 }
 
-/** `hold` is `store` and `receipt` in one. Earlier releases answer it with `malformed`. */
+/** `hold` is `store` and `receipt` in one. */
 export type ReplicaRequest =
   | { readonly kind: 'have'; readonly cids: readonly CID[] }
   | { readonly kind: 'store'; readonly blocks: readonly ReplicaBlock[] }

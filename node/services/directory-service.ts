@@ -130,7 +130,7 @@ export class DirectoryService {
     await Promise.all(
       validators.map(async ({ id, publicKey }) => {
         const isSelf = equalBytes(id, keys.id);
-        // A member may be offline, run an older release or have different lists. Any quorum is enough.
+        // A member may be offline or have different lists. Any quorum is enough.
         const signature = isSelf
           ? this.#sign(version)
           : await request(id, DIRECTORY_PROTOCOL, encode(version.height), options).catch(

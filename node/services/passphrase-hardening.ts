@@ -164,7 +164,7 @@ async function askAll(
       answered += 1;
       if (answered === ANSWERS_WANTED) cancel = setTimeout(() => waited.resolve(), graceMs);
     } catch {
-      // The node is offline, runs an older release or has reached its limit. Any other answer is enough.
+      // The node is offline or has reached its limit. Any other answer is enough.
     }
   });
   await Promise.race([Promise.all(asked), waited.promise]);

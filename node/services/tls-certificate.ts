@@ -28,7 +28,6 @@ export interface CertificateFiles {
 }
 
 export interface CertificatePeriod {
-  /** A node of release 0.8.0 or earlier does not report it. */
   readonly startsAtMs?: number | undefined;
   readonly expiresAtMs: number;
 }

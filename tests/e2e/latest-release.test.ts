@@ -2,41 +2,20 @@
  * Starts the current nodes on the data of the latest release. released-networks.test.ts covers older
  * releases.
  */
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { toHex } from '#crypto';
-import { collectInto } from '../../cli/commands/archive/collect.ts';
-import { ArchiveFolder } from '../../cli/commands/archive/folder.ts';
-import { filesIn, textIn } from '../unit/cli/archive-files.ts';
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import { LAST_RELEASE } from '../support/released-programs.ts';
 import { expectPatientCanWrite, expectProgramOutput, ReleasedNetwork } from './support/released-network.ts';
 
-describe('the network stored by release 0.9.0', () => {
+describe(`the network stored by release ${LAST_RELEASE}`, () => {
   let network: ReleasedNetwork;
   beforeAll(async () => {
-    network = new ReleasedNetwork('0.9.0');
+    network = new ReleasedNetwork(LAST_RELEASE);
     await network.start();
   });
   afterAll(() => network.stop());
 
-  it('the 0.9.0 CLI prints the same output against current nodes as it did originally', async () => {
+  it('its program prints the same output against current nodes as it did originally', async () => {
     await expectProgramOutput(network);
-  });
-
-  it('gives an archive the copies that waited there', async () => {
-    const west = network.plan.nodes.findIndex(({ name }) => name === 'west');
-    const client = await network.signIn('elena-petrova', west, 'keys');
-    const [{ id: archive }] = await client.teams.mine();
-    const path = join(network.scratch, 'archive');
-    using folder = new ArchiveFolder(path, toHex(archive));
-    expect(await collectInto({ client, archive, folder })).toMatchObject({
-      added: 2,
-      unopened: 0,
-      waiting: 0,
-    });
-    const pages = filesIn(path).filter((file) => /^patients.*index\.html$/.test(file));
-    expect(textIn(join(path, pages[0]!))).toMatch(
-      /Replaced by.*micrograms daily.*Corrects.*micrograms daily/s,
-    );
   });
 
   it('lets a patient sign in with her old passphrase and add a record', async () => {

@@ -98,23 +98,10 @@ it(
 );
 
 it.for([
-  {
-    name: 'to a member of release 0.5.0, on a slow line',
-    release: '0.5.0',
-    released: [EAST],
-    mbit: 1,
-    megabytes: 4,
-  },
-  { name: 'from a member of release 0.5.0', release: '0.5.0', released: [NORTH], mbit: 20, megabytes: 8 },
-  {
-    name: 'from a member of release 0.6.0, on a slow line',
-    release: '0.6.0',
-    released: [NORTH],
-    mbit: 1,
-    megabytes: 4,
-  },
-])('a file crosses $name', LONG, async ({ release, released, mbit, megabytes }) => {
-  await using network = await ShapedNetwork.start(2, released, release);
+  { name: 'to a member of the last release, on a slow line', released: [EAST], mbit: 1, megabytes: 4 },
+  { name: 'from a member of the last release', released: [NORTH], mbit: 20, megabytes: 8 },
+])('a file crosses $name', LONG, async ({ released, mbit, megabytes }) => {
+  await using network = await ShapedNetwork.start(2, released);
   const { maria, omar, bob, bytes, file, copies, lostConnections } = await prepare(network, mbit, megabytes);
   await saveMeanwhile(
     omar,

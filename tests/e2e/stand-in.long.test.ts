@@ -1,6 +1,6 @@
 /**
  * Outages on four real nodes. North requires the second factor, and South does not. East, behind a proxy, stands in for
- * both. West begins with release 0.8.0. All addresses but those on loopback appear only in headers and settings.
+ * both. West begins with the last release. All addresses but those on loopback appear only in headers and settings.
  */
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
@@ -16,7 +16,7 @@ import { LocalOpenIdProvider } from '../../scripts/devnet/openid-provider.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { needsLinux } from '../linux-only.ts';
 import { signInAtProvider } from '../support/openid.ts';
-import { releasedSdk, unpackReleasedPhr } from '../support/released-programs.ts';
+import { LAST_RELEASE, releasedSdk, unpackReleasedPhr } from '../support/released-programs.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 import { fetchUrl } from '../unit/sdk/support/fake-responses.ts';
 import { LONG_RETRY, NODE_NAMES, type NodeName } from './support/four-nodes.ts';
@@ -66,7 +66,7 @@ const outcomeOf = (attempt: Promise<unknown>): Promise<string> =>
   );
 
 async function typedWithRelease(at: NodeName, send: typeof fetch) {
-  const old = await releasedSdk('0.8.0');
+  const old = await releasedSdk(LAST_RELEASE);
   const node = { node: network.urlOf(at), genesis: network.genesis, members: 'trust-node' };
   return await old.sdk.connect({ ...node, backend: old.backend, fetch: send, unlock: passphraseOf('lena') });
 }
@@ -168,7 +168,7 @@ beforeAll(async () => {
     },
   });
   for (const name of ['north', 'east', 'south'] as const) network.start(name);
-  network.start('west', unpackReleasedPhr('0.8.0', join(network.scratch, 'release')));
+  network.start('west', unpackReleasedPhr(LAST_RELEASE, join(network.scratch, 'release')));
   await network.untilWorking();
   await Promise.all(NODE_NAMES.map((at) => network.administrators(at)[0].identities.ensureKey(LONG_RETRY)));
 
@@ -213,7 +213,6 @@ describe('while all is well', { timeout: STEP }, () => {
       );
       expect(await printed(command, 'east')).toContain('this node has the list of south');
     }
-    expect(await printed('doctor', 'north')).toContain('no search by name from your stand-in: west');
   });
 
   it('a linked doctor needs her staff sign-in, and nothing opens at the stand-in', async () => {
@@ -226,7 +225,7 @@ describe('while all is well', { timeout: STEP }, () => {
 });
 
 describe('while the provider is down', { timeout: STEP }, () => {
-  it('a ward replaces the staff sign-in of a linked doctor, with any release', async () => {
+  it('a ward replaces the staff sign-in of a linked doctor, also with the last release', async () => {
     await provider?.stop();
     provider = undefined;
     await expect.poll(() => outcomeOf(network.signIn(passkey('lisa'), 'north')), WAIT).toBe(OPENS);
@@ -290,7 +289,7 @@ describe('while her node is dead too', { timeout: STEP }, () => {
   });
 
   it('she searches by name, is told whom it missed, and uses emergency access', async () => {
-    expect((await searchOf(guest, ERNA)).unchecked).toEqual(['north', 'west']);
+    expect((await searchOf(guest, ERNA)).unchecked).toEqual(['north']);
     const init = {
       patient: south.patient,
       reason: 'ETREAT',
@@ -332,18 +331,18 @@ describe('while her node is dead too', { timeout: STEP }, () => {
     ['an unlinked doctor', 'otto', 'east', proxied(HOSPITAL), UNKNOWN],
     ['an administrator', 'ingrid', 'east', proxied(HOSPITAL), UNKNOWN],
     ['a linked doctor at another member', 'lena', 'south', fetch, UNKNOWN],
-    ['one at a member that runs 0.8.0', 'lena', 'west', fetch, UNKNOWN],
+    ['one at a member that runs the last release', 'lena', 'west', fetch, UNKNOWN],
   ] as const)('a passphrase opens nothing for %s', async (_, name, at, send, outcome) => {
     expect(await outcomeOf(typed(name, at, send))).toBe(outcome);
   });
 
-  it('a recovery code and a passkey that was added there work, but an installed client’s passphrase does not', async () => {
+  it('a recovery code and a passkey that was added there work, and so does a passphrase in the last release’s SDK', async () => {
     const code = network.client('lisa', 'east').account.recoveryCode();
     for (const unlock of [{ kind: 'recovery-code', code } as const, passkey('spare')])
       expect(await textsOf((await network.signIn(unlock, 'east')).chart({ patient: north.patient }))).toEqual(
         ['Latex'],
       );
-    expect(await outcomeOf(typedWithRelease('east', proxied(HOSPITAL)))).toBe(UNKNOWN);
+    expect(await outcomeOf(typedWithRelease('east', proxied(HOSPITAL)))).toBe(OPENS);
   });
 
   it('a passphrase can be neither changed at the stand-in, nor planted at another member', async () => {
@@ -470,7 +469,7 @@ describe('while a healthy node is cut off from its stand-in', { timeout: STEP },
     guest = await typed('lena', 'east', proxied(HOSPITAL));
     expect(await outcomeOf(typed('lena', 'east', proxied(STRANGER)))).toBe(REFUSED);
     expect(await outcomeOf(typed('otto', 'east', proxied(HOSPITAL)))).toBe(UNKNOWN);
-    expect((await searchOf(guest, ERNA)).unchecked).toEqual(['north', 'south', 'west']);
+    expect((await searchOf(guest, ERNA)).unchecked).toEqual(['north', 'south']);
     await expect.poll(async () => (await network.status('north')).standIn?.fault, WAIT).toBe('silent');
   });
 

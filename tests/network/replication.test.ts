@@ -169,10 +169,7 @@ describe('replication', () => {
     }
   });
 
-  it.each([
-    ['this release', ['hold']],
-    ['an earlier release', ['hold', 'have', 'store', 'receipt']],
-  ])('sends a holder of %s the requests %j', async (release, expected) => {
+  it('sends a holder small records in one request', async () => {
     await start(2);
     const { network } = mesh.node(0);
     const request = network.request.bind(network);
@@ -180,12 +177,11 @@ describe('replication', () => {
     vi.spyOn(network, 'request').mockImplementation((to, protocol, bytes, options) => {
       const { kind } = decode(bytes, 1 << 20) as { kind: string };
       kinds.push(kind);
-      const isUnknown = kind === 'hold' && release !== 'this release';
-      return request(to, protocol, isUnknown ? encode({ kind: 'unknown' }) : bytes, options);
+      return request(to, protocol, bytes, options);
     });
     const headers = await upload(0, sealed(1), sealed(3));
     expect(signers(await replications[0]!.collectReceipts({ patient, headers }, { signal }))).toEqual([0, 1]);
-    expect(kinds).toEqual(expected);
+    expect(kinds).toEqual(['hold']);
   });
 
   it('signs a receipt for inline blocks only if they are complete, valid and for this chain', async () => {

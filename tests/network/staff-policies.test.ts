@@ -16,7 +16,7 @@ it('members learn each other’s policy on connecting, and keep it over a restar
     policies[index] = new StaffPolicies({
       self,
       own: { secondFactor },
-      members: () => mesh.nodes.map(({ id }, i) => ({ id, name: ['north', 'east', 'older'][i]! })),
+      members: () => mesh.nodes.map(({ id }, i) => ({ id, name: ['north', 'east', 'south'][i]! })),
       network,
       rows: {
         get: (_, key) => disks[index]!.get(toHex(key)),
@@ -36,7 +36,7 @@ it('members learn each other’s policy on connecting, and keep it over a restar
   );
   expect(await policies[0]!.exchange()).toEqual([
     { name: 'east', answer: 'applies' },
-    { name: 'older', answer: 'ignores' },
+    { name: 'south', answer: 'silent' },
   ]);
 
   for (const { network } of mesh.nodes.slice(0, 2)) await network.stop();

@@ -37,7 +37,6 @@ import { correctReading } from '../../dashboard/app/worker/entry/correct-reading
 import { getLatestMeasurements } from '../../dashboard/app/worker/record/measurements/latest.ts';
 import { withBodyMassIndex, type VitalView } from '../../dashboard/app/worker/record/measurements/vitals.ts';
 import { fc } from '../seeded.ts';
-import { releasedClientOf } from '../support/released-programs.ts';
 import { fakeWorkerContext } from '../unit/dashboard-app/worker/helpers.ts';
 import { openClinic } from '../unit/sdk/support/clinic.ts';
 
@@ -189,7 +188,7 @@ it('gives no body mass index from a height that a child has outgrown', () => {
   ]);
 });
 
-it('0.6.0 reads the entries, their correction and their alert, and units follow their owner', async () => {
+it('stores the entries, their correction and their alert, and units follow their owner', async () => {
   const { network, maria, alice } = await openClinic();
   vi.setSystemTime(network.timeMs);
   const page = fakeWorkerContext(maria, 'patient');
@@ -213,18 +212,15 @@ it('0.6.0 reads the entries, their correction and their alert, and units follow 
   });
   expect((await weight()).bmi?.value).toBeCloseTo(26.1, 1);
 
-  const old = await releasedClientOf('0.6.0', network, alice.keys);
-  const { resources } = await old.searchResources({ type: 'Observation', patient: maria.keys.id });
+  const { resources } = await alice.searchResources({ type: 'Observation', patient: maria.keys.id });
   expect(new Set(resources.map(({ valueQuantity: one }) => `${one?.value} ${one?.code}`))).toEqual(
     new Set(['37.5 Cel', '3 mmol/L', '82.55381134 kg', '177.8 cm']),
   );
-  for (const doctor of [old, alice]) {
-    const { items } = await doctor.worklist.list({ kinds: ['urgent-value'] });
-    expect(items.map(({ text }) => text).toSorted()).toEqual([
-      expect.stringMatching(/3 mmol\/L.*low/i),
-      expect.stringMatching(/54 mmol\/L.*corrected since/),
-    ]);
-  }
+  const { items } = await alice.worklist.list({ kinds: ['urgent-value'] });
+  expect(items.map(({ text }) => text).toSorted()).toEqual([
+    expect.stringMatching(/3 mmol\/L.*low/i),
+    expect.stringMatching(/54 mmol\/L.*corrected since/),
+  ]);
 
   const [otherDevice, atNode] = [network.client(maria.keys), new Map<string, Uint8Array>()];
   maria.account.keepView = async (name, view) => void atNode.set(name, view);

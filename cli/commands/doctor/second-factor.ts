@@ -99,16 +99,10 @@ function* accountDiagnostics(
 }
 
 function* memberDiagnostics({ members }: StaffReport): Generator<Diagnostic> {
-  const namesOf = (wanted: StaffReport['members'][number]['answer']): string =>
-    members.flatMap(({ name, answer }) => (answer === wanted ? [name] : [])).join(', ');
-  if (namesOf('ignores') !== '')
+  const silent = members.flatMap(({ name, answer }) => (answer === 'silent' ? [name] : []));
+  if (silent.length > 0)
     yield warning(
-      `these members run a release that ignores staff.secondFactor: ${namesOf('ignores')}`,
-      'A passphrase that one of your staff has set there opens her account by itself. Ask them to update their nodes.',
-    );
-  if (namesOf('silent') !== '')
-    yield warning(
-      `these members did not answer, and may not know your staff.secondFactor: ${namesOf('silent')}`,
+      `these members did not answer, and may not know your staff.secondFactor: ${silent.join(', ')}`,
       'Run this check again when they are connected.',
     );
 }

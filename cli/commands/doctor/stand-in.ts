@@ -73,7 +73,7 @@ export function diagnoseConsents(
 
 function* limitDiagnostics(
   config: Settings,
-  { secondFactor, members }: StaffReport,
+  { secondFactor }: StaffReport,
   { name, unrenewed, trustsNetworks }: NonNullable<StaffReport['standIn']>,
 ): Generator<Diagnostic> {
   const { staff } = config;
@@ -91,12 +91,6 @@ function* limitDiagnostics(
     yield warning(
       `${name} limits each of your addresses to about 40 sign-ins an hour`,
       'Ask its operator to add your staff.standInNetworks to api.trustedNetworks.',
-    );
-  const older = members.flatMap((member) => (member.answer === 'ignores' ? [member.name] : []));
-  if (older.length > 0)
-    yield warning(
-      `these members run a release that answers no search by name from your stand-in: ${older.join(', ')}`,
-      'Ask them to update their nodes.',
     );
 }
 

@@ -66,7 +66,7 @@ function authorOf(resource: Resource, names: LedgerFacts['names']): EntryDescrip
 /** The value of `Bundle.entry.extension`. */
 export function entryExtension(note: Origin & ExportNote, description: EntryDescription = {}): JsonObject[] {
   const { restricted: _, ...origin } = note;
-  // Earlier releases read no description, but withhold an entry for this member.
+  // An import stores this member in the entry's origin, which keeps the entry withheld.
   const restricted = restricts(description.restriction) && ({ restricted: 'true' } as const);
   return [...originExtension({ ...origin, ...restricted }), ...descriptionExtension(description)];
 }

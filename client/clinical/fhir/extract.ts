@@ -44,7 +44,7 @@ export const isNotice = (extract: unknown): boolean =>
 export const isInterimNotice = (extract: unknown): boolean =>
   isNotice(extract) && at(extract, 'status') === 'preliminary';
 
-/** The text of a notice's reason if it stands only for pictures, which nobody has withheld. Earlier releases ignore it. */
+/** The text of a notice's reason if it stands only for pictures, which nobody has withheld. */
 export const UNREAD_PICTURES = 'unread pictures';
 
 export const isPictureNotice = (extract: unknown): boolean =>

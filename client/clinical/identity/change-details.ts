@@ -33,8 +33,8 @@ export function withDetails(
   if (address !== undefined)
     set('address', address.trim() === '' ? [] : [{ use: 'home', text: address.trim() }]);
   if (family !== undefined) set('name', withSurname(stored, family.trim(), nowMs));
-  // Release 0.6.0 shows the Patient with the latest date, and no other. A new date must not hide an imported
-  // death or age from it. Copying them is no remedy, because the copy would outlast an undone import.
+  // The Patient with the latest date decides, so a new date could hide an imported
+  // death or age. Copying them is no remedy, because the copy would outlast an undone import.
   const wouldHide = (deathOf(shown) && !deathOf(stored)) || (shown['birthDate'] && !stored['birthDate']);
   const lastUpdated = new Date(Math.max(nowMs, writtenMs(stored) + 1)).toISOString();
   return {

@@ -5,8 +5,7 @@ import { at, textOf, type JsonObject } from '../resource.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 
 /**
- * The members that mark a copied result. FHIR's `preliminary` includes "unverified". Release 0.6.0 shows the method's
- * text, and keeps the last final result beside a preliminary one.
+ * The members that mark a copied result. FHIR's `preliminary` includes "unverified".
  */
 export const SELF_REPORTED = {
   status: 'preliminary',

@@ -5,13 +5,13 @@ import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 /** Each doctor of a message takes one of its search tags. */
 export const ADDRESSEES_MAX = 16;
 
-/** The keyword by which releases up to 0.4.0 find a doctor's messages. @param doctor id in hex */
+/** The keyword that names a doctor's messages. @param doctor id in hex */
 export const messageKeyword = (doctor: string): string => `message:${doctor}`;
 
 /** The keyword of every message. Releases up to 0.4.0 did not add it, so readers can tell their messages by its absence. */
 export const CONVERSATION_KEYWORD = 'message:all';
 
-/** The keyword by which release 0.4.0 finds the records of a referral. @param team id in hex */
+/** The keyword that finds the records of a referral. @param team id in hex */
 export const referralKeyword = (team: string): string => `referral:${team}`;
 
 /** The type and id that a reference names, either literally or by an identifier. */
@@ -43,6 +43,6 @@ export function addresseeKeywords(resource: JsonObject): string[] {
     : addressedTeams(resource).map(referralKeyword);
 }
 
-/** Whether a keyword makes an earlier release show its record as a message or a referral from its signer. */
+/** Whether a keyword marks its record as a message or a referral from its signer. */
 export const isAddresseeKeyword = (keyword: string): boolean =>
   /^(?:message|referral):[0-9a-f]{64}$/.test(keyword);

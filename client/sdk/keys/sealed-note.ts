@@ -168,7 +168,7 @@ export function openNote<T>(
 }
 
 /**
- * Seals a text and stores it. Releases up to 0.3.0 can open it only if it is for one person.
+ * Seals a text and stores it.
  * @throws ClientError `input-invalid` when it is too long
  */
 export async function storeSealedNote(

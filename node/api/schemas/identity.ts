@@ -35,7 +35,7 @@ export const identitiesSchema = z.object({
   answers: z.array(
     z.object({ node: hex32, evaluated: z.array(hex32).check(z.maxLength(2)), proof: base64Url }),
   ),
-  /** `limit` is sent only if the request had a `purpose`, because clients of release 0.1.0 reject unknown fields. */
+  /** `limit` names the allowance that a member found used up. */
   refusals: z.array(z.object({ node: hex32, code: z.string(), limit: z.optional(identityLimitSchema) })),
 });
 export const identityKeySchema = z.object({ publicKey: hex32, signature: base64Url });

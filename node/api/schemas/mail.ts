@@ -3,8 +3,10 @@ import { ABORT } from './fields.ts';
 
 /** The topics of email notifications. */
 export const MAIL_TOPICS = ['emergency', 'request', 'news'] as const;
+/** A subject on which a person can choose to get e-mails. */
 export type MailTopic = (typeof MAIL_TOPICS)[number];
 export const MAIL_LANGUAGES = ['en', 'ar'] as const;
+/** A language in which nodes write e-mails. */
 export type MailLanguage = (typeof MAIL_LANGUAGES)[number];
 
 /** RFC 5321 allows 64 octets before the @ and 255 after it. Quoted local parts are not accepted. */

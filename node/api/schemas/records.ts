@@ -63,6 +63,7 @@ export const backupsSchema = z.object({
     )
     .check(z.maxLength(32)),
 });
+/** A node's report on one of its backups. */
 export type NodeBackup = z.infer<typeof backupsSchema>['backups'][number];
 
 /**
@@ -106,4 +107,5 @@ export const refusalsSchema = z.object({
     }),
   ),
 });
+/** A request that a node refused, as that node reports it. */
 export type NodeRefusal = z.infer<typeof refusalsSchema>['refusals'][number];

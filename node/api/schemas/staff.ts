@@ -20,7 +20,7 @@ export const staffReportSchema = z.object({
   /** The number of linked accounts without a passkey, which need the recovery code while the provider is down. */
   linkedOnly: integer,
   /** Whether each other member applies this institution's policy, runs a release that ignores it, or did not answer. */
-  members: z.array(z.object({ name: z.string(), answer: z.enum(['applies', 'ignores', 'silent']) })),
+  members: z.array(z.object({ name: z.string(), answer: z.enum(['applies', 'silent']) })),
   /**
    * As in the status. `unrenewed` people must first sign in here once with their passphrase. `trustsNetworks` means that
    * the stand-in has `staff.standInNetworks` in its `api.trustedNetworks`.

@@ -1,9 +1,9 @@
 /**
  * Measures a file's way from a member with a shaped upload, and the saves of another patient meanwhile:
  *
- * `node tests/bench/network/shaped-line.ts [members] [Mbit/s] [MB] [round trip in ms] [0.5.0]`
+ * `node tests/bench/network/shaped-line.ts [members] [Mbit/s] [MB] [round trip in ms] [released]`
  *
- * With the last word, every node runs that release.
+ * With the last word, every node runs the last release.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,7 +12,7 @@ import { saveMeanwhile, ShapedNetwork } from '../../e2e/support/shaped-network.t
 const [members = 4, mbitPerSecond = 100, megabytes = 60, roundTripMs = 0] = process.argv
   .slice(2, 6)
   .map(Number);
-const isReleased = process.argv[6] === '0.5.0';
+const isReleased = process.argv[6] === 'released';
 const POLL_MS = 50;
 
 await using network = await ShapedNetwork.start(members, isReleased ? [...Array(members).keys()] : []);

@@ -4,7 +4,7 @@
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ import { startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/li
 import { PORTS_PER_NODE } from '../../../scripts/devnet/plan.ts';
 import { requireFreePorts } from '../../../scripts/devnet/ports.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
-import { NODE_ENTRY, ROOT } from '../../../scripts/devnet/entry-points.ts';
+import { NODE_ENTRY } from '../../../scripts/devnet/entry-points.ts';
 import { inspectNodes, waitReady } from '../../../scripts/devnet/processes/readiness.ts';
 import { seededPassphrase, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
@@ -121,7 +121,7 @@ export class ReleasedNetwork {
 /**
  * A stored network cannot move to other ports, because its genesis contains the nodes' addresses. Test files that start
  * the same network therefore take turns. The lock is the spare port that `findFreeBasePort` reserves until its process
- * ends, so no other test may search for ports between 12,000 and 20,000.
+ * ends, so no other test may search for ports between 12,000 and 20,500.
  */
 async function lockPorts(basePort: number): Promise<Server> {
   const port = basePort + PORTS_PER_NODE - 1;
@@ -146,17 +146,6 @@ export async function runNodeProgram(...args: string[]): Promise<string> {
     const { message, stdout } = cause as Error & { stdout: string };
     throw new Error(`${message}${stdout}`, { cause });
   }
-}
-
-/** Unpacks `phr` of release 0.1.0 next to a link to `node_modules`, where it finds `sodium-native`. */
-export function unpackFirstPhr(network: ReleasedNetwork): string {
-  const folder = join(network.scratch, 'program');
-  mkdirSync(join(folder, 'node'), { recursive: true });
-  writeFileSync(join(folder, 'package.json'), '{ "version": "0.1.0", "type": "module" }');
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  const program = join(folder, 'node', 'main.js');
-  writeFileSync(program, zstdDecompressSync(readFileSync(network.file('node.js.zst'))));
-  return program;
 }
 
 /** Returns the output of `phr status` for a node. Rejects unless the exit code is 0. */

@@ -15,7 +15,7 @@ import { waitReady } from '../../../scripts/devnet/processes/readiness.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import { seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 import { ShapedLine } from '../../network/shaped-line.ts';
-import { unpackReleasedPhr, type InstalledRelease } from '../../support/released-programs.ts';
+import { LAST_RELEASE, unpackReleasedPhr } from '../../support/released-programs.ts';
 
 const FIRST_PORT = 28_300;
 /** A node listens this far above its address in the genesis, so that only the relays lead to it. */
@@ -39,17 +39,13 @@ export class ShapedNetwork {
     this.lines = plan.nodes.map(() => new ShapedLine());
   }
 
-  /** @param released the members that run `release` */
-  static async start(
-    members: number,
-    released: readonly number[] = [],
-    release: InstalledRelease = '0.6.0',
-  ): Promise<ShapedNetwork> {
+  /** @param released the members that run the last release */
+  static async start(members: number, released: readonly number[] = []): Promise<ShapedNetwork> {
     const basePort = await findFreeBasePort(members, FIRST_PORT);
     const plan = planDevnet({ seed: 'lines', nodes: members, basePort });
     const network = new ShapedNetwork(plan, await createNativeBackend());
     try {
-      await network.#start(released, release);
+      await network.#start(released);
       return network;
     } catch (error) {
       await network[Symbol.asyncDispose]();
@@ -118,11 +114,11 @@ export class ShapedNetwork {
     });
   }
 
-  async #start(released: readonly number[], release: InstalledRelease): Promise<void> {
+  async #start(released: readonly number[]): Promise<void> {
     const { nodes } = this.#plan;
     await prepareDevnet(this.#dataDir, this.#plan);
     const older =
-      released.length > 0 ? unpackReleasedPhr(release, join(this.#scratch, 'release')) : undefined;
+      released.length > 0 ? unpackReleasedPhr(LAST_RELEASE, join(this.#scratch, 'release')) : undefined;
     if (older) writeFileSync(genesisFile(this.#dataDir), await devnetGenesis(this.#plan, RELEASED_RULES));
     for (const [from, { name, peerPort }] of nodes.entries()) {
       const peers = [];

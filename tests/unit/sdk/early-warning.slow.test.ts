@@ -23,7 +23,6 @@ import {
   assessObservations,
 } from '../../../dashboard/app/worker/record/measurements/add-observations.ts';
 import { getLatestObservations } from '../../../dashboard/app/worker/team/latest-observations.ts';
-import { releasedClientOf } from '../../support/released-programs.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { createFhirClient } from '../servers/fhir/ward.ts';
 import { NOVEMBER, openClinic } from './support/clinic.ts';
@@ -118,14 +117,12 @@ describe('NEWS2', () => {
     },
   );
 
-  it('is urgent from 5, keeps one row for several sets, and alerts programs of 0.4.0 too', async () => {
-    const { network, alice, patient, set, write, urgent } = await practice();
+  it('is urgent from 5, and keeps one row for several sets', async () => {
+    const { set, write, urgent } = await practice();
     await write(set({ agoMs: 2 * HOUR_MS }).slice(0, 2));
     expect(await urgent()).toEqual([]);
     await write(set({ agoMs: HOUR_MS }).slice(2));
     expect(await urgent()).toEqual([atLeast(5)]);
-    const old = await releasedClientOf('0.4.0', network, alice.keys, { members: 'trust-node' });
-    expect((await old.alerts.list({ patient })).alerts).toHaveLength(3);
     await write(set());
     expect(await urgent()).toEqual([atLeast(9)]);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { at, displayResource, type Resource, type UnmappedCode } from '#client/clinical';
-import { deviceAnswer, parseRecordResource, resourceRecord, type PhrClient } from '#client/sdk';
+import { parseRecordResource, resourceRecord, type PhrClient } from '#client/sdk';
 import {
   flag,
   northCode,
@@ -11,11 +11,9 @@ import {
   result,
   sampleCodes,
   SENSED,
-  VITAL,
   snomed,
 } from '../clinical/results.ts';
-import { releasedClientOf } from '../../support/released-programs.ts';
-import { NOVEMBER, openClinic } from './support/clinic.ts';
+import { openClinic } from './support/clinic.ts';
 import {
   openResultsToReview,
   RESULTS_SHOWN_MAX,
@@ -216,25 +214,4 @@ describe('local codes', () => {
     await network.client(maria.keys, { localCodes: sampleCodes() }).chart().import(file);
     expect(await maria.chart().import(file)).toMatchObject({ stored: 0, alreadyPresent: 1 });
   });
-});
-
-it('alerts keep working for programs of release 0.3.0, and their devices keep the patient’s limits', async () => {
-  const { network, maria, alice, patient, write } = await ward();
-  const released = (keys: PhrClient['keys']) => releasedClientOf('0.3.0', network, keys);
-  const keys = network.person('watch');
-  const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
-  await maria.care.enrolDevice({ ...answer, categories: ['vital-signs'], months: [NOVEMBER] });
-  const limits = { '8867-4': { low: 40, high: 110 }, '14334-7': { low: null, high: 1.2 } };
-  await alice.alerts.setLimits(patient, { limits });
-  expect((await network.client(keys).alerts.writerLimits(patient)).limits).toEqual(limits);
-
-  await (await released(keys)).createResource(result('8867-4', [115, '/min'], VITAL), { patient });
-  await write(
-    [result(northCode('KS'), [7.5]), result('14334-7', [1.3, 'mmol/L'])],
-    network.client(maria.keys, { localCodes: sampleCodes() }),
-  );
-  const { alerts } = await (await released(alice.keys)).alerts.list({ patient });
-  expect(new Set(alerts.map(({ resource }) => at(resource, 'valueQuantity', 'value')))).toEqual(
-    new Set([115, 7.5, 1.3]),
-  );
 });

@@ -40,8 +40,6 @@ export interface Extract {
   readonly isOfPictures?: boolean;
   /** See `isInterimNotice`. */
   readonly isInterim?: boolean;
-  /** A section's second notice, for the colleague who wrote the first one's document. */
-  readonly isForWriter?: boolean;
 }
 
 interface Part {
@@ -125,7 +123,7 @@ function noticesOf(
   const writer = authorshipOf(source)?.writer ?? '';
   if (!delegates.includes(writer) || isWithheld(source)) return [notice];
   const byOtherWriter = documents.findLast((document) => authorshipOf(document)?.writer !== writer);
-  return byOtherWriter ? [notice, { ...notice, sources: [byOtherWriter], isForWriter: true }] : [notice];
+  return byOtherWriter ? [notice, { ...notice, sources: [byOtherWriter] }] : [notice];
 }
 
 const without = (hidden: ReadonlySet<Resource>, context: RecordContext): RecordContext => ({

@@ -138,7 +138,7 @@ const peopleLists = (homes: readonly Uint8Array[], topics: readonly DirectoryTop
 const eventSubject = ({ about, sender }: PersonEvent): Uint8Array => about[0] ?? sender;
 
 /**
- * True if the node is of an earlier release or is still indexing old blocks, or if too few nodes agree on the
+ * True if the node is still indexing old blocks, or if too few nodes agree on the
  * lists.
  */
 const isDirectoryUnavailable = (error: unknown): boolean =>

@@ -15,6 +15,7 @@ const PAGE_EVENTS = 1_000;
 const PAGE_BLOCKS = 256;
 const BLOCKS_AT_ONCE = 32;
 
+/** Which page of events to read. */
 export interface EventRange {
   /** Only blocks below this height. Take it from `next` of the previous page. */
   readonly before?: number;

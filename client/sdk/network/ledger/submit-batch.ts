@@ -41,7 +41,7 @@ export async function submitBatch<Body>(
 }
 
 /**
- * Returns undefined if the batch was refused, which happens on a node of an earlier release or when the
+ * Returns undefined if the batch was refused, which happens when the
  * ledger refuses one of its transactions.
  */
 function unlessRefused(error: unknown): undefined {

@@ -29,6 +29,7 @@ const REQUEST_FRAME_BYTES = 64;
 /** The number of blocks at which reads are batched. Fewer are requested one by one. */
 const BATCH_READ_MIN = 8;
 
+/** A block's bytes with their codec. */
 export interface StoredBlock {
   readonly codec: 'raw' | 'dag-cbor';
   readonly bytes: Uint8Array;

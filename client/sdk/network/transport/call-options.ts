@@ -19,7 +19,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
   /**
    * Timeout of each request to the node, not of the whole call. Uploads get extra time, and so does any transfer for as long
-   * as it advances. Default CALL_TIMEOUT_MS.
+   * as it advances. Default: 30 seconds.
    */
   readonly timeoutMs?: number;
   readonly onProgress?: (progress: Progress) => void;

@@ -20,6 +20,7 @@ export interface IdentityMatch {
   readonly basis: IdentityBasis;
 }
 
+/** The result of a search by name and date of birth. */
 export interface IdentitySearch {
   readonly matches: IdentityMatch[];
   /**

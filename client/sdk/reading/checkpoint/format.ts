@@ -112,19 +112,13 @@ export function fingerprintOf(name: string): number {
 /** Increase this when a release displays something that earlier releases treated as history. */
 const HISTORY_REVISION = 2;
 
-const historyMarkOf = ({ names }: CheckpointHistory, revision: number): number =>
-  fingerprintOf(`history ${revision}/${names.size}`);
-
-/**
- * The pivots which say that this release's rules chose the history, and that earlier releases need not choose it again.
- * Those releases copy our mark, but it lapses when they add to the history.
- */
-export const historyMarksOf = (history: CheckpointHistory): number[] =>
-  Array.from({ length: HISTORY_REVISION }, (_, i) => historyMarkOf(history, i + 1));
+/** The pivot which says that these rules chose the history. It lapses when a program with other rules adds to it. */
+export const historyMarkOf = ({ names }: CheckpointHistory): number =>
+  fingerprintOf(`history ${HISTORY_REVISION}/${names.size}`);
 
 /** Whether a checkpoint's history may hold an entry that this release shows. */
 export const hasEarlierHistory = ({ history }: CheckpointContents): boolean =>
-  history.names.size > 0 && !history.pivots.has(historyMarkOf(history, HISTORY_REVISION));
+  history.names.size > 0 && !history.pivots.has(historyMarkOf(history));
 
 export function encryptCheckpoint(
   backend: Backend,

@@ -29,7 +29,6 @@ import type { Unopened } from './repeats.ts';
 import { walk } from './walk.ts';
 import { openingGaps } from '../entries/gaps.ts';
 
-/** Release 0.5.0 proves every listed record for its first screen. */
 const LISTED_MAX = 512;
 /** Maximum number of new records that a checkpoint's writer opens. With more, the next reader walks instead. */
 const WRITER_OPENED_MAX = 128;

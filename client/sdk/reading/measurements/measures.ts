@@ -4,7 +4,6 @@ import {
   anyValueKeywords,
   BLOOD_PRESSURE_PANEL,
   DIASTOLIC,
-  isLabResult,
   isSettledResult,
   latestValues,
   listedResultSeries,
@@ -50,13 +49,6 @@ export function measuresOf(records: readonly OpenedRecord[], context: RecordCont
   const series = seriesOf(all, context);
   const tags = new Map(records.map(({ hit, keywords }) => [toHex(hit.recordId), keywords]));
   const tests = listedResultSeries(all, context);
-  // Release 0.8.0 reads the same checkpoint, and sees a test only among laboratory results.
-  const mixed = tests.filter(
-    ({ results }) => new Set(results.map(({ resource }) => isLabResult(resource))).size > 1,
-  );
-  const inMixed = new Set(mixed.flatMap(({ results }) => results.map(({ recordId }) => recordId)));
-  const filed = all.filter(({ recordId, resource }) => inMixed.has(recordId) && isLabResult(resource));
-  tests.push(...listedResultSeries(filed, context).map((one) => ({ ...one, test: `${one.test} as filed` })));
   return [
     ...SIGNS.map(({ code, parts }) => ({
       ...signMeasure(seriesWithCode(series, code), context),

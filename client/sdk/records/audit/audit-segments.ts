@@ -10,10 +10,7 @@ export interface AuditSegment extends StateEvidence {
   readonly count: number;
 }
 
-/**
- * Maximum number of acts that a segment proves besides its lines. Verifiers of release 0.3.0 ignore these
- * extra proof keys.
- */
+/** Maximum number of acts that a segment proves besides its lines. */
 const SEGMENT_ACTS_MAX = 63;
 /**
  * Number of audit lines proven per request. The remaining state keys are reserved for the line count and the

@@ -9,7 +9,6 @@ import {
   KEYWORDS_MAX,
   keywordsOf,
   localKeywords,
-  MORE_WORDS_KEYWORD,
   type Resource,
 } from '#client/clinical';
 import type { OpenedRecord } from '../store/open-record.ts';
@@ -19,7 +18,7 @@ import { parseTerms, type Hit, type SearchInit, type SearchResult } from '../sea
 const UNTAGGED_KEYWORD = 'text:none';
 const STRUCTURAL =
   /^(?:\*|hl7$|flag:abnormal$|(?:type|category|month|author|alert|text|id|link|filed|replaces|summary|message|marks|file[\w-]*):)/;
-/** Programs of earlier releases find a directive or a blood group for the emergency summary only by these. */
+/** The emergency summary finds a directive or a blood group by these. */
 const KEY_KEYWORDS: ReadonlySet<string> = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));
 
 const isAboutContent = (keyword: string): boolean => !STRUCTURAL.test(keyword) && !KEY_KEYWORDS.has(keyword);
@@ -35,8 +34,7 @@ const contentKeywords = (resource: Resource): string[] =>
 export function withoutContentKeywords(resource: Resource, keywords: readonly string[]): readonly string[] {
   const derived = new Set(contentKeywords(resource));
   const kept = keywords.filter((keyword) => !derived.has(keyword));
-  // The second marker makes word searches of earlier releases open the record.
-  return [...new Set([UNTAGGED_KEYWORD, MORE_WORDS_KEYWORD, ...kept])].slice(0, KEYWORDS_MAX - 1);
+  return [...new Set([UNTAGGED_KEYWORD, ...kept])].slice(0, KEYWORDS_MAX - 1);
 }
 
 type Query = Pick<SearchInit, 'keywords' | 'anyOf' | 'limit' | 'isErased'>;

@@ -38,8 +38,7 @@ export class LogBatcher {
       const answers = expectList(decode(bytes, LOG_ANSWER_BYTES_MAX), texts.length, texts.length, 'logs');
       return texts.map((text, i) => [text, answers[i]]);
     } catch {
-      // Nodes of earlier releases do not have this endpoint. Any other failure is reported when the query is
-      // sent separately.
+      // A failure is reported when the query is sent separately.
       return [];
     }
   }

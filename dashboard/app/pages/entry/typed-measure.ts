@@ -1,7 +1,6 @@
 /**
  * The value of a vital sign's field: its text and, after a no-break space, the unit selected beside it. A bare
- * number is in the sign's own unit, as in a device's reading and in the drafts of 0.6.0. That release refuses any
- * other text, so it cannot take a draft's pounds for kilograms.
+ * number is in the sign's own unit, as in a device's reading and in the drafts of 0.6.0.
  */
 import {
   convertUnit,
@@ -89,7 +88,7 @@ function unitOfSign(sign: VitalSign, written: string): string | undefined {
 
 /**
  * Limits are published in pairs, such as 360 mg/dL and 20.0 mmol/L, which are equal only as a device rounds them.
- * A value that is one half of such a pair is stored as the other, so that 0.6.0, which compares exactly, flags both.
+ * A value that is one half of such a pair is stored as the other, so that it reads as the published limit.
  */
 function toSignUnit(sign: VitalSign, value: number, unit: string): number {
   const exact = convertUnit(value, unit, sign.ucum) ?? Number.NaN;

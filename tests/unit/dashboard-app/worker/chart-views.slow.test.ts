@@ -7,7 +7,6 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { benchWorkerContext as pageOf } from '../../../bench/dashboard/worker-context.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
 
 it('says that a person looked only if her page reported it, as a key holder or through a share', async () => {
   using world = await World.open();
@@ -23,11 +22,11 @@ it('says that a person looked only if her page reported it, as a key holder or t
     ['alice', { patient }, { patient: toHex(patient) }],
     ['bob', { grant }, { patient: '', grant: toHex(grant) }],
   ];
-  for (const [name, target] of readers)
-    for (const client of [await world.as(name), await releasedClient('0.7.0', world, name)]) {
-      expect((await client.chart(target).search({ type: 'AllergyIntolerance' })).entries).toHaveLength(1);
-      await client.worklist.list();
-    }
+  for (const [name, target] of readers) {
+    const client = await world.as(name);
+    expect((await client.chart(target).search({ type: 'AllergyIntolerance' })).entries).toHaveLength(1);
+    await client.worklist.list();
+  }
   expect(await viewers()).toEqual([]);
 
   for (const [name, , chartRef] of readers) {
@@ -36,10 +35,6 @@ it('says that a person looked only if her page reported it, as a key holder or t
     for (let i = 0; i < 2; i++) await recordCalls['record.reportViewed'](page, chartRef);
   }
   expect(await viewers()).toEqual([toHex(await world.id('bob')), toHex(await world.id('alice'))]);
-  const older = await releasedClient('0.7.0', world, 'pat');
-  expect((await older.audit.whoHasSeen(patient)).lines).toHaveLength(
-    (await pat.audit.whoHasSeen(patient)).lines.length,
-  );
 });
 
 it('reports the view of a share whose first record opens after the page is shown', async () => {

@@ -7,7 +7,6 @@ import { encodeCoveringLetter } from '../../../../client/sdk/records/sharing/cov
 import { presetScope, toShareInput } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { COMMON_HANDLERS, loadStaffHandlers } from '../../../../dashboard/app/worker/calls.ts';
 import type { KeyInformationView } from '../../../../dashboard/app/worker/record/key-information.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
 import { note, PART } from '../../sdk/treating/scene.ts';
 import { allergy, medicine, now, openScene, potassium } from '../../sdk/withholding/scene.ts';
 import { pulse } from '../../sdk/worklist/support.ts';
@@ -132,7 +131,7 @@ describe("a colleague's warnings", () => {
 describe('a treating colleague', () => {
   it('sees the sex, and the telephone number only with the personal details', async () => {
     using scene = await openChart();
-    const { own, world } = scene;
+    const { own } = scene;
     const details = { gender: 'female', telecom: [{ system: 'phone', value: '555 0100' }] };
     const [stored] = (await own.search({ type: 'Patient' })).entries;
     const owner = {
@@ -148,11 +147,9 @@ describe('a treating colleague', () => {
       return { grant, shown: [english(banner.identity), banner.contact] };
     };
     expect((await seen({})).shown).toEqual(['', undefined]);
-    const { grant, shown } = await seen({ mayTreat: true });
+    const { shown } = await seen({ mayTreat: true });
     expect(shown).toEqual(['female', undefined]);
     expect((await seen({ categories: ['demographics'] })).shown).toEqual(['female', '555 0100']);
-    const earlier = (await releasedClient('0.5.0', world, 'bob')).chart({ grant });
-    expect((await earlier.receivedShare())?.letter.patient).toBe('KELLER');
   });
 
   it('gets a letter that fits the terms, however long it is', () => {

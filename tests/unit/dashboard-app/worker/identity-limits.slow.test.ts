@@ -6,7 +6,6 @@ import { findDuplicates } from '../../../../dashboard/app/worker/desk/enrolment.
 import { findPatient } from '../../../../dashboard/app/worker/doctor/known-patients.ts';
 import { benchWorkerContext as contextOf } from '../../../bench/dashboard/worker-context.ts';
 import { failureCode, registerAndApprove } from '../../sdk/support/clinic.ts';
-import { refusalResponse } from '../../sdk/support/fake-responses.ts';
 import { administratorsAt, DAY_MS, ERNA, openRegion, wait } from '../../sdk/support/region.ts';
 
 const NILS = { family: 'Holm', given: 'Nils', birthDate: '1950-01-02', sex: '', number: '', contact: '' };
@@ -107,18 +106,4 @@ it('reports the daily search limit, does not count an enrolment’s check agains
     { doctor: gp.keys.id, count: 1, emergencies: 0 },
   ]);
   expect(await failureCode(gp.identities.emergencySearches())).toBe('forbidden');
-});
-
-it('retries a search without `purpose` on an older node, and gets a response in the older format', async () => {
-  const { gp, network, partner } = region;
-  const wire = network.fetchOf(0);
-  const earlierNode: typeof fetch = async (input, init) =>
-    typeof init?.body === 'string' && init.body.includes('"purpose"')
-      ? refusalResponse(400, 'malformed')
-      : await wire(input, init);
-  const find = ({ keys }: typeof gp) =>
-    network.clientOver(keys, earlierNode).identities.find(identityOf(ERNA));
-  expect((await find(partner)).unchecked).toEqual([]);
-  const refused = await find(gp);
-  expect([refused.unchecked[0]?.code, refused.limit]).toEqual(['limit-reached', undefined]);
 });

@@ -7,7 +7,7 @@ import { foldLengthened } from '../../../../dashboard/app/pages/sharing/lengthen
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { listOtherShares } from '../../../../dashboard/app/worker/sharing/other-shares.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { releasedClientOf } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClientOf } from '../../../support/released-programs.ts';
 import { failureCode, openClinic } from '../../sdk/support/clinic.ts';
 import { allergyFixture, fakeWorkerContext } from './helpers.ts';
 
@@ -65,7 +65,10 @@ it.each([
     network.commit([], network.timeMs + 60 * DAY_MS);
     await chart.create(operation('Later', today()));
     const [{ grant }] = await chart.shares();
-    for (const reader of [network.client(bob.keys), await releasedClientOf('0.7.0', network, bob.keys)]) {
+    for (const reader of [
+      network.client(bob.keys),
+      await releasedClientOf(LAST_RELEASE, network, bob.keys),
+    ]) {
       const found = JSON.stringify(
         (await reader.chart({ grant }).search()).entries.map(({ resource }) => resource),
       );
@@ -160,9 +163,8 @@ it.each([0, 1, 2])(
     )
       .chart({ patient: world.patient })
       .revoke(grants[which]);
-    const older = await releasedClientOf('0.7.0', world.network, pat.keys);
     expect(
-      (await older.chart().shares()).map(({ state, terms: own }) => `${state} ${own.categories.join()}`),
+      (await pat.chart().shares()).map(({ state, terms: own }) => `${state} ${own.categories.join()}`),
     ).toEqual(['running allergy', ...grants.map(() => 'revoked allergy')]);
   },
 );

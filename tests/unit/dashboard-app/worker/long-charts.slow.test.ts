@@ -54,7 +54,7 @@ describe('a checkpoint of many stopped prescriptions', () => {
     return { short, opened, whole: linesOf(await chart.keyInformation({ isWhole: true })) };
   }
 
-  it('counts the repeats, and reads the same in release 0.4.0, whichever release wrote it', async () => {
+  it('counts the repeats, also if release 0.4.0 wrote it', async () => {
     const { newDevice, released } = await renewals();
     for (const [writer, listed] of [
       [released, 20],
@@ -62,11 +62,9 @@ describe('a checkpoint of many stopped prescriptions', () => {
       [released, 3],
     ]) {
       expect(await (await writer()).chart().updateCheckpoint({ isForced: true })).toBe(true);
-      for (const reader of [newDevice, released]) {
-        const { short, whole, opened } = await read(await reader());
-        expect([short, opened]).toEqual([whole, listed]);
-        expect(short.join()).toContain('19 ended');
-      }
+      const { short, whole, opened } = await read(newDevice());
+      expect([short, opened]).toEqual([whole, listed]);
+      expect(short.join()).toContain('19 ended');
     }
   });
 
@@ -84,12 +82,9 @@ describe('a checkpoint of many stopped prescriptions', () => {
     const world = await renewals();
     await world.maria.chart().updateCheckpoint({ isForced: true });
     await change(world);
-    const [now, before] = [await read(world.newDevice()), await read(await world.released())];
+    const now = await read(world.newDevice());
     expect(now.short).toEqual(now.whole);
     expect(now.short.join()).toMatch(/(Stopped:|stops or pauses) Ramipril/);
-    // The older release goes on counting the repeats that a whole reading merges into the stop's line.
-    const withoutCount = (lines) => lines.filter((line) => !line.includes('not shown'));
-    expect(withoutCount(before.short)).toEqual(withoutCount(before.whole));
   });
 });
 

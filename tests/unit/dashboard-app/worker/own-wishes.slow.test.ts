@@ -11,7 +11,6 @@ import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { downloadAll } from '../../../../dashboard/app/worker/patient/download.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
 import { fhirPackageErrors } from '../../clinical/fhir-validators.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
@@ -58,8 +57,6 @@ it('a patient’s wishes stand beside a doctor’s order for every reader, and h
   const [emergency, erik] = [await world.emergency('erik'), await world.fresh('erik')];
   const page = await openEmergencyAsDoctor(fakeWorkerContext(erik, 'doctor'), { id: toHex(emergency) });
   expect(page.summary.sections.flatMap(({ lines }) => lines.map(({ text }) => english(text)))).toEqual(both);
-  const oldErik = await releasedClient('0.7.0', world, 'erik');
-  expect(await directivesOf(oldErik.chart({ emergency }))).toEqual(both);
   for (const isSummary of [true, false]) {
     const { file } = await downloadAll(own, { patient: '', isSummary });
     expect(await file.text()).toMatch(STATED);
@@ -71,7 +68,7 @@ it('a patient’s wishes stand beside a doctor’s order for every reader, and h
   const shared = async () => await directivesOf((await world.fresh('bob')).chart({ grant }));
   expect(await shared()).toEqual(both);
   await pat.chart().withhold(fromHex(record), { withLine: true });
-  await (await releasedClient('0.7.0', world, 'alice')).chart({ patient }).repairShares();
+  await alice.chart({ patient }).repairShares();
   expect(await shared()).toEqual([expect.stringContaining(ORDER), expect.stringContaining('incomplete')]);
 
   expect(await entryCalls['entry.readHistoryEntry'](own, { patient: '', record })).toEqual(WISHES);

@@ -18,7 +18,6 @@ import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { downloadAll } from '../../../../dashboard/app/worker/patient/download.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
-import { releasedClientOf } from '../../../support/released-programs.ts';
 import { fhirPackageErrors } from '../../clinical/fhir-validators.ts';
 import { createRouterCaller, createTestRouter } from '../../servers/fhir/router-fixture.ts';
 import { failureCode, openClinic } from '../../sdk/support/clinic.ts';
@@ -115,25 +114,17 @@ it('typed details outlast imports and the profile, which only fill their gaps', 
     );
 });
 
-it('release 0.6.0 shows a change unless that would hide a death, and lists keep the imported number', async () => {
+it('a change hides no imported death, and lists keep the imported number', async () => {
   const { her, banner } = await newPatient('beside');
-  const shownByRelease = async () => {
-    const old = await releasedClientOf('0.6.0', network, her.keys);
-    const { bytes } = await (await old.chart().export()).summary();
-    const { entry } = JSON.parse(new TextDecoder().decode(bytes)) as { entry: { resource: Resource }[] };
-    return entry.find(({ resource }) => resource.resourceType === 'Patient')?.resource;
-  };
   const now = () => ({ lastUpdated: new Date(network.timeMs).toISOString() });
   await importPatient(her, '0100', { meta: now() });
   await her.chart().setDetails({ phone: '0101' });
-  expect(await shownByRelease()).toMatchObject({ telecom: [{ value: '0101' }] });
   const { records } = her.chart();
   const { hits } = await records.find({ keywords: ['type:Patient'] });
   expect(patientNameIn(await records.open(hits), PERSON).number).toBe('H-7');
 
   await importPatient(her, '0102', { meta: now(), deceasedBoolean: true });
   await her.chart().setDetails({ phone: '0103' });
-  expect(await shownByRelease()).toMatchObject({ deceasedBoolean: true });
   expect(await banner()).toMatchObject({ contact: '0103', hasDied: true });
 });
 
@@ -268,7 +259,7 @@ const HISTORY = {
 const namedIn = (value: unknown): string =>
   [...Object.keys(HISTORY), 'Mill Lane'].filter((word) => JSON.stringify(value).includes(word)).join();
 
-it('shares, emergencies and release 0.6.0 open the history as its forms say', async () => {
+it('shares and emergencies open the history as its forms say', async () => {
   const { her, id, patient, add } = await newPatient('history');
   await her.emergencies.optIn({ patient: id });
   await add({ kind: 'smoking', status: 'never', note: '' });
@@ -281,8 +272,7 @@ it('shares, emergencies and release 0.6.0 open the history as its forms say', as
   expect(isComplete).toBe(true);
   expect(newest.map(({ read }) => text(read.value))).toEqual(['Smokes daily']);
   expect((await alice.alerts.toReview({ patient: id })).hits).toEqual([]);
-  const old = await releasedClientOf('0.6.0', network, her.keys);
-  expect(namedIn((await old.chart().keyInformation()).sections.map(({ lines }) => lines))).toBe(
+  expect(namedIn((await her.chart().keyInformation()).sections.map(({ lines }) => lines))).toBe(
     'Pacemaker,Splenectomy,Gastrectomy,Huntington,Torvald',
   );
 
@@ -329,7 +319,7 @@ it('correcting a next of kin keeps what the form does not show', () => {
   });
 });
 
-it('a result from paper stands beside the laboratory’s, also in release 0.6.0, and closes no alert', async () => {
+it('a result from paper stands beside the laboratory’s, and closes no alert', async () => {
   const { her, id, patient, add } = await newPatient('paper');
   const result = (value: number, minutesAgo: number, high: number): ChartEntry => ({
     kind: 'result',
@@ -360,9 +350,6 @@ it('a result from paper stands beside the laboratory’s, also in release 0.6.0,
   expect((await createRouterCaller(createTestRouter(alice))('GET', lastN)).body).toMatchObject({
     entry: [4.1, 7.2].map((value) => ({ resource: { valueQuantity: { value } } })),
   });
-  const old = await releasedClientOf('0.6.0', network, her.keys);
-  const summary = new TextDecoder().decode((await (await old.chart().export()).summary()).bytes);
-  expect(summary).toMatch(/self-reported[^<]*4\.1 mmol.*7\.2 mmol/s);
 });
 
 it('a guardian changes the phone, and her result from today’s paper names her role and raises an alert', async () => {

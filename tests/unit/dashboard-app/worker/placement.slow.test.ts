@@ -7,9 +7,8 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext as pageOf } from '../../../bench/dashboard/worker-context.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { fc } from '../../../seeded.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
 import { IS_LONG } from '../../../tier.ts';
-import { coded, range, result, VITAL } from '../../clinical/results.ts';
+import { coded, range, result } from '../../clinical/results.ts';
 
 const english = (phrase = '') => renderPhraseInline(phrase, ENGLISH_DISPLAY_MESSAGES);
 const ago = (days) => ({ effectiveDateTime: new Date(Date.now() - days * DAY_MS).toISOString() });
@@ -120,33 +119,3 @@ it('the newest value is among the latest, in both tables and on its page, with t
   });
   await fc.assert(property, { numRuns: IS_LONG ? 6 : 1, endOnFailure: true });
 }, 240_000);
-
-it('release 0.8.0 keeps our emergency summary, and each release reads the other’s results', async () => {
-  using world = await World.open();
-  await world.assign('alice');
-  const { patient } = world;
-  const [alice, earlier] = [await world.as('alice'), await releasedClient('0.8.0', world, 'alice')];
-  await (await world.as('pat')).emergencies.allow(patient);
-  await earlier.chart({ patient }).create(result('718-7', [72, 'g/L'], ago(1)));
-  await earlier.chart({ patient }).create(result('6301-6', [4.9, '{INR}'], ago(1), VITAL));
-  // A red cell antibody is key information, so the summary has this result.
-  await alice.chart({ patient }).create(result('Anti-D antibody level', [4.2, 'IU/mL'], ago(1)));
-  await alice.chart({ patient }).create(result('2823-3', [5.9, 'mmol/L'], ago(1)));
-  const summaries = async () =>
-    (await alice.chart({ patient }).records.find({ categories: ['emergency'], keywords: ['type:bundle'] }))
-      .hits.length;
-  const before = await summaries();
-  // A word of the summary's sources makes each writer compare the summary with the chart.
-  const note = (text) => ({ resourceType: 'Basic', code: { text: `Group ${text}` } });
-  for (const [i, client] of [earlier, alice, earlier].entries())
-    await client.chart({ patient }).create(note(i));
-  expect([before > 0, await summaries()]).toEqual([true, before]);
-
-  const { items } = await earlier.worklist.list({ kinds: ['results'] });
-  // The results that it wrote itself stay unlisted.
-  expect(items[0].records).toHaveLength(2);
-  const { results } = await recordCalls['record.getLatestMeasurements'](pageOf(alice), {
-    patient: toHex(patient),
-  });
-  expect(results.map(({ status }) => english(status))).toEqual(Array(4).fill('no range or flag'));
-});

@@ -3,7 +3,6 @@ import { toHex } from '#crypto';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { listOtherShares } from '../../../../dashboard/app/worker/sharing/other-shares.ts';
 import { planWithholding, setWithheld } from '../../../../dashboard/app/worker/sharing/withholding.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
 import {
   ago,
   bundleOf,
@@ -79,7 +78,7 @@ it.each([
 
     const page = fakeWorkerContext(await world.as('alice'), 'doctor');
     await setWithheld(page, { patient: toHex(patient), record, isWithheld: false, isAlone: true });
-    await (await releasedClient('0.6.0', world, 'pat')).chart().repairShares();
+    await (await world.fresh('pat')).chart().repairShares();
     expect([await asked(maria), await seen()]).toEqual([[], ['zqnew']]);
 
     const restated = await alice.create(pregnancy(0, 'zqrestated'));

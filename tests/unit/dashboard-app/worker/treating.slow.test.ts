@@ -4,7 +4,6 @@ import { COMMON_HANDLERS, loadStaffHandlers } from '../../../../dashboard/app/wo
 import { outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 import { allergy, drug, note as noteOf, openScene, reasonOf } from '../../sdk/treating/scene.ts';
 import { ago } from '../../sdk/worklist/support.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from './helpers.ts';
 import { textOf } from '../../sdk/planted-words/open-everything.ts';
 
@@ -97,13 +96,6 @@ it.each([
   [
     'a withheld picture',
     async ({ doctor }) => doctor.withhold(await doctor.create(attached('image/png', 'x'))),
-  ],
-  [
-    'the notice of 0.6.0, which stays',
-    async ({ world, doctor }) => {
-      await (await releasedClient('0.6.0', world, 'pat')).chart().repairShares();
-      await doctor.repairShares();
-    },
   ],
 ])('tells an unread picture, which holds up no change of dose, from %s', async (_, add) => {
   using scene = await openScene();

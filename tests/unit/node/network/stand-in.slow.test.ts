@@ -272,34 +272,33 @@ describe('a stand-in', () => {
 });
 
 describe('phr doctor', () => {
-  const findings = async (staff?: object, older: string[] = [], outageHours = 72) =>
+  const findings = async (staff?: object, outageHours = 72) =>
     diagnoseOwnStandIn(
       { standIn: 'east', staff, openid: outageHours > 0 ? { outageHours } : undefined } as never,
       {
         secondFactor: staff === undefined ? 'off' : 'required',
-        members: older.map((name) => ({ name, answer: 'ignores' })),
+        members: [],
         standIn: { ...(await standInOfNorth()), ...(await north.standInFeed.check()) },
       } as never,
     ).map(({ state, text }) => `${state}: ${text}`);
 
   it('says for how many staff the stand-in is ready, and what limits it', async () => {
-    expect(await findings({ secondFactor: true }, ['west'])).toEqual([
+    expect(await findings({ secondFactor: true })).toEqual([
       'ok: east is ready at https://east.example, for the passphrases of 1 of 3 staff',
       'warning: passphrases that east cannot be given yet: 1',
       expect.stringContaining('no passphrase without staff.standInNetworks'),
-      expect.stringMatching(/no search by name.*: west$/),
     ]);
   });
 
   it('does not advise staff.standInNetworks without a provider, because the node would refuse to start', async () => {
-    expect((await findings({ secondFactor: true }, [], 0)).join()).not.toContain('standInNetworks');
+    expect((await findings({ secondFactor: true }, 0)).join()).not.toContain('standInNetworks');
   });
 
   it.each([
     ['failed: east is refused: in a network of two', () => void (members.list = members.list.slice(0, 2))],
     ['failed: central is refused: it is not the name', () => startNorth('central')],
     ['failed: east is refused: it is not the name', () => void (members.list[2]!.name = 'east')],
-    ['failed: south runs a release that cannot stand in', () => startNorth('south')],
+    ['failed: south does not answer', () => startNorth('south')],
     ['failed: east does not serve its pages', () => east.standIn.serve(undefined)],
     [
       'failed: east serves its pages only on its own machine',

@@ -1,6 +1,5 @@
 /** Which of a doctor's archives gets an entry, when she writes it and by a later fill. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { releasedClientOf } from '../../../support/released-programs.ts';
 import { finding, nameArchive, openHospital, type Hospital } from '../support/archive.ts';
 import { createTeam } from '../support/region.ts';
 
@@ -54,12 +53,6 @@ it.each([
     if (teams.some((one) => one.startsWith(name))) await doctor.archives.fill(patient, archive.id);
   }
   expect(await keepers()).toEqual(expected);
-});
-
-it('a program of 0.9.0 still sends to both, and the new node keeps both', async () => {
-  const { doctor, write, keepers } = await openScene(['ours', 'theirs']);
-  await write(await releasedClientOf('0.9.0', hospital.network, doctor.keys, { node: 1 }));
-  expect(await keepers()).toEqual(['ours', 'theirs']);
 });
 
 describe('a fill by account number', () => {

@@ -4,7 +4,7 @@ import { DAY_MS } from '#base';
 import { normaliseKeyword, toHex } from '#crypto';
 import { KEY_INFORMATION_KEYWORDS, keywordsOf } from '#client/clinical';
 import type { Chart } from '#client/sdk';
-import { releasedClient } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { allergy, everyWord, openScene, wordsIn } from '../withholding/scene.ts';
 
 const result = (id: string, code: object, valueString: string) => ({
@@ -57,7 +57,7 @@ it('puts the key results into the emergency summary without the rest of the repo
   const { recordId: id } = await doctors.create(REPORT);
   await world.refer('alice', 'ward', 'summary');
   const emergency = await world.emergency('bob');
-  const released = await releasedClient('0.7.0', world, 'bob');
+  const released = await releasedClient(LAST_RELEASE, world, 'bob');
   const chief = (await world.as('chief')).chart({ patient });
   for (const chart of [scene.bob.chart({ emergency }), released.chart({ emergency }), chief])
     expect(wordsIn((await bloodOf(chart))?.lines)).toBe('zqgroup zqkell');

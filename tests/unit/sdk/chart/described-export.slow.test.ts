@@ -12,7 +12,6 @@ import {
 } from '#client/clinical';
 import { buildDisplayContext, parseRecordResource, type Chart, type PhrClient } from '#client/sdk';
 import { writeOwnerOnce } from '../../../../client/sdk/records/patient/owner-resource.ts';
-import { releasedClientOf } from '../../../support/released-programs.ts';
 import { fhirPackageErrors, medplumErrors } from '../../clinical/fhir-validators.ts';
 import { administratorsAt } from '../support/region.ts';
 import { openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
@@ -218,14 +217,6 @@ describe('an export', () => {
     await doctors.update(allergy, { ...allergy.resource, criticality: 'high' });
     await doctors.stopMedication(await entryWith(doctors, 'Oxycodone'));
     expect((await reading(doctors)).lines.join()).toContain('Stopped: Oxycodone');
-  });
-
-  it.each(['bundle', 'ndjson'])('as a %s stays withheld when 0.5.0 imports it', async (format) => {
-    const { patient } = await newAccount();
-    // The file names the records of the first account, which that release asks for, and only a doctor may read.
-    const importer = await releasedClientOf('0.5.0', clinic.network, doctor.keys);
-    await importer.chart({ patient: patient.keys.id }).import(files[format]);
-    expect(await everyWord(await shareOf(patient))).toBe('');
   });
 
   it('names the doctor to a colleague and nobody to a study, and has no withheld entry for either', async () => {

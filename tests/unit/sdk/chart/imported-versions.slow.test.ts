@@ -196,12 +196,12 @@ describe('a later import of a result', () => {
     expect([await k.values(old.alice), await takeAlerts()]).toEqual([[4.1, 6.9], ['urgent']]);
   });
 
-  it('is still an import for release 0.5.0, and outlasts an older file', async () => {
+  it('is still an import, and outlasts an older file', async () => {
     const k = potassium();
     await maria.import(k.file(4.1, 2));
     await maria.import(k.file(4.4, 1, { effectiveDateTime: ago(400) }));
     await maria.import(k.file(4.2, 3));
-    expect(await k.entries(old.alice)).toMatchObject([
+    expect(await k.entries(alice)).toMatchObject([
       { isImported: true, resource: { valueQuantity: { value: 4.2 } } },
     ]);
     expect(await k.values(alice, { months: [ago(400).slice(0, 7)] })).toEqual([]);
@@ -244,7 +244,7 @@ describe('a later import of a result', () => {
       const [grant, record] = [await shareRecentMonths(), toHex((await k.entries(alice))[0]!.id)];
       const moved = by === 'old' ? {} : { code: loinc('2951-2', 'Sodium') };
       await alice.import(k.file(4.1, 2, { effectiveDateTime: ago(700), ...moved }));
-      const bob = (await releasedClient('0.5.0', world, 'bob')).chart({ grant });
+      const bob = (await world.fresh('bob')).chart({ grant });
       expect(await k.values(bob)).toEqual([4.1]);
       expect(await k.values(alice, { text: 'potassium' })).not.toContain(4.44);
       await using tab = new Tab(world, 'carl');

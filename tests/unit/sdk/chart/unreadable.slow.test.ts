@@ -1,19 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8, type Backend } from '#crypto';
-import {
-  createClient,
-  resourceRecord,
-  SUMMARY_KEYWORD,
-  type Completeness,
-  type PhrClient,
-} from '#client/sdk';
+import { createClient, resourceRecord, type Completeness, type PhrClient } from '#client/sdk';
 import { environments } from '../../../../client/sdk/network/environment.ts';
 import { setAsideNote } from '../../../../client/sdk/reading/entries/unreadable-records.ts';
-import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { Forger } from '../../../sim/faulty-writer/forge.ts';
 import { openScene, type Scene, type Stored } from '../../../sim/faulty-writer/scene.ts';
 import { outcomeOf, World } from '../../../sim/lifetimes/world.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
 import { Tab } from '../views/tab.ts';
 import { newEntry, resourceOf } from '../views/entries.ts';
 
@@ -101,48 +93,6 @@ describe.each(Object.keys(FAULTS) as (keyof typeof FAULTS)[])('an allergy that %
     expect(await search()).not.toContain('cannot be read');
     expect((await gp.call('record.buildRecordList', { count: 50 })).setAside).toEqual([toHex(recordId)]);
   });
-
-  it('makes neither this release nor 0.8.0 undo the other’s summary and extracts', async () => {
-    const scene = await openScene();
-    using world = scene.world;
-    const { patient } = world;
-    const [pat, newer, older] = [
-      await world.fresh('pat'),
-      await world.fresh('gp'),
-      await releasedClient('0.8.0', world, 'gp'),
-    ];
-    const colleague = (await world.fresh('carl')).chart({ grant: world.grants.get('carl') });
-    const derived = async (): Promise<number> => {
-      const { records } = pat.chart();
-      const summaries = await records.find({ keywords: [SUMMARY_KEYWORD] });
-      return summaries.hits.length + (await findExtracts(records, {})).length;
-    };
-    const keepUp = async (client: PhrClient): Promise<string> => {
-      const outcome = await outcomeOf(client.chart({ patient }).keyInformation());
-      await outcomeOf(client.emergencies.refresh(patient));
-      return outcome;
-    };
-    /** Lets both releases take turns, and returns how the older one fared. */
-    const settle = async (): Promise<string> => {
-      expect(await keepUp(newer)).toBe('ok');
-      const count = await derived();
-      await keepUp(older);
-      // A record by somebody without the keys makes both releases check the summary again.
-      await colleague.create(
-        resourceOf(newEntry('pulse', 'carl'), patient, new Date(world.now).toISOString()),
-      );
-      const outcome = await keepUp(older);
-      expect(await keepUp(newer)).toBe('ok');
-      expect(await derived()).toBe(count);
-      return outcome;
-    };
-    const bad = await damage(world, 'pat', fault);
-    expect(await settle()).toMatch(FAULTS[fault] ? /record-invalid/ : /^ok/);
-    await newer.chart({ patient }).setAside(bad);
-    await settle();
-    expect(await pat.chart().erase(bad)).toMatchObject({ complete: true, kept: [] });
-    expect(await settle()).toBe('ok');
-  });
 });
 
 it('says in the stored summary that an entry cannot be read, until the patient erases it', async () => {
@@ -155,10 +105,10 @@ it('says in the stored summary that an entry cannot be read, until the patient e
     summary: 'current',
     text: expect.stringContaining(notice),
   });
-  const older = (await releasedClient('0.8.0', world, 'erik')).chart({
+  const rescuer = (await world.fresh('erik')).chart({
     emergency: world.emergencies.get('erik'),
   });
-  expect((await older.keyInformation()).sections.flatMap(({ lines }) => lines).join()).toContain(notice);
+  expect((await rescuer.keyInformation()).sections.flatMap(({ lines }) => lines).join()).toContain(notice);
   await (await world.fresh('pat')).chart().erase(bad);
   expect(await emergencyOf(world)).toMatchObject({
     complete: true,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { INSTALLED_RELEASES, releasedClient, releasedSdk } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient, releasedSdk } from '../../../support/released-programs.ts';
 import { bundle, everyWord, found, medicine, now } from '../withholding/scene.ts';
 import {
   binary,
@@ -14,19 +14,20 @@ import {
 } from './scene.ts';
 
 describe('a directive or an unclassified entry', () => {
-  it('reaches a running share, while earlier releases still find it and import no duplicate', async () => {
+  it('reaches a running share, and the last release imports no duplicate', async () => {
     using scene = await openFilingScene();
     const { world, patient, own } = scene;
     const shared = await scene.give();
     await own.import(bundle(directive()));
     expect(await firstScreen(shared)).toBe('zqdnr');
-    for (const release of INSTALLED_RELEASES) {
-      const [client, { sdk }] = [await releasedClient(release, world, 'alice'), await releasedSdk(release)];
-      await client.records.uploadOnce({ patient, records: [sdk.resourceRecord(directive())] });
-      expect(
-        (await client.searchResources({ patient, categories: ['other'], months: ['all'] })).resources,
-      ).toHaveLength(1);
-    }
+    const [client, { sdk }] = [
+      await releasedClient(LAST_RELEASE, world, 'alice'),
+      await releasedSdk(LAST_RELEASE),
+    ];
+    await client.records.uploadOnce({ patient, records: [sdk.resourceRecord(directive())] });
+    expect(
+      (await client.searchResources({ patient, categories: ['other'], months: ['all'] })).resources,
+    ).toHaveLength(1);
   });
 
   it('is revoked for the colleague by a later import that has little more than its id', async () => {

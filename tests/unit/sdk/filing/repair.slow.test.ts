@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { FIRST_RECORD } from '../../../../dashboard/app/pages/sharing/share-values.ts';
-import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
 import { committedTransactions } from '../support/generations.ts';
 import { bundle, everyWord, found, now } from '../withholding/scene.ts';
 import {
@@ -48,12 +47,6 @@ describe('bringing in what an earlier release stored', () => {
       expect(await consents((await world.fresh('pat')).chart())).toEqual(before);
       expect((await own.history(before[0])).entries).toHaveLength(1);
       expect((await scene.doctors.import(bundle(directive()))).stored).toBe(0);
-      for (const release of INSTALLED_RELEASES) {
-        const client = await releasedClient(release, world, 'alice');
-        expect(
-          (await client.searchResources({ patient, categories: ['other'], months: ['all'] })).resources,
-        ).toHaveLength(1);
-      }
 
       // The author still corrects her own entry, with the hit that she had before.
       await (

@@ -5,7 +5,7 @@ import { Cards } from '../../../../client/sdk/teamwork/cards.ts';
 import { dueMerges } from '../../../../client/sdk/teamwork/worklist/merges.ts';
 import { resourceOf } from '../../../sim/lifetimes/entries.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { useLiveTimers } from '../support/live.ts';
 import { openScene } from './scene.ts';
 
@@ -48,7 +48,7 @@ it('shows a gap to every reader until the entries are copied, and again after an
   await chief.carePeriods.end(patient, ward);
   for (const resume of await dueMerges(gp, Infinity, {})) await resume();
   expect(await periodOf(patient)).toBeUndefined();
-  for (const reader of [gp, await releasedClient('0.4.0', world, 'gp')])
+  for (const reader of [gp, await releasedClient(LAST_RELEASE, world, 'gp')])
     expect(await world.read(reader)).toMatchObject({
       tokens: ['zqlate', 'zqlatex', 'zqpenicillin'],
       complete: true,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { deriveCompartment, equalBytes, writerKit } from '#crypto';
 import { resourceRecord, type PhrClient, type UploadRecord } from '#client/sdk';
 import type { World } from '../../../sim/lifetimes/world.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { openLateScene } from '../sharing/late-scene.ts';
 
 const allergy = (text: string) => ({ resourceType: 'AllergyIntolerance', code: { text } });
@@ -160,7 +160,7 @@ describe('a writer whose anchor misstates the generation of her record', () => {
     async ({ text, gap }) => {
       using scene = await misstate({ sealed: 2, stated: 0 }, { text });
       const { world, patient } = scene;
-      for (const maria of [await world.fresh('pat'), await releasedClient('0.5.0', world, 'pat')]) {
+      for (const maria of [await world.fresh('pat'), await releasedClient(LAST_RELEASE, world, 'pat')]) {
         const query = { patient, categories: ['allergy'], keywords: '*' };
         const all = await maria.records.search(query);
         expect([all.hits.length, all.gap]).toEqual([1, gap]);

@@ -5,7 +5,7 @@ import { readRunningGrant } from '#consensus/ledger';
 import { monthsBetween } from '#client/clinical';
 import { monthOf } from '../../../sim/lifetimes/entries.ts';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
-import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { generationOf } from '../support/generations.ts';
 
 async function withGap() {
@@ -17,17 +17,14 @@ async function withGap() {
   return world;
 }
 
-it('a share from an issuer who lacks some keys is reported as incomplete, also by earlier releases', async () => {
+it('a share from an issuer who lacks some keys is reported as incomplete, also by the last release', async () => {
   using world = await withGap();
   const fixed = { includeNew: false, months: [monthOf(world.now)] };
   const partial = [await world.share('alice', 'bob'), await world.share('alice', 'bob', fixed)];
   await world.signIn('pat');
   const whole = await world.share('alice', 'bob');
   const bob = await world.as('bob');
-  const installed = await Promise.all(
-    INSTALLED_RELEASES.map((release) => releasedClient(release, world, 'bob')),
-  );
-  for (const delegate of [bob, ...installed]) {
+  for (const delegate of [bob, await releasedClient(LAST_RELEASE, world, 'bob')]) {
     const search = (grant) => delegate.sharing.search({ grant, keywords: '*' });
     for (const grant of partial) expect(await search(grant)).toMatchObject({ hits: [], complete: false });
     expect(await search(whole)).toMatchObject({ hits: { length: 1 }, complete: true });

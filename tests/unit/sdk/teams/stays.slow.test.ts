@@ -8,7 +8,6 @@ import { openHospital } from '../../servers/fhir/hospital.ts';
 import { anchoredSince, openableWith, snapshotKeys } from '../support/key-snapshots.ts';
 import { mailsOf } from '../support/notifications.ts';
 import { administratorsAt, approvePending, DAY_MS, recover, wait } from '../support/region.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
 
 const NILS = { family: 'Holm', given: 'Nils', birthDate: '1960-01-01' };
 const NO_ACCESS = { code: 'no-access' };
@@ -190,11 +189,6 @@ it('opens the record of a patient who died during her stay, although version 5 h
   );
   await expect(world.read('chief')).rejects.toMatchObject(NO_ACCESS);
   await world.approvePending(world.administrator(2), CONSORTIUM);
-  for (const reader of [
-    'chief',
-    await releasedClient('0.3.0', world, 'chief'),
-    await releasedClient('0.4.0', world, 'chief'),
-  ])
-    expect(await world.read(reader)).toMatchObject({ tokens: ['zqlatex'], complete: true });
+  expect(await world.read('chief')).toMatchObject({ tokens: ['zqlatex'], complete: true });
   expect(await refusalOf(world.close('chief', null))).toBe('accepted');
 });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { byTier } from '../../../tier.ts';
 import { committedTransactions } from '../support/generations.ts';
 import { linesOf, note, PART } from './scene.ts';
@@ -76,7 +76,7 @@ it.each([
 
 it('anchors a note with its notice, returns the note alone, and shows a researcher nothing', async () => {
   using scene = await openScene(PART);
-  const { world, erik, bob } = scene;
+  const { erik, bob } = scene;
   const study = await scene.share('rosa', { purpose: 'HRESCH' });
   const audit = await scene.share('gp', { purpose: 'HRESCH' });
   const { length } = scene.writes();
@@ -91,25 +91,22 @@ it('anchors a note with its notice, returns the note alone, and shows a research
     written.recordId,
   ]);
   expect(await findExtracts(study.records, {})).toEqual([]);
-  const old = (await releasedClient('0.8.0', world, 'bob')).chart({
-    grant: (await bob.records.share.shares({}))[0].grant.id,
-  });
-  for (const reader of [bob, old]) expect(await overview(reader)).toMatch(NOTICE('allergies'));
+  expect(await overview(bob)).toMatch(NOTICE('allergies'));
 
   await erik.update(written, note('Anaphylaxis after amoxicillin'));
   expect((await erik.keyInformation()).missing.flatMap(({ records }) => records)).toEqual([]);
-  // He cannot tell that a doctor's share is a study. A key holder of either release can.
-  await scene.repair('0.8.0');
+  // He cannot tell that a doctor's share is a study. A key holder can.
+  await scene.repair('this');
   for (const { records } of [study, audit]) expect(await findExtracts(records, {})).toEqual([]);
   expect(await overview(bob)).toMatch(NOTICE('allergies'));
 });
 
 it.each(
   byTier(
-    [['this', '0.8.0']],
+    [['this', LAST_RELEASE]],
     [
-      ['this', '0.8.0'],
-      ['0.8.0', 'this'],
+      ['this', LAST_RELEASE],
+      [LAST_RELEASE, 'this'],
     ],
   ),
 )('settles extracts, notices and the summary when %s repairs before %s', async (first, second) => {

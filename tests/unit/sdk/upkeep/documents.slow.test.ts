@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { resourceRecord, type Chart } from '#client/sdk';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
-import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import type { World } from '../../../sim/lifetimes/world.ts';
 import { openScene as openMergeScene } from '../merge/scene.ts';
 import { committedTransactions } from '../support/generations.ts';
@@ -221,10 +221,7 @@ it("writes what the last release's repair leaves alone, and the other way round"
   await doctors.create(note('Penicillin anaphylaxis'));
   const writes = () => committedTransactions(world.network).filter(({ kind }) => kind.startsWith('record.'));
   const { length } = writes();
-  for (const client of [
-    await releasedClient(INSTALLED_RELEASES.at(-1)!, world, 'alice'),
-    await world.fresh('alice'),
-  ])
+  for (const client of [await releasedClient(LAST_RELEASE, world, 'alice'), await world.fresh('alice')])
     await client.chart({ patient }).keyInformation();
   expect([writes().length, await seenBy(shared)]).toEqual([length, 'zqlatex zqsecond gap']);
 });

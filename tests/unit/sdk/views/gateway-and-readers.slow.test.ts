@@ -8,7 +8,6 @@ import { fromBase64Url, toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
 import { Gateway } from '#servers/gateway';
 import { parseRecordResource } from '#client/sdk';
-import { releasedClientOf } from '../../../support/released-programs.ts';
 import { until } from '../../../until.ts';
 import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
 import { loadReleasedGateway, MonitoredPatient, PRESSURE, valuesIn, WEIGHT } from './monitored-patient.ts';
@@ -188,7 +187,7 @@ describe("this release's gateway", () => {
 
   it('stores a pressure as an ordinary Observation, and every record can be found by its words', async () => {
     await using home = await MonitoredPatient.open();
-    const { alice, network } = home.fixture;
+    const { alice } = home.fixture;
     const { patient, nowMs } = home;
     await home.measure(205, { code: PRESSURE });
     await home.measure(140, { code: PRESSURE });
@@ -207,8 +206,7 @@ describe("this release's gateway", () => {
       component: [{ valueQuantity: { value: 205 } }, { valueQuantity: { value: 125 } }],
     });
     expect(await home.fhir.total(`Observation?patient=${toHex(patient)}&value-quantity=71.5`)).toBe(1);
-    const released = await releasedClientOf('0.5.0', network, alice.keys);
-    expect((await released.alerts.list({ patient })).alerts).toHaveLength(2);
+    expect((await alice.alerts.list({ patient })).alerts).toHaveLength(2);
     await retract(home, 205);
     await home.expectViews([60, 71.5, 140, 177]);
   });

@@ -159,33 +159,25 @@ it('names the period first, then walks, and lists its result for the next device
   expect(await list()).toBeDefined();
 });
 
-it('replaces a list of 0.8.0, which lacks a test filed as a vital sign, and 0.8.0 then keeps ours', async () => {
-  const { network, alice, patient, result, write, read, list, renew, pass } = await openChart();
+it('replaces a list of 0.8.0, which lacks a test filed as a vital sign', async () => {
+  const { network, alice, result, write, read, list, renew, pass } = await openChart();
   await write([result('egfr', 12, 62, { category: [{ coding: [{ code: 'vital-signs' }] }] })]);
   pass(200 * DAY_MS);
   await read();
   const installed = await releasedClientOf('0.8.0', network, alice.keys);
   expect([await renew(installed), await list()]).toEqual([true, undefined]);
   expect((await read()).lines).toContain('eGFR 12 24');
-
-  const ours = await list();
-  const chart = (await releasedClientOf('0.8.0', network, alice.keys)).chart({ patient });
-  await chart.keyInformation({ isWhole: true });
-  expect(await chart.updateCheckpoint()).toBe(false);
-  expect((await read()).lines).toContain('eGFR 12 24');
-  expect((await list())?.height).toBe(ours.height);
 });
 
 it('shows an old test that is filed as a procedure, whoever wrote the checkpoint', async () => {
-  const { network, alice, patient, result, write, read, list, renew, pass } = await openChart();
+  const { network, alice, result, write, read, list, renew, pass } = await openChart();
   const installed = () => releasedClientOf('0.9.0', network, alice.keys);
-  const isMarked = async () => (await list())!.hasNoneElsewhere;
+  const isMarked = async () => (await list())?.hasNoneElsewhere === true;
   await read();
   await renew();
   expect(await isMarked()).toBe(true);
   await renew(await installed());
   expect([await isMarked(), (await read()).lines, await isMarked()]).toEqual([false, FIRST, true]);
-  expect(await (await installed()).chart({ patient }).updateCheckpoint()).toBe(false);
 
   await write([result('potassium', 4.4, 1_400, { category: [{ coding: [{ code: 'procedure' }] }] })]);
   for (const upkeep of [async () => undefined, renew, async () => renew(await installed())]) {

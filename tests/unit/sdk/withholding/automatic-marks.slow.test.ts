@@ -115,8 +115,6 @@ describe('an entry that its source restricts', () => {
     }
     expect(await found(doctors, { text: 'zqnothing' })).toEqual({ words: '', complete: true });
     expect((await scene.alice.alerts.list({ patient })).alerts).toHaveLength(1);
-    const older = await releasedClient('0.4.0', world, 'alice');
-    expect((await older.searchResources({ patient, text: 'zqpotassium' })).hits).toHaveLength(1);
     await scene.own.stopWithholding(entry);
     for (const text of guesses)
       expect(await found(shared, { text })).toEqual({ words: 'zqpotassium', complete: true });

@@ -4,8 +4,7 @@ import { CATEGORIES, monthAt } from '#client/clinical';
 import type { Chart, ShareInit } from '#client/sdk';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
-import { diagonal } from '../../../tier.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { letter, RESTRICTED_CODE } from './letters.ts';
 import {
   allergy,
@@ -88,31 +87,28 @@ it("gives a colleague the patient's lines from an old letter, and nothing else o
   expect(await linesOf(scene.own)).toEqual(own);
 });
 
-it.each(diagonal(INSTALLED_RELEASES, 2))(
-  'changes nothing for key holders of %s and today, and stores nothing twice',
-  async (release) => {
-    using scene = await openScene();
-    const { own, pat, patient } = scene;
-    await own.import(PENICILLIN);
-    const query = {
-      patient,
-      categories: CATEGORIES.filter((name) => name !== 'administrative'),
-      keywords: '*',
-    };
-    const { hits } = await pat.records.search(query);
-    await share(scene);
-    await own.import(PENICILLIN);
-    await share(scene);
-    expect(await findExtracts(own.records, {})).toHaveLength(1);
-    for (const reader of [scene.alice, await releasedClient(release, scene.world, 'alice')])
-      expect(await reader.records.search(query)).toMatchObject({
-        complete: true,
-        hits: { length: hits.length },
-      });
-  },
-);
+it('changes nothing for key holders, and stores nothing twice', async () => {
+  using scene = await openScene();
+  const { own, pat, patient } = scene;
+  await own.import(PENICILLIN);
+  const query = {
+    patient,
+    categories: CATEGORIES.filter((name) => name !== 'administrative'),
+    keywords: '*',
+  };
+  const { hits } = await pat.records.search(query);
+  await share(scene);
+  await own.import(PENICILLIN);
+  await share(scene);
+  expect(await findExtracts(own.records, {})).toHaveLength(1);
+  for (const reader of [scene.alice, await releasedClient(LAST_RELEASE, scene.world, 'alice')])
+    expect(await reader.records.search(query)).toMatchObject({
+      complete: true,
+      hits: { length: hits.length },
+    });
+});
 
-it('renews the extracts of 0.6.0, and gives way if that keeps undoing them', async () => {
+it('renews the extracts of 0.6.0', async () => {
   using scene = await openScene();
   const { own, world } = scene;
   const { shared } = await scene.share('medication');
@@ -127,15 +123,9 @@ it('renews the extracts of 0.6.0, and gives way if that keeps undoing them', asy
   };
   await own.repairShares();
   await expectRenewed(shared);
-  for (const chart of [old, own, old]) await chart.repairShares();
-  const { length } = await findExtracts(own.records, {});
-  for (const chart of [own, old]) await chart.repairShares();
-  expect(await findExtracts(own.records, {})).toHaveLength(length);
-  expect(await extracted(shared)).toBe('zqiron');
-  await expectRenewed((await scene.share('medication')).shared);
 });
 
-it('says that a list has only changes, in extracts that do not alternate with those of 0.7.0', async () => {
+it('says that a list has only changes, although 0.7.0 wrote it', async () => {
   using scene = await openScene();
   const { own, world } = scene;
   const { shared } = await scene.share('medication');
@@ -146,14 +136,10 @@ it('says that a list has only changes, in extracts that do not alternate with th
   await own.repairShares();
   const text = JSON.stringify(await linesOf(shared));
   expect(text).toMatch(/changes only: “zqiron/);
-  for (const chart of [old, own, old]) await chart.repairShares();
-  const { length } = await findExtracts(own.records, {});
-  for (const chart of [own, old]) await chart.repairShares();
-  expect(await findExtracts(own.records, {})).toHaveLength(length);
 });
 
 it.each([{ coding: [{ code: 'active' }] }, undefined])(
-  'shares a condition with the status %j that 0.7.0 took for ended, and 0.7.0 leaves it',
+  'shares a condition with the status %j that 0.7.0 took for ended',
   async (clinicalStatus) => {
     using scene = await openScene();
     const { own, world } = scene;
@@ -163,10 +149,8 @@ it.each([{ coding: [{ code: 'active' }] }, undefined])(
       bundle({ resourceType: 'Condition', code: { text: 'zqgout' }, clinicalStatus, ...ending }),
     );
     const shared = await share(scene);
-    for (const chart of [old, own, old]) {
-      await chart.repairShares();
-      expect(wordsIn(await linesOf(shared))).toBe('zqgout');
-    }
+    await own.repairShares();
+    expect(wordsIn(await linesOf(shared))).toBe('zqgout');
   },
 );
 

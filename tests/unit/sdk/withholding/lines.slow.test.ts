@@ -10,7 +10,7 @@ import { ofType, RelatedRecords } from '../../../../client/sdk/writing/withholdi
 import { loadAuditEntries } from '../../../../dashboard/app/worker/patient/audit-entries.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { linesOf, reasonOf } from '../treating/scene.ts';
 import {
@@ -235,7 +235,7 @@ describe('a withheld line', () => {
     await own.withhold(bipolar, LINE);
     const { height } = world.network;
     for (const name of ['alice', 'pat']) {
-      await (await releasedClient('0.5.0', world, name)).chart({ patient }).repairShares();
+      await (await releasedClient(LAST_RELEASE, world, name)).chart({ patient }).repairShares();
       await (await world.fresh(name)).chart({ patient }).repairShares();
     }
     expect(world.network.height).toBe(height);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
 import { partKeyword } from '../../../../client/sdk/records/files/manifest.ts';
-import { isAtLeast, INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
+import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
 import { diagonal } from '../../../tier.ts';
 import { failureCode } from '../support/clinic.ts';
 import {
@@ -68,24 +68,13 @@ describe('a withheld entry', () => {
   it.each(diagonal(INSTALLED_RELEASES, 0))('stays withheld when release %s corrects it', async (release) => {
     using scene = await openScene();
     const { world, patient } = scene;
-    const { shared, grant } = await scene.share('allergy', 'medication');
+    const { shared } = await scene.share('allergy', 'medication');
     await scene.own.withhold(await scene.doctors.create(allergy('zqabacavir')));
     await scene.own.create(medicine('zqaspirin'));
-    const [alice, bob] = [
-      await releasedClient(release, world, 'alice'),
-      await releasedClient(release, world, 'bob'),
-    ];
+    const alice = await releasedClient(release, world, 'alice');
     const { hits } = await alice.searchResources({ patient, ...ALLERGIES });
     await alice.createResource(allergy('zqrash'), { patient, amends: hits[0] });
     expect(await everyWord(shared)).toBe('zqaspirin');
-    expect((await world.read(bob, { grant, categories: ['medication'] })).tokens).toEqual(['zqaspirin']);
-    // Releases that do not know withholding are refused a search that matches a withheld record.
-    expect(await bob.searchResources({ grant }).catch((error) => error)).toMatchObject(
-      isAtLeast(release, '0.5.0') ? { resources: [medicine('zqaspirin')] } : { code: 'refused' },
-    );
-    expect(await (await releasedClient(release, world, 'pat')).audit.export(patient)).toBeInstanceOf(
-      Uint8Array,
-    );
   });
 
   it('stays withheld through repeated and changed imports, which leave other entries alone', async () => {

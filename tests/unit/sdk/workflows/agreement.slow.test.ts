@@ -9,7 +9,7 @@ import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
 import { teamCalls } from '../../../../dashboard/app/worker/team/calls.ts';
-import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
 import { phr } from '../../cli/run-phr.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { serveNode } from '../../servers/fhir/serve-node.ts';
@@ -86,9 +86,8 @@ const WRITERS = {
   ),
 };
 
-/** Searches as the pages of release 0.4.0 do. */
 async function releasedTexts(keyword) {
-  const { records } = await releasedClientOf('0.4.0', network, gp.keys);
+  const { records } = await releasedClientOf(LAST_RELEASE, network, gp.keys);
   const { hits } = await records.search({ patient, categories: CATEGORIES, keywords: '*', anyOf: [keyword] });
   return (await records.openAll(hits)).map(({ resource }) => new TextDecoder().decode(resource));
 }
@@ -181,15 +180,13 @@ it.each(
     phr: (doctor, id) =>
       command(doctor, `emergency ask --patient ${toHex(id)} --reason ETREAT --text Unresponsive`),
   }),
-)('an auditor of any release reads the reason of an emergency from %s', async (given, ask) => {
+)('an auditor reads the reason of an emergency from %s', async (given, ask) => {
   const { consultant, desk, practice } = region;
   const enrolled = await desk.cards.enrol({ profile: { ...ERNA, given }, team: practice, emergency: true });
   await ask(consultant, enrolled.patient);
   const [emergency] = await consultant.emergencies.of(enrolled.patient);
-  const released = INSTALLED_RELEASES.map((release) =>
-    releasedClientOf(release, network, auditor.keys, { node: 1 }),
-  );
-  for (const reader of [auditor, ...(await Promise.all(released))])
+  const released = await releasedClientOf(LAST_RELEASE, network, auditor.keys, { node: 1 });
+  for (const reader of [auditor, released])
     expect(await reader.emergencies.reason(emergency)).toEqual({ kind: 'text', text: request.text });
   expect(await region.dayNurse.emergencies.reason(emergency)).toEqual({ kind: 'sealed' });
 });

@@ -48,7 +48,7 @@ it('cover gets the absent doctor’s messages, requests and corrections, and clo
     expect(await kindsOf(doctor)).toEqual(['correction', 'message', 'request']);
 
   const [, { request }, { record }] = await tasksOf(bob);
-  const addressee = await releasedClient('0.3.0', world, 'alice');
+  const addressee = await world.fresh('alice');
   expect(await addressee.sharing.message((await addressee.sharing.requests())[0])).toBe(
     'His allergies, please',
   );

@@ -107,7 +107,7 @@ it('keeps an acceptance that came first, and tells the member who declined', asy
   await expect(chief.referrals.decline({ ...ref, reason: 'No beds' })).rejects.toMatchObject(
     refusal('referral-not-waiting'),
   );
-  for (const client of [chief, await releasedClient('0.7.0', world, 'gp')])
+  for (const client of [chief, gp])
     expect(await read(client)).toMatchObject({ status: 'accepted', answer: { by: { id: nurse.keys.id } } });
 });
 

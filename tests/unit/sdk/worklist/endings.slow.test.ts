@@ -7,7 +7,6 @@ import { GLUCOSE } from '#client/clinical';
 import { flushCachedViews, type PhrClient } from '#client/sdk';
 import { extendDevice } from '../../../../dashboard/app/worker/patient/devices.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { add, ago, blankDevice, expectListed, potassium, pulse } from './support.ts';
 
@@ -167,7 +166,7 @@ it('warns a treating colleague before the share that brings a device’s alerts 
 });
 
 describe('a device', () => {
-  it('is listed from 30 days before its permission ends until it is extended, also beside release 0.6.0', async () => {
+  it('is listed from 30 days before its permission ends until it is extended', async () => {
     using world = await World.open();
     const { patient } = await world.enrol();
     const device = await world.id(await world.device('gp'));
@@ -181,8 +180,6 @@ describe('a device', () => {
     world.wait(2);
     expect(await rows()).toMatchObject([{ device, timeMs, hasEnded: false, ...NAMED }]);
     await flushCachedViews(gp);
-    const old = await releasedClient('0.6.0', world, 'gp');
-    expect(await old.worklist.list()).toMatchObject({ items: [], complete: true });
     expect(await endings(await world.fresh('gp'), 'device-ending')).toHaveLength(1);
     world.wait(30);
     expect(await rows()).toMatchObject([{ hasEnded: true }]);

@@ -9,7 +9,6 @@ import type { PhrClient, WorkItem } from '#client/sdk';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
 import { openResultsToReview } from '../../../../dashboard/app/worker/alerts/results-to-review.ts';
 import { listDeviceReadings } from '../../../../dashboard/app/worker/patient/devices.ts';
-import { releasedClientOf } from '../../../support/released-programs.ts';
 import { WAIT_MS } from '../../../tier.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { failureCode, registerAndApprove } from '../../sdk/support/clinic.ts';
@@ -378,18 +377,6 @@ describe('a brief episode', () => {
     const bob = await colleague(['2026-11']);
     await live(PULSE, ...RUN);
     expect(await episodes('urgent-value', bob)).toEqual([['170 20 80 unknown']]);
-  });
-
-  it('stays urgent for release 0.5.0, which keeps both limits', async () => {
-    const limits = { [PULSE]: { low: 45, high: 120 } };
-    await settle({ limits });
-    await alice.alerts.setLimits(patient, { limits });
-    expect(await alice.alerts.limits(patient)).toMatchObject({ limits, settling: [PULSE] });
-    await live(PULSE, ...RUN);
-    expect(await episodes()).toEqual([]);
-    const released = await releasedClientOf('0.5.0', fixture.network, alice.keys);
-    expect((await released.alerts.limits(patient)).limits).toEqual(limits);
-    expect((await released.alerts.list({ patient })).alerts.map(valueOf)).toEqual([170]);
   });
 
   it('cannot settle for other measures or for a child', async () => {
