@@ -186,7 +186,7 @@ const MATRIX: Record<string, readonly string[] | Record<string, Variant>> = {
   'GET /backups': ['administrator'],
   'POST /backups/blocks': [],
   'POST /staff/report': [],
-  'GET /clients': ['administrator', 'outside administrator'],
+  'GET /clients': ACTIVE,
   'GET /identity/key': ACTIVE,
   'GET /identity/emergency-searches': ['auditor'],
   'GET /identity/untagged': ['administrator'],

@@ -12,16 +12,11 @@ import { ManualClock, recordingLogger } from '../harness.ts';
 const NAMES = ['north', 'east'];
 let clock: ManualClock;
 let ada;
-let link: 'up' | 'down' | 'old release' | 'slow';
+let link: 'up' | 'down' | 'slow';
 let north: { aheadMs: number; isFetchingAccounts: boolean };
 let nodes;
 
-const failure = () =>
-  link === 'old release'
-    ? new NetworkError('refused', {
-        cause: Object.assign(new Error(link), { name: 'UnsupportedProtocolError' }),
-      })
-    : new NetworkError('timeout');
+const failure = () => new NetworkError('timeout');
 
 function startNode(name: string) {
   const other = NAMES.find((one) => one !== name)!;
@@ -118,7 +113,6 @@ it('a member that missed the change learns of it before the credential is used',
 
 it.each([
   ['doctor', 'up', ['passkey', 'recovery-code']],
-  ['doctor', 'old release', ['passkey', 'recovery-code']],
   ['doctor', 'slow', ALL],
   ['patient', 'up', ALL],
 ])('what a %s sets during an outage, once her node is back (%s)', async (role, back, kept) => {

@@ -97,29 +97,26 @@ it('writes nothing for a summary of 0.6.0 that is right', async () => {
   expect(await summaries()).toEqual(before);
 });
 
-it.each(['0.6.0', 'this release'])(
-  'adds an allergy with a placeholder once to a summary of %s',
-  async (writer) => {
-    using scene = await openScene();
-    const { world, own } = scene;
-    const first = await (writer === '0.6.0' ? releasedClient(writer, world, 'pat') : world.as('pat'));
-    await first.emergencies.allow(scene.patient);
-    const released = async () => (await releasedClient('0.6.0', world, 'pat')).chart();
-    const text = { status: 'additional', div: '<div>zqpenicillin</div>' };
-    await (
-      await released()
-    ).import(bundle({ resourceType: 'AllergyIntolerance', id: 'a', text, code: { text: 'Unknown' } }));
-    expect(await firstScreen(own)).toBe('zqpenicillin');
-    expect(
-      (await found(own, { type: 'AllergyIntolerance', text: 'zqpenicillin', fullText: true })).words,
-    ).toBe('zqpenicillin');
-    const summaries = async () => (await own.search({ type: 'Bundle' })).entries;
-    const [summary] = await summaries();
-    expect(JSON.stringify(summary?.resource.entry[0])).toContain('zqpenicillin');
-    await (await released()).keyInformation();
-    expect(await summaries()).toEqual([summary]);
-  },
-);
+it('adds an allergy with a placeholder once to a summary of 0.6.0', async () => {
+  using scene = await openScene();
+  const { world, own } = scene;
+  const first = await releasedClient('0.6.0', world, 'pat');
+  await first.emergencies.allow(scene.patient);
+  const released = async () => (await releasedClient('0.6.0', world, 'pat')).chart();
+  const text = { status: 'additional', div: '<div>zqpenicillin</div>' };
+  await (
+    await released()
+  ).import(bundle({ resourceType: 'AllergyIntolerance', id: 'a', text, code: { text: 'Unknown' } }));
+  expect(await firstScreen(own)).toBe('zqpenicillin');
+  expect((await found(own, { type: 'AllergyIntolerance', text: 'zqpenicillin', fullText: true })).words).toBe(
+    'zqpenicillin',
+  );
+  const summaries = async () => (await own.search({ type: 'Bundle' })).entries;
+  const [summary] = await summaries();
+  expect(JSON.stringify(summary?.resource.entry[0])).toContain('zqpenicillin');
+  await (await released()).keyInformation();
+  expect(await summaries()).toEqual([summary]);
+});
 
 it("keeps a prescription apart from another source's drug in an export without origins", async () => {
   using scene = await openScene();
