@@ -4,8 +4,9 @@
  * `followState`.
  */
 import { equalBytes, toHex, type Scope } from '#crypto';
+import { periodsOfCarer } from './carers.ts';
 import { positionsOf, type Position, type PositionQuery } from './grounds.ts';
-import { isForFormerKeys, trustedSince, wasGivenKeys } from './readers.ts';
+import { isForFormerKeys, standingCovers, trustedSince, wasGivenKeys } from './readers.ts';
 import { ACTS, rightOf, type Act, type Ground, type Right } from './rights.ts';
 import {
   readCare,
@@ -66,6 +67,26 @@ export function standing(get: Get, patient: Uint8Array, person: Uint8Array, mome
     isActive: status === 'active',
     acts: new Set(permitted),
   };
+}
+
+/**
+ * The teams that a person's access depends on, including the teams that referred to them. Empty if it
+ * depends on no team.
+ */
+export function teamsBehind(get: Get, patient: Uint8Array, person: Uint8Array, moment: Moment): Uint8Array[] {
+  const isPersonal = (id: Uint8Array): boolean =>
+    standing(get, patient, id, moment).grounds.some((one) => ['patient', 'guardian', 'doctor'].includes(one));
+  const namers = standingCovers(get, patient, moment.timeMs)
+    .filter(({ doctor }) => equalBytes(doctor, person))
+    .map(({ by }) => by);
+  const sources = [person, ...namers];
+  if (standing(get, patient, person, moment).hasKeys && sources.some(isPersonal)) return [];
+  const periods = sources
+    .flatMap((id) => periodsOfCarer(get, patient, id, moment.timeMs))
+    .filter(({ scope }) => scope === 'full');
+  const home = periods.find(({ untilMs }) => untilMs === null);
+  const teams = home ? [home.team] : periods.flatMap(({ team, referrers }) => [team, ...referrers]);
+  return [...new Map(teams.map((id) => [toHex(id), id])).values()];
 }
 
 /** Everybody who may currently perform an act, without duplicates. */

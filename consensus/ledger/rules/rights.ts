@@ -1,7 +1,5 @@
 /** Applies the table of rights to the sender of a transaction. */
-import { equalBytes, toHex } from '#crypto';
-import { periodsOfCarer } from '../carers.ts';
-import { standingCovers } from '../readers.ts';
+import { equalBytes } from '#crypto';
 import type { Act } from '../rights.ts';
 import {
   isWithheldFrom,
@@ -14,6 +12,7 @@ import {
   lacksKeysFor,
   objectorsOf,
   standing,
+  teamsBehind,
   treatingShares,
   type Moment,
   type Standing,
@@ -74,23 +73,5 @@ export function mayTreatWith(run: Run, record: RecordEntry): boolean {
 export const objectors = ({ state, context }: Run, person: Uint8Array): Uint8Array[] =>
   objectorsOf(state.get, person, context.timeMs);
 
-/**
- * The teams that the sender's access depends on, including the teams that referred to them. Empty if it
- * depends on no team.
- */
-export function teamsBehindSender(run: Run, patient: Uint8Array): Uint8Array[] {
-  const { state, sender, context } = run;
-  const isPersonal = (id: Uint8Array): boolean =>
-    standingOf(run, patient, id).grounds.some((one) => ['patient', 'guardian', 'doctor'].includes(one));
-  const namers = standingCovers(state.get, patient, context.timeMs)
-    .filter(({ doctor }) => equalBytes(doctor, sender.id))
-    .map(({ by }) => by);
-  const sources = [sender.id, ...namers];
-  if (standingOf(run, patient).hasKeys && sources.some(isPersonal)) return [];
-  const periods = sources
-    .flatMap((id) => periodsOfCarer(state.get, patient, id, context.timeMs))
-    .filter(({ scope }) => scope === 'full');
-  const home = periods.find(({ untilMs }) => untilMs === null);
-  const teams = home ? [home.team] : periods.flatMap(({ team, referrers }) => [team, ...referrers]);
-  return [...new Map(teams.map((id) => [toHex(id), id])).values()];
-}
+export const teamsBehindSender = (run: Run, patient: Uint8Array): Uint8Array[] =>
+  teamsBehind(run.state.get, patient, run.sender.id, momentOf(run));

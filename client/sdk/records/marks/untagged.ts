@@ -9,6 +9,7 @@ import {
   KEYWORDS_MAX,
   keywordsOf,
   localKeywords,
+  MORE_WORDS_KEYWORD,
   type Resource,
 } from '#client/clinical';
 import type { OpenedRecord } from '../store/open-record.ts';
@@ -34,7 +35,8 @@ const contentKeywords = (resource: Resource): string[] =>
 export function withoutContentKeywords(resource: Resource, keywords: readonly string[]): readonly string[] {
   const derived = new Set(contentKeywords(resource));
   const kept = keywords.filter((keyword) => !derived.has(keyword));
-  return [...new Set([UNTAGGED_KEYWORD, ...kept])].slice(0, KEYWORDS_MAX - 1);
+  // The second marker makes a search of the text derive the record's other keywords.
+  return [...new Set([UNTAGGED_KEYWORD, MORE_WORDS_KEYWORD, ...kept])].slice(0, KEYWORDS_MAX - 1);
 }
 
 type Query = Pick<SearchInit, 'keywords' | 'anyOf' | 'limit' | 'isErased'>;

@@ -1,7 +1,9 @@
 /** Adds months to a running share, as a further grant that is listed, read and revoked with it. */
 import { equalBytes, fromHex, toHex } from '#crypto';
-import { readGrant, reshareThreshold, stateKeys } from '#consensus/ledger';
+import { readGrant, reshareThreshold, standing, STATE, stateKeys, teamsBehind } from '#consensus/ledger';
+import { isLedgerRefusal } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
 import { withoutView, withView } from '../../network/ledger/proven-view.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { GivenShare, ShareTerms } from '../../records/sharing/given-shares.ts';
@@ -29,8 +31,35 @@ export async function addSkippedMonths(context: RepairContext, options: CallOpti
     share.parts.every(({ revokedHeight }) => revokedHeight === null);
   for (const share of (await client.sharing.currentShares(patient, options)).filter(isOpenToAdd)) {
     const skipped = skippedMonths(expandScope(share.terms.scope), share);
-    if (skipped.length > 0) await addMonths(context, share, scopeOf(skipped), withView(withoutView(options)));
+    const fresh = withView(withoutView(options));
+    if (skipped.length === 0 || !(await mayGainPart(context, share, fresh))) continue;
+    // A share that cannot get its month still reports the gap, and must not hold up the others.
+    await addMonths(context, share, scopeOf(skipped), fresh).catch((error: unknown) => {
+      if (!isLedgerRefusal(error, 'too-many-grants')) throw error;
+    });
   }
+}
+
+/**
+ * Whether the delegate can take a further part, and that part would end whenever the share does. A bar revokes the grants
+ * that rested on the barred team when each was made.
+ */
+async function mayGainPart(
+  { client, records }: RepairContext,
+  { grant, issuer, delegate }: GivenShare,
+  options: CallOptions,
+): Promise<boolean> {
+  const patient = await records.source.patient(options);
+  return await followState(
+    client,
+    (get, block) => {
+      const then = STATE.teamShares.read(get, patient)?.shares.find((one) => equalBytes(one.grant, grant));
+      const now = teamsBehind(get, patient, issuer, block).map(toHex);
+      const endsWithShare = (then?.teams ?? []).every((team) => now.includes(toHex(team)));
+      return endsWithShare && standing(get, patient, delegate, block).isActive;
+    },
+    options,
+  );
 }
 
 /** The share must be the caller's own, and for treatment. */

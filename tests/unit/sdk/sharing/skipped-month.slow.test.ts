@@ -86,3 +86,48 @@ it('a share that is stopped while its month is added leaves no running part', as
   const parts = (await maria.shares()).flatMap((share) => share.parts);
   expect(parts.filter(({ revokedHeight }) => revokedHeight === null)).toEqual([]);
 });
+
+it('adds no month that would outlive a bar of the ward on which the share rests', async () => {
+  using scene = await openLateScene();
+  const { world, patient, maria } = scene;
+  await world.refer('alice', 'ward');
+  const terms = {
+    delegate: await world.id('bob'),
+    categories: ['laboratory'],
+    expiresAtMs: world.now + 30 * DAY_MS,
+  };
+  await (await releasedClient(LAST_RELEASE, world, 'chief')).chart({ patient }).share(terms);
+  await world.assign('chief');
+  await (await world.fresh('chief')).chart({ patient }).repairShares();
+  await (await world.as('pat')).carePeriods.bar(patient, await world.team('ward'));
+  expect(await maria.shares()).toMatchObject([{ state: 'revoked', parts: { length: 1 } }]);
+});
+
+it('adds the month to a ward doctor’s share, and a bar ends both parts', async () => {
+  using scene = await openLateScene();
+  const { world, patient, maria } = scene;
+  await world.refer('alice', 'ward');
+  const terms = {
+    delegate: await world.id('bob'),
+    categories: ['laboratory'],
+    expiresAtMs: world.now + 30 * DAY_MS,
+  };
+  await (await releasedClient(LAST_RELEASE, world, 'chief')).chart({ patient }).share(terms);
+  await (await world.fresh('chief')).chart({ patient }).repairShares();
+  await (await world.as('pat')).carePeriods.bar(patient, await world.team('ward'));
+  expect(await maria.shares()).toMatchObject([{ state: 'revoked', parts: { length: 2 } }]);
+});
+
+it('a suspended delegate keeps no other share from getting its month', async () => {
+  using scene = await openScene(LAST_RELEASE);
+  const { world, patient } = scene;
+  const terms = {
+    delegate: await world.id('erik'),
+    categories: ['laboratory'],
+    expiresAtMs: world.now + 30 * DAY_MS,
+  };
+  await (await releasedClient(LAST_RELEASE, world, 'alice')).chart({ patient }).share(terms);
+  await world.administratorOf('erik').people.suspend(terms.delegate);
+  expect(await scene.keepUp('alice')).toBe(true);
+  expect(await scene.seen()).toEqual({ names: CULTURES, complete: true });
+});
