@@ -66,7 +66,13 @@ function fileSchema() {
     z.refine((name) => resolveTimeZoneInput(name) !== undefined, 'must be a zone such as Europe/Berlin'),
   );
   const codes = listOf(
-    z.strictObject({ code: text, loinc: z.nullable(loinc), unit: z.optional(text), note }),
+    z.strictObject({
+      code: text,
+      loinc: z.nullable(loinc),
+      unit: z.optional(text),
+      bedside: z.optional(z.boolean()),
+      note,
+    }),
   );
   const means = z.enum(Object.keys(MEANINGS) as (keyof typeof MEANINGS)[]);
   const flags = listOf(z.strictObject({ flag: text, means: z.nullable(means), note }));
@@ -126,6 +132,13 @@ export function parseLocalCodes(file: Uint8Array | string): LocalCodes {
       problems.push(`senders[${i}]: this sender is listed twice`);
   const local = {
     codes: readCodes(sources, findings),
+    bedside: new Set(
+      sources
+        .filter(isConfirmed)
+        .flatMap((source) =>
+          source.codes.flatMap(({ code, bedside }) => (bedside ? codeKey(source, code) : [])),
+        ),
+    ),
     flags: readFlags(flags, 'flags', problems),
     senders: senders
       .map((sender, i) => ({

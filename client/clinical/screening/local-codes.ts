@@ -6,6 +6,7 @@ import { isLabResult } from '../category.ts';
 import { conceptName } from '../datatypes/codeable-concept.ts';
 import { unknownFlags } from '../measurement/flags.ts';
 import { createRecordContext, type RecordContext } from '../meaning/record-context.ts';
+import { parentsOf } from '../meaning/result-parents.ts';
 import { HL7_SYSTEM } from '../codes/hl7-names.ts';
 import { originOf, withOrigin } from '../identity/origin.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
@@ -45,6 +46,8 @@ export interface SenderHabits {
 export interface LocalCodes {
   /** Local tests, keyed by `codeKey`. */
   readonly codes: ReadonlyMap<string, LocalTest>;
+  /** The `codeKey` of each code that is bedside charting. @internal */
+  readonly bedside?: ReadonlySet<string>;
   readonly flags: readonly LocalFlag[];
   readonly limits: readonly LocalLimit[];
   readonly senders?: readonly SenderHabits[];
@@ -129,6 +132,22 @@ export function withLocalCodes(resource: Resource, local: LocalCodes | undefined
   const meaning: LocalMeaning = { codes, flags, limits: [...own, ...kept] };
   const isEmpty = codes.length + flags.length + meaning.limits.length === 0;
   return isEmpty ? resource : withOrigin(resource, { ...origin, local: meaning });
+}
+
+/** Whether the institution has marked a result's code or its panel's as bedside charting, or those of all a report's results. */
+export function isBedsideCharting(
+  resource: JsonObject,
+  context: RecordContext,
+  { bedside }: Pick<LocalCodes, 'bedside'> = {},
+): boolean {
+  if (!bedside?.size) return false;
+  const isMarked = (one: JsonObject | undefined): boolean =>
+    sourcedCodes(one?.['code']).some(({ code, ...source }) => bedside.has(codeKey(source, code)));
+  const results = objectsOf(resource['result']).map((one) => context.resolve(one, resource));
+  return (
+    [resource, ...parentsOf(resource, context)].some(isMarked) ||
+    (results.length > 0 && results.every(isMarked))
+  );
 }
 
 const distinctBy = <T>(all: readonly T[], keyOf: (one: T) => string): T[] =>

@@ -68,7 +68,7 @@ describe("a doctor's lists", () => {
 
   it('the lists include notable results that could not be checked, until a doctor has reviewed them', async () => {
     const { alice, patient, write, alerts, toReview } = await ward();
-    const [, ...notable] = await write([
+    const notable = await write([
       result('Ammonia', [30, 'umol/L'], range('10-50')),
       result('Ammonia', '300 ! umol/L', range('10-50')),
       result('Ammonia', [300, 'umol/L'], flag('C')),
@@ -77,6 +77,8 @@ describe("a doctor's lists", () => {
     const ids = notable.map(({ recordId }) => recordId);
     expect(await alerts()).toEqual([]);
     expect(new Set(await toReview())).toEqual(new Set(ids.map(toHex)));
+    const { marked } = await alice.alerts.toReview({ patient });
+    expect(new Set(marked.map(({ recordId }) => recordId))).toEqual(new Set(ids.slice(1)));
     await alice.alerts.acknowledge(patient, ids);
     expect(await toReview()).toEqual([]);
   });

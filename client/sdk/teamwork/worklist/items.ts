@@ -51,9 +51,13 @@ interface HiddenValue extends WorkItemBase {
   readonly reason: 'no-keys' | 'not-shared' | 'unread';
 }
 
-/** One patient's results that are out of range or were not checked. Only the `episodes` have been opened. */
+/** One patient's results, reports and letters that nobody has filed, normal ones too. Only the `episodes` have been opened. */
 interface Results extends Acknowledgeable {
   readonly kind: 'results';
+  /** Those of the `records` that are out of range, or that could not be checked and are not shown to be normal. */
+  readonly marked: readonly Uint8Array[];
+  /** Those of the `records` that are letters or other documents. Nothing has screened them. */
+  readonly letters: readonly Uint8Array[];
   readonly categories: readonly string[];
   /** The brief episodes among them, which have ended; see `alerts.setLimits`. */
   readonly episodes: readonly AlertEpisode[];

@@ -46,6 +46,8 @@ function absorb(first: ListedScan, later: ListedScan): void {
   if (a === null || b === null) return;
   first.review = {
     records: union(a.records, b.records),
+    marked: union(a.marked, b.marked),
+    letters: union(a.letters, b.letters),
     categories: union(a.categories, b.categories),
     oldestMs: Math.min(a.oldestMs, b.oldestMs),
     newestMs: Math.max(a.newestMs, b.newestMs),

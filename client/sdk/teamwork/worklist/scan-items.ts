@@ -84,6 +84,7 @@ function results({ review, ...chart }: ListedScan): WorkItem | [] {
     ...(review === null ? [] : [review]),
     ...settled.map(({ records, firstMs, lastMs }) => ({
       records,
+      marked: records,
       categories: ['vital-signs'],
       oldestMs: firstMs,
       newestMs: lastMs,
@@ -93,25 +94,33 @@ function results({ review, ...chart }: ListedScan): WorkItem | [] {
   const records = [...new Set(parts.flatMap((part) => part.records))];
   const newestMs = Math.max(...parts.map((part) => part.newestMs));
   const episodes = settled.flatMap(episodesIn);
-  const count = (review?.records.length ?? 0) + episodes.length;
+  const letters = review?.letters ?? [];
+  const count = (review?.records.length ?? 0) - letters.length + episodes.length;
+  const markedCount = (review?.marked.length ?? 0) + episodes.length;
+  const counts = [counted(count, 'result'), counted(letters.length, 'letter')].flat().join(' and ');
   return {
     ...subjectOf(chart),
     kind: 'results',
     id: `results/${chart.patient}/${newestMs}`,
     text: [
-      `${count} ${count === 1 ? 'result' : 'results'} to review`,
+      `${counts} to review${markedCount > 0 ? `, ${markedCount} marked` : ''}`,
       ...episodes.map((one) => `brief episode: ${episodeText(one)}`),
     ].join('; '),
     timeMs: Math.min(...parts.map(({ oldestMs }) => oldestMs)),
     lastMs: newestMs,
     isUrgent: false,
     records: toIds(records),
+    marked: toIds([...new Set(parts.flatMap(({ marked }) => marked))]),
+    letters: toIds(letters),
     categories: [...new Set(parts.flatMap(({ categories }) => categories))],
     episodes,
     grants: toIds(chart.reviewGrants),
     mayAcknowledge: chart.mayAcknowledge,
   };
 }
+
+const counted = (count: number, noun: string): string[] =>
+  count === 0 ? [] : [`${count} ${noun}${count === 1 ? '' : 's'}`];
 
 const silentDevices = (scan: ListedScan): WorkItem[] =>
   scan.silent.map(({ device, hasSent, record, lastMs, measure }) => ({

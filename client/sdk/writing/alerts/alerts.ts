@@ -22,7 +22,6 @@ import type { Connection } from '../../network/connection.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { Records } from '../../records/store/records.ts';
-import type { Hit } from '../../records/search/search.ts';
 import type { Sharing } from '../../records/sharing/sharing.ts';
 import { explainByJob } from '../../keys/team-keys/jobs.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -32,7 +31,7 @@ import type { SupersededHits } from '../../reading/entries/superseded-hits.ts';
 import { AlertLister, type AlertList, type AlertQuery, type AlertSource } from './alert-list.ts';
 import type { AlertLimits, LimitsStore } from './limits-store.ts';
 import type { DeviceSilences } from './silent-devices.ts';
-import type { ReviewQuery } from './review.ts';
+import type { ResultsToReview, ReviewQuery } from './review.ts';
 
 /** Whether e-mails are sent about a patient's urgent values, and who received them. */
 export interface NoticeStatus extends Notices {
@@ -84,15 +83,12 @@ export class Alerts {
   }
 
   /**
-   * Lists the results that no clinician has acknowledged and that are out of range, or were not checked for urgent values and
-   * are not shown to be normal. A device's vital signs are listed only if they were not checked. Nothing is opened, unless a
-   * later import may have corrected them. Pass the ids to `acknowledge`.
+   * Lists the results, reports and documents that have arrived and that no clinician has acknowledged, normal ones too.
+   * `marked` has those that screening singled out. Vital signs are listed only if they are marked, and a device's only if they
+   * were not checked. Nothing is opened, unless a later import may have corrected it. Pass the ids to `acknowledge`.
    * @throws ClientError as `list` does
    */
-  async toReview(
-    source: AlertSource & ReviewQuery,
-    options: CallOptions = {},
-  ): Promise<{ hits: Hit[]; complete: boolean }> {
+  async toReview(source: AlertSource & ReviewQuery, options: CallOptions = {}): Promise<ResultsToReview> {
     const { findResultsToReview } = await import('./review.ts').catch(throwUnreachable);
     return await findResultsToReview(this.#parts.connection, this.#lister, source, options);
   }

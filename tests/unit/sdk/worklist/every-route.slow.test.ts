@@ -4,6 +4,7 @@ import { DAY_MS } from '#base';
 import { at, type Resource } from '#client/clinical';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient, releasedSdk } from '../../../support/released-programs.ts';
+import { hl7Time } from '../support/hospital.ts';
 import { changed, openRoutes, report, result, ROUTES, type Fact, type Outcome } from './result-routes.ts';
 import { add, ago, blankDevice, listed, potassium } from './support.ts';
 
@@ -11,7 +12,6 @@ const POTASSIUM = ['2823-3', 'Potassium'] as const;
 const HAEMOGLOBIN = ['718-7', 'Hemoglobin'] as const;
 const PLATELETS = ['777-3', 'Platelets'] as const;
 const EGFR = ['62238-1', 'eGFR'] as const;
-const US_CORE_TAGS = 'http://hl7.org/fhir/us/core/CodeSystem/us-core-tags';
 
 const coded = (system: string, code: string) => ({ coding: [{ system, code }] });
 const section = (code: string) => coded('http://terminology.hl7.org/CodeSystem/v2-0074', code);
@@ -38,71 +38,109 @@ const inUnit = (unit: string): Fact => ({
   hl7: result(POTASSIUM, '7.1', unit, ['3.5', '5.1']).hl7!,
 });
 
+const PDF = { contentType: 'application/pdf', data: btoa('%PDF-1.4') };
+const commented = (fact: Fact, text: string): Fact => ({
+  ...changed(fact, { note: [{ text }] }),
+  hl7: (date) => [...fact.hl7!(date), `NTE|1||${text}`],
+});
+const withoutValue: Fact = {
+  ...changed(NORMAL, { valueQuantity: undefined, dataAbsentReason: { text: 'Haemolysed' } }),
+  hl7: (date) => [NORMAL.hl7!(date)[0]!, 'OBX|1|NM|2823-3^Potassium^LN||||||||X'],
+};
+const letter = (text: string): Fact => ({
+  fhir: (date) => ({
+    resourceType: 'DocumentReference',
+    status: 'current',
+    date,
+    content: [{ attachment: { contentType: 'text/html', data: btoa(`<p>${text}</p>`) } }],
+  }),
+  hl7: (date) => [
+    `TXA|1|CN|TX|${hl7Time(date)}||||||||D${hl7Time(date)}|||||AU`,
+    `OBX|1|TX|NOTE^Letter^L||${text}||||||F`,
+  ],
+});
+
 const FACTS: readonly (readonly [string, Outcome, Fact])[] = [
-  ['a limit with a decimal zero', 'review', result(POTASSIUM, '5.6', 'mmol/L', ['3.5', '5.0'])],
-  ['a value with a decimal zero', 'review', result(HAEMOGLOBIN, '8.0', 'g/dL', ['12', '16'])],
-  ['a normal value with zeros', 'none', NORMAL],
+  ['a limit with a decimal zero', 'marked', result(POTASSIUM, '5.6', 'mmol/L', ['3.5', '5.0'])],
+  ['a value with a decimal zero', 'marked', result(HAEMOGLOBIN, '8.0', 'g/dL', ['12', '16'])],
+  ['a normal value with zeros', 'listed', NORMAL],
   ['an urgent value with zeros', 'urgent', result(POTASSIUM, '7.0', 'mmol/L', ['3.5', '5.0'])],
 
-  ['a high value under a placeholder', 'review', result(POTASSIUM, '5.9', 'mmol/L', ['3.5', '999'])],
+  ['a high value under a placeholder', 'marked', result(POTASSIUM, '5.9', 'mmol/L', ['3.5', '999'])],
   [
     'an urgent value that a placeholder calls normal',
-    'review',
+    'marked',
     result(POTASSIUM, '7.1', 'mmol/L', ['3.5', '999'], 'N'),
   ],
-  ['a wide range of a routine test', 'none', result(EGFR, '90', 'mL/min/1.73m2', ['60', '999'])],
+  ['a wide range of a routine test', 'listed', result(EGFR, '90', 'mL/min/1.73m2', ['60', '999'])],
   ['a range with three decimals', 'urgent', result(['2157-6', 'CK'], '52000', 'U/L', '39.000-308.000')],
-  ['a normal value under three decimals', 'none', result(POTASSIUM, '4.2', 'mmol/L', '3.500-5.100')],
+  ['a normal value under three decimals', 'listed', result(POTASSIUM, '4.2', 'mmol/L', '3.500-5.100')],
   [
     'a normal count under points for thousands',
-    'none',
+    'listed',
     result(PLATELETS, '250000', '/uL', '150.000-400.000'),
   ],
-  ['a low count under points for thousands', 'review', result(PLATELETS, '90000', '/uL', '150.000-400.000')],
+  ['a low count under points for thousands', 'marked', result(PLATELETS, '90000', '/uL', '150.000-400.000')],
 
   ['a local unit before UCUM', 'urgent', inUnit('MMOL^^L^mmol/L^^UCUM')],
   ['a local unit with a known text', 'urgent', inUnit('MM^mmol/L^L')],
   ['the flag H*', 'urgent', result(['2276-4', 'Ferritin'], '9000', 'ug/L', ['30', '400'], 'H*')],
   ['the flag CH', 'urgent', result(['2276-4', 'Ferritin'], '9000', 'ug/L', ['30', '400'], 'CH')],
   // Over HL7 it also leaves a notice, at which this sender stops. The simulator has that story.
-  ['a bare C within the range', 'review', changed(result(POTASSIUM, '4.0', 'mmol/L', '3.5-5.0', 'C'), {})],
-  ['a normal value under repeated bounds', 'none', result(POTASSIUM, '4.0', 'mmol/L', '3.5-5.0^3.5^5.0')],
+  ['a bare C within the range', 'marked', changed(result(POTASSIUM, '4.0', 'mmol/L', '3.5-5.0', 'C'), {})],
+  ['a normal value under repeated bounds', 'listed', result(POTASSIUM, '4.0', 'mmol/L', '3.5-5.0^3.5^5.0')],
   [
     'a routine result in unreadable words',
-    'review',
+    'marked',
     result(['2276-4', 'Ferritin'], '6 (was 40)', '', '30-400'),
   ],
-  ['a routine result in an unknown unit', 'review', result(EGFR, '24 ml/min', '', '>60')],
+  ['a routine result in an unknown unit', 'marked', result(EGFR, '24 ml/min', '', '>60')],
 
-  ['a histology', 'review', report(section('SP'), 'SP', 'Invasive ductal carcinoma')],
-  ['a scan', 'review', report(section('RAD'), 'RAD', 'Large saddle pulmonary embolus')],
-  ['an ECG', 'review', report(coded('http://loinc.org', 'LP29708-2'), 'EC', 'Complete heart block')],
-  ["a scan's conclusion beside a normal value", 'review', withResult(report(section('CT'), '', 'Free air'))],
-  ["a laboratory's comment on a normal value", 'none', withResult(report(section('LAB'), '', 'Fasting'))],
-  ["a culture under the sender's category", 'review', under({ text: 'Microbiology' }, CULTURE)],
-  ['a culture under a code without a system', 'review', under({ coding: [{ code: 'micro' }] }, CULTURE)],
-  ["a culture under the sender's code in FHIR's system", 'review', under(standard('Laboratory'), CULTURE)],
+  ['a histology', 'listed', report(section('SP'), 'SP', 'Invasive ductal carcinoma')],
+  ['a scan', 'listed', report(section('RAD'), 'RAD', 'Large saddle pulmonary embolus')],
+  ['an ECG', 'listed', report(coded('http://loinc.org', 'LP29708-2'), 'EC', 'Complete heart block')],
+  ["a scan's conclusion beside a normal value", 'listed', withResult(report(section('CT'), '', 'Free air'))],
+  ["a laboratory's comment on a normal value", 'listed', withResult(report(section('LAB'), '', 'Fasting'))],
+  ["a culture under the sender's category", 'marked', under({ text: 'Microbiology' }, CULTURE)],
+  ['a culture under a code without a system', 'marked', under({ coding: [{ code: 'micro' }] }, CULTURE)],
+  ["a culture under the sender's code in FHIR's system", 'marked', under(standard('Laboratory'), CULTURE)],
   ['a score under a standard category in words', 'none', under({ text: 'Vital Signs' }, SCORE)],
-  ["a score under a guide's category", 'none', under(coded(US_CORE_TAGS, 'functional-status'), SCORE)],
-  ['a coded diagnosis beside a normal value', 'review', concluding('Acute leukaemia')],
-  ['a coded "normal" beside a normal value', 'none', concluding('Normal')],
+  ['a coded diagnosis beside a normal value', 'listed', concluding('Acute leukaemia')],
+  ['a coded "normal" beside a normal value', 'listed', concluding('Normal')],
   [
     'a conclusion beside a result that is only named',
-    'review',
+    'listed',
     changed(report(section('LAB'), '', 'Carcinoma'), { result: [{ display: 'Histology' }] }),
   ],
-  ["a normal value under the sender's category", 'none', under(coded('urn:lab', 'Lab'), NORMAL)],
+  ["a normal value under the sender's category", 'listed', under(coded('urn:lab', 'Lab'), NORMAL)],
   [
     'a finding without its report',
-    'review',
+    'listed',
     under(standard('imaging'), result(['19005-8', 'Impression'], 'Free air', '', '')),
   ],
+  [
+    'a normal count with a comment',
+    'listed',
+    commented(result(PLATELETS, '250', '10*9/L', '150-400'), 'Blasts seen'),
+  ],
+  [
+    'a normal result with a PDF',
+    'listed',
+    changed(withResult(report(section('LAB'), '', '')), { conclusion: undefined, presentedForm: [PDF] }),
+  ],
+  ['a result without a value', 'listed', withoutValue],
+  [
+    'a cancelled order',
+    'listed',
+    changed(report(section('LAB'), '', ''), { status: 'cancelled', conclusion: undefined }),
+  ],
+  ['a letter with a critical value', 'listed', letter('Potassium 7.1, please repeat today.')],
   ['a questionnaire', 'none', under(standard('survey'), SCORE)],
   ['exercise', 'none', under(standard('activity'), result(['55411-3', 'Exercise'], '30', 'min', ''))],
 ];
 
 describe('the worklist', () => {
-  it.each(ROUTES)('has what is abnormal or unjudged, and nothing normal, by %s', async (route) => {
+  it.each(ROUTES)('has every result, and marks what is abnormal or unjudged, by %s', async (route) => {
     using world = await World.open();
     await using routes = await openRoutes(world);
     const facts = FACTS.filter(([, , fact]) => route !== 'HL7' || fact.hl7);
@@ -110,6 +148,16 @@ describe('the worklist', () => {
     expect(await routes.outcomes()).toEqual(
       Object.fromEntries(facts.map(([name, outcome]) => [name, outcome])),
     );
+  });
+
+  it.each(ROUTES.filter((route) => route !== 'HL7'))('has a test under `exam`, by %s', async (route) => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    await routes.send(route, {
+      swab: under(standard('exam'), result(['94500-6', 'SARS-CoV-2 RNA'], 'Detected', '', '')),
+      level: under(standard('exam'), result(['2276-4', 'Ferritin'], '6', 'ug/L', '')),
+    });
+    expect(Object.values(await routes.outcomes())).not.toContain('none');
   });
 
   it.each(['file', 'pull'] as const)('has no old or undated note from a %s', async (route) => {
@@ -127,18 +175,18 @@ describe('the worklist', () => {
       new: note,
     });
     expect(Object.entries(await routes.outcomes()).filter(([, outcome]) => outcome !== 'none')).toEqual([
-      ['new', 'review'],
+      ['new', 'listed'],
     ]);
   });
 
-  it("has no normal result of a newborn whose range reaches beyond an adult's limits", async () => {
+  it("does not mark a normal result of a newborn whose range reaches beyond an adult's limits", async () => {
     using world = await World.open();
     const profile = { given: 'Leo', family: 'Example', birthDate: ago(3).slice(0, 10) };
     const team = await world.team('practice');
     const { patient } = await (await world.as('desk')).cards.enrol({ profile, team, emergency: true });
     const gp = await world.as('gp');
     await gp.createResource(result(HAEMOGLOBIN, '185', 'g/L', ['145', '225']).fhir(ago(0)), { patient });
-    expect((await gp.alerts.toReview({ patient })).hits).toEqual([]);
+    expect((await gp.alerts.toReview({ patient })).marked).toEqual([]);
   });
 
   it('of 0.9.0 has what only our release can read', async () => {
@@ -171,7 +219,10 @@ describe('the worklist', () => {
     const { recordId } = await chart.create(panel);
     await chart.update(recordId, { ...panel, status: 'cancelled' });
     const { items } = await (await blankDevice(world, 'alice')).worklist.list();
-    expect(items).toMatchObject([{ kind: 'urgent-value', isCorrected: true }]);
+    expect(items).toMatchObject([
+      { kind: 'urgent-value', isCorrected: true },
+      { kind: 'results', marked: [] },
+    ]);
   });
 
   it.each(['procedure', 'social-history'] as const)(

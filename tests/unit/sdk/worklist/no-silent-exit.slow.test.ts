@@ -143,13 +143,12 @@ describe('a new version', () => {
     const id = await add(world, writer === 'laboratory' ? world.clientOf(keys, 0) : writer, potassium(5.4));
     await expectListed(world, 'nurse', results(id));
     const next = await replace(world, replacer, id, potassium(4.2));
-    await expectListed(world, 'nurse', results(id));
+    await expectListed(world, 'nurse', results(id, next));
     const page = fakeWorkerContext(await world.as('chief'), 'doctor');
     expect(await openResultsToReview(page, { patient: toHex(patient), records: [id] })).toMatchObject({
       results: [{ id, isCorrected: writer !== 'nurse' || replacer !== 'pat' }],
     });
-    await replace(world, 'night', next, potassium(4.3));
-    await expectListed(world, 'chief');
+    await expectListed(world, 'chief', results(await replace(world, 'night', next, potassium(4.3))));
   });
 
   it('by a program leaves a result open after the ledger has dropped its job', async () => {
@@ -157,11 +156,11 @@ describe('a new version', () => {
     await joinHomeTeam(world, 'ward');
     await hireProgram(world);
     const id = await add(world, 'trainee', potassium(5.4));
-    await replace(world, 'trainee', id, potassium(4.2));
+    const next = await replace(world, 'trainee', id, potassium(4.2));
     const [{ teams }, ward] = [await world.as('chief'), await world.team('ward')];
     await teams.removeMember(ward, await world.id('trainee'));
     await teams.addMembers(ward, [await world.id('night')], { job: 'program' });
-    await expectListed(world, 'chief', results(id));
+    await expectListed(world, 'chief', results(id, next));
   });
 
   it('takes the place of its writer’s earlier result, if it is listed itself', async () => {
@@ -178,22 +177,24 @@ describe('a new version', () => {
   it('closes no old result by adding a study’s label', async () => {
     using world = await World.open();
     await world.assign('alice');
-    const id = await add(world, 'alice', potassium(5.4, { issued: ago(0) }));
-    const unchecked = await add(
-      world,
-      'alice',
-      potassium(5, { code: { text: 'T41' }, referenceRange: undefined }),
-    );
+    await add(world, 'alice', potassium(5.4, { issued: ago(0) }));
+    await add(world, 'alice', potassium(4.2));
+    await add(world, 'alice', potassium(5, { code: { text: 'T41' }, referenceRange: undefined }));
     world.wait(100);
     const alice = await world.as('alice');
     const pat = await world.as('pat');
     await add(world, pat, pulse(70));
     const { entries } = await pat.chart().search({ text: 'loinc:8867-4' });
     await pat.records.label([entries[0].hit], ['study-heart']);
-    await alice.records.label((await alice.alerts.toReview({ patient: world.patient })).hits, [
-      'study-heart',
-    ]);
-    await expectListed(world, 'alice', results(id, unchecked));
+    const { hits } = await alice.alerts.toReview({ patient: world.patient });
+    const labelled = (await alice.records.label(hits, ['study-heart'])).map(({ recordId }) => recordId);
+    expect(labelled).toHaveLength(3);
+    await expectListed(world, 'alice', results(...labelled.map((id) => toHex(id))));
+    const waiting = await alice.alerts.toReview({ patient: world.patient });
+    expect(waiting.marked).toHaveLength(2);
+    await alice.alerts.acknowledge(world.patient, labelled);
+    await alice.records.label(waiting.hits, ['study-kidney']);
+    await expectListed(world, 'alice');
   });
 
   it.each(['withdrawn', 'erased'])('lists her message again once its reply is %s', async (how) => {

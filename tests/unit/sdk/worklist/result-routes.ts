@@ -8,7 +8,9 @@ import { blankDevice } from './support.ts';
 
 export const ROUTES = ['HL7', 'FHIR', 'pull', 'file', 'createResource', 'upload'] as const;
 export type Route = (typeof ROUTES)[number];
-export type Outcome = 'urgent' | 'review' | 'none';
+/** From the most conspicuous to the least. */
+const OUTCOMES = ['urgent', 'marked', 'listed', 'none'] as const;
+export type Outcome = (typeof OUTCOMES)[number];
 
 /** One fact, as a FHIR resource and as the segments of an HL7 message. */
 export interface Fact {
@@ -98,7 +100,10 @@ export async function openRoutes(world: World) {
         ({ ...fact.fhir(date), id: hl7Time(date), subject: hospital.subject }) as unknown as Resource,
     );
     if (route === 'HL7')
-      for (const { date, fact } of dated) await hospital.send('ORU^R01', date, ...fact.hl7!(date));
+      for (const { date, fact } of dated) {
+        const segments = fact.hl7!(date);
+        await hospital.send(segments[0]!.startsWith('TXA') ? 'MDM^T02' : 'ORU^R01', date, ...segments);
+      }
     if (route === 'FHIR') for (const resource of resources) await hospital.create(resource);
     if (route === 'pull') await hospital.pull(resources);
     if (route === 'createResource') for (const one of resources) await gp.createResource(one, { patient });
@@ -114,14 +119,20 @@ export async function openRoutes(world: World) {
   const outcomes = async (): Promise<Record<string, Outcome>> => {
     const partner = await blankDevice(world, 'partner');
     const { items } = await partner.worklist.list();
-    const kinds = new Map(items.flatMap(({ kind, records = [] }) => records.map((id) => [toHex(id), kind])));
+    const ranks = new Map<string, Outcome>();
+    for (const { kind, records = [], marked = [] } of items) {
+      for (const id of records) ranks.set(toHex(id), kind === 'results' ? 'listed' : 'urgent');
+      for (const id of marked) ranks.set(toHex(id), 'marked');
+    }
     const { hits } = await partner.records.search({ patient, categories: CATEGORIES, keywords: '*' });
     const found = Object.fromEntries([...names.values()].map((name): [string, Outcome] => [name, 'none']));
-    const listed = hits.filter(({ recordId }) => kinds.has(toHex(recordId)));
+    const listed = hits.filter(({ recordId }) => ranks.has(toHex(recordId)));
     for await (const { hit, resource } of partner.records.openEach(listed)) {
-      const name = names.get(Date.parse(String(parseResource(resource)['effectiveDateTime']))) ?? 'unknown';
-      if (found[name] !== 'urgent')
-        found[name] = kinds.get(toHex(hit.recordId)) === 'results' ? 'review' : 'urgent';
+      const { effectiveDateTime, date } = parseResource(resource);
+      const name =
+        names.get(Date.parse(String(effectiveDateTime ?? date))) ?? new TextDecoder().decode(resource);
+      const both = new Set([found[name], ranks.get(toHex(hit.recordId))]);
+      found[name] = OUTCOMES.find((one) => both.has(one))!;
     }
     return found;
   };

@@ -1,0 +1,97 @@
+/**
+ * Decides which records wait in a clinician's inbox. That depends on a record's type, origin and dates, and never on what
+ * it says: screening may mark a result, but it cannot know every way in which one says something important.
+ */
+import { DAY_MS } from '#base';
+import { categoryOf } from '../category.ts';
+import { eventDateOf } from '../clinical-month.ts';
+import { isFromMessage, isOriginal } from '../codes/hl7-names.ts';
+import { loincCodesOf } from '../codes/standard-codes.ts';
+import { GLUCOSE, STEPS } from '../codes/vital-sign-codes.ts';
+import { fhirDateEndMs } from '../datatypes/date.ts';
+import { originOf } from '../identity/origin.ts';
+import { isRowId } from '../identity/reference.ts';
+import { labelsOf } from '../laboratory/local-meaning.ts';
+import { isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
+import { parentsOf } from '../meaning/result-parents.ts';
+import { hasSensorCode } from '../meaning/test-identity.ts';
+import { measuredDateOf } from '../measurement/interpret.ts';
+import { isFromLaboratory } from '../measurement/unjudged.ts';
+import { at, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
+
+/** The types of a letter, a note or an added file. */
+export const LETTER_TYPES = ['DocumentReference', 'Composition', 'Media'];
+/** Vital signs, questionnaires and social history are listed only if screening marks them. */
+const RESULT_CATEGORIES = new Set(['laboratory', 'imaging', 'procedure', 'other']);
+/** FHIR's categories of routine readings, which are filed under `other` if a sender spells them in her own way. */
+const ROUTINE_CATEGORY = /^(?:activity|vital.?signs|social.?history|survey)$/i;
+
+/** Maximum age of a record that is listed whenever it was issued. */
+const ARRIVAL_MS_MAX = 31 * DAY_MS;
+/** A record that was issued within this time is listed although it is older. */
+const ISSUED_MS_MAX = 7 * DAY_MS;
+/** Maximum age of such a record. */
+export const LATE_REPORT_MS_MAX = 365 * DAY_MS;
+/** The same for an import. It allows for a slow culture, but not for an export that stamps its own date on everything. */
+const LATE_IMPORT_MS_MAX = 84 * DAY_MS;
+
+/**
+ * Whether a record is a result, report or document that is recent or has only just been issued.
+ * @param context the records written with it
+ */
+export function isArrival(resource: JsonObject, context: RecordContext): boolean {
+  if (isEnteredInError(resource) || isOriginal(resource)) return false;
+  const type = resourceTypeOf(resource);
+  const isListedType =
+    type === 'Observation'
+      ? RESULT_CATEGORIES.has(categoryOf(resource)) && !isDiaryEntry(resource, context)
+      : LETTER_TYPES.includes(type) ||
+        (type === 'DiagnosticReport' && categoryOf(resource) !== 'vital-signs');
+  return isListedType && isRecent(resource, context);
+}
+
+/** Whether a record that a clinician entered herself is a note or a bedside finding. A test's result or a file never is. */
+export function isNoteOrFinding(resource: JsonObject, context: RecordContext): boolean {
+  const type = resourceTypeOf(resource);
+  if (type === 'Observation') return categoryOf(resource) === 'other' && !isFromLaboratory(resource, context);
+  const isText = (content: JsonObject): boolean =>
+    textOf(at(content, 'attachment', 'contentType'))?.startsWith('text/plain') === true;
+  return (
+    type === 'Composition' || (type === 'DocumentReference' && objectsOf(resource['content']).every(isText))
+  );
+}
+
+/** A sensor's stream, a wearable's own metric, a routine reading, or a glucose meter's log. Nothing that a report lists is one. */
+function isDiaryEntry(observation: JsonObject, context: RecordContext): boolean {
+  if (parentsOf(observation, context).some((one) => resourceTypeOf(one) === 'DiagnosticReport')) return false;
+  const { category, code, device, id, referenceRange, specimen } = observation;
+  const codes = loincCodesOf(code);
+  if (hasSensorCode(observation) || codes.includes(STEPS.code)) return true;
+  if (codes.includes(GLUCOSE.code)) return isRowId(textOf(id) ?? '') && referenceRange === undefined;
+  if (categoryOf(observation) !== 'other' || specimen !== undefined) return false;
+  return (
+    labelsOf(category).some((label) => ROUTINE_CATEGORY.test(label)) ||
+    (device !== undefined && category === undefined && !isFromMessage(observation))
+  );
+}
+
+function isRecent(resource: JsonObject, context: RecordContext): boolean {
+  const { nowMs } = context;
+  const { file, fileId, server } = originOf(resource);
+  // A pull stores its copies through the FHIR server, with their source.
+  const source = isFromMessage(resource) ? undefined : (fileId ?? at(resource, 'meta', 'source'));
+  const isImported = (file ?? server ?? source) !== undefined;
+  // A discharge letter is as recent as the end of its stay.
+  const end = at(resource, 'effectivePeriod', 'end') ?? at(resource, 'context', 'period', 'end');
+  const timeMs = fhirDateEndMs(
+    textOf(end) ?? measuredDateOf(resource, context) ?? eventDateOf(resource, nowMs),
+  );
+  // An undated record in an export may be years old, but a message is news.
+  if (timeMs === undefined) return !isImported || isFromMessage(resource);
+  if (timeMs >= nowMs - ARRIVAL_MS_MAX) return true;
+  const issued = [resource, ...parentsOf(resource, context)].find((one) => one['issued'])?.['issued'];
+  return (
+    timeMs >= nowMs - (isImported ? LATE_IMPORT_MS_MAX : LATE_REPORT_MS_MAX) &&
+    (fhirDateEndMs(textOf(issued ?? resource['date']) ?? '') ?? 0) >= nowMs - ISSUED_MS_MAX
+  );
+}
