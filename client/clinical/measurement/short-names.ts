@@ -20,7 +20,8 @@ const nameOf = ({ code }: JsonObject): string => textOf(conceptName(code, 'en'))
 
 /** The tests with urgent limits that a label may stand for. The caller chooses among them by the unit. */
 export function testsByShortName(part: JsonObject, observation: JsonObject, context: RecordContext): Test[] {
-  const text = nameKey(nameOf(part).replace(/^MDC_/, ''));
+  const isBareCode = localCodesOf(part).some((code) => nameOf(part).startsWith(`${code} (`));
+  const text = isBareCode ? '' : nameKey(nameOf(part).replace(/^MDC_/, ''));
   // A text that spells its code out has the last word, as in `PHE^Phenylalanine` and `HR^Fetal heart rate`.
   const codes = text.includes(' ') ? [] : localCodesOf(part).map(nameKey);
   const labels = [text, ...codes.filter((code) => !text.includes(code))];

@@ -107,6 +107,13 @@ export const hasUnstatedLimit = (sampled: unknown, side: 'low' | 'high'): boolea
   decimalOf(sampled[side === 'low' ? 'lowerLimit' : 'upperLimit']) === undefined &&
   (side === 'low' ? /\bL\b/ : /\bU\b/).test(textOf(sampled['data']) ?? '');
 
+/** Whether `decodeSamples` leaves out a sample that is neither a number nor one of FHIR's letters, such as `37,5`. */
+export const hasUnreadableSample = (sampled: unknown): boolean =>
+  isObject(sampled) &&
+  (textOf(sampled['data']) ?? '')
+    .split(/\s+/, SAMPLES_MAX)
+    .some((text) => !Number.isFinite(Number(text)) && !/^[ELU]$/.test(text));
+
 function offsetsOf(sampled: Readonly<Record<string, unknown>>): number[] | undefined {
   const found = objectsOf(sampled['extension']).find(({ url }) => url === OFFSETS);
   return textOf(found?.['valueCode'])?.trim().split(/\s+/, SAMPLES_MAX).map(Number);

@@ -176,6 +176,8 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'borrowed-range': 'by the range of {date}',
   'unknown-focus': 'About something or somebody not identified here',
   'flagged-by-name': 'test unconfirmed, flagged as if it were {test}',
+  'flagged-by-unit': 'unit unconfirmed, flagged as if it were {unit}',
+  'flagged-by-letter': 'flag unconfirmed, read as “critical”',
   'specimen-rejected': 'specimen rejected',
   unchecked: 'not checked for alerts: {reason}',
   'unchecked.test': 'test not recognised',

@@ -244,7 +244,8 @@ it.each([
 
 it.each<[RegExp, object]>([
   [/LO \(critical, low\)/, result('15074-8', 'LO', VITAL)],
-  [/34 br\/min \(not checked for alerts: unit/, result('9279-1', [34, 'br/min'], VITAL)],
+  [/22 br\/min \(not checked for alerts: unit/, result('9279-1', [22, 'br/min'], VITAL)],
+  [/34 br\/min \(critical, high, unit unconfirmed/, result('9279-1', [34, 'br/min'], VITAL)],
   [/72.*no date/, result('8867-4', [72, '/min'], VITAL, { effectiveDateTime: undefined })],
   [
     /: 220\/130 off target \(not checked for alerts: may be a target\)/,

@@ -687,7 +687,7 @@ describe("a laboratory's own critical flag", () => {
     ['critical high', translated('PH', 'A')],
     ['high', translated('CL', 'H')],
     ['high', translated('PH', 'N')],
-    ['high', { text: 'C' }],
+    ['critical high', { text: 'C' }],
   ])('is marked "%s" for %j', (flags, concept) => {
     expect(flagsOf(ferritin(concept))).toBe(flags);
     expect(outcome(ferritin(concept)) === 'urgent').toBe(flags.includes('critical'));
@@ -715,8 +715,8 @@ describe("a laboratory's own critical flag", () => {
     expect(flagsOf(withOrigin(ferritin({ text: 'PH' }), { local }))).toBe('high');
   });
 
-  it('is shown as written if it is a bare C', () => {
-    const one = ferritin({ text: 'C' });
+  it('is shown as written if it is a bare C on a correction', () => {
+    const one = { ...ferritin({ text: 'C' }), status: 'corrected' };
     expect(displayResource(one, contextOf([one]))).toMatchObject({ unchecked: 'flag' });
     expect(JSON.stringify(displayResource(one, contextOf([one])).value)).toMatch(/\bC\b/);
   });

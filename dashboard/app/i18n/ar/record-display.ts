@@ -169,6 +169,8 @@ export const recordDisplayAr: DisplayMessages = {
   'borrowed-range': 'بحسب نطاق {date}',
   'unknown-focus': 'تخص شيئًا أو شخصًا غير محدد هنا',
   'flagged-by-name': 'نوع الفحص غير مؤكد، وُضعت العلامة بافتراض أنه {test}',
+  'flagged-by-unit': 'الوحدة غير مؤكدة، وُضعت العلامة بافتراض أنها {unit}',
+  'flagged-by-letter': 'العلامة غير مؤكدة، وقُرئت على أنها «حرجة»',
   'specimen-rejected': 'العينة مرفوضة',
   unchecked: 'لم تُفحص للتنبيهات: {reason}',
   'unchecked.test': 'التحليل غير معروف',

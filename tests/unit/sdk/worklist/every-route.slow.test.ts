@@ -60,6 +60,16 @@ const letter = (text: string): Fact => ({
   ],
 });
 
+const withoutCode = (name: string, value: string, unit: string, range: string): Fact =>
+  changed(result(POTASSIUM, value, unit, range), { code: { text: name } });
+/** A row of a flowsheet, which has a local code and no unit. */
+const flowsheet = (name: string, value: number): Fact =>
+  changed(result(POTASSIUM, '0', '', ''), {
+    category: [standard('vital-signs')],
+    code: { ...coded('urn:flowsheet', name), text: name },
+    valueQuantity: { value },
+  });
+
 const FACTS: readonly (readonly [string, Outcome, Fact])[] = [
   ['a limit with a decimal zero', 'marked', result(POTASSIUM, '5.6', 'mmol/L', ['3.5', '5.0'])],
   ['a value with a decimal zero', 'marked', result(HAEMOGLOBIN, '8.0', 'g/dL', ['12', '16'])],
@@ -82,6 +92,18 @@ const FACTS: readonly (readonly [string, Outcome, Fact])[] = [
   ],
   ['a low count under points for thousands', 'marked', result(PLATELETS, '90000', '/uL', '150.000-400.000')],
 
+  ['an unknown unit', 'urgent', result(['14979-9', 'APTT'], '140', 'second(s)', ['25', '35'], 'H')],
+  ['a mild value in an unknown unit', 'marked', result(POTASSIUM, '5.5', 'mM', ['3.5', '5.1'])],
+  ['an unknown LOINC code', 'urgent', result(['22760-3', 'Potassium'], '7.2', 'mmol/L', '3.5-5.1')],
+  ['a range for urine', 'marked', result(['22760-3', 'Sodium'], '18', 'mmol/L', '20-220')],
+  ['an unknown name', 'urgent', withoutCode('Lithium (Eskalith)', '2.8', 'mmol/L', '0.6-1.2')],
+  ['a pulse without a unit', 'urgent', flowsheet('Pulse', 180)],
+  ['a temperature without a unit', 'urgent', flowsheet('Temp', 106)],
+  [
+    'a bare C outside the range',
+    'urgent',
+    changed(result(['6598-7', 'TnT'], '10', 'ug/L', '<0.02', 'C'), {}),
+  ],
   ['a local unit before UCUM', 'urgent', inUnit('MMOL^^L^mmol/L^^UCUM')],
   ['a local unit with a known text', 'urgent', inUnit('MM^mmol/L^L')],
   ['the flag H*', 'urgent', result(['2276-4', 'Ferritin'], '9000', 'ug/L', ['30', '400'], 'H*')],
