@@ -50,8 +50,9 @@ export class Pager {
   }
 
   async #refresh(): Promise<void> {
-    const { items, complete } = await this.#doctor.worklist.list();
-    if (!complete) this.#print('Some patients could not be checked, so items may be missing.');
+    const { items, held, complete } = await this.#doctor.worklist.list();
+    if (held?.urgent) this.#print(`URGENT Held HL7 messages with an urgent result: ${held.urgent}`);
+    if (!complete) this.#print('Not everything could be checked, so items may be missing.');
     for (const item of items) {
       const shown = this.#shown.find(({ id }) => id === item.id);
       if (!shown || this.#withoutDetails.has(shown)) await this.#show(shown ?? item);

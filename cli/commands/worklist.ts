@@ -9,16 +9,23 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS, warnIfBehind } from '../connect.ts';
+import { heldLines } from './worklist-held.ts';
 
 export const worklistCommand: Command = {
   name: 'worklist',
   summary: 'list what waits for you as a clinician, urgent items first',
   description: `
 Lists the open items of your own patients, your teams', those you cover for and those shared with you. It closes nothing.
+HL7 messages that a server could not file come first.
 Records that it opens appear in the patients' access histories. With --json, ids are hex and times are Unix milliseconds.
 
-Exit codes: 0 every patient was checked, 3 some could not be.`,
-  options: { '--patient <id>': 'only this patient (default: all)', ...JSON_OPTION, ...PERSON_OPTIONS },
+Exit codes: 0 the list is complete; 3 a patient could not be checked, an urgent HL7 message is held, or its server is silent.`,
+  options: {
+    '--patient <id>': 'only this patient (default: all)',
+    '--forget-server <id>': 'as a lead, stop listing a silent HL7 server that is no longer in use',
+    ...JSON_OPTION,
+    ...PERSON_OPTIONS,
+  },
   run: asPerson(async (client, args) => {
     // With that option, signing in has already warned.
     if (args.options.text('offline-dir') === undefined) await warnIfBehind(client, args.io);
@@ -27,11 +34,13 @@ Exit codes: 0 every patient was checked, 3 some could not be.`,
 };
 
 export async function printWorklist(client: PhrClient, context: CommandContext): Promise<ExitCode> {
+  const server = context.options.id('forget-server');
+  if (server) await client.heldMessages.forget(toHex(server), { signal: context.io.signal });
   const list = await client.worklist.list(
     { patient: context.options.id('patient') },
     { signal: context.io.signal },
   );
-  printResult(context, withHexIds(list), `${worklistLines(list).join('\n')}\n`);
+  printResult(context, withHexIds(list), `${[...heldLines(list.held), ...worklistLines(list)].join('\n')}\n`);
   // The next run then searches only the charts that have changed.
   await flushCachedViews(client);
   return list.complete ? EXIT.ok : EXIT.degraded;
@@ -57,7 +66,7 @@ const REASONS = {
   failed: 'part of the record could not be read',
 };
 
-function worklistLines({ items, unchecked, complete, appointmentsSinceMs }: Worklist): string[] {
+function worklistLines({ items, unchecked, held, complete, appointmentsSinceMs }: Worklist): string[] {
   const rows = items.map((item) => [
     item.kind === 'appointment' && item.start?.includes('T') === false
       ? printable(item.start)
@@ -67,7 +76,8 @@ function worklistLines({ items, unchecked, complete, appointmentsSinceMs }: Work
     item.kind,
     `${item.isUrgent ? 'URGENT ' : ''}${printable(item.text)}`,
   ]);
-  const none = complete ? 'Nothing is waiting.' : 'Nothing was found for the patients who were checked.';
+  const isClear = complete && held?.queues.some(({ messages }) => messages > 0) !== true;
+  const none = isClear ? 'Nothing is waiting.' : 'Nothing was found in the records that were checked.';
   return [
     ...(rows.length === 0 ? [none] : aligned(['TIME (UTC)', 'PATIENT', 'BORN', 'KIND', 'ITEM'], rows)),
     ...unchecked.map((one) => `NOT CHECKED: ${nameOf(one)}, because ${REASONS[one.reason]}.`),

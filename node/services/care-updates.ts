@@ -50,7 +50,7 @@ export function readCareUpdates(
   return { patients: patients.length, hasUrgent: patients.some(isUrgent) };
 }
 
-function newestItems(get: Get, list: 'teams-of' | 'grants-to', owner: Uint8Array): Uint8Array[] {
+export function newestItems(get: Get, list: 'teams-of' | 'grants-to', owner: Uint8Array): Uint8Array[] {
   const count = readCount(get, list, owner);
   const length = Math.min(count, LIST_ITEMS_MAX);
   return Array.from({ length }, (_, i) => readItem(get, list, owner, count - 1 - i) ?? []).flat();

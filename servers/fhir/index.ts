@@ -1,6 +1,6 @@
 /** A FHIR R4 server for the records of one account. It is an ordinary client of the network. */
 export { AccessScopes } from './auth/access.ts';
-export type { ChartContents, FhirAccount } from './account/account.ts';
+export type { ChartContents, FhirAccount, TeamPatients } from './account/account.ts';
 export { PersonAccount } from './account/person-account.ts';
 export { TeamAccount } from './institution/team-account.ts';
 export { ENROLLED_SCOPES, EnrolledAccount } from './account/enrolled-account.ts';

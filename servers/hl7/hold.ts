@@ -5,7 +5,8 @@ import { CONFLICT_TEXTS } from '#client/clinical/hl7';
 export const HOLD_TEXTS = {
   parked: 'its patient is not in your care',
   'not-in-care': 'its patient is not in your care, and somebody may be waiting for this urgent result',
-  'unknown-patient': 'no patient in your care has this number, but one has the same name and date of birth',
+  'unknown-patient':
+    'no patient in your care has this number, but one has the same given name and date of birth',
   'patients-unreadable': 'it may be about a patient in your care whose details the server cannot read',
   'no-number': 'it has no number from a system that is declared unique',
   'several-patients': 'its numbers belong to more than one patient',
@@ -21,6 +22,7 @@ export const HOLD_TEXTS = {
     'the server cannot read the patient’s full record, or a doctor has yet to merge its duplicate',
   erased: 'the patient has erased an entry that it would bring back',
   network: 'the network is not answering',
+  delayed: 'it has an urgent result, and has waited for over two minutes to be filed',
   failed: 'storing it failed; the server’s log has the code',
   unreadable: 'the server cannot read it',
   'too-large': 'it is larger than 4 MiB, so only its beginning was saved',

@@ -2,6 +2,7 @@
 export { ArrivalLists } from './arrival-lists.ts';
 export type { Hl7FeedInit, Wards } from './feed-init.ts';
 export { Hl7Feed } from './feed.ts';
+export { HeldReporter } from './held-reporter.ts';
 export { Inbox } from './inbox.ts';
 export { MllpServer, type MllpServerInit } from './mllp.ts';
 export { Hl7Monitor } from './monitor.ts';

@@ -2,6 +2,7 @@
 import type { Metric, Monitored } from '#servers/fhir';
 import type { ArrivalLists } from './arrival-lists.ts';
 import type { Hl7Feed } from './feed.ts';
+import type { HeldReporter } from './held-reporter.ts';
 import type { Inbox } from './inbox.ts';
 import { DROP_REASONS, type DropReason } from './mllp.ts';
 import type { UrgentAlarm } from './urgent-alarm.ts';
@@ -13,6 +14,7 @@ interface MonitorInit {
   readonly inbox: Inbox;
   readonly arrivals: ArrivalLists;
   readonly alarm: Pick<UrgentAlarm, 'isFailing'>;
+  readonly reporter: Pick<HeldReporter, 'problem'>;
   readonly certificate?: { readonly current: { startsAtMs: number; expiresAtMs: number } } | undefined;
 }
 
@@ -29,7 +31,7 @@ export class Hl7Monitor implements Monitored {
   }
 
   problems(): ReturnType<Monitored['problems']> {
-    const { feed, inbox, arrivals, alarm } = this.#init;
+    const { feed, inbox, arrivals, alarm, reporter } = this.#init;
     const { urgent } = inbox.counts();
     const failures = [
       this.#fill() >= 1 && 'The HL7 inbox is full, so new messages are refused. Resolve the held messages.',
@@ -43,6 +45,7 @@ export class Hl7Monitor implements Monitored {
       !feed.census.isComplete &&
         'The details of some patients in care cannot be read, so their messages do not match.',
       ...arrivals.problems,
+      reporter.problem,
     ];
     return [
       ...failures.flatMap((text) => (text ? { state: 'failed' as const, text } : [])),
@@ -54,14 +57,14 @@ export class Hl7Monitor implements Monitored {
     const { feed, inbox, arrivals, alarm, certificate } = this.#init;
     const lastHeard = () =>
       Object.fromEntries(inbox.senders.list().map(({ name, atMs }) => [name, atMs / 1000]));
-    const held = () =>
-      Object.fromEntries(
-        inbox
-          .totals()
-          .flatMap(({ state, messages }) =>
-            state === 'queued' || state === 'parked' ? [] : [[state, messages]],
-          ),
-      );
+    const held = (): Record<string, number> => {
+      const totals = inbox.totals().filter(({ state }) => state !== 'queued' && state !== 'parked');
+      const delayed = inbox.heldUrgent().filter(({ reason }) => reason === null).length;
+      return {
+        ...Object.fromEntries(totals.map(({ state, messages }) => [state, messages])),
+        ...(delayed > 0 && { delayed }),
+      };
+    };
     const removed = () => ({ expired: feed.counts.expired, evicted: feed.counts.evicted });
     const metrics: Metric[] = [
       ['phr_hl7_messages_total', 'messages received, by outcome', () => feed.intake.counts, 'outcome'],

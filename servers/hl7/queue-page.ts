@@ -189,7 +189,7 @@ function summaryOf(
   { entry, bytes, message, people, error }: ReturnType<Hl7Feed['read']>,
   refusal?: HoldReason,
 ): HeldMessage {
-  const reason = refusal ?? entry.reason ?? 'failed';
+  const reason = refusal ?? entry.reason ?? 'delayed';
   const header = bytes && peekHeader(bytes);
   const { sender, controlId } = originOf(bytes ?? new Uint8Array());
   const type = message

@@ -1,6 +1,6 @@
 /**
- * Alerts the hospital's pager or chat about held urgent results until staff resolve them, because they appear
- * on no worklist.
+ * Alerts the hospital's pager or chat about held urgent results until staff resolve them, because a worklist
+ * shows only their number, and only while the network works.
  */
 import { setTimeout } from 'node:timers/promises';
 import type { Hl7FeedInit } from './feed-init.ts';
@@ -9,8 +9,6 @@ const CHECK_MS = 2_000;
 const REPEAT_MS = 300_000;
 const RETRY_MS = 30_000;
 const ANSWER_MS_MAX = 10_000;
-/** An urgent message that is still queued after this time counts as held. */
-const QUEUED_MS_MAX = 120_000;
 
 interface UrgentAlarmInit extends Pick<Hl7FeedInit, 'inbox' | 'onEvent'> {
   /** The webhook's URL. If it is undefined, the alarm is only logged. */
@@ -47,7 +45,7 @@ export class UrgentAlarm {
 
   /** Raises the alarm if another urgent message is held, or a reminder is due. */
   async check(page: string, nowMs: number, signal: AbortSignal): Promise<void> {
-    const ids = this.#init.inbox.heldUrgent(Date.now() - QUEUED_MS_MAX);
+    const ids = this.#init.inbox.heldUrgent().map(({ id }) => id);
     this.#isFailing &&= ids.length > 0;
     if (ids.length === 0 || (nowMs < this.#dueMs && ids.every((id) => this.#announced.has(id)))) return;
     this.#announced = new Set(ids);

@@ -119,6 +119,10 @@ const MATRIX: Record<string, readonly string[] | Record<string, Variant>> = {
   'POST /copies/read': [],
   'POST /arrivals': [],
   'POST /arrivals/read': ACTIVE,
+  'GET /held': ACTIVE,
+  // Only a team's members report to it, and only its leads remove a report.
+  'POST /held': [],
+  'POST /held/removal': [],
   'GET /gateway': ACTIVE,
   'POST /gateway/requests': ACTIVE,
   'POST /gateway/answers': ACTIVE,

@@ -217,8 +217,16 @@ export async function openHl7Listener(
   backend: { readonly router: FhirRouter; readonly repository: FhirRepository },
   io: CliIo,
 ): Promise<Hl7Listener> {
-  const { ArrivalLists, hasUnusedAuthority, Hl7Feed, Hl7Monitor, MllpServer, QueuePage, UrgentAlarm } =
-    await import('#servers/hl7');
+  const {
+    ArrivalLists,
+    hasUnusedAuthority,
+    HeldReporter,
+    Hl7Feed,
+    Hl7Monitor,
+    MllpServer,
+    QueuePage,
+    UrgentAlarm,
+  } = await import('#servers/hl7');
   // An account uses one client for all its patients.
   const client = backend.repository.account.clientFor('');
   const inbox = await openInbox(directory, client);
@@ -236,7 +244,8 @@ export async function openHl7Listener(
   const feed = new Hl7Feed(init);
   const [arrivals, alarm] = [new ArrivalLists(feed, init), new UrgentAlarm({ inbox, onEvent, webhook })];
   const certificate = address.tls?.certificate;
-  const monitor = new Hl7Monitor({ feed, inbox, arrivals, alarm, certificate });
+  const reporter = new HeldReporter(feed, init);
+  const monitor = new Hl7Monitor({ feed, inbox, arrivals, alarm, reporter, certificate });
   const server = new MllpServer({
     ...address,
     receive: (message) => feed.intake.receive(message),
@@ -255,7 +264,7 @@ export async function openHl7Listener(
     async start(base) {
       const port = await server.start();
       feed.start();
-      loops.push(alarm.run(`${base}/staff/hl7`, stopped.signal));
+      for (const loop of [alarm, reporter]) loops.push(loop.run(`${base}/staff/hl7`, stopped.signal));
       if (wards !== undefined) loops.push(arrivals.run(stopped.signal));
       else
         io.err(

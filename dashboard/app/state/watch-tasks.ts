@@ -11,7 +11,7 @@ import {
   tasksRevision,
 } from './tasks.ts';
 import { showNotification } from './notifications.ts';
-import { refreshWorklist, urgentAlerts, worklist } from './worklist.ts';
+import { refreshWorklist, urgentAlerts, urgentHeldCount, worklist } from './worklist.ts';
 
 /** The debounce interval: changes that arrive within it trigger a single refresh. */
 const CALM_MS = 1_000;
@@ -106,6 +106,13 @@ function notifyOfNewAlerts(alerts: typeof urgentAlerts.value): void {
   urgentRecords = records;
 }
 
+let heldCount = 0;
+
+function notifyOfHeld(count: number): void {
+  if (count > heldCount) showNotification();
+  heldCount = count;
+}
+
 /**
  * Recounts tasks after every change while the page is open. Counting starts here rather than on import,
  * because this module loads with the first page.
@@ -126,6 +133,7 @@ export function watchTasks(): void {
   consultRevision.subscribe(soon);
   document.addEventListener('visibilitychange', soon);
   urgentAlerts.subscribe(notifyOfNewAlerts);
+  urgentHeldCount.subscribe(notifyOfHeld);
   session.subscribe((next) => {
     const isKept =
       next.kind === 'signed-in'

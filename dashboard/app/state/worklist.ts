@@ -33,8 +33,12 @@ export const urgentAlerts = computed((): ChartAlert[] =>
 /** The hex id of the patient whose chart shows her open alerts itself. */
 export const framedPatient = signal<string | undefined>(undefined);
 
-/** The number of open alerts, including those whose values this user cannot open. */
-export const alertCount = (): number => urgentAlerts.value.length + (worklist.value?.hidden?.length ?? 0);
+/** The number of HL7 messages with an urgent result that a server could not file. */
+export const urgentHeldCount = computed((): number => worklist.value?.held?.urgent ?? 0);
+
+/** The number of open alerts, including those whose values this user cannot open or that are held. */
+export const alertCount = (): number =>
+  urgentAlerts.value.length + (worklist.value?.hidden?.length ?? 0) + urgentHeldCount.value;
 
 /** The number of open alerts when the page locked. They may have arrived after the user walked away. */
 export const alertCountAtLock = signal(0);

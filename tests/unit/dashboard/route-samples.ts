@@ -45,6 +45,12 @@ const BODIES: Record<string, unknown> = {
   '/copies/read': { archive: hexOf('team'), collected: [] },
   '/arrivals': { kind: 'list', team: hexOf('team'), keyNumber: 1, box: 'AAAA' },
   '/arrivals/read': { kind: 'list', teams: [hexOf('team')] },
+  '/held': {
+    server: hexOf('server'),
+    isStopping: false,
+    reports: [{ audience: hexOf('team'), keyNumber: 1, box: 'AAAA' }],
+  },
+  '/held/removal': { server: hexOf('server') },
   '/updates': { token: 'AAAA', sinceMs: 0 },
   '/mail': { address: 'maria@mail.example', topics: ['emergency'], language: 'en' },
   '/mail/confirmation': { code: '123456' },

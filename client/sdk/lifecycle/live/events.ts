@@ -7,7 +7,7 @@ import type { RestartReport } from '../restart/restarts.ts';
  *   care or one shared with her. Without a list, any of them may have changed, as in the first event.
  * - `audit`: only the audit log may have grown, of her own record, a ward, a share or a watched chart.
  * - `account`: her account, teams or received shares changed, or the approvals that await her.
- * - `time`: something may have expired or fallen due without a transaction. It comes at least every five minutes.
+ * - `time`: something may have expired, fallen due or been held by an HL7 server, without a transaction. It comes at least every five minutes.
  * - `connection`: checks fail (`lost`), the node's newest block is over five minutes old (`stale`), or both are over.
  * - `outbox`: these queued entries are now stored.
  * - `restart`: the network was restored from backups; see `restarts.check`.

@@ -83,6 +83,11 @@ export function isStillCaring(get: Get, { person, home, team }: Carer, moment: M
   );
 }
 
+export const hasOtherClinician = (get: Get, team: Uint8Array, me: Uint8Array, moment: Moment): boolean =>
+  readTeam(get, team)?.members.some(
+    (one) => !equalBytes(one.person, me) && isWorking(get, one.person, moment) && isClinician(get, team, one),
+  ) ?? false;
+
 /** Whether the patient is left without a carer if this doctor, cover or team goes. */
 export function isLastCarer(get: Get, patient: Uint8Array, leaving: Uint8Array, moment: Moment): boolean {
   if (caredUntilMs(get, patient, moment, { leaving, needsKeys: true }) > 0) return false;

@@ -1,5 +1,6 @@
 /** The worklist as applications see it. */
 import type { Phrase, Resource } from '#client/clinical';
+import type { HeldSummary } from '../held/held-messages.ts';
 import type { PatientName } from '../teams/patient-name.ts';
 import type { AlertEpisode } from '../../writing/alerts/alert-list.ts';
 import type { TaskItem } from './tasks/items.ts';
@@ -144,6 +145,9 @@ export interface Worklist {
   readonly items: readonly WorkItem[];
   /** The patients who may have further items. */
   readonly unchecked: readonly UncheckedPatient[];
+  /** The messages that HL7 servers could not file. Absent if no server reports to this clinician or her teams. */
+  readonly held?: HeldSummary;
+  /** False if a patient is `unchecked`, an urgent message is `held`, or it is not known what is held. */
   readonly complete: boolean;
   /** Set in a list for `onPartial`: the number of patients whose older records have yet to be searched. */
   readonly remaining?: number;

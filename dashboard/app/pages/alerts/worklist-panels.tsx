@@ -22,6 +22,7 @@ import { isStaff } from '../../state/session.ts';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
 import { durationText, EpisodeLines } from './episode-lines.tsx';
+import { HeldNotices } from './held-notices.tsx';
 import { UncheckedList } from '../record/measurements/unchecked-list.tsx';
 import { ownTasks } from './own-tasks.ts';
 import { ReviewRow } from './review-row.tsx';
@@ -61,13 +62,13 @@ function Nothing({ text }: { text: string }) {
 export function UrgentPanel() {
   const groups = alertGroups.value;
   const hidden = worklist.value?.hidden ?? [];
-  const count = groups.length + hidden.length;
+  const held = worklist.value?.held;
+  const count = groups.length + hidden.length + (held?.urgent ?? 0);
+  const none = held?.complete === false ? 'urgent.held.none-filed' : 'urgent.none';
   return (
     <div class={count > 0 ? 'worklist urgent-box' : 'worklist'} aria-live="polite">
       <Panel title={t('urgent.title')} icon="urgent">
-        {count === 0 ? (
-          <Nothing text={t(isEverybodyChecked() ? 'urgent.none' : 'urgent.partly-checked')} />
-        ) : null}
+        {count === 0 ? <Nothing text={t(isEverybodyChecked() ? none : 'urgent.partly-checked')} /> : null}
         {groups.length === 0 ? null : (
           <List>
             {groups.map((group) => (
@@ -78,6 +79,7 @@ export function UrgentPanel() {
         {hidden.map((alert) => (
           <HiddenNotice key={alert.patient} alert={alert} />
         ))}
+        <HeldNotices />
         <Unchecked />
       </Panel>
     </div>

@@ -24,6 +24,7 @@ const BUTTON_KINDS = {
   'end-cover': 'danger',
   'new-card': 'primary',
   'cancel-card': 'danger',
+  'forget-server': 'danger',
 } as const;
 
 interface Props<N extends CallName> {

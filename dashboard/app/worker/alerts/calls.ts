@@ -94,6 +94,11 @@ export const alertCalls = {
     await client.alerts.acknowledge(parseHexId(input.patient), input.records.map(parseHexId), options);
     return true;
   },
+  'alerts.forgetServer': async (context: WorkerContext, input: { server: string }) => {
+    const { client, options } = callerOf(context);
+    await client.heldMessages.forget(input.server, options);
+    return true;
+  },
   'chart.getPatientAlerts': getPatientAlerts,
   /** Whether a ward has open alerts. Used when a guardian gets an alert e-mail before receiving the keys. */
   'ward.hasOpenAlerts': async (context: WorkerContext, input: { patient: string }) => {

@@ -1,7 +1,7 @@
 /** Shapes the SDK's worklist for the panels of a clinician's home page. Ids are hex. */
 import { toHex } from '#crypto';
 import type { Phrase } from '#client/clinical';
-import type { PatientName, WorkItem, Worklist, WorkSubject } from '#client/sdk';
+import type { HeldSummary, PatientName, WorkItem, Worklist, WorkSubject } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { episodeView, valueView, type AlertView } from './alert-view.ts';
 
@@ -45,6 +45,7 @@ export interface WorklistView {
   /** Only the charts that have something to show. */
   charts: ChartWork[];
   hidden?: HiddenAlert[];
+  held?: HeldSummary | undefined;
   ending?: EndingCare[];
   endingDevices?: (ListedChart & { device: string; untilMs: number; hasEnded: boolean })[];
   /** The items that have pages of their own, so that a patient's frame can lead to them. */
@@ -67,7 +68,7 @@ export async function getWorklist({ signedIn, signal, part }: WorkerContext): Pr
     // The first part of an ordinary refresh has only the charts, and must not clear the other panels.
     part(
       remaining === undefined
-        ? { charts: workByChart(found), isWhole: false }
+        ? { charts: workByChart(found), ...(found.held && { held: found.held }), isWhole: false }
         : { ...viewOf(found), remaining, isWhole: false },
     );
   };
@@ -98,6 +99,7 @@ function viewOf(list: Worklist): Omit<WorklistView, 'isWhole'> {
     merges: list.items.filter(({ kind }) => kind === 'merge').map(listedChart),
     withoutKeys: list.unchecked.filter(({ reason }) => reason === 'no-keys').map(listedChart),
     appointmentsSinceMs: list.appointmentsSinceMs,
+    held: list.held,
   };
 }
 

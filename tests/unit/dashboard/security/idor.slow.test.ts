@@ -137,6 +137,9 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'POST /copies/read': { ...nobodys('POST /copies/read'), isByAsker: true },
   'POST /arrivals': { ...nobodys('POST /arrivals', 204), isByAsker: true },
   'POST /arrivals/read': { ...nobodys('POST /arrivals/read'), isByAsker: true },
+  'GET /held': { ...nobodys('GET /held'), isByAsker: true },
+  'POST /held': { ...nobodys('POST /held', 204), isByAsker: true },
+  'POST /held/removal': { ...nobodys('POST /held/removal', 204), isByAsker: true },
   // This node has no gateway; tests/unit/servers/gateway/connect-app.slow.test.ts has one.
   'GET /gateway': nobodys('GET /gateway'),
   'POST /gateway/requests': nobodys('POST /gateway/requests'),

@@ -344,7 +344,7 @@ it('pages for a blocked urgent result unless it is a control, and files it only 
     message(potassium(9, 'F', '7.1', { 3: `S${i}`, 7: hl7Time(Date.now()) }), segment('SPM', fields)),
   );
   expect(await deliver(...sent)).toEqual(['not-from-patient', 'not-from-patient', 'specimen-rejected']);
-  expect(init.inbox.heldUrgent().toSorted()).toEqual([2, 3]);
+  expect(init.inbox.heldUrgent()).toMatchObject([{ id: 2 }, { id: 3 }]);
   await command('file', '3', '--patient', account('Ann'));
   expect(await results('Ann', 'S2')).toEqual([]);
   await command('file', '3', '--patient', account('Ann'), '--overrule');
@@ -354,7 +354,7 @@ it('pages for a blocked urgent result unless it is a control, and files it only 
 it('holds an urgent result immediately when an outage blocks the messages before it', async () => {
   vi.spyOn(init.repository.account, 'patients').mockRejectedValue(new ClientError('unreachable'));
   await deliver(potassium(9, 'F', '4'), potassium(10, 'F', '7', { 7: hl7Time(Date.now()) }));
-  expect(init.inbox.heldUrgent()).toEqual([2]);
+  expect(init.inbox.heldUrgent()).toMatchObject([{ id: 2 }]);
 });
 
 it("screens a message with the institution's codes, and tells the operator what it could not check", () => {

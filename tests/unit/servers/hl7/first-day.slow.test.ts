@@ -599,6 +599,7 @@ it('reports a silent sender across a restart, reports refusals and the backlog, 
     inbox: init.inbox,
     arrivals: lists,
     alarm: { isFailing: false },
+    reporter: { problem: undefined },
     certificate: { current: { startsAtMs: 0, expiresAtMs: 1000 } },
   });
   const metrics = new MetricsServer({
