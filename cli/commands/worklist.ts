@@ -1,5 +1,12 @@
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
-import { flushCachedViews, type PhrClient, type Worklist, type WorkSubject } from '#client/sdk';
+import {
+  flushCachedViews,
+  type PhrClient,
+  type WorkItem,
+  type Worklist,
+  type WorkSubject,
+} from '#client/sdk';
 import {
   EXIT,
   JSON_OPTION,
@@ -16,7 +23,11 @@ export const worklistCommand: Command = {
   summary: 'list what waits for you as a clinician, urgent items first',
   description: `
 Lists the open items of your own patients, your teams', those you cover for and those shared with you. It closes nothing.
+<<<<<<< HEAD
 HL7 messages that a server could not file come first.
+=======
+Every result and letter is listed until it is reviewed. MARKED ones are abnormal or could not be checked.
+>>>>>>> 1c030d73b (Show each report and letter in the inbox, and file it with one key)
 Records that it opens appear in the patients' access histories. With --json, ids are hex and times are Unix milliseconds.
 
 Exit codes: 0 the list is complete; 3 a patient could not be checked, an urgent HL7 message is held, or its server is silent.`,
@@ -66,6 +77,7 @@ const REASONS = {
   failed: 'part of the record could not be read',
 };
 
+<<<<<<< HEAD
 function worklistLines({ items, unchecked, held, complete, appointmentsSinceMs }: Worklist): string[] {
   const rows = items.map((item) => [
     item.kind === 'appointment' && item.start?.includes('T') === false
@@ -78,8 +90,40 @@ function worklistLines({ items, unchecked, held, complete, appointmentsSinceMs }
   ]);
   const isClear = complete && held?.queues.some(({ messages }) => messages > 0) !== true;
   const none = isClear ? 'Nothing is waiting.' : 'Nothing was found in the records that were checked.';
+=======
+const hasOnlyLetters = (item: WorkItem): boolean =>
+  item.kind === 'results' && item.letters.length === item.records.length;
+
+/** The urgent items, the marked results, the other items, and then the letters. */
+function rankOf(item: WorkItem): number {
+  if (item.isUrgent) return 0;
+  if (item.kind === 'results' && item.marked.length > 0) return 1;
+  return hasOnlyLetters(item) ? 3 : 2;
+}
+
+function oldestLine(items: readonly WorkItem[]): string[] {
+  const oldest = items.find(({ kind }) => kind === 'results');
+  const days = Math.floor((Date.now() - (oldest?.timeMs ?? Date.now())) / DAY_MS);
+  return days < 1 ? [] : [`The oldest result or letter has waited ${days} ${days === 1 ? 'day' : 'days'}.`];
+}
+
+function worklistLines({ items, unchecked, complete, appointmentsSinceMs }: Worklist): string[] {
+  const rows = items
+    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .map((item) => [
+      item.kind === 'appointment' && item.start?.includes('T') === false
+        ? printable(item.start)
+        : minuteOf(item.timeMs),
+      nameOf(item),
+      printable(item.person.born),
+      hasOnlyLetters(item) ? 'letters' : item.kind,
+      `${item.isUrgent ? 'URGENT ' : item.kind === 'results' && item.marked.length > 0 ? 'MARKED ' : ''}${printable(item.text)}`,
+    ]);
+  const none = complete ? 'Nothing is waiting.' : 'Nothing was found for the patients who were checked.';
+>>>>>>> 1c030d73b (Show each report and letter in the inbox, and file it with one key)
   return [
     ...(rows.length === 0 ? [none] : aligned(['TIME (UTC)', 'PATIENT', 'BORN', 'KIND', 'ITEM'], rows)),
+    ...oldestLine(items),
     ...unchecked.map((one) => `NOT CHECKED: ${nameOf(one)}, because ${REASONS[one.reason]}.`),
     ...(appointmentsSinceMs === undefined
       ? []

@@ -14,6 +14,7 @@ const ONCE = new Set<CallName>([
   'patient.listShareRecipients',
   'record.getLastRange',
   // What the user is about to confirm, which must not change unseen.
+  'doctor.openLetterToReview',
   'doctor.openResultsToReview',
   'patient.lastImport',
   'share.listOtherShares',

@@ -32,7 +32,8 @@ export async function findArrivals(
   const typed = new Set<QueuedRecord>();
   const arrivals = init.records.filter((record, i) => {
     const resource = resources[i];
-    if (record.urgent !== undefined || resource === undefined || bedside[i]) return false;
+    if (record.urgent !== undefined || record.isUnlisted || resource === undefined || bedside[i])
+      return false;
     if (!isArrival(resource, context)) return false;
     if (record.enteredAs && isNoteOrFinding(resource, context)) typed.add(record);
     return true;

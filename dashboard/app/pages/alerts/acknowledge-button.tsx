@@ -16,6 +16,8 @@ export interface AcknowledgeButtonProps {
   /** Titles a comment. */
   subject: { kind: 'value' | 'results' | 'device'; timeMs: number };
   kind?: ButtonKind;
+  /** Default: true. */
+  hasComment?: boolean;
   onDone?: () => void;
 }
 
@@ -27,6 +29,7 @@ export function AcknowledgeButton(props: AcknowledgeButtonProps) {
     text,
     about,
     kind = 'secondary',
+    hasComment = true,
     onDone,
   } = props;
   const action = useAction('alerts.acknowledge', { title: `${text}: ${about}` });
@@ -48,15 +51,17 @@ export function AcknowledgeButton(props: AcknowledgeButtonProps) {
     if (loaded) shellDialog.value = <loaded.CommentDialog {...props} draft={draft} />;
   };
   useWantedDraft(draft, () => void comment());
-  if (isReadOnly) return <p class="soft small">{t('urgent.read-only')}</p>;
+  if (isReadOnly) return hasComment && <p class="soft small">{t('urgent.read-only')}</p>;
   return (
     <div>
       <Button kind={kind} isBusy={isBusy} label={`${text}: ${about}`} onClick={() => void acknowledge()}>
         {text}
       </Button>{' '}
-      <Button kind="quiet" label={`${t('urgent.comment')}: ${about}`} onClick={() => void comment()}>
-        {t('urgent.comment')}
-      </Button>
+      {hasComment && (
+        <Button kind="quiet" label={`${t('urgent.comment')}: ${about}`} onClick={() => void comment()}>
+          {t('urgent.comment')}
+        </Button>
+      )}
       {hasLoadFailed ? <p role="alert">{t('design.not-loaded')}</p> : null}
       {action.error === undefined ? null : <ErrorMessage error={action.error} />}
     </div>

@@ -23,16 +23,14 @@ import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
 import { durationText, EpisodeLines } from './episode-lines.tsx';
 import { HeldNotices } from './held-notices.tsx';
-import { UncheckedList } from '../record/measurements/unchecked-list.tsx';
 import { ownTasks } from './own-tasks.ts';
-import { ReviewRow } from './review-row.tsx';
 import { localDay } from '../../i18n/local-time.ts';
 
 export const nameOf = ({ person, patient }: ListedChart): string => patientNameText(person, patient);
 
 const keyOf = ({ alert }: ChartAlert): string => alert.id + alertValueText(alert);
 
-const charts = (): ChartWork[] => (worklist.value?.charts ?? []).map(ownTasks);
+export const charts = (): ChartWork[] => (worklist.value?.charts ?? []).map(ownTasks);
 
 /** Patients whose check failed, or whose keys the doctor lacks. The network banner reports a failure for everybody. */
 const unchecked = (): ListedChart[] => [
@@ -40,7 +38,7 @@ const unchecked = (): ListedChart[] => [
   ...(worklist.value?.withoutKeys ?? []),
 ];
 
-const isEverybodyChecked = (): boolean => unchecked().length === 0;
+export const isEverybodyChecked = (): boolean => unchecked().length === 0;
 
 /** Limits the names shown, because an outage can leave thousands of patients unchecked. */
 const UNCHECKED_NAMES_MAX = 12;
@@ -54,7 +52,7 @@ function Unchecked() {
 }
 
 /** The empty state. It says "None" only if every record was searched and the list is up to date. */
-function Nothing({ text }: { text: string }) {
+export function Nothing({ text }: { text: string }) {
   if (isWorklistStale.value) return <p class="soft">{t('urgent.stale')}</p>;
   return worklist.value?.isWhole === true ? <p class="soft">{text}</p> : <Loading />;
 }
@@ -240,29 +238,6 @@ export function MergesPanel() {
         ))}
       </List>
     </Panel>
-  );
-}
-
-export function ReviewPanel() {
-  const rows = charts()
-    .flatMap((chart) => (chart.review === null ? [] : [{ chart, review: chart.review }]))
-    .toSorted((a, b) => b.review.newestMs - a.review.newestMs);
-  return (
-    <div class="worklist">
-      <Panel title={t('urgent.review.title')} icon="laboratory">
-        {rows.length === 0 ? (
-          <Nothing text={t(isEverybodyChecked() ? 'urgent.review.none' : 'urgent.partly-checked')} />
-        ) : (
-          <UncheckedList>
-            <List>
-              {rows.map((row) => (
-                <ReviewRow key={chartPath(row.chart)} {...row} />
-              ))}
-            </List>
-          </UncheckedList>
-        )}
-      </Panel>
-    </div>
   );
 }
 

@@ -3,11 +3,10 @@ import { t } from '../../i18n/translate.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { chartPath, isWorklistStale, worklist } from '../../state/worklist.ts';
-import { ReviewRow } from '../alerts/review-row.tsx';
+import { Inbox } from '../alerts/inbox.tsx';
 import { SilentDevicesPanel } from '../alerts/worklist-panels.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { backToChart, chartLocation } from '../record/chart-location.ts';
-import { UncheckedList } from '../record/measurements/unchecked-list.tsx';
 import { workFor } from './pending-work.tsx';
 import { CorrectionRows } from './task-panels.tsx';
 
@@ -35,8 +34,7 @@ const LINKS = [
 
 function Tasks({ patient }: { patient: string }) {
   const { charts, kinds } = workFor(patient);
-  const reviews = charts.flatMap((chart) => (chart.review === null ? [] : { chart, review: chart.review }));
-  const isEmpty = kinds.size + reviews.length === 0 && charts.every(({ silent }) => silent.length === 0);
+  const isEmpty = kinds.size === 0 && charts.every(({ review, silent }) => !review && silent.length === 0);
   if (isEmpty) return <NoTasks isIncomplete={charts.some((chart) => chart.isIncomplete)} />;
   return (
     <>
@@ -56,19 +54,7 @@ function Tasks({ patient }: { patient: string }) {
           </List>
         </Panel>
       )}
-      {reviews.length === 0 ? null : (
-        <div class="worklist">
-          <Panel title={t('urgent.review.title')} icon="laboratory">
-            <UncheckedList>
-              <List>
-                {reviews.map((row) => (
-                  <ReviewRow key={chartPath(row.chart)} {...row} isOpenAtFirst />
-                ))}
-              </List>
-            </UncheckedList>
-          </Panel>
-        </div>
-      )}
+      <Inbox only={charts} />
       <SilentDevicesPanel only={charts} />
     </>
   );

@@ -157,7 +157,7 @@ function EntryToReview({ chart, entry = '' }: FrameProps) {
   );
   return work?.review ? (
     <div class="entry-to-review no-print">
-      <p>{t('urgent.review.this')}</p>
+      <p>{t(work.review.letters.includes(entry) ? 'urgent.letters.this' : 'urgent.review.this')}</p>
       <AcknowledgeButton
         key={entry}
         chart={work}

@@ -18,6 +18,9 @@ export interface ChartWork extends ListedChart {
   silent: { device: string; hasSent: boolean; records: string[]; lastMs: number; measure?: 'glucose' }[];
   review: {
     records: string[];
+    /** Those of the `records` that screening marked, and those that are letters. */
+    marked: string[];
+    letters: string[];
     grants: string[];
     categories: readonly string[];
     sinceMs: number;
@@ -151,6 +154,8 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
       case 'results':
         chartOf(item).review = {
           records: hexIds(item.records),
+          marked: hexIds(item.marked),
+          letters: hexIds(item.letters),
           grants: hexIds(item.grants),
           categories: item.categories,
           sinceMs: item.timeMs,

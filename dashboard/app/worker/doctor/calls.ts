@@ -1,5 +1,6 @@
 import { loadChartScripts } from '#client/sdk';
 import { countProfessionalTasks } from '../task-counts.ts';
+import { openLetterToReview } from '../alerts/letter-to-review.ts';
 import { openResultsToReview } from '../alerts/results-to-review.ts';
 import { listCorrections, listUnreadConversations } from '../messaging/contacts.ts';
 import * as home from './home.ts';
@@ -31,6 +32,7 @@ export const doctorCalls = {
       import('../sharing/withholding.ts'),
     ]);
   },
+  'doctor.openLetterToReview': openLetterToReview,
   'doctor.openResultsToReview': openResultsToReview,
   'doctor.listUnreadConversations': listUnreadConversations,
   'doctor.listCorrections': listCorrections,
