@@ -300,7 +300,7 @@ function furtherText(lines: readonly Uint8Array[], index: number, syntax: Syntax
   return further;
 }
 
-function isUtf8(bytes: Uint8Array): boolean {
+export function isUtf8(bytes: Uint8Array): boolean {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(bytes);
     return true;

@@ -1,5 +1,4 @@
 /** Read, history and search. */
-import { formerTypeNames } from '#client/clinical';
 import { chartAsOf, latestUpdateMs, restrictedUnless, type ChartView } from '../account/chart-cache.ts';
 import { disclose, discloseAmong } from '../account/disclosure.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
@@ -159,11 +158,6 @@ export async function search(
     queries.push(query);
     for (const [patient, chart] of charts) selected.set(patient, chart);
   }
-  // A MedicationOrder of DSTU2 is served as it was stored, so it cannot be a match for MedicationRequest.
-  const formerTypes = types.flatMap(formerTypeNames);
-  const hasFormerType = [...selected.values()].some(({ byType }) =>
-    formerTypes.some((one) => byType.has(one)),
-  );
   const [first, ...others] = queries;
   if (first === undefined) throw fhirError(403, 'forbidden', 'this token may not search any type');
   const query = {
@@ -174,7 +168,7 @@ export async function search(
   const hasAllTypes = asked !== undefined || allowed.length === SUPPORTED_RESOURCE_TYPES.length;
   const { resource } = await discloseAmong(records, records.listable(selected), (charts) => {
     const found = searchCharts({ charts, access }, query, others);
-    const isCovered = hasAllTypes && !hasFormerType && coversIncludes(access, query, found);
+    const isCovered = hasAllTypes && coversIncludes(access, query, found);
     return {
       sent: [...found.matches, ...found.included],
       counted: found.all,

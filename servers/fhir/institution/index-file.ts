@@ -4,6 +4,7 @@
  */
 import { createHmac } from 'node:crypto';
 import { draftKeys, draftSlot, toHex, utf8, type DraftKeys } from '#crypto';
+import { JUDGED_KEYWORD } from '#client/clinical';
 import type { PhrClient } from '#client/sdk';
 import { SqliteFile } from '../../sqlite-file.ts';
 import { seal, unseal } from '../account/shared-store.ts';
@@ -11,9 +12,9 @@ import { parseExactJson } from '../format/exact-json.ts';
 
 /**
  * The index format version. Increase it when rows or terms change, so that the index is rebuilt from the
- * ledger.
+ * ledger. It is also rebuilt when stored entries are interpreted differently.
  */
-const FORMAT = 3;
+const FORMAT = `3/${JUDGED_KEYWORD}`;
 
 // A power cut may lose the newest commits but keeps their order, so the cursor is never ahead of the rows.
 const SCHEMA = `

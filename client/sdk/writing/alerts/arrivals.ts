@@ -40,7 +40,7 @@ export async function findArrivals(
   });
   const isOwnWork = typed.size > 0 && (await isTypedByClinician(connection, init, [...typed], options));
   const listed = new Set([...waiting, ...arrivals.filter((one) => !isOwnWork || !typed.has(one))]);
-  return init.records.map((record) => listed.has(record));
+  return init.records.map((record) => record.isListed ?? listed.has(record));
 }
 
 /** A version that only adds a label replaces its predecessor in the inbox, so it must wait there if that still does. */

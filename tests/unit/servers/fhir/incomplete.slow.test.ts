@@ -85,13 +85,19 @@ describe('a record that is only shared with the account', () => {
   });
 });
 
-it('does not call a search for prescriptions complete if the record has one of DSTU2', async () => {
+it('finds a prescription of DSTU2 under its type in R4', async () => {
   const order = {
     resourceType: 'MedicationOrder',
     status: 'active',
     medicationCodeableConcept: { text: 'Warfarin' },
   };
   const { call, patient } = await openFhirFixture([fhirUploadRecord(order)]);
-  expect(tagsOf(await call('GET', `MedicationRequest?patient=${patient}`))).toEqual(['incomplete']);
-  expect(tagsOf(await call('GET', `Condition?patient=${patient}`))).toEqual(['complete']);
+  for (const query of [`patient=${patient}`, 'status=active']) {
+    const found = await call('GET', `MedicationRequest?${query}`);
+    expect(tagsOf(found)).toEqual(['complete']);
+    expect(responseResources(found)).toMatchObject([
+      { ...order, resourceType: 'MedicationRequest', intent: 'order' },
+    ]);
+    expect((await call('GET', `MedicationRequest/${responseResources(found)[0]!.id}`)).status).toBe(200);
+  }
 });

@@ -1,0 +1,229 @@
+/**
+ * Repairs, once, the results that earlier releases kept off the worklist or converted wrongly. Each gets a new version that
+ * waits in the inbox. It never raises an urgent alert: the value may be months old, and may have been dealt with.
+ * Loaded on demand.
+ */
+import { equalBytes, toHex, utf8 } from '#crypto';
+import {
+  ALERT_KEYWORD,
+  CATEGORIES,
+  createRecordContext,
+  isFromMessage,
+  JUDGED_KEYWORD,
+  loadHl7,
+  needsLateReview,
+  objectsOf,
+  REVIEW_KEYWORD,
+  withExactDecimals,
+  type JsonObject,
+  type RecordContext,
+  type Resource,
+} from '#client/clinical';
+import { ClientError } from '#node/api';
+import { uniqueIds } from '../../network/collections.ts';
+import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import type { Hit } from '../../records/search/search.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import type { Restatement } from '../../records/store/records.ts';
+import { originalOf } from '../../records/store/refiled.ts';
+import { resourceRecord } from '../../records/store/resource-record.ts';
+import { correctionChains, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
+import type { TeamworkClient } from '../teamwork-client.ts';
+
+export interface MigrationQuery {
+  /** Covers the results that were stored since this time. */
+  readonly sinceMs: number;
+  /** Default: every patient of the caller and of her teams whose full record she can open. */
+  readonly patient?: Uint8Array | undefined;
+}
+
+export interface MigrationOptions extends Pick<CallOptions, 'signal'> {
+  /** Called after each chart. */
+  readonly onChart?: (done: number, total: number) => void;
+}
+
+/** The result of `worklist.migrateResults`. */
+export interface Migration {
+  /** The number of charts. */
+  readonly patients: number;
+  /** The number of results and reports that were added to the inbox. */
+  readonly listed: number;
+  /** How many of those got another specimen or organism. */
+  readonly corrected: number;
+  /** The charts that could not be checked in full, each with the code of its error. Repeat the call for them. */
+  readonly unchecked: readonly { readonly patient: Uint8Array; readonly code: string }[];
+}
+
+const RESULT_CATEGORIES = CATEGORIES.filter((category) => category !== 'vital-signs');
+const RESULT_TYPES = ['type:observation', 'type:diagnosticreport'];
+/** Releases up to 0.9.0 did not screen a vital sign that had only a local code beside this one. */
+const VITAL_SIGNS_PANEL = 'loinc:8716-3';
+
+export async function migrateResults(
+  client: TeamworkClient,
+  { sinceMs, patient: only }: MigrationQuery,
+  { onChart, ...options }: MigrationOptions,
+): Promise<Migration> {
+  if (!(sinceMs >= 0)) throw new ClientError('input-invalid', { what: 'sinceMs must be a time' });
+  const patients = only ? [only] : await patientsOf(client, options);
+  const unchecked: { patient: Uint8Array; code: string }[] = [];
+  let listed = 0;
+  let corrected = 0;
+  for (const [i, patient] of patients.entries()) {
+    try {
+      const { repairs, isComplete } = await planChart(client, patient, sinceMs, options);
+      const written = await client.records.restate(repairs, options);
+      listed += written.length;
+      corrected += written.filter(({ change }) => change.resource !== undefined).length;
+      if (!isComplete) unchecked.push({ patient, code: 'incomplete' });
+    } catch (error) {
+      throwIfAborted(options);
+      unchecked.push({ patient, code: error instanceof ClientError ? error.code : 'internal' });
+    }
+    onChart?.(i + 1, patients.length);
+  }
+  return { patients: patients.length, listed, corrected, unchecked };
+}
+
+async function patientsOf({ care, carePeriods, keys, teams }: TeamworkClient, options: CallOptions) {
+  const assigned = await care.patients(keys.id, options);
+  const joined = (await teams.mine(options)).filter(({ job }) => job !== 'receptionist');
+  const periods = await Promise.all(joined.map(({ id }) => carePeriods.patients(id, options)));
+  const patients = [...assigned, ...periods.flat().filter(({ scope }) => scope === 'full')];
+  return uniqueIds(patients.map(({ patient }) => patient));
+}
+
+/** The versions of one result or report, oldest first. */
+interface Entry {
+  readonly versions: readonly OpenedRecord[];
+  readonly current: OpenedRecord;
+  readonly resource: Resource;
+}
+
+const idOf = ({ recordId }: Hit): string => toHex(recordId);
+
+async function planChart(
+  client: TeamworkClient,
+  patient: Uint8Array,
+  sinceMs: number,
+  options: CallOptions,
+): Promise<{ repairs: Restatement[]; isComplete: boolean }> {
+  const { entries, resources, isComplete } = await openEarlierResults(client, patient, sinceMs, options);
+  if (entries.length === 0) return { repairs: [], isComplete };
+  const [{ birthDate }, shown, misconverted] = await Promise.all([
+    client.alerts.writerLimits(patient, options),
+    findShown(client, patient, entries, options),
+    entries.some(({ resource }) => isFromMessage(resource))
+      ? loadHl7().then(({ findMisconverted }) => findMisconverted(resources), throwUnreachable)
+      : undefined,
+  ]);
+  // Today's limits for this patient say nothing about an earlier value.
+  const context: RecordContext = { ...createRecordContext(resources, { nowMs: 0 }), birthDate, limits: {} };
+  const seen = new Set<unknown>(entries.filter(shown).map(({ resource }) => resource));
+  const repairs = entries.flatMap((entry): Restatement[] => {
+    const { resource } = entry;
+    const changes = misconverted?.get(resource);
+    if (changes && !wasEdited(entry, changes)) return [repair(entry, changes)];
+    // Whoever has been shown a report's result has seen the report.
+    const results = objectsOf(resource['result']).map((one) => context.resolve(one, resource));
+    const nowMs = originalOf((sameVersions(entry)[0] ?? entry.current).hit).timeMs;
+    const isSeen = [resource, ...results].some((one) => seen.has(one));
+    return !isSeen && needsLateReview(resource, { ...context, nowMs }) ? [repair(entry)] : [];
+  });
+  return { repairs, isComplete };
+}
+
+/** Opens the results of the period that today's code did not write, with their specimens and original messages. */
+async function openEarlierResults(
+  { records }: TeamworkClient,
+  patient: Uint8Array,
+  sinceMs: number,
+  options: CallOptions,
+): Promise<{ entries: Entry[]; resources: Resource[]; isComplete: boolean }> {
+  let isComplete = true;
+  const find = async (
+    anyOf: string[],
+    categories: readonly string[] = RESULT_CATEGORIES,
+  ): Promise<readonly Hit[]> => {
+    const found = await records.search({ patient, categories, keywords: '*', anyOf }, options);
+    isComplete &&= found.complete;
+    return found.hits;
+  };
+  const open = async (hits: readonly Hit[]): Promise<OpenedRecord[]> => {
+    const opened = await records.openAvailable(hits, options);
+    isComplete &&= opened.unavailable.length === 0;
+    return opened.records;
+  };
+  const results = [...(await find(RESULT_TYPES)), ...(await find([VITAL_SIGNS_PANEL], ['vital-signs']))];
+  const judged = new Set((await find([JUDGED_KEYWORD], CATEGORIES)).map(idOf));
+  const isRecent = ({ timeMs }: Hit): boolean => timeMs >= sinceMs;
+  const chains = correctionChains(results).filter((chain) => chain.some(isRecent));
+  const isEarlier = (hit: Hit): boolean => !isReplaced(hit) && !judged.has(idOf(hit));
+  if (!chains.flat().some(isEarlier)) return { entries: [], resources: [], isComplete };
+
+  const others = (await find(['type:specimen', 'hl7'])).filter(isRecent);
+  const wanted = new Map([...chains.flat(), ...others].map((hit) => [idOf(hit), hit]));
+  const opened = new Map((await open([...wanted.values()])).map((one) => [idOf(one.hit), one]));
+  const entries = chains.flatMap((chain): Entry[] => {
+    const versions = chain.flatMap((hit) => opened.get(idOf(hit)) ?? []);
+    const current = versions.find(({ hit }) => isEarlier(hit));
+    const resource = current && parseRecordResource(current);
+    return current && resource ? [{ versions, current, resource }] : [];
+  });
+  const resources = [...opened.values()].flatMap((one) =>
+    isReplaced(one.hit) ? [] : (parseRecordResource(one) ?? []),
+  );
+  return { entries, resources, isComplete };
+}
+
+/** The current version, and those that it only repeats, as one with a study's label does. */
+const sameVersions = ({ versions, current }: Entry): OpenedRecord[] =>
+  versions.filter(({ resource }) => equalBytes(resource, current.resource));
+
+/** Returns a test of whether an entry is on the worklist, or has been. */
+async function findShown(
+  { alerts }: TeamworkClient,
+  patient: Uint8Array,
+  entries: readonly Entry[],
+  options: CallOptions,
+): Promise<(entry: Entry) => boolean> {
+  const hits = entries.flatMap(sameVersions).map(({ hit }) => hit);
+  const [waiting, acknowledgements] = await Promise.all([
+    alerts.toReview({ patient }, options),
+    alerts.acknowledgements(
+      hits.map(({ recordId }) => recordId),
+      options,
+    ),
+  ]);
+  const ids = new Set([...waiting.hits, ...hits.filter((_, i) => acknowledgements[i])].map(idOf));
+  return (entry) =>
+    sameVersions(entry).some(
+      ({ hit, keywords }) => ids.has(idOf(hit)) || keywords.some(({ keyword }) => keyword === ALERT_KEYWORD),
+    );
+}
+
+/** Whether somebody has changed one of these members since the result was first stored. */
+const wasEdited = ({ versions }: Entry, changes: JsonObject): boolean =>
+  Object.keys(changes).some(
+    (name) => new Set(versions.map((one) => JSON.stringify(parseRecordResource(one)?.[name]))).size > 1,
+  );
+
+/** A version with today's keywords, which is marked in the inbox. */
+function repair({ current, resource }: Entry, changes?: JsonObject): Restatement {
+  const changed = changes && utf8(JSON.stringify(withExactDecimals({ ...resource, ...changes })));
+  const { category, period: month } = current.hit.compartment;
+  const stored = current.keywords
+    .map(({ keyword }) => keyword)
+    .filter((one) => !/^(?:flag|alert):/.test(one));
+  const bytes = changed ?? current.resource;
+  const { keywords } = resourceRecord(resource, { bytes, category, month, keywords: stored });
+  return {
+    record: current,
+    change: {
+      ...(changed && { resource: changed }),
+      keywords: [REVIEW_KEYWORD, ...keywords],
+      isListed: true,
+    },
+  };
+}
