@@ -23,11 +23,8 @@ export const worklistCommand: Command = {
   summary: 'list what waits for you as a clinician, urgent items first',
   description: `
 Lists the open items of your own patients, your teams', those you cover for and those shared with you. It closes nothing.
-<<<<<<< HEAD
 HL7 messages that a server could not file come first.
-=======
 Every result and letter is listed until it is reviewed. MARKED ones are abnormal or could not be checked.
->>>>>>> 1c030d73b (Show each report and letter in the inbox, and file it with one key)
 Records that it opens appear in the patients' access histories. With --json, ids are hex and times are Unix milliseconds.
 
 Exit codes: 0 the list is complete; 3 a patient could not be checked, an urgent HL7 message is held, or its server is silent.`,
@@ -77,20 +74,6 @@ const REASONS = {
   failed: 'part of the record could not be read',
 };
 
-<<<<<<< HEAD
-function worklistLines({ items, unchecked, held, complete, appointmentsSinceMs }: Worklist): string[] {
-  const rows = items.map((item) => [
-    item.kind === 'appointment' && item.start?.includes('T') === false
-      ? printable(item.start)
-      : minuteOf(item.timeMs),
-    nameOf(item),
-    printable(item.person.born),
-    item.kind,
-    `${item.isUrgent ? 'URGENT ' : ''}${printable(item.text)}`,
-  ]);
-  const isClear = complete && held?.queues.some(({ messages }) => messages > 0) !== true;
-  const none = isClear ? 'Nothing is waiting.' : 'Nothing was found in the records that were checked.';
-=======
 const hasOnlyLetters = (item: WorkItem): boolean =>
   item.kind === 'results' && item.letters.length === item.records.length;
 
@@ -107,7 +90,7 @@ function oldestLine(items: readonly WorkItem[]): string[] {
   return days < 1 ? [] : [`The oldest result or letter has waited ${days} ${days === 1 ? 'day' : 'days'}.`];
 }
 
-function worklistLines({ items, unchecked, complete, appointmentsSinceMs }: Worklist): string[] {
+function worklistLines({ items, unchecked, held, complete, appointmentsSinceMs }: Worklist): string[] {
   const rows = items
     .toSorted((a, b) => rankOf(a) - rankOf(b))
     .map((item) => [
@@ -119,8 +102,8 @@ function worklistLines({ items, unchecked, complete, appointmentsSinceMs }: Work
       hasOnlyLetters(item) ? 'letters' : item.kind,
       `${item.isUrgent ? 'URGENT ' : item.kind === 'results' && item.marked.length > 0 ? 'MARKED ' : ''}${printable(item.text)}`,
     ]);
-  const none = complete ? 'Nothing is waiting.' : 'Nothing was found for the patients who were checked.';
->>>>>>> 1c030d73b (Show each report and letter in the inbox, and file it with one key)
+  const isClear = complete && held?.queues.some(({ messages }) => messages > 0) !== true;
+  const none = isClear ? 'Nothing is waiting.' : 'Nothing was found in the records that were checked.';
   return [
     ...(rows.length === 0 ? [none] : aligned(['TIME (UTC)', 'PATIENT', 'BORN', 'KIND', 'ITEM'], rows)),
     ...oldestLine(items),

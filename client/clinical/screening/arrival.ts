@@ -8,6 +8,7 @@ import { eventDateOf } from '../clinical-month.ts';
 import { isFromMessage, isOriginal } from '../codes/hl7-names.ts';
 import { loincCodesOf } from '../codes/standard-codes.ts';
 import { GLUCOSE, STEPS } from '../codes/vital-sign-codes.ts';
+import { conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
 import { originOf } from '../identity/origin.ts';
 import { isRowId } from '../identity/reference.ts';
@@ -25,6 +26,7 @@ export const LETTER_TYPES = ['DocumentReference', 'Composition', 'Media'];
 const RESULT_CATEGORIES = new Set(['laboratory', 'imaging', 'procedure', 'other']);
 /** FHIR's categories of routine readings, which are filed under `other` if a sender spells them in her own way. */
 const ROUTINE_CATEGORY = /^(?:activity|vital.?signs|social.?history|survey)$/i;
+const TEST_ANSWER = /^(?:weakly )?(?:positiv|detected|reactive|equivocal|inconclusive|indeterminate)/i;
 
 /** Maximum age of a record that is listed whenever it was issued. */
 const ARRIVAL_MS_MAX = 31 * DAY_MS;
@@ -53,7 +55,8 @@ export function isArrival(resource: JsonObject, context: RecordContext): boolean
 /** Whether a record that a clinician entered herself is a note or a bedside finding. A test's result or a file never is. */
 export function isNoteOrFinding(resource: JsonObject, context: RecordContext): boolean {
   const type = resourceTypeOf(resource);
-  if (type === 'Observation') return categoryOf(resource) === 'other' && !isFromLaboratory(resource, context);
+  if (type === 'Observation')
+    return categoryOf(resource) === 'other' && !isFromLaboratory(resource, context) && !mayBeTest(resource);
   const isText = (content: JsonObject): boolean =>
     textOf(at(content, 'attachment', 'contentType'))?.startsWith('text/plain') === true;
   return (
@@ -61,13 +64,24 @@ export function isNoteOrFinding(resource: JsonObject, context: RecordContext): b
   );
 }
 
-/** A sensor's stream, a wearable's own metric, a routine reading, or a glucose meter's log. Nothing that a report lists is one. */
+/** Whether an upload's only laboratory results are several glucose readings of a table or an app, without a range. */
+export function isGlucoseDiary(resources: readonly JsonObject[]): boolean {
+  const results = resources.filter((one) => categoryOf(one) === 'laboratory');
+  const isReading = ({ id, code, referenceRange }: JsonObject): boolean =>
+    isRowId(textOf(id) ?? '') && referenceRange === undefined && loincCodesOf(code).includes(GLUCOSE.code);
+  return results.length > 1 && results.every(isReading);
+}
+
+/** A concentration or a test's answer may be a bedside test's result. This guess only adds to the inbox. */
+const mayBeTest = ({ valueQuantity, valueCodeableConcept, valueString }: JsonObject): boolean =>
+  /\/.?l$/i.test(textOf(at(valueQuantity, 'unit') ?? at(valueQuantity, 'code')) ?? '') ||
+  TEST_ANSWER.test(textOf(conceptName(valueCodeableConcept ?? valueString, 'en')) ?? '');
+
+/** A sensor's stream, a wearable's own metric or a routine reading. Nothing that a report lists is one. */
 function isDiaryEntry(observation: JsonObject, context: RecordContext): boolean {
   if (parentsOf(observation, context).some((one) => resourceTypeOf(one) === 'DiagnosticReport')) return false;
-  const { category, code, device, id, referenceRange, specimen } = observation;
-  const codes = loincCodesOf(code);
-  if (hasSensorCode(observation) || codes.includes(STEPS.code)) return true;
-  if (codes.includes(GLUCOSE.code)) return isRowId(textOf(id) ?? '') && referenceRange === undefined;
+  const { category, code, device, specimen } = observation;
+  if (hasSensorCode(observation) || loincCodesOf(code).includes(STEPS.code)) return true;
   if (categoryOf(observation) !== 'other' || specimen !== undefined) return false;
   return (
     labelsOf(category).some((label) => ROUTINE_CATEGORY.test(label)) ||

@@ -1,6 +1,15 @@
 /** Turns a resolved transaction into the versions to store in each record. Nothing is written yet. */
 import { equalBytes, utf8 } from '#crypto';
-import { isObject, isShared, mapSubjects, markStaffEntry, textOf, type Resource } from '#client/clinical';
+import {
+  LETTER_TYPES,
+  objectsOf,
+  isObject,
+  isShared,
+  mapSubjects,
+  markStaffEntry,
+  textOf,
+  type Resource,
+} from '#client/clinical';
 import { tryParseStoredResource, type ChartView } from '../account/chart-cache.ts';
 import type { RecordSet } from '../account/record-set.ts';
 import {
@@ -383,8 +392,18 @@ export class WritePlanner {
 const differs = (planned: Resource, current: ResourceView): boolean =>
   isMarkedDeleted(planned) !== current.isDeleted ||
   aliasesOf(planned).length !== patientAliases(current).length ||
-  contentOf(withoutAddedNumbers(current.link(planned), current)) !==
-    contentOf(withoutAddedNumbers(current.resource, current));
+  comparedContent(withoutAddedNumbers(current.link(planned), current)) !==
+    comparedContent(withoutAddedNumbers(current.resource, current));
+
+const INBOX_TYPES = new Set(['Observation', 'DiagnosticReport', ...LETTER_TYPES]);
+
+/** Some servers put each request's id into `meta.source`. A new version for that would have to be reviewed again. */
+const comparedContent = (resource: Resource): string =>
+  contentOf(
+    INBOX_TYPES.has(resource.resourceType)
+      ? { ...resource, meta: { ...objectsOf(resource['meta'])[0], source: '' } }
+      : resource,
+  );
 
 const withTime = ({ meta, ...rest }: Resource): Resource => ({
   ...rest,

@@ -17,7 +17,7 @@ import { isClinician } from './is-clinician.ts';
 
 interface ParsedUpload {
   readonly resources: readonly (Resource | undefined)[];
-  readonly bedside: readonly boolean[];
+  readonly routine: readonly boolean[];
   readonly context: RecordContext;
 }
 
@@ -25,14 +25,14 @@ interface ParsedUpload {
 export async function findArrivals(
   connection: Connection,
   init: UploadInit,
-  { resources, bedside, context }: ParsedUpload,
+  { resources, routine, context }: ParsedUpload,
   options: CallOptions,
 ): Promise<boolean[]> {
   const waiting = await findStillWaiting(connection, init.records, options);
   const typed = new Set<QueuedRecord>();
   const arrivals = init.records.filter((record, i) => {
     const resource = resources[i];
-    if (record.urgent !== undefined || record.isUnlisted || resource === undefined || bedside[i])
+    if (record.urgent !== undefined || record.isUnlisted || resource === undefined || routine[i])
       return false;
     if (!isArrival(resource, context)) return false;
     if (record.enteredAs && isNoteOrFinding(resource, context)) typed.add(record);

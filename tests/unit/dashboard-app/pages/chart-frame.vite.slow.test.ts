@@ -272,7 +272,15 @@ describe('what is pending', () => {
   });
 
   it('leads to her other tasks, and marks only the shown result as reviewed', async () => {
-    const review = { records: ['01', '02'], grants: [], categories: [], newestMs: 0 };
+    const review = {
+      records: ['01', '02'],
+      grants: [],
+      marked: [],
+      letters: [],
+      categories: [],
+      sinceMs: 0,
+      newestMs: 0,
+    };
     const waiting = [
       { patient: '0a', kind: 'request' },
       { patient: '0b', kind: 'message' },
@@ -290,7 +298,15 @@ describe('what is pending', () => {
   });
 
   it('gives a colleague who only reads no task, but says that a result is unreviewed', async () => {
-    const review = { records: ['01'], grants: ['g'], categories: [], newestMs: 0 };
+    const review = {
+      records: ['01'],
+      grants: ['g'],
+      marked: [],
+      letters: [],
+      categories: [],
+      sinceMs: 0,
+      newestMs: 0,
+    };
     await open(`${SHARE}/records/01`);
     await settle(
       () => (worklist.value = { charts: [workOf('0a', { review, grant: 'g', isReadOnly: true })] }),

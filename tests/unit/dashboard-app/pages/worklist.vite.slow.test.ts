@@ -2,11 +2,8 @@
 import { expect, it } from 'vitest';
 import { HEART_RATE, measure } from '#client/clinical';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
-import {
-  AppointmentsPanel,
-  ReviewPanel,
-  UrgentPanel,
-} from '../../../../dashboard/app/pages/alerts/worklist-panels.tsx';
+import { AppointmentsPanel, UrgentPanel } from '../../../../dashboard/app/pages/alerts/worklist-panels.tsx';
+import { Inbox } from '../../../../dashboard/app/pages/alerts/inbox.tsx';
 import { UrgentBanner } from '../../../../dashboard/app/shell/urgent-banner.tsx';
 import { WORKLIST_PATH } from '../../../../dashboard/app/state/tasks.ts';
 import { worklist } from '../../../../dashboard/app/state/worklist.ts';
@@ -27,7 +24,7 @@ const acknowledged = () => worker.inputs('alerts.acknowledge').map(({ records })
 
 it.each([
   ['urgent.none', UrgentPanel],
-  ['urgent.review.none', ReviewPanel],
+  ['urgent.review.none', Inbox],
   ['urgent.today.none', AppointmentsPanel],
 ])('shows %s only when every patient was checked', async (key, panel) => {
   worklist.value = { charts: [], isWhole: true };

@@ -168,7 +168,11 @@ describe('the worklist', () => {
     const facts = FACTS.filter(([, , fact]) => route !== 'HL7' || fact.hl7);
     await routes.send(route, Object.fromEntries(facts.map(([name, , fact]) => [name, fact])));
     expect(await routes.outcomes()).toEqual(
-      Object.fromEntries(facts.map(([name, outcome]) => [name, outcome])),
+      // Over HL7, a histology's words are a laboratory's result that could not be checked.
+      {
+        ...Object.fromEntries(facts.map(([name, outcome]) => [name, outcome])),
+        ...(route === 'HL7' && { 'a histology': 'marked' }),
+      },
     );
   });
 

@@ -193,7 +193,7 @@ describe('a new version', () => {
     const waiting = await alice.alerts.toReview({ patient: world.patient });
     expect(waiting.marked).toHaveLength(2);
     await alice.alerts.acknowledge(world.patient, labelled);
-    await alice.records.label(waiting.hits, ['study-kidney']);
+    await alice.records.label(waiting.hits, ['study-heart']);
     await expectListed(world, 'alice');
   });
 
