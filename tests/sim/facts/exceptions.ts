@@ -25,16 +25,10 @@ const seriesHas = (pattern: RegExp, { topic }: Wording, model: Model): boolean =
 export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   'result-in-letter': {
     faults: ['missing'],
-    when: ({ format, topic }) => format === 'cda' && topic.kind === 'result',
+    when: ({ format, topic }, { place }) =>
+      format === 'cda' && topic.kind === 'result' && place !== 'letters',
     reason:
-      'A result in a CDA document stays in its text. It is not checked, and joins no trend or worklist.',
-  },
-  'unknown-person': {
-    faults: ['lost'],
-    when: (_wording, { fact }) =>
-      ['person:married', 'number-of:another-system'].every((name) => fact.first.spellings.includes(name)),
-    reason:
-      "An HL7 message with neither her number nor her family name is parked as a stranger's, and nobody is told.",
+      'A result in a CDA document stays in its text. It is not checked and joins no trend, but the letter waits in the inbox.',
   },
   'shared-months': {
     faults: ['refused'],
@@ -83,7 +77,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
       "Among the vital signs, a laboratory's glucose without a usable range is judged like a meter's, by a wider range. Among the results it says that it has none, and it is listed for review.",
   },
   'glucose-category': {
-    faults: ['missing', 'not-latest', 'unmarked'],
+    faults: ['missing', 'not-latest', 'unmarked', 'unranked'],
     when: (wording, { fault, place, fact }, model) => {
       const isJudgedAsSign =
         fact.first.spellings.includes('category:exam') &&
@@ -94,7 +88,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
         seriesHas(/^category:/, wording, model) &&
         ((fault === 'not-latest' && place === 'latest') ||
           (fault !== 'unmarked' && place === 'result-table') ||
-          (isJudgedAsSign && (fault === 'unmarked' || place.includes('worklist'))))
+          (isJudgedAsSign && (fault === 'unmarked' || fault === 'unranked')))
       );
     },
     reason:
@@ -168,20 +162,6 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
       fact.first.spellings.some((name) => name.startsWith('category:')),
     reason:
       'An uncommon test without the category `laboratory`, or a sign with neither its code nor its category, is among the entries. It is missing from the latest values under a share, and for everybody if it is filed as a procedure or an examination, has no standard code, or was written under a share.',
-  },
-  'exam-result': {
-    faults: ['missing', 'unmarked'],
-    places: [...WORKLISTS, 'timeline', 'search', 'entry-page'],
-    when: ({ topic, doubts, meaning }, { fault, place, fact }) =>
-      (fault === 'unmarked' || place.includes('worklist')) &&
-      !topic.urgent &&
-      !meaning.isUrgent &&
-      (doubts.has('unit') ||
-        doubts.has('value') ||
-        (doubts.size > 0 && ['egfr', 'hba1c'].includes(topic.id))) &&
-      fact.first.spellings.includes('category:exam'),
-    reason:
-      'An uncommon test that is filed as an examination, and that no flag or range marks, is listed for review only if it is a concentration that can be read, or an answer such as "Positive" or "Detected". Anything else looks like an ordinary finding.',
   },
   'last-note': {
     faults: ['missing'],

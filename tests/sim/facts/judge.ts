@@ -1,13 +1,13 @@
 /**
  * The one rule. Each place shows the truth, or plainly says that it does not know. It is never wrong, and never
- * silent about what needs attention. A plain fact must be understood, and the same fact by two routes reads the same.
+ * silent about what has arrived: screening may mark a result, but does not decide whether it is listed. A plain fact must be understood, and the same fact by two routes reads the same.
  */
 import type { Fact, Model } from './model.ts';
 import { isOutsider } from './people.ts';
 import type { Place } from './places.ts';
 import { hasValue, isDiastolic, shows, type Row } from './rows.ts';
 import { isListed, meaningOf } from './topics.ts';
-import { DAY_MS, isoTime, isUnreadable, type Wording } from './wording.ts';
+import { DAY_MS, isCheckable, isoTime, type Wording } from './wording.ts';
 
 export const FAULTS = {
   crash: 'a call failed',
@@ -26,6 +26,7 @@ export const FAULTS = {
   'not-latest': 'an older value is shown as the latest',
   unmarked: 'an abnormal value has no mark, and nothing says that it was not judged',
   unread: 'a plain fact is not understood',
+  unranked: 'an abnormal result is not among the marked ones',
   'no-alert': 'an urgent value raises no alert',
   noise: 'it is listed, but does not belong there',
   doubled: 'one version is shown twice',
@@ -54,6 +55,9 @@ const isHalf = (text: string, { topic, value, meaning }: Wording): boolean =>
   isDiastolic(text) ||
   (/systolic/i.test(text) && meaning.isUrgent && !meaningOf(topic, value.split('/')[0]!).isUrgent);
 
+/** A bare C beside an abnormal value may mean "critical". */
+const mayAlert = ({ meaning, flag }: Wording): boolean => meaning.isUrgent || flag === 'C';
+
 function judgeMarks({ text, flags, isDoubted }: Row, wording: Wording): Fault | undefined {
   const { meaning, topic } = wording;
   if (!flags || !topic.units || isHalf(text, wording)) return undefined;
@@ -61,7 +65,7 @@ function judgeMarks({ text, flags, isDoubted }: Row, wording: Wording): Fault | 
     flag.replace('above-therapeutic', 'high').replace('below-therapeutic', 'low'),
   );
   const allowed =
-    meaning.side === 'normal' ? [] : [meaning.side, 'abnormal', ...(meaning.isUrgent ? ['critical'] : [])];
+    meaning.side === 'normal' ? [] : [meaning.side, 'abnormal', ...(mayAlert(wording) ? ['critical'] : [])];
   if (sides.some((flag) => !allowed.includes(flag))) return 'mark';
   const isMarked =
     meaning.side === 'normal' || (sides.length > 0 && (!meaning.isUrgent || sides.includes('critical')));
@@ -77,20 +81,15 @@ function isSentRange(shown: Row['range'], { range, doubts }: Wording): boolean {
   return [range.low ?? -Infinity, range.high ?? Infinity].every((bound, i) => Number(bound) === shown[i]);
 }
 
-/** Whether a row on a list of things to do is there without a reason. */
-function isNoise({ list }: Row, wording: Wording, model: Model): boolean {
-  if (list === 'alert') return !wording.meaning.isUrgent || !model.isNew(wording);
-  if (list !== 'review') return false;
-  const isShownNormal =
-    wording.meaning.side === 'normal' && wording.doubts.size === 0 && (wording.topic.units ?? wording.flag);
-  return (
-    Boolean(isShownNormal) ||
-    (model.isHistory(wording) &&
-      !wording.meaning.isUrgent &&
-      !wording.flag &&
-      !wording.topic.hasNoLimits &&
-      wording.version === 1)
-  );
+/** Whether a row on a list of things to do is there, or is marked, without a reason. */
+function isNoise({ list, isMarked }: Row, wording: Wording, model: Model): boolean {
+  if (list === 'alert') return !mayAlert(wording) || !model.isNew(wording);
+  if (list !== 'review' && list !== 'letter') return false;
+  const { meaning, doubts, topic, flag, version, route, author } = wording;
+  const isShownNormal = meaning.side === 'normal' && doubts.size === 0 && Boolean(topic.units ?? flag);
+  if (isShownNormal && (isMarked || topic.kind === 'vital')) return true;
+  if (topic.kind === 'note' && route === 'form' && author !== 'patient') return true;
+  return model.isHistory(wording) && !meaning.isUrgent && !flag && !topic.hasNoLimits && version === 1;
 }
 
 /** @param wording the version that the row shows */
@@ -160,13 +159,20 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
     const add = (fault: Fault, row?: Row): number => verdicts.push({ fault, fact, wording, row });
     const isAlerted = live.some(({ list }) => list?.includes('alert'));
     const owesAlert =
-      wording.meaning.isUrgent && !isUnreadable(wording) && live.some(({ list }) => list === 'review');
+      wording.meaning.isUrgent && isCheckable(wording) && live.some(({ list }) => list === 'review');
     if (!place.owes(fact, model)) {
       if (live.length > 0 && place.forbids?.(fact, model))
         add(model.isLatest(fact) ? 'noise' : 'not-latest', live[0]);
     } else if (live.length === 0)
       add(found.some(({ state }) => state !== 'current') ? 'ended' : 'missing', found[0]);
     else if (owesAlert && !isAlerted) add('no-alert', live[0]);
+    else if (
+      wording.meaning.side !== 'normal' &&
+      fact.topic.units &&
+      model.isNew(wording) &&
+      live.every((row) => row.isMarked === false)
+    )
+      add('unranked', live[0]);
     const marks = new Set(
       live.flatMap(({ text, flags, list }) =>
         flags && list !== 'plot' && !isHalf(text, wording) ? flags.toSorted().join() : [],

@@ -141,6 +141,17 @@ export class Model {
     return this.#now() - timeMs > 56 * DAY_MS;
   }
 
+  /** Whether it is a result, a report or a letter from the last month. A note that a clinician types here is none. */
+  isArrival(wording: Wording): boolean {
+    const { topic, format, route, author, timeMs } = wording;
+    const isOwnNote = topic.kind === 'note' && ROUTES[route].source === 'chart' && author !== 'patient';
+    return (
+      (format === 'cda' || ['result', 'report', 'note'].includes(topic.kind)) &&
+      !isOwnNote &&
+      (this.#now() - timeMs < 31 * DAY_MS || this.isNew(wording))
+    );
+  }
+
   /** Whether it happened in the last week, or was reported in it and is not history. */
   isNew(wording: Wording): boolean {
     const isRecent = (ms = 0): boolean => this.#now() - ms < 7 * DAY_MS;

@@ -7,6 +7,7 @@ import { collectInto } from '../../../cli/commands/archive/collect.ts';
 import { ArchiveFolder } from '../../../cli/commands/archive/folder.ts';
 import type { LabValueView } from '../../../dashboard/app/worker/record/measurements/lab-results.ts';
 import type { ReadingView } from '../../../dashboard/app/worker/record/measurements/vitals.ts';
+import type { RecordContents } from '../../../dashboard/app/worker/record/record-view.ts';
 import type { ResourceDisplayView } from '../../../dashboard/app/worker/record/resource-view.ts';
 import type { WardBanner } from '../../../dashboard/app/worker/team/ward-banners.ts';
 import { ROUTES } from './entrances.ts';
@@ -15,7 +16,7 @@ import { resourceRows, type Row } from './rows.ts';
 import { allowEmergencies, type Reader, type Scene, type Session } from './scene.ts';
 import { fhirServer } from './servers.ts';
 import { isListed, isMeasured, TOPICS } from './topics.ts';
-import { DAY_MS, isUnreadable, type Wording } from './wording.ts';
+import { DAY_MS, isCheckable, isUnreadable, type Wording } from './wording.ts';
 import type { Json } from './writers/fhir.ts';
 
 export interface Place {
@@ -186,12 +187,14 @@ async function listRows({ call, ref }: Session, typed?: string) {
   ).rows;
 }
 
+const textIn = (attachments: RecordContents['attachments']): string =>
+  attachments
+    .map(({ text, letter }) => text ?? letter?.rows.map((row) => rowText(row, ', ')).join(' '))
+    .join(' ');
+
 async function readEntry({ call, ref }: Session, record: string, isExcerpt = false): Promise<Row[]> {
   const { read, attachments, behind } = await call('record.recordView', { ...ref, record, isExcerpt });
-  const texts = attachments.map(
-    ({ text, letter }) => text ?? letter?.rows.map((row) => rowText(row, ', ')).join(' '),
-  );
-  const rows = viewRows(read, texts.join(' '));
+  const rows = viewRows(read, textIn(attachments));
   // The results of a report from HL7 are listed below it, and say there whether they were checked.
   const below = behind.flatMap((one) => viewRows(one.read));
   return below.length === 0 ? rows : [...rows.map((row) => ({ ...row, isDoubted: undefined })), ...below];
@@ -210,22 +213,48 @@ async function readWorklist({ call, ref }: Session): Promise<Row[]> {
         add('behind an alert', viewRows(view.read), false);
       }
     }
-    for (let i = 0; review && i < review.records.length; i += 20) {
+    const waiting = review?.records.filter((id) => !review.letters.includes(id)) ?? [];
+    for (let i = 0; review && i < waiting.length; i += 20) {
       const { results } = await call('doctor.openResultsToReview', {
         patient,
         grants: review.grants,
-        records: review.records.slice(i, i + 20),
+        records: waiting.slice(i, i + 20),
       });
-      for (const { read, report, isCorrected } of results) {
+      for (const { read, report, isCorrected, isMarked } of results) {
         const title = report && english(report.read.head);
         add(
           'review',
-          viewRows(read).map((row) => (title ? { ...row, text: `${title}: ${row.text}` } : row)),
+          viewRows(read).map((row) => ({
+            ...row,
+            isMarked,
+            ...(title && { text: `${title}: ${row.text}` }),
+          })),
           isCorrected,
         );
       }
     }
   }
+  return rows;
+}
+
+async function readLetters({ call }: Session): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (const { patient, review } of (await call('alerts.getWorklist', undefined)).charts)
+    for (const id of review?.letters ?? []) {
+      const { letter } = await call('doctor.openLetterToReview', {
+        patient,
+        grants: review!.grants,
+        records: [id],
+      });
+      const found = letter ? viewRows(letter.read, textIn(letter.contents?.attachments ?? [])) : [];
+      rows.push(
+        ...found.map((row) => ({
+          ...row,
+          list: 'letter',
+          ...(letter?.isCorrected && { state: 'void' as const }),
+        })),
+      );
+    }
   return rows;
 }
 
@@ -259,9 +288,13 @@ const isOwnResource: Place['owes'] = ({ now, first }) =>
   now.format !== 'cda' && !first.spellings.includes('panel:contained');
 const needsAttention: Place['owes'] = ({ now, seen }, model) =>
   now.meaning.side !== 'normal' && model.isNew(now) && now !== seen;
+const isLetter = ({ topic, now }: Fact): boolean => topic.kind === 'note' || now?.format === 'cda';
+const isWaiting: Place['owes'] = (fact, model) =>
+  needsAttention(fact, model) || (model.isArrival(fact.now) && fact.now !== fact.seen);
+const isWaitingResult: Place['owes'] = (fact, model) => !isLetter(fact) && isWaiting(fact, model);
 const isSeen: Place['owes'] = ({ now, seen }) => now === seen;
 const isUrgent: Place['owes'] = (fact, model) =>
-  fact.now.meaning.isUrgent && needsAttention(fact, model) && !isUnreadable(fact.now);
+  fact.now.meaning.isUrgent && needsAttention(fact, model) && isCheckable(fact.now);
 const isSuperseded: Place['owes'] = (fact, model) => model.isSeries(fact) && !model.isLatest(fact);
 const isLatest: Place['owes'] = (fact, model) => isMeasured(fact.topic) && model.isLatest(fact);
 const isKey = ({ topic }: Fact): boolean => isListed(topic);
@@ -293,10 +326,16 @@ const exportedSummary = (rowsOf: (resources: Json[]) => Row[]): Place => ({
 export const PLACES = {
   worklist: {
     readers: CLINICIANS,
-    owes: needsAttention,
+    owes: isWaitingResult,
     forbids: isSeen,
     isBrief: true,
     read: readWorklist,
+  },
+  letters: {
+    readers: ['doctor', 'nurse'],
+    owes: (fact, model) => isLetter(fact) && isWaiting(fact, model),
+    isBrief: true,
+    read: readLetters,
   },
   'own-alerts': {
     readers: ['patient'],
@@ -462,7 +501,7 @@ export const PLACES = {
   'search-low': searchByMark('low'),
   'sdk-worklist': {
     readers: ['doctor'],
-    owes: needsAttention,
+    owes: isWaitingResult,
     forbids: isSeen,
     isBrief: true,
     isInSdk: true,
@@ -477,7 +516,14 @@ export const PLACES = {
         ).map((row) => ({ ...row, list }));
       return (await client.worklist.list()).items.flatMap((item) => {
         if (item.kind === 'urgent-value') return rowsOf(item.records, 'behind an alert');
-        return item.kind === 'results' ? rowsOf(item.records, 'review') : [];
+        if (item.kind !== 'results') return [];
+        // An installed release has neither field.
+        const { marked = item.records, letters = [] } = item;
+        const isAmong = (ids: readonly Uint8Array[], id: Uint8Array) =>
+          ids.some((one) => toHex(one) === toHex(id));
+        return item.records
+          .filter((id) => !isAmong(letters, id))
+          .flatMap((id) => rowsOf([id], 'review').map((row) => ({ ...row, isMarked: isAmong(marked, id) })));
       });
     },
   },

@@ -104,6 +104,12 @@ const STORIES = {
     'new platelets 330 by table unit:second number:thousands-space digits:three',
     // "Creatine Kinase, Total" raised no alert.
     'new kinase 41000 5d by table name:3',
+    // A critical number raised no alert without its unit, or under a name that a table did not know.
+    'new haemoglobin 58 2h by fhir-create unit-text:none; new calcium 3.4 2h by hl7 code:local unit-text:none',
+    'new leukocytes 0.6 2h by table name:4',
+    // An examination without a range was on no list, and a message with a new name and number was parked.
+    'new hba1c 12 3h by fhir-create category:exam range:none',
+    'new lithium 2.1 3h by hl7 person:married number-of:another-system',
     // An unknown test under "Parameter" was refused if its range had two columns.
     'new troponin 52 5h by table headings:german layout:two-bounds name:2',
   ],

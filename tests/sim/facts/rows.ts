@@ -20,6 +20,8 @@ export interface Row {
   readonly isByPatient?: boolean | undefined;
   /** Everything that it says beside the value, if it shows the entry in full. */
   readonly remarks?: string | undefined;
+  /** In the inbox: whether it is among the marked results, which come first. */
+  readonly isMarked?: boolean;
   /** The part of the place that it is in. */
   readonly list?: string;
 }

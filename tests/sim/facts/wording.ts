@@ -111,6 +111,15 @@ export function setUnit(wording: Wording, unit: Unit, value = wording.value): vo
 export const isUnreadable = ({ doubts }: Wording): boolean =>
   doubts.has('test') || doubts.has('value') || doubts.has('unit');
 
+/** Whether it must raise an alert if it is urgent: it is plain, or a plain range shows its test and its scale. */
+export const isCheckable = (wording: Wording): boolean =>
+  !isUnreadable(wording) ||
+  (Boolean(wording.range?.low && wording.range.high) &&
+    wording.topic.urgent !== undefined &&
+    wording.valueText === undefined &&
+    !wording.doubts.has('value') &&
+    !wording.doubts.has('range'));
+
 /** The value as a text, without its unit. */
 export const printedValue = ({ valueText, comparator, scale, value, print }: Wording): string =>
   valueText ?? (scale ? (comparator ?? '') + value.split('/').map(print).join('/') : value);
