@@ -123,6 +123,7 @@ const SECTIONS: Record<PersonRole | 'receptionist', readonly MenuSection[]> = {
         page('/administrator/approvals', 'administrator.approvals.title'),
         page('/administrator/pending', 'team.pending.title'),
         page('/administrator/teams', 'team.care.title'),
+        page('/administrator/people/without-clinician', 'administrator.unowned.title'),
         page('/administrator/moves', 'administrator.moves.menu'),
         page('/administrator/guardians', 'administrator.guardians.menu'),
         page('/administrator/recovery', 'administrator.recovery.menu'),

@@ -1,6 +1,8 @@
 /** Reads from the ledger how long somebody goes on caring for a patient. */
 import { equalBytes, fromHex, toHex } from '#crypto';
 import {
+  homeTeamDoctors,
+  isPresent,
   peopleWith,
   readCare,
   readCustodians,
@@ -9,6 +11,7 @@ import {
   readPerson,
   readTeam,
   runningPeriods,
+  standingCovers,
   wasGivenKeys,
   type Get,
   type Moment,
@@ -61,7 +64,12 @@ export function longestCare(
     .flatMap(({ team, untilMs }) => {
       const members = readTeam(get, team)?.members;
       if (members === undefined) return { untilMs: untilMs ?? Infinity };
-      const member = members.find((one) => isWorking(get, one.person, moment) && isClinician(get, team, one));
+      const member = members.find(
+        (one) =>
+          isWorking(get, one.person, moment) &&
+          isClinician(get, team, one) &&
+          (!needsKeys || isPresent(get, one)),
+      );
       return member
         ? { untilMs: untilMs ?? Infinity, carer: { ...carerOf(member.person), team: toHex(team) } }
         : [];
@@ -82,6 +90,24 @@ export function isStillCaring(get: Get, { person, home, team }: Carer, moment: M
     (team === undefined || isIn(fromHex(team)))
   );
 }
+
+/** Whether a clinician who is at work can open the whole record without a share. */
+export const hasKeyHolder = (get: Get, patient: Uint8Array, moment: Moment): boolean =>
+  caredUntilMs(get, patient, moment, { needsKeys: true }) > 0 || hasCover(get, patient, moment);
+
+/** Whether a doctor in charge, a cover or a doctor of the home team is at work, and can read her messages. */
+export const hasOwnDoctor = (get: Get, patient: Uint8Array, moment: Moment): boolean =>
+  readCustodians(get, patient).some((id) => worksWithKeys(get, patient, id, moment)) ||
+  homeTeamDoctors(get, patient, moment.timeMs).some((id) => isWorking(get, id, moment)) ||
+  hasCover(get, patient, moment);
+
+const hasCover = (get: Get, patient: Uint8Array, moment: Moment): boolean =>
+  standingCovers(get, patient, moment.timeMs, (id) => readPerson(get, id)?.status === 'active').some(
+    ({ doctor }) => worksWithKeys(get, patient, doctor, moment),
+  );
+
+const worksWithKeys = (get: Get, patient: Uint8Array, id: Uint8Array, moment: Moment): boolean =>
+  isWorking(get, id, moment) && wasGivenKeys(get, patient, id, moment.timeMs);
 
 export const hasOtherClinician = (get: Get, team: Uint8Array, me: Uint8Array, moment: Moment): boolean =>
   readTeam(get, team)?.members.some(

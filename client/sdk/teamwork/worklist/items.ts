@@ -12,6 +12,8 @@ export interface WorkSubject {
   readonly via: 'doctor' | 'cover' | 'team' | 'share';
   /** The share through which to open her chart. */
   readonly grant?: Uint8Array;
+  /** Set under a share if no active clinician holds her keys, so that nobody else may see the item. */
+  readonly isUnowned?: true;
 }
 
 export interface WorkItemBase extends WorkSubject {

@@ -3,16 +3,19 @@ import type { ChartScan } from './scan-chart.ts';
 import type { Candidate } from './watched-charts.ts';
 
 /** A scan with the clinician's present rights, which are never stored. `reviewGrants` are the shares that hold its results. */
-export type ListedScan = ChartScan & { mayAcknowledge: boolean; reviewGrants: string[] };
+export type ListedScan = ChartScan &
+  Pick<Candidate, 'mayAcknowledge' | 'isUnowned'> & { reviewGrants: string[] };
 
 /** A finding stays with the first share that has it, and treating shares come first. */
 export function mergeShares(scans: readonly ChartScan[], charts: readonly Candidate[]): ListedScan[] {
   const byKey = new Map(scans.map((scan) => [scan.grant ?? scan.patient, scan]));
   const listed = charts
     .toSorted((a, b) => Number(b.chart.mayTreat ?? false) - Number(a.chart.mayTreat ?? false))
-    .flatMap(({ chart, mayAcknowledge }): ListedScan | [] => {
+    .flatMap(({ chart, mayAcknowledge, isUnowned = false }): ListedScan | [] => {
       const scan = byKey.get(chart.grant ?? chart.patient);
-      return scan ? { ...scan, mayAcknowledge, reviewGrants: scan.grant === null ? [] : [scan.grant] } : [];
+      return scan
+        ? { ...scan, mayAcknowledge, isUnowned, reviewGrants: scan.grant === null ? [] : [scan.grant] }
+        : [];
     });
   for (const hers of Map.groupBy(listed, ({ patient }) => patient).values()) {
     if (hers.length === 1) continue;

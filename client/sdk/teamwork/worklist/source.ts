@@ -38,8 +38,16 @@ export interface WorkSource {
   find(run: WorkRun): Promise<FoundWork>;
 }
 
-export function subjectOf({ patient, person, grant, isCarer, isCovering }: WatchedChart): WorkSubject {
+export function subjectOf({
+  patient,
+  person,
+  grant,
+  isCarer,
+  isCovering,
+  isUnowned,
+}: WatchedChart & Pick<Candidate, 'isUnowned'>): WorkSubject {
   const named = { patient: fromHex(patient), person };
-  if (grant !== null) return { ...named, via: 'share', grant: fromHex(grant) };
+  if (grant !== null)
+    return { ...named, via: 'share', grant: fromHex(grant), ...(isUnowned && { isUnowned }) };
   return { ...named, via: isCarer ? 'team' : isCovering ? 'cover' : 'doctor' };
 }

@@ -148,6 +148,9 @@ function People({ now }: { now: OutputOf<'administrator.getAdministratorHome'> }
         }))}
       />
       <p>
+        <Link to="/administrator/people/without-clinician">{t('administrator.unowned.title')}</Link>
+      </p>
+      <p>
         <Link to="/administrator/people?state=suspended">{t('administrator.count.suspended')}</Link>
       </p>
     </Panel>

@@ -12,6 +12,7 @@ export const administratorRoutes: PageRoute[] = [
   page('/guardians', 'administrator.guardians.menu', () => import('./guardians.tsx')),
   page('/people', 'administrator.people.title', () => import('./people.tsx')),
   page('/people/duplicate-checks', 'administrator.untagged.title', () => import('./untagged.tsx')),
+  page('/people/without-clinician', 'administrator.unowned.title', () => import('./unowned.tsx')),
   page('/people/:id', 'administrator.person.title', () => import('./person.tsx')),
   page('/people/:id/slip', 'administrator.slip.title', () => import('./welcome-sheet.tsx')),
   page('/people/:id/assign', 'administrator.assign.title', () => import('./assign-doctor.tsx')),

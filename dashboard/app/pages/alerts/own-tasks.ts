@@ -1,10 +1,10 @@
 import type { ChartWork } from '../../worker/alerts/worklist.ts';
 
 /**
- * Leaves out the results and silent devices that only the patient's own clinicians can close. Every value that was
- * urgent stays, including the brief episodes among the results.
+ * Leaves out the results and silent devices that only the patient's own clinicians can close, unless none of them
+ * can see those. Every value that was urgent stays, including the brief episodes among the results.
  */
 export const ownTasks = (chart: ChartWork): ChartWork =>
-  chart.isReadOnly
+  chart.isReadOnly && !chart.isUnowned
     ? { ...chart, silent: [], review: chart.review?.hasEpisodes ? chart.review : null }
     : chart;

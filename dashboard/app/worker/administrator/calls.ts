@@ -10,6 +10,7 @@ import * as people from './people.ts';
 import { countPeopleTasks } from './people-tasks.ts';
 import * as proposals from './proposals.ts';
 import * as recovery from './recovery.ts';
+import * as unowned from './unowned.ts';
 import * as untagged from './untagged.ts';
 import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { countProfessionalTasks } from '../task-counts.ts';
@@ -46,6 +47,8 @@ export const administratorCalls = {
   'administrator.getMoveChoices': moves.getMoveChoices,
   'administrator.requestMove': moves.requestMove,
   'administrator.findIdentityMatches': moves.findIdentityMatches,
+  'administrator.listUnowned': unowned.listUnowned,
+  'administrator.listNames': unowned.listNames,
   'administrator.listUntagged': untagged.listUntagged,
   'administrator.finishCheck': untagged.finishCheck,
   'administrator.acceptMove': moves.acceptMove,

@@ -32,6 +32,8 @@ export interface ChartWork extends ListedChart {
   isIncomplete: boolean;
   /** The user sees these items, but only the patient's carers can close them. */
   isReadOnly?: boolean;
+  /** No active clinician holds her keys, so her results are on no other Home. */
+  isUnowned?: true;
 }
 
 type ItemOf<Kind> = Extract<WorkItem, { kind: Kind }>;
@@ -138,6 +140,7 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
   };
   for (const item of items) {
     if ('mayAcknowledge' in item && item.records.length > 0) chartOf(item).isReadOnly = !item.mayAcknowledge;
+    if (item.isUnowned && 'mayAcknowledge' in item) chartOf(item).isUnowned = true;
     switch (item.kind) {
       case 'urgent-value':
         chartOf(item).alerts.unshift(urgentView(item));

@@ -169,6 +169,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/administrator/teams/:team', { who: TEAM_ADMINISTRATOR, path: found.team }],
     ...by(ADMINISTRATOR, '/administrator/backups', '/administrator/moves', '/administrator/guardians'),
     ...by(ADMINISTRATOR, '/administrator/sign-in', '/administrator/people/duplicate-checks'),
+    ...by(ADMINISTRATOR, '/administrator/people/without-clinician'),
     ['/administrator/moves/:id', { who: ADMINISTRATOR, path: `/administrator/moves/${id(GUARDIAN)}` }],
     [
       '/administrator/approvals/:id',
