@@ -41,6 +41,7 @@ import {
   hasSource,
   isMarkedDeleted,
   isWrittenHere,
+  wasSentHere,
   withoutServerTags,
 } from '../write/meta-tags.ts';
 
@@ -84,6 +85,8 @@ export interface ResourceView {
   readonly describe?: ((stored: Resource) => EntryDescription) | undefined;
   /** Whether the entry is or was withheld. */
   readonly hasMark?: boolean;
+  /** For an imported Patient: the account's own, whose desk numbers it is served with. */
+  readonly deskRecord?: StoredResource;
 }
 
 /** Stands for the server of an imported file that names none. */
@@ -134,9 +137,11 @@ export function buildResourceViews(
   };
   // Senders find the patient by her numbers. Typed details must not hide an import's, nor an import the desk's.
   const isCompleted = person !== undefined && !wasWrittenHere(person);
+  const deskRecord =
+    isCompleted && !isStated(newestResource(person)) ? findDeskRecord(person, duplicates) : undefined;
   const complete = (stored: Resource): Resource => {
     if (!isCompleted || toR4(stored) !== context.patient) return link(stored);
-    return link(isStated(stored) ? (context.details ?? stored) : withDeskNumbers(stored, duplicates));
+    return link(isStated(stored) ? (context.details ?? stored) : withDeskNumbers(stored, deskRecord));
   };
   const views = [...keys]
     .filter(([kept]) => !duplicates.includes(kept))
@@ -147,6 +152,7 @@ export function buildResourceViews(
       const view = {
         ...buildResourceView({ patient, key, kept, link: served, describe: describerOf(kept, corrects) }),
         hasMark: facts?.restrictions.has(authorshipOf(newestResource(kept))?.record ?? '') ?? false,
+        ...(kept === person && deskRecord && hasSource(newestResource(kept)) && { deskRecord }),
       };
       // A guardian's deletion is stored as a correction, so it stays visible to readers.
       return corrected ? { ...view, isDeleted: false, corrects } : view;
@@ -264,17 +270,31 @@ function ownPatients(standing: readonly StoredResource[], { patient }: RecordCon
 }
 
 /**
- * Adds the desk's numbers from the account's own Patient. Messages are then checked against the details of `served`, so
- * those must identify the person whom the desk enrolled.
+ * The account's own Patient, if its desk numbers may be served with `served`. Messages are checked against the details of
+ * `served`, so those must identify the person whom the desk enrolled, or have done so before an update renamed her.
  */
-function withDeskNumbers(served: Resource, duplicates: readonly StoredResource[]): Resource {
+function findDeskRecord(
+  served: StoredResource,
+  duplicates: readonly StoredResource[],
+): StoredResource | undefined {
   const own = lastSavedPatient(duplicates.map(newestResource));
-  if (own === undefined) return served;
-  const details = compareDetails(own, toR4(served));
-  const isCertain =
-    detailsAgree(details) && details.born === 'same' && ![details.given, details.family].includes('unknown');
-  const numbers = objectsOf(own['identifier']).filter(({ system }) => String(system).startsWith(DESK_SYSTEM));
-  if (!isCertain || numbers.length === 0) return served;
+  if (own === undefined) return undefined;
+  const versions = served.versions.map(({ resource }) => resource);
+  const imported = versions.findLastIndex((one) => !wasSentHere(one));
+  const isCertain = versions.slice(Math.max(imported, 0)).some((version) => {
+    const details = compareDetails(own, toR4(version));
+    return (
+      detailsAgree(details) && details.born === 'same' && ![details.given, details.family].includes('unknown')
+    );
+  });
+  return isCertain ? duplicates.find((kept) => newestResource(kept) === own) : undefined;
+}
+
+function withDeskNumbers(served: Resource, deskRecord: StoredResource | undefined): Resource {
+  const numbers = objectsOf(deskRecord && newestResource(deskRecord)['identifier']).filter(({ system }) =>
+    String(system).startsWith(DESK_SYSTEM),
+  );
+  if (numbers.length === 0) return served;
   // An imported export may have the same numbers, whose issuer is then unknown.
   const isCopy = ({ system, value }: JsonObject): boolean =>
     numbers.some(

@@ -102,6 +102,9 @@ export const isSubsetted = (resource: Resource): boolean =>
 export const isWrittenHere = (resource: Resource): boolean =>
   isMarked(resource, 'resolved') && !hasSource(resource);
 
+/** Like `isWrittenHere`, but also true for an update of an imported resource. */
+export const wasSentHere = (resource: Resource): boolean => isMarked(resource, 'resolved');
+
 /** Whether a resource is a version of an import. Any result can have an origin for its local codes. */
 export const hasSource = (resource: Resource): boolean =>
   Object.keys(originOf(resource)).some((name) => name !== 'local');

@@ -26,6 +26,7 @@ import { listReferences, mapReferences, parseExactJson, splitVersion } from '../
 import { TERMS } from '../institution/terms.ts';
 import { deletedMatch, keepingEdits } from './clinician-edits.ts';
 import { ContentIds } from './content-id.ts';
+import { withDeskCorrection } from './desk-correction.ts';
 import {
   aliasesOf,
   clientAssignedId,
@@ -110,7 +111,8 @@ export class WritePlanner {
     for (const [node, homes] of this.#homes) {
       const charts = await this.#records.charts([...homes]);
       const writes = [...homes].map((patient) => this.#planOne(node, patient, charts.get(patient)));
-      planned.set(node, await Promise.all(writes.map((one) => keepingEdits(this.#records, node.draft, one))));
+      const kept = await Promise.all(writes.map((one) => keepingEdits(this.#records, node.draft, one)));
+      planned.set(node, kept.flatMap(withDeskCorrection));
     }
     const results = new Map<ResourceDraft, PlannedWrite>();
     for (const [draft, node] of nodes) {

@@ -715,6 +715,54 @@ it('follows a correction of the desk’s number beside an imported Patient', asy
   expect([await deliver(result(pid('Ulrika'))), await alertsOf(patient)]).toEqual([[], 1]);
 });
 
+it.each<[string, string, object]>([
+  ['dated', 'Tove', {}],
+  ['undated', 'Tyra', { meta: undefined }],
+])(
+  'takes an update’s correction of the desk’s number beside an imported Patient that is %s',
+  async (_, given, more) => {
+    const { patient } = await enrol(given, `MISTYPED-${given}`);
+    await importPatient(patient, given, more);
+    const { body } = await server.get(`Patient/${toHex(patient)}`);
+    expect(await deliver(result(pid(given)))).toEqual(['unknown-patient!']);
+    const identifier = [
+      { system: 'urn:elsewhere', value: `E-${given}` },
+      { system: DESK_SYSTEM, value: given },
+    ];
+    for (const _repeat of [1, 2])
+      expect((await server.put({ ...body, identifier })).body).toMatchObject({
+        identifier,
+        meta: { versionId: '2' },
+      });
+    expect(await server.total(`Patient?identifier=MISTYPED-${given}`)).toBe(0);
+    expect([await deliver(), await alertsOf(patient)]).toEqual([[], 1]);
+    const { resources } = await hospital.consultant.searchResources({ patient, type: 'Patient' });
+    expect(resources.filter((one) => JSON.stringify(one).includes(DESK_SYSTEM))).toMatchObject([
+      { id: toHex(patient), identifier: [{ value: given }] },
+    ]);
+  },
+);
+
+it.each([
+  ['with', 'Saga', 2],
+  ['without', 'Siri', 1],
+])(
+  'keeps the desk’s number through an update %s it that renames an imported Patient',
+  async (_, given, count) => {
+    const { patient } = await enrol(given);
+    await importPatient(patient, given);
+    const { body } = await server.get(`Patient/${toHex(patient)}`);
+    const name = [{ family: 'Holm', given: [given] }];
+    const renamed = await server.put({ ...body, name, identifier: body.identifier.slice(0, count) });
+    expect(renamed.body).toMatchObject({ name, identifier: body.identifier });
+    for (const alerts of [1, 2])
+      expect([await deliver(result(pid(given, { 5: `Holm^${given}` }))), await alertsOf(patient)]).toEqual([
+        [],
+        alerts,
+      ]);
+  },
+);
+
 // These come last, because a patient with so few details resembles the strangers of other tests.
 it.each<[string, string, object, Fields]>([
   ['no given name', 'Zita', { name: [{ family: 'Lind' }] }, { 5: 'Lind^Zoe' }],

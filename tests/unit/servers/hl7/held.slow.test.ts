@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { MINUTE_MS } from '#base';
 import { Options } from '#cli';
-import { toHex } from '#crypto';
+import { toHex, utf8 } from '#crypto';
 import { DESK_SYSTEM, type PhrClient } from '#client/sdk';
 import { FhirRouter, PersonAccount } from '#servers/fhir';
 import {
@@ -27,7 +27,7 @@ import { hl7Time, message, msh, obr, obx, pid, segment } from './messages.ts';
 const QUEUE = 'https://fhir.east.example/fhir/staff/hl7';
 const { signal } = new AbortController();
 let hospital: Hospital, server: Awaited<ReturnType<Hospital['start']>>;
-let intensivist: PhrClient, icu: Uint8Array;
+let intensivist: PhrClient, icu: Uint8Array, ann: Uint8Array;
 let init: Hl7FeedInit, feed: Hl7Feed, reporter: HeldReporter;
 let directory: string, events: { event: string }[];
 let serial = 0;
@@ -55,7 +55,7 @@ beforeEach(async () => {
   intensivist = await hospital.join('intensivist', 'doctor', 1);
   icu = await createTeam(network, 'Intensive Care', 1, [intensivist, nightNurse, program]);
   const profile = { family: 'Lind', given: 'Ann', birthDate: '2020-02-02', number: 'Ann' };
-  await consultant.cards.enrol({ profile, team: ward, stay: true, emergency: false });
+  ann = (await consultant.cards.enrol({ profile, team: ward, stay: true, emergency: false })).patient;
   server = await hospital.start();
   [directory, events] = [mkdtempSync(join(tmpdir(), 'phr-held-')), []];
   start();
@@ -147,6 +147,24 @@ it.each([
     expect(await told(hospital.nightNurse)).toBe('current 1/1, incomplete');
   },
 );
+
+it.each<[string, object]>([
+  ['another name', { name: [{ family: 'Lind', given: ['Annika', 'Ann'] }, { family: 'Holm' }] }],
+  ['only a year of birth', { birthDate: '2020' }],
+  ['the desk’s number under another system', { identifier: [{ system: 'urn:elsewhere', value: 'Ann' }] }],
+])('tells her team of a result that is held beside an imported Patient with %s', async (_, more) => {
+  const person = {
+    resourceType: 'Patient',
+    id: 'x',
+    name: [{ family: 'Lind', given: ['Ann'] }],
+    birthDate: '2020-02-02',
+  };
+  await hospital.consultant.chart({ patient: ann }).import(utf8(JSON.stringify({ ...person, ...more })));
+  start({ inbox: init.inbox, settings: { zone: 0, authorities: new Map([['EAST', 'urn:mrn']]) } });
+  await deliver(result(pid('Ann')));
+  const { items, held } = await hospital.consultant.worklist.list({ kinds: ['urgent-value'] });
+  expect([items.length, held?.urgent]).toEqual([0, 1]);
+});
 
 it('tells every team if no clinician is left in hers', async () => {
   const { consultant, dayNurse, nightNurse, network } = hospital;
