@@ -146,7 +146,7 @@ it('finds a weeks-old urgent value without a cached list, and shows it until the
   expect(keyHolders(network, patient.id)).toHaveLength(unlocked);
 });
 
-it('a doctor’s page makes only one small state request, beside that for held messages, after a block that concerns another person', async () => {
+it('a doctor’s page makes only one small state request after a block that concerns another person', async () => {
   await newPatient(atHomeTeam);
   const page = newDevice(gp);
   const calls = [
@@ -160,5 +160,5 @@ it('a doctor’s page makes only one small state request, beside that for held m
   network.requests.length = 0;
   expect(await refresh()).toEqual(before);
   const reads = network.requests.filter(({ path }) => path !== '/advice');
-  expect(reads.map(({ path }) => path)).toEqual(['/held', '/state']);
+  expect(reads.map(({ path }) => path)).toEqual(['/state']);
 });

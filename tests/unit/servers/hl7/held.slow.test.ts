@@ -186,6 +186,14 @@ it('reports while the team’s key is due for renewal, and to a member who joins
   expect(await told(intensivist)).toBe('current 1/1, incomplete');
 });
 
+it('asks again at once when a clinician joins a team, although she had no server a moment ago', async () => {
+  const locum = await hospital.join('locum', 'doctor', 1);
+  await deliver(result(RENAMED));
+  expect(await locum.worklist.list()).toMatchObject({ complete: true });
+  await hospital.consultant.teams.addMembers(hospital.ward, [locum.keys.id]);
+  expect(await locum.worklist.list()).toMatchObject({ complete: false, held: { urgent: 1 } });
+});
+
 it('says that a server has not been heard, until it returns or a lead removes it', async () => {
   const { consultant, dayNurse } = hospital;
   await deliver();
