@@ -41,14 +41,16 @@ function readSegment(segment: Segment): Details {
     fields.filter(({ detail }) => detail === kind).flatMap(notableValues);
   const roles = valuesOf('role');
   const role = roles.every((one) => CONTROL_ROLE.test(one.at(1))) ? 'control' : 'not-from-patient';
+  const specimen = textOf(valuesOf('specimen'));
+  // A source's free text may name the specimen or only mention one, so it is shown but lifts no limit.
+  const isSourceText = ({ place }: SentField): boolean => specimen === '' && place === 'OBR-15.3';
   return {
-    specimen: textOf(valuesOf('specimen')),
+    specimen,
     site: textOf(valuesOf('site')),
     note: fields
-      .filter(
-        (one) => (one.detail === 'condition' || one.use === 'blocking') && notableValues(one).length > 0,
-      )
-      .map((one) => `${one.label}: ${textOf(notableValues(one))}`)
+      .filter((one) => one.detail === 'condition' || one.use === 'blocking' || isSourceText(one))
+      .filter((one) => notableValues(one).length > 0)
+      .map((one) => `${isSourceText(one) ? 'Specimen source' : one.label}: ${textOf(notableValues(one))}`)
       .join('\n'),
     block: roles.length > 0 ? role : valuesOf('rejection').length > 0 ? 'specimen-rejected' : undefined,
   };

@@ -42,8 +42,8 @@ const POINTS_MAX = 3;
  */
 const RANGE_END_MAX: Readonly<Record<string, number>> = { '1988-5': 20, '22664-7': 12 };
 
-/** A count in a microscope's field, a day's excretion or an amount per weight is no concentration in blood. */
-const OTHER_QUANTITY = /\/\W*(?:[hl]pf|24|(?:d|day|k?g)\b)/i;
+/** A count in a microscope's field, a rate per hour or day, or an amount per weight is no unit of these tests. */
+const OTHER_QUANTITY = /\/\W*(?:[hl]pf|24|(?:h|hr|hour|d|day|k?g)\b)/i;
 
 /** The possible readings of a number that was not checked. There are none if it lies within its range. */
 export function unconfirmedReadings(

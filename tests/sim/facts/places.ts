@@ -518,7 +518,7 @@ export const PLACES = {
         if (item.kind === 'urgent-value') return rowsOf(item.records, 'behind an alert');
         if (item.kind !== 'results') return [];
         // An installed release has neither field.
-        const { marked = item.records, letters = [] } = item;
+        const { marked = item.records, letters = [] }: Partial<typeof item> = item;
         const isAmong = (ids: readonly Uint8Array[], id: Uint8Array) =>
           ids.some((one) => toHex(one) === toHex(id));
         return item.records

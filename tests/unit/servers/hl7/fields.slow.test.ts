@@ -117,6 +117,11 @@ describe("a laboratory's own way of writing", () => {
     expect([each(chart, 'specimen', 'display'), chart.alerts]).toEqual([[specimen], alerts]);
   });
 
+  it('shows a source’s remark beside the result, where it silences nothing', () => {
+    const chart = filed(oru(obr({ 7: '202602030800', 15: '^^Nervenwasser, urine to follow' }), potassium));
+    expect([each(chart, 'note', 'text'), chart.alerts]).toEqual([['Specimen source: Nervenwasser, urine to follow'], 1]);
+  });
+
   it('keeps the site beside a specimen that is written as one coded value', () => {
     const chart = filed(oru(obr({ 15: 'U^Urine^^Kidney^Left' }), finding('Clear')));
     expect([sites(chart), chart.alsoSent]).toEqual([['Kidney, Left: Clear'], [[]]]);
