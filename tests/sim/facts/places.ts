@@ -16,7 +16,7 @@ import { resourceRows, type Row } from './rows.ts';
 import { allowEmergencies, type Reader, type Scene, type Session } from './scene.ts';
 import { fhirServer } from './servers.ts';
 import { isListed, isMeasured, TOPICS } from './topics.ts';
-import { DAY_MS, isCheckable, isUnreadable, type Wording } from './wording.ts';
+import { DAY_MS, isCheckable, type Wording } from './wording.ts';
 import type { Json } from './writers/fhir.ts';
 
 export interface Place {
@@ -518,7 +518,7 @@ export const PLACES = {
         if (item.kind === 'urgent-value') return rowsOf(item.records, 'behind an alert');
         if (item.kind !== 'results') return [];
         // An installed release has neither field.
-        const { marked = item.records, letters = [] }: Partial<typeof item> = item;
+        const { marked, letters } = { marked: item.records, letters: [], ...(item as object) };
         const isAmong = (ids: readonly Uint8Array[], id: Uint8Array) =>
           ids.some((one) => toHex(one) === toHex(id));
         return item.records
