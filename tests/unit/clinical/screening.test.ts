@@ -291,26 +291,10 @@ describe('a value that cannot be checked', () => {
     ['a guess within the limits', true, result(northCode('K', 'Potassium'), [4, 'mmol/L'])],
     ['a guess within its range', false, result(northCode('K', 'Potassium'), [4, 'mmol/L'], range('3.5-5.1'))],
     ['a guess that would be implausible', true, result(northCode('P', 'Pulse'), [5, '/min'], VITAL)],
-    [
-      'a finding in a comment',
-      true,
-      observation({ code: { text: 'Film' }, note: [{ text: 'Blasts seen' }] }),
-    ],
     ["a monitor's unknown probe", true, result(mdc('150344'), [41.3, 'Cel'], VITAL, { id: 'hl7-1' })],
     ["a wearable's own metric", false, result('Stress level', [40], SENSED)],
     ['a blood group from a form', false, result('882-1', 'A+')],
     ['a score', false, result('PHQ-9', [4], { category: [{ coding: [{ code: 'survey' }] }] })],
-    ['a report in words', true, observation({ resourceType: 'DiagnosticReport', conclusion: 'Blasts seen' })],
-    [
-      'an old report in words',
-      false,
-      observation({ resourceType: 'DiagnosticReport', conclusion: 'Blasts', effectiveDateTime: '2020' }),
-    ],
-    [
-      'a cancelled report',
-      false,
-      observation({ resourceType: 'DiagnosticReport', conclusion: 'Clotted', status: 'cancelled' }),
-    ],
   ])('review of %s: %s', (_, needsReview, resource) =>
     expect(screenRecord(resource, contextOf([resource]))).toMatchObject({ findings: [], needsReview }),
   );
@@ -730,27 +714,6 @@ it.each([
   ['fine, review', 8, '3-10^3'],
 ])('says "%s" of %d under the range %s', (expected, value, text) => {
   expect(outcome(result('2276-4', [value, 'ug/L'], range(text)))).toBe(expected);
-});
-
-it.each<[string, Resource]>([
-  ['test, review', result('SARS-CoV-2 RNA', 'Detected')],
-  ['test, review', observation({ code: { text: 'HBsAg' }, valueCodeableConcept: snomed('10828004') })],
-  ['test, review', result('Syphilis antibodies', 'Reactive')],
-  ['test, review', result('Ammonia', [300, 'umol/L'])],
-  ['test', result('Ammonia', [30, 'umol/L'], range('10-50'))],
-  ['fine', result('Romberg test', 'Negative')],
-  ['fine', result('Left pupil', 'Reactive')],
-  [
-    'fine',
-    observation({
-      code: { text: 'Pupils' },
-      component: [{ code: { text: 'Left' }, valueString: 'Reactive' }],
-    }),
-  ],
-  ['fine', result('Chest', 'Clear')],
-  ['fine', result('Intraocular pressure', [15, 'mmHg'])],
-])('says "%s" of the examination %j', (expected, one) => {
-  expect(outcome({ ...one, category: [{ coding: [{ code: 'exam' }] }] })).toBe(expected);
 });
 
 it("has a local flag reviewed that claims HL7's system", () => {

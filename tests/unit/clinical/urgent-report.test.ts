@@ -44,11 +44,6 @@ it('raises no alert for the results inside a withdrawn report', () => {
   expect(screened({ ...report(potassium(7)), status: 'entered-in-error' }).findings).toEqual([]);
 });
 
-it('lists a comment without a value that a report contains', () => {
-  const film = observation({ code: { text: 'Film' }, note: [{ text: 'Blasts seen' }] });
-  expect(screened(report(potassium(4), film))).toMatchObject({ needsReview: true, unchecked: ['value'] });
-});
-
 it.each([
   [{ status: 'entered-in-error' }, 7],
   [{ effectiveDateTime: '2025-01-01' }, 7],

@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import {
   ACKNOWLEDGE_RECORDS_MAX,
   mayAcknowledge,
@@ -15,7 +16,7 @@ import {
   type Notices,
 } from '#consensus/ledger';
 import type { LocalCodes, PatientLimits, WriterLimits } from '#client/clinical';
-import { equalBytes } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { errorFor } from '#node/api';
 import { chunks, uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
@@ -32,6 +33,9 @@ import { AlertLister, type AlertList, type AlertQuery, type AlertSource } from '
 import type { AlertLimits, LimitsStore } from './limits-store.ts';
 import type { DeviceSilences } from './silent-devices.ts';
 import type { ResultsToReview, ReviewQuery } from './review.ts';
+
+/** More records than a clinician acknowledges between two worklists. */
+const ACKNOWLEDGED_KEPT_MAX = 4_096;
 
 /** Whether e-mails are sent about a patient's urgent values, and who received them. */
 export interface NoticeStatus extends Notices {
@@ -63,6 +67,8 @@ function hasLeft(get: Get, doctor: Uint8Array, height: number): boolean {
 export class Alerts {
   readonly #parts: AlertsParts;
   readonly #lister: AlertLister;
+  /** The network's term in which this client acknowledged each record, by hex id. A restart can undo that. */
+  readonly #acknowledged = new BoundedMap<string, number>(ACKNOWLEDGED_KEPT_MAX);
 
   constructor(parts: AlertsParts) {
     this.#parts = parts;
@@ -113,12 +119,20 @@ export class Alerts {
       respondersOf(get, patient, block).some((id) => equalBytes(id, me)) &&
       !mayAcknowledge(get, patient, me, block);
     if (await followState(connection.state, isUnguarded, options)) throw errorFor('reader-only');
+    const term = connection.vault.term ?? 0;
     try {
-      for (const some of chunks(uniqueIds(records), ACKNOWLEDGE_RECORDS_MAX))
+      for (const some of chunks(uniqueIds(records), ACKNOWLEDGE_RECORDS_MAX)) {
         await connection.submission.submit('alert.acknowledge', { patient, records: some }, options);
+        for (const record of some) this.#acknowledged.set(toHex(record), term);
+      }
     } catch (error) {
       throw await explainByJob(connection, patient, error, options);
     }
+  }
+
+  /** Whether this client has just acknowledged a record, which then needs no proof. @internal */
+  hasAcknowledged(record: Uint8Array): boolean {
+    return this.#acknowledged.get(toHex(record)) === (this.#parts.connection.vault.term ?? 0);
   }
 
   /**

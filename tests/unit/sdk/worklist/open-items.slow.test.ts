@@ -86,10 +86,10 @@ describe('time', () => {
     for (const resource of [
       potassium(0, { ...culture, ...late, effectiveDateTime: ago(57) }),
       potassium(5.4, late),
+      potassium(4.2, late),
       potassium(7.5, { effectiveDateTime: ago(400) }),
     ])
       records.push(await add(world, 'alice', resource));
-    await add(world, 'alice', potassium(4.2, late));
     await add(world, 'alice', potassium(7.6, { ...late, issued: ago(99) }));
     const imported = { ...uploadRecordFixture(potassium(7.7, late)), origin: { file: 'export.json' } };
     await (await world.as('alice')).records.upload({ patient: world.patient, records: [imported] });
