@@ -187,6 +187,26 @@ it('restores the specimen and the organism that 0.9.0 lost, unless a clinician h
   expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
 });
 
+it('keeps a withheld result out of a share, and shows the colleague the others', async () => {
+  using world = await openPractice();
+  const { patient } = world;
+  const high = result(POTASSIUM, '5.6', 'mmol/L', ['3.5', '5.0']);
+  await store(world, '0.9.0', {
+    shared: high,
+    withheld: result(['2951-2', 'Sodium'], '147', 'mmol/L', ['135', '145.0']),
+  });
+  const gp = await world.fresh('gp');
+  const chart = gp.chart({ patient });
+  const terms = { categories: ['laboratory'], expiresAtMs: world.now + DAY_MS } as const;
+  const { grant } = await chart.share({ ...terms, delegate: await world.id('bob') });
+  await chart.withhold((await chart.search({ text: 'sodium' })).entries[0]!);
+
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 2 });
+  const bob = await world.fresh('bob');
+  expect((await bob.chart({ grant }).search({})).entries).toMatchObject([{ resource: { id: 'shared' } }]);
+  expect((await bob.alerts.toReview({ grant })).marked).toHaveLength(1);
+});
+
 it('names a chart that it cannot open', async () => {
   using world = await openPractice();
   const query = { ...EVERYTHING, patient: world.patient };
@@ -208,7 +228,9 @@ it('runs at a server’s first start only, and does nothing for a patient’s ow
   await migrateAtFirstStart(await world.fresh('dad'), context);
   expect(readdirSync(stateDir)).toEqual([]);
 
-  const server = await world.fresh('gp');
+  const team = await world.team('practice');
+  await (await world.as('gp')).teams.addMembers(team, [await world.id('desk')], { job: 'program' });
+  const server = await world.fresh('desk');
   const migrate = vi.spyOn(server.worklist, 'migrateResults');
   await migrateAtFirstStart(server, context);
   await migrateAtFirstStart(server, context);

@@ -119,7 +119,10 @@ describe("a laboratory's own way of writing", () => {
 
   it('shows a source’s remark beside the result, where it silences nothing', () => {
     const chart = filed(oru(obr({ 7: '202602030800', 15: '^^Nervenwasser, urine to follow' }), potassium));
-    expect([each(chart, 'note', 'text'), chart.alerts]).toEqual([['Specimen source: Nervenwasser, urine to follow'], 1]);
+    expect([each(chart, 'note', 'text'), chart.alerts]).toEqual([
+      ['Specimen source: Nervenwasser, urine to follow'],
+      1,
+    ]);
   });
 
   it('keeps the site beside a specimen that is written as one coded value', () => {

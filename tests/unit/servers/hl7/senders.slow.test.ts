@@ -104,7 +104,7 @@ describe('an observation value', () => {
   it('marks a value as critical by a commonly used flag, and reports an unclear flag or number', () => {
     const chart = filed(...messagesOf('flags'), oru(obx({ 5: '1,234' })));
     expect([chart.alerts, chart.problems]).toEqual([
-      3,
+      4,
       [expect.stringContaining('OBX-8'), expect.stringContaining('comma')],
     ]);
   });
