@@ -17,7 +17,7 @@ const REUSE_MS = 30_000;
 /** Maximum messages that are read for one report. All teams own the others until their turn comes. */
 const READS_MAX = 100;
 
-export interface Owners {
+interface Owners {
   /** Sorted hex ids. */
   readonly everybody: readonly string[];
   readonly ownersOf: (entry: InboxEntry) => readonly string[];

@@ -11,10 +11,15 @@ export function HeldNotices() {
   const held = worklist.value?.held;
   if (held === undefined) return null;
   if (held.queues.length === 0) return <Notice tone="halt" text={t('urgent.held.unknown')} />;
-  return held.queues.flatMap((queue) => [
-    <CountNotice key={queue.server} queue={queue} />,
-    <StateNotice key={`${queue.server} state`} queue={queue} />,
-  ]);
+  const shown = held.queues.filter(({ messages, state }) => messages > 0 || state !== 'current');
+  return shown.length === 0 ? null : (
+    <div class="stack">
+      {shown.flatMap((queue) => [
+        <CountNotice key={queue.server} queue={queue} />,
+        <StateNotice key={`${queue.server} state`} queue={queue} />,
+      ])}
+    </div>
+  );
 }
 
 function CountNotice({ queue: { messages, urgent, oldestMs, url, state } }: { queue: HeldQueue }) {

@@ -20,6 +20,7 @@ import {
 import { printWorklist } from '../../../../cli/commands/worklist.ts';
 import { getWorklist } from '../../../../dashboard/app/worker/alerts/worklist.ts';
 import { fetchUrl, refusalResponse } from '../../../../testing/fake-responses.ts';
+import { SequenceMeter } from '../../sdk/scale/sequence-meter.ts';
 import { administratorsAt, createTeam } from '../../sdk/support/region.ts';
 import { openHospital, type Hospital } from '../fhir/hospital.ts';
 import { hl7Time, message, msh, obr, obx, pid, segment } from './messages.ts';
@@ -281,6 +282,19 @@ it.each([
       : await network.fetchOf(1)(input, request);
   const list = await network.clientOver(consultant.keys, wire, 1).worklist.list({ kinds: ['urgent-value'] });
   expect(list).toMatchObject({ items: [{ kind: 'urgent-value' }], ...expected });
+});
+
+it('costs no round trip, on a new device or at a refresh', async () => {
+  const { network, dayNurse } = hospital;
+  await deliver(result(RENAMED));
+  const meter = new SequenceMeter(network.fetchOf(1));
+  const [one, other] = [1, 2].map(() => network.clientOver(dayNurse.keys, meter.fetch, 1));
+  const roundTrips = async (job: () => Promise<unknown>): Promise<number> =>
+    (await meter.measure(job)).roundTrips;
+  expect(await roundTrips(() => one!.heldMessages.list())).toBeLessThan(
+    await roundTrips(() => other!.worklist.list()),
+  );
+  expect(await roundTrips(() => other!.worklist.list())).toBe(1);
 });
 
 it('tells a doctor whose own account the server uses', async () => {
