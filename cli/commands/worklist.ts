@@ -24,7 +24,7 @@ export const worklistCommand: Command = {
   description: `
 Lists the open items of your own patients, your teams', those you cover for and those shared with you. It closes nothing.
 HL7 messages that a server could not file come first.
-Every result and letter is listed until it is reviewed. MARKED ones are abnormal or could not be checked.
+Every result and letter is listed until it is reviewed. Marked results are abnormal or could not be checked.
 Records that it opens appear in the patients' access histories. With --json, ids are hex and times are Unix milliseconds.
 
 Exit codes: 0 the list is complete; 3 a patient could not be checked, an urgent HL7 message is held, or its server is silent.`,
@@ -100,7 +100,7 @@ function worklistLines({ items, unchecked, held, complete, appointmentsSinceMs }
       nameOf(item),
       printable(item.person.born),
       hasOnlyLetters(item) ? 'letters' : item.kind,
-      `${item.isUrgent ? 'URGENT ' : item.kind === 'results' && item.marked.length > 0 ? 'MARKED ' : ''}${printable(item.text)}`,
+      `${item.isUrgent ? 'URGENT ' : ''}${printable(item.text)}`,
     ]);
   const isClear = complete && held?.queues.some(({ messages }) => messages > 0) !== true;
   const none = isClear ? 'Nothing is waiting.' : 'Nothing was found in the records that were checked.';

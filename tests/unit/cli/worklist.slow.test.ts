@@ -30,7 +30,7 @@ it('prints the worklist as a table and as JSON, and exits with 3 if a patient wa
   expect(out.trimEnd().split('\n')).toEqual([
     expect.stringMatching(/^TIME \(UTC\) +PATIENT +BORN +KIND +ITEM$/),
     expect.stringMatching(/EXAMPLE, pat +1941-03-02 +urgent-value +URGENT .*192/),
-    expect.stringMatching(/results +1 result to review$/),
+    expect.stringMatching(/results +1 result to review, 1 marked$/),
   ]);
   expect(
     JSON.parse((await worklist(world, 'gp', { json: true, patient: toHex(patient) })).out),

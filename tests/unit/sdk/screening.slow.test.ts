@@ -97,13 +97,21 @@ describe("a doctor's lists", () => {
     const [film] = await write([
       observation({ resourceType: 'DiagnosticReport', conclusion: 'Blasts seen' }),
     ]);
-    const { results } = await openResultsToReview(fakeWorkerContext(alice, 'doctor'), {
-      patient: toHex(patient),
-      records: await toReview(),
-    });
-    expect(results.map(({ id, report }) => report?.id ?? id).toSorted()).toEqual(
-      [film, culture, culture, ...drugs.map(() => culture)].map((one) => toHex(one!.recordId)).toSorted(),
+    const open = async () =>
+      await openResultsToReview(fakeWorkerContext(alice, 'doctor'), {
+        patient: toHex(patient),
+        records: await toReview(),
+      });
+    const { results, left } = await open();
+    expect(results.map(({ id, report }) => report?.id ?? id)).toEqual(
+      Array.from({ length: drugs.length + 3 }, () => toHex(culture!.recordId)),
     );
+    expect(left).toBe(1);
+    await alice.alerts.acknowledge(
+      patient,
+      results.map(({ id }) => fromHex(id)),
+    );
+    expect((await open()).results).toMatchObject([{ id: toHex(film!.recordId), report: undefined }]);
   });
 
   it('results to review are in the order of their dates, whenever they were written', async () => {

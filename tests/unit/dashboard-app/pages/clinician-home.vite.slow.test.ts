@@ -2,11 +2,8 @@
 import { expect, it } from 'vitest';
 import { HEART_RATE, measure } from '#client/clinical';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
-import {
-  ReviewPanel,
-  SilentDevicesPanel,
-  UrgentPanel,
-} from '../../../../dashboard/app/pages/alerts/worklist-panels.tsx';
+import { SilentDevicesPanel, UrgentPanel } from '../../../../dashboard/app/pages/alerts/worklist-panels.tsx';
+import { Inbox } from '../../../../dashboard/app/pages/alerts/inbox.tsx';
 import { worklist } from '../../../../dashboard/app/state/worklist.ts';
 import { valueView } from '../../../../dashboard/app/worker/alerts/alert-view.ts';
 import { screen, show, signIn } from './dom.ts';
@@ -16,7 +13,15 @@ const pulse = measure(
   { value: 148 },
   { subject: 'Patient/1', effective: '2026-01-01T08:00:00Z' },
 );
-const review = { records: ['02'], grants: ['g'], categories: [], newestMs: 0 };
+const review = {
+  records: ['02'],
+  grants: ['g'],
+  marked: [],
+  letters: [],
+  categories: [],
+  sinceMs: 0,
+  newestMs: 0,
+};
 const silence = { device: 'd', hasSent: true, records: ['03'], lastMs: 0 };
 
 /** Whether each panel names the patient, whom a share has put on the doctor's worklist. */
@@ -36,7 +41,7 @@ async function panelsWith(work: object) {
   const names = async (panel) => (await show(panel)).text().includes('Carlos');
   return {
     urgent: await names(UrgentPanel),
-    review: await names(ReviewPanel),
+    review: await names(Inbox),
     silent: await names(SilentDevicesPanel),
   };
 }

@@ -226,14 +226,17 @@ describe('a later import of a result', () => {
     expect([alerts.map(({ hit }) => isReplaced(hit)), await takeAlerts()]).toEqual([[true], ['corrected']]);
   });
 
-  it('takes the old version off the results to review', async () => {
+  it("takes the old version's place among the results to review", async () => {
     const [k, { alerts }] = [potassium(), await world.as('alice')];
     const count = async () => (await alerts.toReview({ patient: world.patient })).hits.length;
+    const marked = async () => (await alerts.toReview({ patient: world.patient })).marked.length;
     const before = await count();
+    const markedBefore = await marked();
     await alice.import(k.file(5.6, 1, { interpretation: [{ coding: [{ code: 'H' }] }] }));
     expect(await count()).toBe(before + 1);
     await alice.import(k.file(4.1, 2, { interpretation: [{ coding: [{ code: 'N' }] }] }));
-    expect(await count()).toBe(before);
+    expect(await count()).toBe(before + 1);
+    expect(await marked()).toBe(markedBefore);
   });
 
   it.each(['new', 'old'])(
