@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { toHex, utf8 } from '#crypto';
+import { fromHex, toHex, utf8 } from '#crypto';
 import { at, displayResource, type Resource, type UnmappedCode } from '#client/clinical';
 import { parseRecordResource, resourceRecord, type PhrClient } from '#client/sdk';
 import {

@@ -52,7 +52,7 @@ const ABNORMAL: Readonly<Record<string, string>> = { ALT: '61', HbA1c: '58' };
 const FAMILIES =
   'Aas Berg Cole Dahl Eck Falk Gray Holm Iles Juul Kern Lund Moss Noor Ott Park Quay Roth Sand'.split(' ');
 
-let fixture: ClockFixture, gp: PhrClient, page: Page;
+let fixture: ClockFixture, gp: PhrClient, team: Uint8Array, page: Page;
 
 function segmentsFor(i: number, time: string): string[] {
   const order = (name: string, section: string): string =>
@@ -74,10 +74,10 @@ function segmentsFor(i: number, time: string): string[] {
 }
 
 beforeAll(async () => {
-  fixture = await ClockFixture.open('journey inbox', 21_500);
+  fixture = await ClockFixture.open('journey inbox', 21_700);
   gp = await fixture.admit('greta', { role: 'doctor', given: 'Greta', family: 'Lind', at: 'north' });
   const nurse = await fixture.admit('nils', { role: 'staff', given: 'Nils', family: 'Lind', at: 'north' });
-  const team = await foundTeam('Elm Street', fixture.nodes.administrators('north'), [gp, nurse], {});
+  team = await foundTeam('Elm Street', fixture.nodes.administrators('north'), [gp, nurse], {});
   const time = hl7Time(new Date(fixture.nodes.clock.now()).toISOString());
   for (const [i, family] of FAMILIES.entries()) {
     const profile = { family, given: 'Erna', birthDate: '1961-04-12' };
@@ -125,4 +125,25 @@ it('takes at most 30 actions and no chart, and shows every report and letter on 
   expect(seen.get('COLE')).toContain('blasts seen');
   expect(seen.get('MOSS')).toContain('Potassium 7.1');
   expect((await gp.worklist.list({ kinds: ['results'] })).items).toEqual([]);
+});
+
+it('shows a report and then a scanned letter in Arabic', async () => {
+  const profile = { family: 'Haddad', given: 'Salma', birthDate: '1961-04-12' };
+  const { patient } = await gp.cards.enrol({ profile, team, emergency: false });
+  const time = hl7Time(new Date(fixture.nodes.clock.now()).toISOString());
+  const message = [
+    `MSH|^~\\&|LAB|EAST|||${time}||ORU^R01|M99|P|2.5.1`,
+    'PID|1||99^^^EAST^MR||Haddad^Salma||19610412',
+    ...segmentsFor(1, time),
+  ];
+  const chart = gp.chart({ patient });
+  await chart.import(new File([message.join('\r')], 'feed.hl7'), { zone: 'UTC' });
+  await chart.addDocument(new File(['%PDF-1.4'], 'letter.pdf', { type: 'application/pdf' }));
+  await page.getByRole('button', { name: uiText('urgent.review.show') }).click();
+  await page.getByRole('contentinfo').getByRole('combobox').selectOption('ar');
+  await page.locator('[dir=rtl] .report-line').first().waitFor();
+  await inspect(page, 'inbox-arabic');
+  await page.locator('.review-results .is-primary').click();
+  await page.locator('.review-results .panel').waitFor();
+  await inspect(page, 'inbox-arabic-letter');
 });
