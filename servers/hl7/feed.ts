@@ -26,9 +26,11 @@ import { asHl7Error, Intake } from './intake.ts';
 import {
   dueEntries,
   independentLanes,
+  isBehind,
   OUTAGES,
-  ROUND_MESSAGES_MAX,
   withEarlier,
+  WRITE_MESSAGES_MAX,
+  WriteWindow,
   type Outcome,
 } from './round.ts';
 import { originOf, skimPatients, skimPriorPatient } from './skim.ts';
@@ -63,6 +65,7 @@ export class Hl7Feed {
   readonly #erased: ErasedPatients;
   /** Serialises staff actions and the background loop, so that no message is filed for two patients. */
   readonly #turns = new SerialQueue();
+  readonly #window = new WriteWindow();
   readonly #stopped = new AbortController();
   #running: Promise<void> | undefined;
   #censusDueMs = 0;
@@ -77,6 +80,7 @@ export class Hl7Feed {
 
   start(): void {
     this.#init.inbox.retryAll();
+    this.intake.labelQueued();
     this.#running = this.#run();
   }
 
@@ -215,7 +219,7 @@ export class Hl7Feed {
       let pauseMs = IDLE_MS;
       try {
         if (inbox.due(1).length === 0 && performance.now() < this.#censusDueMs) inbox.scrub();
-        else if ((await this.fileDue()) === ROUND_MESSAGES_MAX) pauseMs = 0;
+        else if ((await this.fileDue()) > 0 && isBehind(inbox)) pauseMs = 0;
         if (performance.now() >= upkeepDueMs) {
           upkeepDueMs = performance.now() + UPKEEP_MS;
           await this.upkeep();
@@ -302,21 +306,30 @@ export class Hl7Feed {
     const urgency = (lane: readonly Group[]): number =>
       Math.max(...lane.flatMap(({ messages }) => messages.map(({ entry }) => entry.urgent)));
     const lanes = independentLanes([...groups.values()]).toSorted((a, b) => urgency(b) - urgency(a));
+    // A routine lane gives way to an urgent message that arrived during this round. Its other messages stay due.
+    const urgentBefore = new Set(inbox.urgentDue(-1).map(({ id }) => id));
+    const hasNewUrgent = (): boolean => inbox.urgentDue(-1).some(({ id }) => !urgentBefore.has(id));
     await writeTogether(lanes, async (lane) => {
-      for (const group of lane) await this.#fileGroup(filing, group);
+      const mustYield = urgency(lane) > 0 ? () => false : hasNewUrgent;
+      for (const group of lane) await this.#fileGroup(filing, group, mustYield);
     });
     await this.#erased.check(waiting.map(([reading]) => reading));
     await this.#erased.checkPostponed();
   }
 
-  async #fileGroup(filing: Filing, { patient, messages: group, later }: Group): Promise<void> {
+  async #fileGroup(
+    filing: Filing,
+    { patient, messages: group, later }: Group,
+    mustYield: () => boolean,
+  ): Promise<void> {
     const { inbox } = this.#init;
-    for (let size = group.length; group.length > 0;) {
+    for (let size = Math.min(group.length, WRITE_MESSAGES_MAX); group.length > 0;) {
       try {
-        const count = await filing.write(
-          patient,
-          group.slice(0, size).map(({ message }) => message),
+        const messages = group.slice(0, size).map(({ message }) => message);
+        const count = await this.#window.run(messages.length, async () =>
+          mustYield() ? undefined : await filing.write(patient, messages),
         );
+        if (count === undefined) return;
         this.#finish(group.splice(0, count), patient);
       } catch (error) {
         const reason = this.#reasonFor(error);

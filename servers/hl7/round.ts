@@ -7,6 +7,9 @@ import type { Reading } from './triage.ts';
 
 export const ROUND_MESSAGES_MAX = 256;
 const ROUND_BYTES_MAX = 8 * 1024 * 1024;
+/** Maximum messages in all running writes, and in one of them. */
+const WRITING_MESSAGES_MAX = 32;
+export const WRITE_MESSAGES_MAX = 8;
 
 /**
  * Reasons that apply to all of a patient's messages and need no staff. Any other held message is overtaken,
@@ -16,8 +19,35 @@ export const OUTAGES: readonly (HoldReason | null)[] = ['network', 'record-incom
 
 export type Outcome = readonly [Reading, HoldReason | null];
 
-export const dueEntries = (inbox: Inbox): InboxEntry[] =>
-  withinRound(inbox.due(ROUND_MESSAGES_MAX)).toSorted((a, b) => a.id - b.id);
+/** Behind a backlog, urgent messages get a round of their own. `withEarlier` adds their patients' earlier messages. */
+export function dueEntries(inbox: Inbox): InboxEntry[] {
+  const due = inbox.due(ROUND_MESSAGES_MAX);
+  const urgent = due.length > WRITING_MESSAGES_MAX ? inbox.urgentDue(ROUND_MESSAGES_MAX) : [];
+  return withinRound(urgent.length > 0 ? urgent : due).toSorted((a, b) => a.id - b.id);
+}
+
+/** Whether the next round should follow at once, instead of waiting to gather more messages. */
+export const isBehind = (inbox: Inbox): boolean =>
+  inbox.due(WRITING_MESSAGES_MAX + 1).length > WRITING_MESSAGES_MAX || inbox.urgentDue(1).length > 0;
+
+/** Limits the messages that are being written, because an urgent one that arrives must wait for them. */
+export class WriteWindow {
+  readonly #writes = new Set<Promise<unknown>>();
+  #messages = 0;
+
+  async run<T>(messages: number, write: () => Promise<T>): Promise<T> {
+    while (this.#writes.size > 0 && this.#messages + messages > WRITING_MESSAGES_MAX)
+      await Promise.race(this.#writes);
+    this.#messages += messages;
+    const writing = write();
+    const settled: Promise<unknown> = Promise.allSettled([writing]).then(() => {
+      this.#messages -= messages;
+      this.#writes.delete(settled);
+    });
+    this.#writes.add(settled);
+    return await writing;
+  }
+}
 
 export function withinRound(entries: readonly InboxEntry[]): InboxEntry[] {
   let bytes = 0;
@@ -48,9 +78,10 @@ export function withEarlier(
   const [readings, behind] = [[] as Reading[], [] as Outcome[]];
   for (const reading of [...round.values()].toSorted((a, b) => a.entry.id - b.entry.id)) {
     const [ahead] = isFull ? earlierThan(reading, 1) : [];
+    const reason = reading.entry.reason ?? (ahead && OUTAGES.includes(ahead.reason) ? ahead.reason : null);
     if (ahead === undefined) readings.push(reading);
-    else
-      behind.push([reading, reading.entry.reason ?? (OUTAGES.includes(ahead.reason) ? ahead.reason : null)]);
+    // An urgent message stays due, so that its turn comes next and its wait still counts towards the pager.
+    else if (reason !== null || reading.entry.urgent === 0) behind.push([reading, reason]);
   }
   return { readings, behind };
 }

@@ -23,7 +23,7 @@ import { fetchUrl, refusalResponse } from '../../../../testing/fake-responses.ts
 import { SequenceMeter } from '../../sdk/scale/sequence-meter.ts';
 import { administratorsAt, createTeam } from '../../sdk/support/region.ts';
 import { openHospital, type Hospital } from '../fhir/hospital.ts';
-import { hl7Time, message, msh, obr, obx, pid, segment } from './messages.ts';
+import { hl7Time, message, msh, obr, obx, pid, potassium, segment } from './messages.ts';
 
 const QUEUE = 'https://fhir.east.example/fhir/staff/hl7';
 const { signal } = new AbortController();
@@ -324,4 +324,35 @@ it('wakes a started client when a message is held, although no block is committe
   await client.start(({ kind }) => void kinds.push(kind));
   await client.stop();
   expect(kinds).toContain('time');
+});
+
+it.each([
+  ['this release', false],
+  ['a release that gave it no labels', true],
+])('files an urgent correction ahead of a backlog, after its original that %s queued', async (_, isOld) => {
+  const { consultant, ward } = hospital;
+  const names = ['Bea', 'Cai', 'Dov', 'Eli', 'Flo', 'Gus'];
+  for (const given of names) {
+    const profile = { family: 'Lind', given, birthDate: '2020-02-02', number: given };
+    await consultant.cards.enrol({ profile, team: ward, stay: true, emergency: false });
+  }
+  for (let i = 0; i < 300; i += 1) receive(result(pid(names[i % names.length]), '4.1'));
+  const order = { 7: hl7Time(Date.now()) };
+  receive(potassium(9, 'F', '4.2', order));
+  if (isOld) init.inbox.file.run('DELETE FROM labels');
+  feed.intake.labelQueued();
+
+  const finish = init.inbox.finish.bind(init.inbox);
+  vi.spyOn(init.inbox, 'finish').mockImplementationOnce((ids) => {
+    finish(ids);
+    receive(potassium(10, 'C', '7.4', order));
+  });
+  await feed.fileDue();
+  await feed.fileDue();
+  expect(feed.counts.filed).toBeLessThan(50);
+  const { items } = await consultant.worklist.list({ patient: ann, kinds: ['urgent-value'] });
+  expect(items).toMatchObject([{ resource: { valueQuantity: { value: 7.4 } } }]);
+  const { body } = await server.get(`Observation?patient=${toHex(ann)}`);
+  expect(body.entry).toMatchObject([{ resource: { meta: { versionId: '2' } } }]);
+  expect(init.inbox.counts()).toMatchObject({ queued: 302 - feed.counts.filed, held: 0 });
 });
