@@ -1,5 +1,5 @@
 /** Whatever the feed cannot file is on somebody's worklist: in the SDK, on Home and in `phr worklist`. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
@@ -355,4 +355,25 @@ it.each([
   const { body } = await server.get(`Observation?patient=${toHex(ann)}`);
   expect(body.entry).toMatchObject([{ resource: { meta: { versionId: '2' } } }]);
   expect(init.inbox.counts()).toMatchObject({ queued: 302 - feed.counts.filed, held: 0 });
+});
+
+it('loses only the message whose page is damaged, shows it as held, and discards it', async () => {
+  await deliver(result(RENAMED, '7.1', segment('NTE', { 3: 'x'.repeat(30_000) })));
+  const { id } = init.inbox.held(0, 1)[0]!;
+  const { box } = init.inbox.file.all<{ box: Uint8Array }>('SELECT box FROM bodies')[0]!;
+  init.inbox.close();
+  const path = join(directory, 'inbox.sqlite');
+  const bytes = readFileSync(path);
+  const found = [15_000, 15_100].map((at) => bytes.indexOf(box.subarray(at, at + 32)));
+  const page = Math.floor(Math.max(...found) / 4096) * 4096;
+  writeFileSync(path, bytes.fill(0, page, page + 4096));
+  start();
+  init.inbox.retryAll();
+  await deliver(result(pid('Ann'), '7.8'));
+  const { items, held } = await hospital.consultant.worklist.list({ kinds: ['urgent-value'] });
+  expect([items.length, held?.urgent, init.inbox.find(id)?.reason]).toEqual([1, 1, 'unreadable']);
+
+  expect(await feed.discard(id)).toBe('discarded');
+  await deliver(result(pid('Ann'), '4.1'));
+  expect([await told(hospital.consultant), feed.counts.filed]).toEqual(['current 0/0, complete', 2]);
 });
