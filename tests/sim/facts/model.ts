@@ -141,13 +141,15 @@ export class Model {
     return this.#now() - timeMs > 56 * DAY_MS;
   }
 
-  /** Whether it is a result, a report or a letter from the last month. A note that a clinician types here is none. */
+  /** Whether it is a result, a report or a letter from the last month. A clinician's own note and a diary are none. */
   isArrival(wording: Wording): boolean {
     const { topic, format, route, author, timeMs } = wording;
     const isOwnNote = topic.kind === 'note' && ROUTES[route].source === 'chart' && author !== 'patient';
+    const isDiary = topic.id === 'glucose' && format === 'table' && !wording.range;
     return (
       (format === 'cda' || ['result', 'report', 'note'].includes(topic.kind)) &&
       !isOwnNote &&
+      !isDiary &&
       (this.#now() - timeMs < 31 * DAY_MS || this.isNew(wording))
     );
   }
