@@ -87,7 +87,7 @@ export async function migrateResults(
 }
 
 async function patientsOf({ care, carePeriods, keys, teams }: TeamworkClient, options: CallOptions) {
-  const assigned = (await care.patients(keys.id, options)).filter(({ status }) => status === 'active');
+  const assigned = (await care.patients(keys.id, options)).filter(({ hasKeys }) => hasKeys);
   const joined = (await teams.mine(options)).filter(({ job }) => job !== 'receptionist');
   const periods = await Promise.all(joined.map(({ id }) => carePeriods.patients(id, options)));
   const patients = [...assigned, ...periods.flat().filter(({ scope }) => scope === 'full')];

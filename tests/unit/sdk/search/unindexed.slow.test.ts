@@ -176,3 +176,24 @@ it('raises the number of the index marker whenever the vital signs or the limits
   const tables = toHex(sha256(utf8(JSON.stringify([MEASURED, URGENT_MEASURES])))).slice(0, 8);
   expect([INDEXED_KEYWORD, tables]).toEqual(['index:2', '232128da']);
 });
+
+it('is complete at once, however many reports the last release stored', async () => {
+  const { network, maria } = await openClinic();
+  const potassium = observation('k', part(LOINC, '2823-3', 4.2, 'mmol/L'), 'laboratory');
+  const records = Array.from({ length: 520 }, (_, i) => {
+    const inside = i === 0 && { contained: [potassium], result: [{ reference: '#k' }] };
+    return {
+      resource: utf8(JSON.stringify({ resourceType: 'DiagnosticReport', id: `r${i}`, ...inside })),
+      category: 'laboratory',
+      month: NOVEMBER,
+      keywords: ['type:DiagnosticReport', 'codes:1'],
+    };
+  });
+  await maria.records.upload({ patient: maria.keys.id, records });
+  const { records: reader } = network.client(maria.keys);
+  const opened = vi.spyOn(reader, 'openAvailable');
+  const query = { patient: maria.keys.id, categories: ['laboratory'] } as const;
+  await reader.search({ ...query, keywords: ['loinc:2823-3', 'type:Observation'] });
+  expect(opened).not.toHaveBeenCalled();
+  expect(await search(maria.chart(), 'loinc:2823-3')).toEqual({ ids: 'r0', complete: true });
+}, 120_000);
