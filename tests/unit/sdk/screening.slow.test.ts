@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { toHex, utf8 } from '#crypto';
+import { fromHex, toHex, utf8 } from '#crypto';
 import { at, displayResource, type Resource, type UnmappedCode } from '#client/clinical';
 import { parseRecordResource, resourceRecord, type PhrClient } from '#client/sdk';
 import {
@@ -66,7 +66,7 @@ describe("a doctor's lists", () => {
 
   it('the lists include notable results that could not be checked, until a doctor has reviewed them', async () => {
     const { alice, patient, write, alerts, toReview } = await ward();
-    const [, ...notable] = await write([
+    const notable = await write([
       result('Ammonia', [30, 'umol/L'], range('10-50')),
       result('Ammonia', '300 ! umol/L', range('10-50')),
       result('Ammonia', [300, 'umol/L'], flag('C')),
@@ -75,6 +75,8 @@ describe("a doctor's lists", () => {
     const ids = notable.map(({ recordId }) => recordId);
     expect(await alerts()).toEqual([]);
     expect(new Set(await toReview())).toEqual(new Set(ids.map(toHex)));
+    const { marked } = await alice.alerts.toReview({ patient });
+    expect(new Set(marked.map(({ recordId }) => recordId))).toEqual(new Set(ids.slice(1)));
     await alice.alerts.acknowledge(patient, ids);
     expect(await toReview()).toEqual([]);
   });
@@ -95,13 +97,21 @@ describe("a doctor's lists", () => {
     const [film] = await write([
       observation({ resourceType: 'DiagnosticReport', conclusion: 'Blasts seen' }),
     ]);
-    const { results } = await openResultsToReview(fakeWorkerContext(alice, 'doctor'), {
-      patient: toHex(patient),
-      records: await toReview(),
-    });
-    expect(results.map(({ id, report }) => report?.id ?? id).toSorted()).toEqual(
-      [film, culture, culture, ...drugs.map(() => culture)].map((one) => toHex(one!.recordId)).toSorted(),
+    const open = async () =>
+      await openResultsToReview(fakeWorkerContext(alice, 'doctor'), {
+        patient: toHex(patient),
+        records: await toReview(),
+      });
+    const { results, left } = await open();
+    expect(results.map(({ id, report }) => report?.id ?? id)).toEqual(
+      Array.from({ length: drugs.length + 3 }, () => toHex(culture!.recordId)),
     );
+    expect(left).toBe(1);
+    await alice.alerts.acknowledge(
+      patient,
+      results.map(({ id }) => fromHex(id)),
+    );
+    expect((await open()).results).toMatchObject([{ id: toHex(film!.recordId), report: undefined }]);
   });
 
   it('results to review are in the order of their dates, whenever they were written', async () => {

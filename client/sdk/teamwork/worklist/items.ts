@@ -1,5 +1,6 @@
 /** The worklist as applications see it. */
 import type { Phrase, Resource } from '#client/clinical';
+import type { HeldSummary } from '../held/held-messages.ts';
 import type { PatientName } from '../teams/patient-name.ts';
 import type { AlertEpisode } from '../../writing/alerts/alert-list.ts';
 import type { TaskItem } from './tasks/items.ts';
@@ -11,6 +12,8 @@ export interface WorkSubject {
   readonly via: 'doctor' | 'cover' | 'team' | 'share';
   /** The share through which to open her chart. */
   readonly grant?: Uint8Array;
+  /** Set under a share if no active clinician holds her keys, so that nobody else may see the item. */
+  readonly isUnowned?: true;
 }
 
 export interface WorkItemBase extends WorkSubject {
@@ -51,9 +54,13 @@ interface HiddenValue extends WorkItemBase {
   readonly reason: 'no-keys' | 'not-shared' | 'unread';
 }
 
-/** One patient's results that are out of range or were not checked. Only the `episodes` have been opened. */
+/** One patient's results, reports and letters that nobody has filed, normal ones too. Only the `episodes` have been opened. */
 interface Results extends Acknowledgeable {
   readonly kind: 'results';
+  /** Those of the `records` that are out of range, or that could not be checked and are not shown to be normal. */
+  readonly marked: readonly Uint8Array[];
+  /** Those of the `records` that are letters or other documents. Nothing has screened them. */
+  readonly letters: readonly Uint8Array[];
   readonly categories: readonly string[];
   /** The brief episodes among them, which have ended; see `alerts.setLimits`. */
   readonly episodes: readonly AlertEpisode[];
@@ -140,6 +147,9 @@ export interface Worklist {
   readonly items: readonly WorkItem[];
   /** The patients who may have further items. */
   readonly unchecked: readonly UncheckedPatient[];
+  /** The messages that HL7 servers could not file. Absent if no server reports to this clinician or her teams. */
+  readonly held?: HeldSummary;
+  /** False if a patient is `unchecked`, an urgent message is `held`, or it is not known what is held. */
   readonly complete: boolean;
   /** Set in a list for `onPartial`: the number of patients whose older records have yet to be searched. */
   readonly remaining?: number;

@@ -1,3 +1,4 @@
+import { BoundedMap } from '#base';
 import {
   ACKNOWLEDGE_RECORDS_MAX,
   mayAcknowledge,
@@ -15,14 +16,13 @@ import {
   type Notices,
 } from '#consensus/ledger';
 import type { LocalCodes, PatientLimits, WriterLimits } from '#client/clinical';
-import { equalBytes } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { errorFor } from '#node/api';
 import { chunks, uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { Records } from '../../records/store/records.ts';
-import type { Hit } from '../../records/search/search.ts';
 import type { Sharing } from '../../records/sharing/sharing.ts';
 import { explainByJob } from '../../keys/team-keys/jobs.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -32,7 +32,10 @@ import type { SupersededHits } from '../../reading/entries/superseded-hits.ts';
 import { AlertLister, type AlertList, type AlertQuery, type AlertSource } from './alert-list.ts';
 import type { AlertLimits, LimitsStore } from './limits-store.ts';
 import type { DeviceSilences } from './silent-devices.ts';
-import type { ReviewQuery } from './review.ts';
+import type { ResultsToReview, ReviewQuery } from './review.ts';
+
+/** More records than a clinician acknowledges between two worklists. */
+const ACKNOWLEDGED_KEPT_MAX = 4_096;
 
 /** Whether e-mails are sent about a patient's urgent values, and who received them. */
 export interface NoticeStatus extends Notices {
@@ -64,6 +67,8 @@ function hasLeft(get: Get, doctor: Uint8Array, height: number): boolean {
 export class Alerts {
   readonly #parts: AlertsParts;
   readonly #lister: AlertLister;
+  /** The network's term in which this client acknowledged each record, by hex id. A restart can undo that. */
+  readonly #acknowledged = new BoundedMap<string, number>(ACKNOWLEDGED_KEPT_MAX);
 
   constructor(parts: AlertsParts) {
     this.#parts = parts;
@@ -84,15 +89,12 @@ export class Alerts {
   }
 
   /**
-   * Lists the results that no clinician has acknowledged and that are out of range, or were not checked for urgent values and
-   * are not shown to be normal. A device's vital signs are listed only if they were not checked. Nothing is opened, unless a
-   * later import may have corrected them. Pass the ids to `acknowledge`.
+   * Lists the results, reports and documents that have arrived and that no clinician has acknowledged, normal ones too.
+   * `marked` has those that screening singled out. Vital signs are listed only if they are marked, and a device's only if they
+   * were not checked. Nothing is opened, unless a later import may have corrected it. Pass the ids to `acknowledge`.
    * @throws ClientError as `list` does
    */
-  async toReview(
-    source: AlertSource & ReviewQuery,
-    options: CallOptions = {},
-  ): Promise<{ hits: Hit[]; complete: boolean }> {
+  async toReview(source: AlertSource & ReviewQuery, options: CallOptions = {}): Promise<ResultsToReview> {
     const { findResultsToReview } = await import('./review.ts').catch(throwUnreachable);
     return await findResultsToReview(this.#parts.connection, this.#lister, source, options);
   }
@@ -117,12 +119,20 @@ export class Alerts {
       respondersOf(get, patient, block).some((id) => equalBytes(id, me)) &&
       !mayAcknowledge(get, patient, me, block);
     if (await followState(connection.state, isUnguarded, options)) throw errorFor('reader-only');
+    const term = connection.vault.term ?? 0;
     try {
-      for (const some of chunks(uniqueIds(records), ACKNOWLEDGE_RECORDS_MAX))
+      for (const some of chunks(uniqueIds(records), ACKNOWLEDGE_RECORDS_MAX)) {
         await connection.submission.submit('alert.acknowledge', { patient, records: some }, options);
+        for (const record of some) this.#acknowledged.set(toHex(record), term);
+      }
     } catch (error) {
       throw await explainByJob(connection, patient, error, options);
     }
+  }
+
+  /** Whether this client has just acknowledged a record, which then needs no proof. @internal */
+  hasAcknowledged(record: Uint8Array): boolean {
+    return this.#acknowledged.get(toHex(record)) === (this.#parts.connection.vault.term ?? 0);
   }
 
   /**

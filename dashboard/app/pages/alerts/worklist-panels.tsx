@@ -22,16 +22,15 @@ import { isStaff } from '../../state/session.ts';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
 import { durationText, EpisodeLines } from './episode-lines.tsx';
-import { UncheckedList } from '../record/measurements/unchecked-list.tsx';
+import { HeldNotices } from './held-notices.tsx';
 import { ownTasks } from './own-tasks.ts';
-import { ReviewRow } from './review-row.tsx';
 import { localDay } from '../../i18n/local-time.ts';
 
 export const nameOf = ({ person, patient }: ListedChart): string => patientNameText(person, patient);
 
 const keyOf = ({ alert }: ChartAlert): string => alert.id + alertValueText(alert);
 
-const charts = (): ChartWork[] => (worklist.value?.charts ?? []).map(ownTasks);
+export const charts = (): ChartWork[] => (worklist.value?.charts ?? []).map(ownTasks);
 
 /** Patients whose check failed, or whose keys the doctor lacks. The network banner reports a failure for everybody. */
 const unchecked = (): ListedChart[] => [
@@ -39,7 +38,7 @@ const unchecked = (): ListedChart[] => [
   ...(worklist.value?.withoutKeys ?? []),
 ];
 
-const isEverybodyChecked = (): boolean => unchecked().length === 0;
+export const isEverybodyChecked = (): boolean => unchecked().length === 0;
 
 /** Limits the names shown, because an outage can leave thousands of patients unchecked. */
 const UNCHECKED_NAMES_MAX = 12;
@@ -53,7 +52,7 @@ function Unchecked() {
 }
 
 /** The empty state. It says "None" only if every record was searched and the list is up to date. */
-function Nothing({ text }: { text: string }) {
+export function Nothing({ text }: { text: string }) {
   if (isWorklistStale.value) return <p class="soft">{t('urgent.stale')}</p>;
   return worklist.value?.isWhole === true ? <p class="soft">{text}</p> : <Loading />;
 }
@@ -61,13 +60,13 @@ function Nothing({ text }: { text: string }) {
 export function UrgentPanel() {
   const groups = alertGroups.value;
   const hidden = worklist.value?.hidden ?? [];
-  const count = groups.length + hidden.length;
+  const held = worklist.value?.held;
+  const count = groups.length + hidden.length + (held?.urgent ?? 0);
+  const none = held?.complete === false ? 'urgent.held.none-filed' : 'urgent.none';
   return (
     <div class={count > 0 ? 'worklist urgent-box' : 'worklist'} aria-live="polite">
       <Panel title={t('urgent.title')} icon="urgent">
-        {count === 0 ? (
-          <Nothing text={t(isEverybodyChecked() ? 'urgent.none' : 'urgent.partly-checked')} />
-        ) : null}
+        {count === 0 ? <Nothing text={t(isEverybodyChecked() ? none : 'urgent.partly-checked')} /> : null}
         {groups.length === 0 ? null : (
           <List>
             {groups.map((group) => (
@@ -78,6 +77,7 @@ export function UrgentPanel() {
         {hidden.map((alert) => (
           <HiddenNotice key={alert.patient} alert={alert} />
         ))}
+        <HeldNotices />
         <Unchecked />
       </Panel>
     </div>
@@ -238,29 +238,6 @@ export function MergesPanel() {
         ))}
       </List>
     </Panel>
-  );
-}
-
-export function ReviewPanel() {
-  const rows = charts()
-    .flatMap((chart) => (chart.review === null ? [] : [{ chart, review: chart.review }]))
-    .toSorted((a, b) => b.review.newestMs - a.review.newestMs);
-  return (
-    <div class="worklist">
-      <Panel title={t('urgent.review.title')} icon="laboratory">
-        {rows.length === 0 ? (
-          <Nothing text={t(isEverybodyChecked() ? 'urgent.review.none' : 'urgent.partly-checked')} />
-        ) : (
-          <UncheckedList>
-            <List>
-              {rows.map((row) => (
-                <ReviewRow key={chartPath(row.chart)} {...row} />
-              ))}
-            </List>
-          </UncheckedList>
-        )}
-      </Panel>
-    </div>
   );
 }
 

@@ -1,7 +1,7 @@
 /** Shapes the SDK's worklist for the panels of a clinician's home page. Ids are hex. */
 import { toHex } from '#crypto';
 import type { Phrase } from '#client/clinical';
-import type { PatientName, WorkItem, Worklist, WorkSubject } from '#client/sdk';
+import type { HeldSummary, PatientName, WorkItem, Worklist, WorkSubject } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { episodeView, valueView, type AlertView } from './alert-view.ts';
 
@@ -18,6 +18,9 @@ export interface ChartWork extends ListedChart {
   silent: { device: string; hasSent: boolean; records: string[]; lastMs: number; measure?: 'glucose' }[];
   review: {
     records: string[];
+    /** Those of the `records` that screening marked, and those that are letters. */
+    marked: string[];
+    letters: string[];
     grants: string[];
     categories: readonly string[];
     sinceMs: number;
@@ -29,6 +32,8 @@ export interface ChartWork extends ListedChart {
   isIncomplete: boolean;
   /** The user sees these items, but only the patient's carers can close them. */
   isReadOnly?: boolean;
+  /** No active clinician holds her keys, so her results are on no other Home. */
+  isUnowned?: true;
 }
 
 type ItemOf<Kind> = Extract<WorkItem, { kind: Kind }>;
@@ -45,6 +50,7 @@ export interface WorklistView {
   /** Only the charts that have something to show. */
   charts: ChartWork[];
   hidden?: HiddenAlert[];
+  held?: HeldSummary | undefined;
   ending?: EndingCare[];
   endingDevices?: (ListedChart & { device: string; untilMs: number; hasEnded: boolean })[];
   /** The items that have pages of their own, so that a patient's frame can lead to them. */
@@ -67,7 +73,7 @@ export async function getWorklist({ signedIn, signal, part }: WorkerContext): Pr
     // The first part of an ordinary refresh has only the charts, and must not clear the other panels.
     part(
       remaining === undefined
-        ? { charts: workByChart(found), isWhole: false }
+        ? { charts: workByChart(found), ...(found.held && { held: found.held }), isWhole: false }
         : { ...viewOf(found), remaining, isWhole: false },
     );
   };
@@ -98,6 +104,7 @@ function viewOf(list: Worklist): Omit<WorklistView, 'isWhole'> {
     merges: list.items.filter(({ kind }) => kind === 'merge').map(listedChart),
     withoutKeys: list.unchecked.filter(({ reason }) => reason === 'no-keys').map(listedChart),
     appointmentsSinceMs: list.appointmentsSinceMs,
+    held: list.held,
   };
 }
 
@@ -133,6 +140,7 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
   };
   for (const item of items) {
     if ('mayAcknowledge' in item && item.records.length > 0) chartOf(item).isReadOnly = !item.mayAcknowledge;
+    if (item.isUnowned && 'mayAcknowledge' in item) chartOf(item).isUnowned = true;
     switch (item.kind) {
       case 'urgent-value':
         chartOf(item).alerts.unshift(urgentView(item));
@@ -149,6 +157,8 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
       case 'results':
         chartOf(item).review = {
           records: hexIds(item.records),
+          marked: hexIds(item.marked),
+          letters: hexIds(item.letters),
           grants: hexIds(item.grants),
           categories: item.categories,
           sinceMs: item.timeMs,
