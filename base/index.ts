@@ -5,4 +5,10 @@ export { CodedError } from './coded-error.ts';
 export { DAY_MS, HOUR_MS, MINUTE_MS, PROXY_KEEP_ALIVE_MS } from './durations.ts';
 export { KeyedQueue, SerialQueue } from './serial-queue.ts';
 export { sleep } from './sleep.ts';
-export { decodeTextFile, decodeTextFileLeniently, parseJsonFile } from './text-file.ts';
+export {
+  decodeTextFile,
+  decodeTextFileLeniently,
+  markedEncoding,
+  parseJsonFile,
+  strictDecoder,
+} from './text-file.ts';

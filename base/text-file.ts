@@ -1,5 +1,15 @@
 /** Text and JSON files as editors and shells save them. No error quotes a file, because it may hold a secret. */
 
+/** A decoder that throws on bytes that are invalid in its encoding. A byte order mark in `head` overrules `label`. */
+export const strictDecoder = (head: Uint8Array, label = 'utf-8'): TextDecoder =>
+  new TextDecoder(markedEncoding(head) ?? label, { fatal: true });
+
+/** The encoding that a byte order mark of UTF-16 names. */
+export function markedEncoding(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
+  const mark = ((head[0] ?? 0) << 8) | (head[1] ?? 0);
+  return mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : undefined;
+}
+
 /**
  * Decodes UTF-8, or UTF-16 with a byte order mark, which PowerShell 5 writes.
  *
@@ -7,7 +17,7 @@
  */
 export function decodeTextFile(bytes: Uint8Array): string {
   try {
-    const text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
+    const text = strictDecoder(bytes).decode(bytes);
     if (!text.includes('\0')) return text;
   } catch {
     // Reported below.
@@ -17,61 +27,21 @@ export function decodeTextFile(bytes: Uint8Array): string {
 
 /** Replaces what it cannot decode, for a file that may hold notes in any encoding, as PEM does. */
 export function decodeTextFileLeniently(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes)).decode(bytes);
+  return new TextDecoder(markedEncoding(bytes)).decode(bytes);
 }
 
-/** @throws SyntaxError with the cause and its line; its message completes "the file is …" */
+/** @throws SyntaxError with the fault's place, if the parser gives one; its message completes "the file is …" */
 export function parseJsonFile(file: Uint8Array | string): unknown {
   const text = (typeof file === 'string' ? file : decodeTextFile(file)).replace(/^\uFEFF+/, '');
+  const json = text.trim();
+  if (json === '') throw new SyntaxError('not JSON: it is empty');
+  let offset: string | undefined;
   try {
-    return JSON.parse(text.trim());
-  } catch {
-    throw new SyntaxError(`not JSON: ${describeFault(text)}`);
-  }
-}
-
-function encodingOf(bytes: Uint8Array): string {
-  const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
-  return mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : 'utf-8';
-}
-
-function describeFault(text: string): string {
-  if (text.trim() === '') return 'it is empty';
-  // Firefox and Safari word their errors differently, so the search below would blame the first character.
-  if (!isJsonPrefix('[')) return 'it has a syntax error';
-  if (isJsonPrefix(text)) return 'it ends too early';
-  // The parser gives no position for some faults, so search for the longest prefix that it accepts.
-  let [good, bad] = [0, text.length];
-  while (bad - good > 1) {
-    const middle = (good + bad) >>> 1;
-    if (isJsonPrefix(text.slice(0, middle))) good = middle;
-    else bad = middle;
-  }
-  const [before, character] = [text.slice(0, good), text.charAt(good)];
-  if (before.trimEnd().endsWith(',') && ']},'.includes(character))
-    return `remove the comma at ${positionAfter(before.trimEnd().slice(0, -1))}`;
-  const openEscape = /\\(?:u[\da-f]{0,3})?$/i.exec(before.replaceAll('\\\\', '  '));
-  if (openEscape) return `double the backslash at ${positionAfter(before.slice(0, openEscape.index))}`;
-  if (['//', '/*', '#'].some((mark) => text.startsWith(mark, good)))
-    return `remove the comment at ${positionAfter(before)}`;
-  if ("'‘’“”„".includes(character)) return `use straight double quotes at ${positionAfter(before)}`;
-  return `unexpected character at ${positionAfter(before)}`;
-}
-
-/** Whether more text could make this JSON, judged by V8's messages. */
-function isJsonPrefix(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
+    return JSON.parse(json);
   } catch (error) {
-    const message = error instanceof Error ? error.message : '';
-    return (
-      message.startsWith('Unexpected end') || Number(/at position (\d+)/.exec(message)?.[1]) >= text.length
-    );
+    offset = /at position (\d+)(?: \(line \d+ column \d+\))?$/.exec(String(error))?.[1];
   }
-}
-
-function positionAfter(text: string): string {
-  const lines = text.split(/\r\n?|\n/);
-  return `line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}`;
+  if (offset === undefined) throw new SyntaxError('not JSON');
+  const lines = text.slice(0, text.indexOf(json) + Number(offset)).split(/\r\n?|\n/);
+  throw new SyntaxError(`not JSON: see line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}`);
 }

@@ -30,6 +30,7 @@ const checkpointSchema = z.strictObject({
   answers: z
     .strictObject({
       zone: z.string(),
+      encoding: z.string(),
       units: z.array(z.strictObject({ measure: z.string().optional(), unit: z.string() })),
       dateOrder: z.enum(DATE_ORDERS),
       daysSince: z.literal(SPREADSHEET_EPOCHS),

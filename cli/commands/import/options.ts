@@ -3,6 +3,7 @@ import {
   DATE_ORDERS,
   IMPORT_FORMATS,
   isColumnMeaning,
+  knownEncoding,
   knownUnit,
   resolveTimeZoneInput,
   SPREADSHEET_EPOCHS,
@@ -18,6 +19,7 @@ export const IMPORT_OPTIONS = {
     description: 'file format; detected from the content by default',
     choices: IMPORT_FORMATS,
   },
+  '--encoding <name>': 'encoding of text that is not UTF-8, such as windows-1252',
   '--zone <zone>': 'time zone of times that have none, such as Europe/Berlin, +01:00 or UTC',
   '--unit <unit>': {
     description: 'unit of values that have none: mg/dL, or glucose=mg/dL for one column',
@@ -52,12 +54,16 @@ export function parseImportOptions(
   const days = options.text('days-since');
   const daysSince = SPREADSHEET_EPOCHS.find((year) => String(year) === days);
   if (days !== undefined && daysSince === undefined) throw new UsageError('--days-since takes 1900 or 1904');
+  const encoding = options.text('encoding');
+  if (encoding !== undefined && knownEncoding(encoding) === undefined)
+    throw new UsageError('--encoding takes a name such as windows-1252, windows-1251 or shift_jis');
   const format = options.choice('format', IMPORT_FORMATS);
   const units = options.list('unit').flatMap(splitUnits).map(unitOf);
   const columns = Object.fromEntries(options.list('column').map(columnOf));
   const people = options.list('about').map((one) => one.replace(/^Patient\//, ''));
   return {
     ...(people.length === 0 ? {} : { people }),
+    ...(encoding === undefined ? {} : { encoding }),
     ...(zone === undefined ? {} : { zone }),
     ...(dateOrder === undefined ? {} : { dateOrder }),
     ...(daysSince === undefined ? {} : { daysSince }),
@@ -69,8 +75,10 @@ export function parseImportOptions(
 
 /** Picks the user's answers about a file, without the settings that the command supplies itself. */
 export function pickImportOptions(init: ImportAnswers): ImportAnswers {
-  const { zone, units, dateOrder, daysSince, columns, people } = init;
-  return JSON.parse(JSON.stringify({ zone, units, dateOrder, daysSince, columns, people })) as ImportAnswers;
+  const { zone, units, dateOrder, daysSince, encoding, columns, people } = init;
+  return JSON.parse(
+    JSON.stringify({ zone, units, dateOrder, daysSince, encoding, columns, people }),
+  ) as ImportAnswers;
 }
 
 /** Splits a list at the commas that follow a unit. Other commas belong to a heading, such as "Glucose, fasting". */

@@ -99,7 +99,7 @@ describe('parseJsonFile', () => {
       throw new SyntaxError('JSON Parse error: Unexpected EOF');
     });
     try {
-      expect(() => parseJsonFile('{"a": ')).toThrow('not JSON: it has a syntax error');
+      expect(() => parseJsonFile('{"a": ')).toThrow(/^not JSON$/);
     } finally {
       parse.mockRestore();
     }

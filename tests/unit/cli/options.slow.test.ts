@@ -232,7 +232,7 @@ describe('an options file', () => {
   });
 
   it.each([
-    ['a passphrase', 'is not JSON: unexpected character at line 1'],
+    ['a passphrase', 'is not JSON'],
     ['[]', 'is not a JSON object'],
     ['{"__proto__": {}}', 'unknown option'],
     ['{"options": "more.json"}', 'unknown option'],

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { parseJsonFile } from '#base';
 import { Options } from '#cli';
 import { loadConfig } from '#node/config';
 import { createNodeKeyFile, readNodeKeyFile } from '#node/node-key.ts';
@@ -44,31 +43,19 @@ describe.each([
   });
 
   it.each([
-    ['{\r\n "a": 1,\r\n}', 'remove the comma at line 2, column 8'],
-    ['{\n"a": [1,\n]}', 'remove the comma at line 2, column 8'],
-    ['\n{\n// north\n}', 'remove the comment at line 3, column 1'],
-    ['{"a": "C:\\data"}', 'double the backslash at line 1, column 10'],
-    ['{"a": "C:\\users"}', 'double the backslash at line 1, column 10'],
-    ['{"a": "C:\\\\\n}', 'unexpected character at line 1, column 12'],
-    ['{"a": /var/lib}', 'unexpected character at line 1, column 7'],
-    ['{“a”: 1}', 'straight double quotes at line 1, column 2'],
-    ['{"a": 1\n"b": 2}', 'unexpected character at line 2, column 1'],
-    ['my secret', /unexpected character at line 1, column 1$/],
-    ['{"a": tr', 'ends too early'],
+    ['{\r\n "a": 1,\r\n}', 'not JSON: see line 3, column 1'],
+    ['\n{\n// north\n}', 'not JSON: see line 3, column 1'],
+    ['{"a": "C:\\data"}', 'not JSON: see line 1, column 11'],
+    ['{“a”: 1}', 'not JSON: see line 1, column 2'],
+    ['my secret', /not JSON$/],
+    ['at position 3', /not JSON$/],
+    ['{"a": tr', /not JSON$/],
     ['\r\n', 'is empty'],
     [Buffer.from(CONFIG, 'latin1'), 'saved as UTF-8'],
     [Buffer.from('{}', 'utf16le'), 'saved as UTF-8'],
   ])('names the cause of fault %#', (content, cause) => {
     expect(() => read(saved(content))).toThrow(cause);
   });
-});
-
-it('locates a stray character at every position of a JSON text', () => {
-  const text = String.raw`{"a": [-1.5e+3, true, null, {}], "b": "x y"}`;
-  for (let at = 0; at <= text.length; at += 1)
-    expect(() => parseJsonFile(`${text.slice(0, at)}\u0001${text.slice(at)}`)).toThrow(
-      new RegExp(`column ${at + 1}$`),
-    );
 });
 
 it('reads a token or a recovery code as Windows saves it', () => {

@@ -1,4 +1,5 @@
 /** Classifies each file in a folder or an archive: it is read as records, kept as a document, or skipped. */
+import { utf8 } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
 import { DOCUMENT_BYTES_MAX as CDA_BYTES_MAX } from '../cda/cda-parser.ts';
 import { detectFormat } from '../detect-format.ts';
@@ -17,6 +18,7 @@ import type { RejectCode } from '../import-item.ts';
 import type { ImportLimit } from '../limits.ts';
 import { peekOnly } from '../../streams/peek.ts';
 import type { SeekableFile } from '../../streams/seekable-file.ts';
+import { skimTextStream } from '../../streams/text-decoding.ts';
 import { parseCsv } from '../table/csv-parser.ts';
 import { keysOf, pathKey, restrictedFiles } from './restricted-files.ts';
 
@@ -156,8 +158,10 @@ async function kindOf(file: FolderFile, isOnDisc: boolean): Promise<Kind> {
 
 /** Whether a text is a table of readings, like the .txt files of some meters, and not a note. @throws RecordsError */
 async function isTable(head: Uint8Array): Promise<boolean> {
+  let text = '';
+  for await (const piece of skimTextStream([head], { bytesRead: 0 })) text += piece;
   let hasValues = false;
-  for await (const item of parseCsv([head], { subject: 'Patient/any' }, { bytesRead: 0 }))
+  for await (const item of parseCsv([utf8(text)], { subject: 'Patient/any' }, { bytesRead: 0 }))
     if (item.kind === 'record') return true;
     else hasValues ||= !['no-value', 'no-rows', 'bad-time'].includes(item.code);
   return hasValues;

@@ -3,7 +3,7 @@ import { SaxesParser } from 'saxes';
 import { isRestrictingElement } from '../../cda/confidentiality.ts';
 import type { ByteSource } from '../../streams/byte-reader.ts';
 import { readChunks, type SeekableFile } from '../../streams/seekable-file.ts';
-import { decodeTextStream } from '../../streams/text-decoding.ts';
+import { skimTextStream } from '../../streams/text-decoding.ts';
 
 const ERRORS_MAX = 1_000;
 const MEDIA = /(?:nonXMLBody|observationMedia)$/;
@@ -30,7 +30,7 @@ export async function readCdaRestriction(
     else if (name === 'reference' && found.isInMedia) addresses.push(said('value'));
   });
   parser.on('closetag', ({ name }) => void (found.isInMedia &&= !MEDIA.test(name)));
-  for await (const text of decodeTextStream(source, { bytesRead: 0 })) {
+  for await (const text of skimTextStream(source, { bytesRead: 0 })) {
     if (found.root !== undefined || text.trimStart().startsWith('<')) parser.write(text);
     if (found.root !== 'ClinicalDocument') return undefined;
     if (errors > ERRORS_MAX) break;

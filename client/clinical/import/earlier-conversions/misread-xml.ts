@@ -9,14 +9,16 @@ import type { ParsedItem } from '../import-item.ts';
 export async function* parseXmlWithEarlierForms(
   source: ByteSource,
   counter: ByteCounter,
+  encoding?: string,
 ): AsyncGenerator<ParsedItem> {
   const xml = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
   let corrections = 0;
   const parse = async (isCorrected: boolean): Promise<AsyncGenerator<ParsedItem, void>> => {
-    const json = await xmlToJson([xml], { bytesRead: 0 }, () => {
+    const corrects = (): boolean => {
       corrections += 1;
       return isCorrected;
-    });
+    };
+    const json = await xmlToJson([xml], { bytesRead: 0 }, corrects, encoding);
     return parseFhirJson([json], { bytesRead: 0 });
   };
   const items = await parse(true);

@@ -4,7 +4,7 @@ import { RecordsError } from '../../records-error.ts';
 import { listZip, verifyMember } from '../archive/zip.ts';
 import type { FolderFile } from '../documents/import-document.ts';
 import { bytesFile } from '../../streams/seekable-file.ts';
-import { decodeTextStream } from '../../streams/text-decoding.ts';
+import { skimTextStream } from '../../streams/text-decoding.ts';
 
 /** Maximum unpacked size of a part; tables of measurements are far smaller. */
 const PART_BYTES_MAX = 256 * 1024 * 1024;
@@ -93,7 +93,7 @@ export class OfficePackage {
     parser.on('error', () => {
       throw new RecordsError('breaks-off', { line: 1 });
     });
-    for await (const text of decodeTextStream(part.open(), { bytesRead: 0 })) {
+    for await (const text of skimTextStream(part.open(), { bytesRead: 0 })) {
       parser.write(text);
       yield;
     }

@@ -295,6 +295,7 @@ export const TABLE_CONVENTION_INPUTS: readonly ImportTestCase[] = [
         '28.02.2026;62;64,3',
       ),
     ),
+    answers: ['--encoding', 'windows-1251'],
     stored: ['Heart rate 62', 'Body weight 64.3 kg'],
   },
   {

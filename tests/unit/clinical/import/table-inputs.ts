@@ -310,6 +310,7 @@ export const TABLE_INPUTS: readonly ImportTestCase[] = [
     content: latin1Bytes(
       'time;pulse;remark\r\n2026-02-03T07:00:00+01:00;62;vor dem Fr\u00FChst\u00FCck\r\n2026-02-03T12:00:00+01:00;66;\r\n',
     ),
+    answers: ['--encoding', 'windows-1252'],
     stored: ['Heart rate 62', 'Heart rate 66'],
   },
   {
