@@ -13,6 +13,7 @@ import { exceededLimit, type ImportLimit } from './limits.ts';
 import type { OpenedFile } from './open-records.ts';
 import { FilePeople, type FilePerson } from './file-people.ts';
 import type { JsonObject } from '../resource.ts';
+import type { ImportQuestion, ImportTable } from './questions.ts';
 import { Readability } from './readability.ts';
 import { previewResource, quantityUnit } from './record-preview.ts';
 
@@ -57,6 +58,10 @@ export interface ImportOverview {
   readonly kinds: readonly ImportKindSummary[];
   /** The subjects that the records name. Empty for data from a device or an app, which is about its owner. */
   readonly people: readonly FilePerson[];
+  /** The file's tables, with what each column is read as. */
+  readonly tables: readonly ImportTable[];
+  /** Everything that the user has yet to answer about them. */
+  readonly questions: readonly ImportQuestion[];
   readonly leftOut: readonly SkippedImportItem[];
   /** The number of values and records left out; `leftOut` lists the reasons. */
   readonly leftOutCount: number;
@@ -139,6 +144,8 @@ export class ImportOverviewBuilder {
       duplicates: this.#duplicates,
       kinds: [...this.#kinds.values()].toSorted((a, b) => b.count - a.count),
       people: this.people.list(known, this.#subject),
+      tables: [],
+      questions: [],
       leftOut: this.#leftOut,
       leftOutCount: this.#leftOutCount,
       ...(converted + unsafe > 0 && { readability: { converted, unsafe } }),
@@ -160,7 +167,7 @@ export function importFailure(error: RecordsError): NonNullable<ImportOverview['
  * record
  */
 export async function buildImportOverview(
-  { format, items, documents }: OpenedFile,
+  { format, items, documents, form }: OpenedFile,
   subject: string,
   {
     onBytes = () => undefined,
@@ -187,6 +194,8 @@ export async function buildImportOverview(
   );
   return {
     ...view,
+    tables: form.tables,
+    questions: form.questions,
     records: view.records + documents.length,
     documents: await previewDocuments(documents.slice(0, DOCUMENTS_MAX), knownOf),
     documentCount: documents.length,

@@ -255,11 +255,22 @@ function withoutFillers(words: string): string {
     .join(' ');
 }
 
-const OFFERED = new Set<ColumnRole>(['pressure', 'time', 'laboratory', 'test', 'value']);
+/** The parts of a date or time that may each have a column. */
+export const DATE_PARTS = ['year', 'month', 'day of month', 'hour', 'minute'] as const;
+export type DatePart = (typeof DATE_PARTS)[number];
+
+/** The answer that gives a column each role. It is the role's first heading, unless another is clearer. */
+const MEANINGS = new Map<ColumnRole, string>([
+  ...HEADINGS.map(([role, words]) => [role, words.slice(0, words.indexOf(','))] as const),
+  ['person', 'person'],
+  ['zone', 'time zone'],
+  ['low', 'lower limit'],
+  ['high', 'upper limit'],
+]);
+export const meaningOf = (role: ColumnRole): string => MEANINGS.get(role) ?? '';
+
 /** The column meanings offered to the user. Any other known heading is accepted as an answer too. */
-export const COLUMN_MEANINGS: readonly string[] = HEADINGS.flatMap(([role, words]) =>
-  typeof role === 'object' || OFFERED.has(role) ? (words.split(',')[0] ?? '').trim() : [],
-);
+export const COLUMN_MEANINGS: readonly string[] = [...MEANINGS.values(), ...DATE_PARTS, 'ignore'];
 export const timeColumnRank = (words: string): number => RANKS.get(words) ?? Number.MAX_SAFE_INTEGER;
 
 /** Words that mark a column as a summary of several readings rather than a reading. */

@@ -1,4 +1,6 @@
+import type { JsonObject } from '../../resource.ts';
 import type { ImportAnswers, ImportOptions } from '../import-item.ts';
+import type { ImportForm } from '../questions.ts';
 import type { StatedPerson } from '../stated-person.ts';
 import type { StepSourceByDay } from './step-deduplication.ts';
 import type { TablePeople } from './table-people.ts';
@@ -20,6 +22,10 @@ export type TableImportOptions = ImportOptions &
     readonly stepDays?: StepSourceByDay;
     /** Shared by the tables of one file. @internal */
     readonly tablePeople?: TablePeople;
+    /** Collects the file's tables and questions. @internal */
+    readonly form?: ImportForm;
+    /** Loads the Patients that identify the record's owner, so that her own name as a title raises no question. @internal */
+    readonly knownOf?: () => Promise<readonly JsonObject[]>;
     /** The findings of the first pass over this table. @internal */
     readonly survey?: TableSurvey | undefined;
     /** The details on the workbook's cover sheet. @internal */

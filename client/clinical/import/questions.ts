@@ -1,0 +1,136 @@
+/** What an import asks about a file's tables, and how a reply becomes part of `ImportAnswers`. */
+import { LINE_MEANINGS, type ImportAnswers, type ParsedItem, type RejectCode } from './import-item.ts';
+import { COLUMN_MEANINGS } from './table/column-names.ts';
+import { DATE_ORDERS } from './table/parse-time.ts';
+import { SPREADSHEET_EPOCHS } from './table/serial-date.ts';
+
+/** A table of a file, as the import reads it with the answers so far. */
+export interface ImportTable {
+  /** The sheet, list or archive member that holds it. */
+  readonly part?: string;
+  readonly line: number;
+  /** The first lines above it. */
+  readonly titles: readonly string[];
+  /** False until it has a column of dates and a column of values. */
+  readonly isRead: boolean;
+  readonly columns: readonly {
+    /** The column's key in `ImportAnswers.columns`. */
+    readonly key: string;
+    /** Empty if the column has none. */
+    readonly heading: string;
+    readonly samples: readonly string[];
+    /** What it is read as. Omitted if its heading is not understood, and the user has not named it. */
+    readonly meaning?: string;
+    /** What it probably holds, if it has no meaning. Nothing is read by this guess. */
+    readonly proposed?: string;
+  }[];
+}
+
+/** Something that the user must say before a table can be read whole. */
+export interface ImportQuestion {
+  /** The member of `ImportAnswers` that answers it. */
+  readonly answer: (typeof QUESTIONS)[keyof typeof QUESTIONS][0];
+  /** Why it is asked. */
+  readonly code: keyof typeof QUESTIONS;
+  /** The key of the column, or the text of the line, that raises it. */
+  readonly key: string;
+  readonly line: number;
+  readonly part?: string;
+  /** Some cells that raise it. For `daysSince`, the first date as each choice reads it. */
+  readonly samples: readonly string[];
+  /** The replies that `withAnswer` takes. Empty for a zone or a year. */
+  readonly choices: readonly string[];
+  /** The likeliest reply, if there is one. It is never used unless the user gives it. */
+  readonly proposed?: string;
+  /** Whether none of the table is stored meanwhile. Otherwise only the values concerned are left out. */
+  readonly isBlocking: boolean;
+}
+
+const QUESTIONS = {
+  'column-unknown': ['columns', COLUMN_MEANINGS],
+  'column-unclear': ['columns', COLUMN_MEANINGS],
+  'column-rival': ['columns', COLUMN_MEANINGS],
+  'line-unclear': ['lines', LINE_MEANINGS],
+  'decimal-unclear': ['decimalMark', ['.', ',']],
+  'repeat-unclear': ['repeats', ['keep', 'merge']],
+  future: ['future', ['skip']],
+  'person-missing': ['people'],
+  'unit-missing': ['units'],
+  'zone-missing': ['zone'],
+  'year-missing': ['year'],
+  'date-order-missing': ['dateOrder', DATE_ORDERS],
+  'date-number': ['daysSince', SPREADSHEET_EPOCHS.map(String)],
+} as const satisfies Partial<Record<RejectCode, readonly [keyof ImportAnswers, (readonly string[])?]>>;
+
+/** The questions that leave out only their own values. */
+const PARTIAL = /-missing$|^date-number$/;
+const TABLES_MAX = 20;
+const QUESTIONS_MAX = 200;
+
+/** Adds a reply to the answers. For `people`, call it once for each person who is chosen. */
+export function withAnswer(
+  answers: ImportAnswers,
+  { answer, key }: Pick<ImportQuestion, 'answer' | 'key'>,
+  reply: string,
+): ImportAnswers {
+  if (answer === 'columns' || answer === 'lines')
+    return { ...answers, [answer]: { ...answers[answer], [key]: reply } };
+  if (answer === 'people') return { ...answers, people: [...new Set(answers.people).add(reply)] };
+  if (answer === 'units') {
+    const others = answers.units?.filter(({ measure }) => measure !== key) ?? [];
+    return { ...answers, units: [...others, { measure: key, unit: reply }] };
+  }
+  return { ...answers, [answer]: answer === 'year' || answer === 'daysSince' ? Number(reply) : reply };
+}
+
+const isAsked = (code: RejectCode): code is keyof typeof QUESTIONS => Object.hasOwn(QUESTIONS, code);
+
+/** The question that a rejection raises, if an answer would resolve it. */
+export function questionIn(item: ParsedItem): ImportQuestion | undefined {
+  if (item.kind !== 'reject' || !isAsked(item.code)) return undefined;
+  const { code, line, part, about: { column: key = '', choices = [], samples = [], proposed } = {} } = item;
+  // An unread column, or a row that is skipped as the user said, is only reported.
+  if ((code === 'column-unknown' || code === 'future') && proposed === undefined) return undefined;
+  const [answer, fixed] = QUESTIONS[code];
+  return {
+    answer,
+    code,
+    key,
+    line,
+    ...(part && { part }),
+    samples: answer === 'daysSince' ? choices : samples,
+    choices: fixed ?? choices,
+    ...(proposed !== undefined && { proposed }),
+    isBlocking: !PARTIAL.test(code),
+  };
+}
+
+/** Collects the tables and questions of a file. One answer serves all its tables, so each question is listed once. */
+export class ImportForm {
+  readonly #tables = new Map<string, ImportTable>();
+  readonly #questions = new Map<string, ImportQuestion>();
+
+  /** The first tables with different headings; those that are read come first. */
+  get tables(): ImportTable[] {
+    return [...this.#tables.values()].toSorted((a, b) => Number(b.isRead) - Number(a.isRead));
+  }
+
+  get questions(): ImportQuestion[] {
+    return [...this.#questions.values()];
+  }
+
+  show(table: ImportTable): void {
+    const id = JSON.stringify(table.columns.map(({ key }) => key));
+    const alike = this.tables.filter(({ isRead }) => isRead === table.isRead);
+    if (!this.#tables.has(id) && alike.length < TABLES_MAX) this.#tables.set(id, table);
+  }
+
+  ask(item: ParsedItem): void {
+    const question = questionIn(item);
+    if (question === undefined || this.#questions.size >= QUESTIONS_MAX) return;
+    const { answer, key, choices } = question;
+    const about = answer === 'people' ? choices : /^(?:columns|lines|units)$/.test(answer) ? [key] : [];
+    const id = JSON.stringify([answer, ...about]);
+    if (!this.#questions.has(id)) this.#questions.set(id, question);
+  }
+}
