@@ -14,6 +14,7 @@ import type { OpenedFile } from './open-records.ts';
 import { FilePeople, type FilePerson } from './file-people.ts';
 import type { JsonObject } from '../resource.ts';
 import type { ImportQuestion, ImportTable } from './questions.ts';
+import { compareStated, statedPerson } from './stated-person.ts';
 import { Readability } from './readability.ts';
 import { previewResource, quantityUnit } from './record-preview.ts';
 
@@ -195,12 +196,25 @@ export async function buildImportOverview(
   return {
     ...view,
     tables: form.tables,
-    questions: form.questions,
+    questions: await Promise.all(form.questions.map((one) => withMatches(one, knownOf))),
     records: view.records + documents.length,
     documents: await previewDocuments(documents.slice(0, DOCUMENTS_MAX), knownOf),
     documentCount: documents.length,
     ...(failure && { failure }),
   };
+}
+
+async function withMatches(
+  question: ImportQuestion,
+  knownOf: () => Promise<readonly JsonObject[]>,
+): Promise<ImportQuestion> {
+  if (question.answer !== 'people') return question;
+  const known = await knownOf();
+  const { same: own = [], different: others = [] } = Object.groupBy(question.choices, (name) => {
+    const person = statedPerson({ name });
+    return person ? compareStated(person, known) : 'unknown';
+  });
+  return { ...question, own, others };
 }
 
 /** Previews documents one at a time, because a PDF is held in memory while it is read. */

@@ -1,4 +1,5 @@
 /** What an import asks about a file's tables, and how a reply becomes part of `ImportAnswers`. */
+import { TEXT_ENCODINGS } from '../streams/text-decoding.ts';
 import { LINE_MEANINGS, type ImportAnswers, type ParsedItem, type RejectCode } from './import-item.ts';
 import { COLUMN_MEANINGS } from './table/column-names.ts';
 import { DATE_ORDERS } from './table/parse-time.ts';
@@ -44,9 +45,15 @@ export interface ImportQuestion {
   readonly proposed?: string;
   /** Whether none of the table is stored meanwhile. Otherwise only the values concerned are left out. */
   readonly isBlocking: boolean;
+  /** For `people` in a preview: the choices that match the patient, and those that name somebody else. */
+  readonly own?: readonly string[];
+  readonly others?: readonly string[];
+  /** Whether the reply may decide whose readings these are. Such a reply is never remembered. */
+  readonly mayNamePerson?: true;
 }
 
 const QUESTIONS = {
+  'encoding-unknown': ['encoding', TEXT_ENCODINGS],
   'column-unknown': ['columns', COLUMN_MEANINGS],
   'column-unclear': ['columns', COLUMN_MEANINGS],
   'column-rival': ['columns', COLUMN_MEANINGS],
@@ -83,6 +90,17 @@ export function withAnswer(
   return { ...answers, [answer]: answer === 'year' || answer === 'daysSince' ? Number(reply) : reply };
 }
 
+/** The reply that these answers give to a question. Undefined for `people`, which can have several. */
+export function replyIn(
+  answers: ImportAnswers,
+  { answer, key }: Pick<ImportQuestion, 'answer' | 'key'>,
+): string | undefined {
+  if (answer === 'columns' || answer === 'lines')
+    return new Map(Object.entries(answers[answer] ?? {})).get(key);
+  if (answer === 'units') return answers.units?.find(({ measure = key }) => measure === key)?.unit;
+  return answer === 'people' ? undefined : answers[answer]?.toString();
+}
+
 const isAsked = (code: RejectCode): code is keyof typeof QUESTIONS => Object.hasOwn(QUESTIONS, code);
 
 /** The question that a rejection raises, if an answer would resolve it. */
@@ -101,6 +119,7 @@ export function questionIn(item: ParsedItem): ImportQuestion | undefined {
     samples: answer === 'daysSince' ? choices : samples,
     choices: fixed ?? choices,
     ...(proposed !== undefined && { proposed }),
+    ...(item.about?.mayNamePerson && { mayNamePerson: true }),
     isBlocking: !PARTIAL.test(code),
   };
 }

@@ -4,6 +4,7 @@
  */
 import { concatBytes, sha256, toHex, utf8 } from '#crypto';
 import {
+  fileDocument,
   openFolder,
   openRecords,
   RecordsError,
@@ -58,9 +59,18 @@ const fingerprintOf = (...parts: Uint8Array[]): string => toHex(sha256(concatByt
 
 export async function toImportSource(
   input: ImportInput,
-  name = fileNameOf(input) ?? '',
+  { name = fileNameOf(input) ?? '', asDocument }: { readonly name?: string; readonly asDocument?: boolean },
 ): Promise<ImportSource> {
-  const source = await toRereadable(input);
+  const given = await toRereadable(input);
+  const modifiedMs = input instanceof File ? input.lastModified : Date.now();
+  const source =
+    asDocument === true && 'read' in given
+      ? {
+          data: [],
+          documents: [fileDocument(seekableFolderFile(name || 'Document', given, modifiedMs))],
+          skipped: [],
+        }
+      : given;
   const fixed = { name, keepsDocuments: true };
   if ('read' in source) {
     const head = await source.read(0, Math.min(source.size, FINGERPRINT_BYTES));

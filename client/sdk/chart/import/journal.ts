@@ -10,6 +10,8 @@
  * | `withdrawn <id>` | a version that marks an older record as entered in error |
  * | `done` | the import has read its whole file |
  * | `undoing`, `undone` | the last import is being undone, or has been |
+ * | `erased <id>`, `withheld <id>` | what had been decided about a record before its undo |
+ * | `omit <nonce>`, `withhold <nonce>` | the same decision, for a record that takes its place |
  * | `refused` | cancels the preceding `undoing`, which erased nothing; releases up to 0.6.0 ignore it |
  */
 import { BoundedMap } from '#base';
@@ -26,17 +28,36 @@ export interface ImportJournal {
 export type JournalKind = 'record' | 'part' | 'withdrawn';
 
 const ID_LINE = /^(?:(part|withdrawn) )?([0-9a-f]{64})$/;
+const DECISION_LINE = /^(erased|withheld|omit|withhold) ([0-9a-f]{64})$/;
 const FIRST_LINE = /^import ([0-9a-f]{16})$/;
 
 /** More ids than one batch journals. */
 const LATEST_IDS_MAX = 1024;
 
-/** An import that has not been undone, with the range of its lines. */
+/** The records that somebody has erased or withheld. */
+export interface Decisions {
+  readonly erased: ReadonlySet<string>;
+  readonly withheld: ReadonlySet<string>;
+}
+
+/** The imports whose records the next import of a file may double or replace. */
+export interface EarlierImport {
+  /** The hex ids of their records, in the file's order. */
+  readonly ids: readonly string[];
+  /** Whether the file had the same contents. */
+  readonly isSameFile: boolean;
+  /** Set if they were undone. */
+  readonly decisions?: Decisions;
+}
+
+/** An import, with the range of its lines. */
 interface JournalledImport {
   readonly fingerprint: string | undefined;
   readonly from: number;
   to: number;
   isDone: boolean;
+  /** The line at which an undo last began to erase its records. */
+  undoneAt?: number | undefined;
 }
 
 async function scan(journal: ImportJournal) {
@@ -44,12 +65,15 @@ async function scan(journal: ImportJournal) {
   let [at, wasUndone, endsWithUndo] = [0, false, false];
   let restored = new Set<string>();
   const latest = new BoundedMap<string, true>(LATEST_IDS_MAX);
-  let before = { wasUndone, endsWithUndo, restored, isDone: false };
+  let before = { wasUndone, endsWithUndo, restored, isDone: false, undoneAt: imports[0]?.undoneAt };
+  /** The imports that were undone since the last record was stored, oldest first. */
+  let undone: JournalledImport[] = [];
   for await (const line of journal.read()) {
     at += 1;
     const last = imports.at(-1);
     const [fingerprint, isId] = [FIRST_LINE.exec(line)?.[1], ID_LINE.test(line)];
     if (isId) endsWithUndo = false;
+    if (isId && undone.length > 0) undone = [];
     if (isId) latest.set(line, true);
     else latest.clear();
     if (isId && wasUndone) restored.add(line);
@@ -57,18 +81,46 @@ async function scan(journal: ImportJournal) {
       imports.push({ fingerprint, from: at, to: at, isDone: false });
     else if (last && isId) last.to = at;
     else if (line === 'done' || line === 'undoing' || line === 'undone') {
-      before = { wasUndone, endsWithUndo, restored, isDone: last?.isDone === true };
+      before = { wasUndone, endsWithUndo, restored, isDone: last?.isDone === true, undoneAt: last?.undoneAt };
       restored = new Set();
       wasUndone = line !== 'done';
       endsWithUndo = wasUndone;
       if (last) last.isDone = line === 'done';
-      if (line === 'undone') imports.pop();
+      if (last && line === 'undoing') last.undoneAt = at;
+      if (line === 'undone') undone.unshift(...imports.splice(-1));
     } else if (last && line === 'refused') {
       ({ wasUndone, endsWithUndo, restored } = before);
       last.isDone = before.isDone;
+      last.undoneAt = before.undoneAt;
     }
   }
-  return { imports, wasUndone, endsWithUndo, restored, latest };
+  return { imports, undone, wasUndone, endsWithUndo, restored, latest };
+}
+
+async function decisionsIn(journal: ImportJournal) {
+  const sets = {
+    erased: new Set<string>(),
+    withheld: new Set<string>(),
+    omit: new Set<string>(),
+    withhold: new Set<string>(),
+  };
+  for await (const line of journal.read()) {
+    const [, kind, id] = DECISION_LINE.exec(line) ?? [];
+    if (id !== undefined) sets[kind as keyof typeof sets].add(id);
+  }
+  return sets;
+}
+
+async function idsIn(journal: ImportJournal, ranges: readonly Pick<JournalledImport, 'from' | 'to'>[]) {
+  const ids = { record: new Set<string>(), part: new Set<string>(), withdrawn: new Set<string>() };
+  let at = 0;
+  const isWithin = ({ from, to }: (typeof ranges)[number]): boolean => at >= from && at <= to;
+  for await (const line of journal.read()) {
+    at += 1;
+    const [, kind = 'record', id] = ID_LINE.exec(line) ?? [];
+    if (id !== undefined && ranges.some(isWithin)) ids[kind as JournalKind].add(id);
+  }
+  return ids;
 }
 
 /** The hex ids of the last import that has not been undone. */
@@ -81,20 +133,26 @@ export async function readLastImport(journal: ImportJournal): Promise<LastImport
   const { imports } = await scan(journal);
   const last = imports.pop();
   if (last === undefined) return undefined;
-  const ids = { record: new Set<string>(), part: new Set<string>(), withdrawn: new Set<string>() };
-  let at = 0;
-  for await (const line of journal.read()) {
-    at += 1;
-    const [, kind = 'record', id] = ID_LINE.exec(line) ?? [];
-    if (id !== undefined && at >= last.from && at <= last.to) ids[kind as JournalKind].add(id);
-  }
-  return { ...ids, isDone: last.isDone, earlierImports: imports.length };
+  return { ...(await idsIn(journal, [last])), isDone: last.isDone, earlierImports: imports.length };
 }
+
+/** Begins to undo the last import, after noting the decisions about those of its records that no undo has touched. */
+export async function beginUndo(
+  journal: ImportJournal,
+  decisionsOf: (ids: readonly string[]) => Promise<Decisions>,
+): Promise<void> {
+  const { from = 0, to = 0, undoneAt = from } = (await scan(journal)).imports.at(-1) ?? {};
+  const { record } = await idsIn(journal, [{ from: undoneAt, to }]);
+  const { erased, withheld } = await decisionsOf([...record]);
+  await journal.append([...linesOf('erased', erased), ...linesOf('withheld', withheld), 'undoing']);
+}
+
+const linesOf = (kind: string, ids: Iterable<string>): string[] => Array.from(ids, (id) => `${kind} ${id}`);
 
 export interface JournalWriter {
   /** True if the file's last import was undone, so importing it again must restore the erased records. */
   readonly wasUndone: boolean;
-  /** The hex ids that unfinished imports have stored since that undo. If one is erased, it must stay erased. */
+  /** The hex ids that were erased before an undo, or stored by an unfinished import since. They must stay erased. */
   readonly restored: ReadonlySet<string>;
   /** The hex ids of the last records that this import sent before it was interrupted. */
   readonly interrupted: ReadonlySet<string>;
@@ -104,6 +162,11 @@ export interface JournalWriter {
   hasBegun(): boolean;
   /** The hex ids of this import's records so far. Undefined if it has not begun. */
   recordIds(): Promise<ReadonlySet<string> | undefined>;
+  /** The decisions that were carried over from earlier imports, by hex nonce. */
+  readonly carried: Decisions;
+  /** The earlier imports that can affect this one. There are none once it has stored a record. */
+  earlier(): Promise<EarlierImport[]>;
+  carry(decisions: Decisions): Promise<void>;
   add(kind: JournalKind, ids: readonly Uint8Array[]): Promise<void>;
   finish(): Promise<void>;
 }
@@ -114,7 +177,8 @@ export async function openJournal(
   fingerprint: string,
   isResumed: boolean,
 ): Promise<JournalWriter> {
-  const { imports, wasUndone, endsWithUndo, restored, latest } = await scan(journal);
+  const { imports, undone, wasUndone, endsWithUndo, restored, latest } = await scan(journal);
+  const { omit, withhold, ...decisions } = await decisionsIn(journal);
   const last = imports.at(-1);
   let hasBegun = last?.isDone === false && ((isResumed && !endsWithUndo) || last.fingerprint === fingerprint);
   const append = async (lines: readonly string[]): Promise<void> => {
@@ -126,7 +190,29 @@ export async function openJournal(
   if (!hasBegun && last?.fingerprint !== undefined && last.fingerprint !== fingerprint) await append([]);
   return {
     wasUndone,
-    restored,
+    restored: new Set([...restored, ...decisions.erased]),
+    carried: { erased: omit, withheld: withhold },
+    async earlier() {
+      const others = imports.findLastIndex((one) => !one.isDone || one.fingerprint !== fingerprint);
+      const stored = imports.slice(others + 1);
+      // An undo that was interrupted has left its import in the list.
+      const gone = [...(endsWithUndo ? imports.filter((one) => one.undoneAt && !one.isDone) : []), ...undone];
+      const storedIds = [...(await idsIn(journal, stored)).record];
+      const ids = [...(await idsIn(journal, gone)).record];
+      const isDecided = ids.some((id) => decisions.erased.has(id) || decisions.withheld.has(id));
+      return [
+        ...(storedIds.length > 0 ? [{ ids: storedIds, isSameFile: true }] : []),
+        ...(isDecided
+          ? [{ ids, isSameFile: gone.every((one) => one.fingerprint === fingerprint), decisions }]
+          : []),
+      ];
+    },
+    async carry({ erased, withheld }) {
+      for (const nonce of erased) omit.add(nonce);
+      for (const nonce of withheld) withhold.add(nonce);
+      if (erased.size + withheld.size > 0)
+        await append([...linesOf('omit', erased), ...linesOf('withhold', withheld)]);
+    },
     interrupted: new Set(hasBegun ? latest.keys() : []),
     canResume: !endsWithUndo,
     hasBegun: () => hasBegun,

@@ -12,9 +12,9 @@ import {
   type FilePerson,
   type ImportFormat,
   type ImportItem,
+  type JsonObject,
   type OpenedFile,
   type OpenRecordsOptions,
-  type Resource,
   type StatedPerson,
 } from '#client/clinical';
 
@@ -50,7 +50,7 @@ type Opener = (more: Pick<OpenRecordsOptions, 'onRecord'>) => Promise<OpenedFile
 export async function findPeopleInFiles(
   files: readonly Opener[],
   subject: string,
-  knownOf: () => Promise<readonly Resource[]>,
+  knownOf: () => Promise<readonly JsonObject[]>,
 ): Promise<{ everybody: FilePerson[]; byFile: FilePerson[][] }> {
   const all = new FilePeople();
   let loading: ReturnType<typeof knownOf> | undefined;

@@ -40,6 +40,10 @@ export interface ImportReport {
   documents: (DocumentPreview & { file: string })[];
   /** Everybody whom the file is about. `isTaken` says whose records were imported. */
   people: readonly FilePerson[];
+  /** The file's tables, with what each column was read as. */
+  tables: ImportOverview['tables'];
+  /** What the file leaves open. Answer it in the options, and import the file again to store the rest. */
+  questions: ImportOverview['questions'];
   /** Records that are converted from another FHIR version when read, and those that cannot be read safely. */
   readability: { converted: number; unsafe: number };
   /** Stored records that raised an urgent alert. */
@@ -96,6 +100,8 @@ export const emptyReport = (format: ImportFormat): ImportReport => ({
   unlisted: 0,
   documents: [],
   people: [],
+  tables: [],
+  questions: [],
   readability: { converted: 0, unsafe: 0 },
   urgent: 0,
   unchecked: {},

@@ -411,7 +411,7 @@ describe('chart.undoImport', () => {
     expect(await failureCode(chart.undoImport({ journal }))).toBe('window-open');
     expect(await chart.import(file, { journal })).toMatchObject({ stored: 0 });
     expect(await maria.chart().undoImport({ journal })).toMatchObject({ erased: 1 });
-    expect(await chart.import(file, { journal })).toMatchObject({ stored: 2 });
+    expect(await chart.import(file, { journal })).toMatchObject({ stored: 1 });
   });
 
   it('lets the next import restore what it erased before a refusal', async () => {

@@ -1,0 +1,138 @@
+/**
+ * Relates an import to the earlier imports of its file, which other answers or an earlier release may have read in another
+ * way. A record that is read differently gets another id, so the ledger alone would let it double or revive an entry.
+ */
+import { fromHex, toHex } from '#crypto';
+import { RecordsError, type ImportItem, type OpenedFile } from '#client/clinical';
+import { chunks } from '../../network/collections.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { importedRecord } from '../../records/store/imported-record.ts';
+import type { UploadRecord } from '../../records/store/seal-and-upload.ts';
+import type { ChartClient } from '../chart-client.ts';
+import type { Decisions, EarlierImport } from './journal.ts';
+
+const BATCH_RECORDS = 256;
+
+interface Target {
+  readonly client: ChartClient;
+  readonly patient: Uint8Array;
+}
+
+/** A record that the file gives now. It has a nonce if it would be stored, and `earlier` if it was stored just so before. */
+interface Reading {
+  readonly nonce: string | undefined;
+  readonly earlier: number | undefined;
+}
+
+/** Which of these records have been erased, and which are kept out of shares by somebody's choice. */
+export async function readDecisions(
+  { client, patient }: Target,
+  ids: readonly string[],
+  options: CallOptions,
+): Promise<Decisions> {
+  const { all } = await client.records.marks({ patient, withEvidence: false }, options);
+  const erased = new Set<string>();
+  for (const group of chunks(ids, 16 * BATCH_RECORDS)) {
+    const entries = await client.records.anchored(group.map(fromHex), options);
+    for (const [i, id] of group.entries()) if (typeof entries[i]?.erasedHeight === 'number') erased.add(id);
+  }
+  return { erased, withheld: new Set(ids.filter((id) => all.get(id) === 'chosen')) };
+}
+
+/**
+ * Reads the file once more, and carries the decisions about the earlier records over to those that take their place.
+ *
+ * @returns the hex nonces of the records to leave out, and of those to withhold
+ * @throws RecordsError `read-differently` if the earlier records are still in the chart, unless `keepsEarlier`
+ */
+export async function carryDecisions(
+  target: Target,
+  file: OpenedFile,
+  earlier: EarlierImport,
+  options: CallOptions & { readonly keepsEarlier?: boolean },
+): Promise<Decisions> {
+  const { ids, isSameFile } = earlier;
+  const readings = await listReadings(target, file.items, ids, options);
+  // Only a table's records depend on answers, and a journal does not tell them from documents.
+  const isComparable = isSameFile && file.form.tables.length > 0 && file.documents.length === 0;
+  const kept = new Set(readings.map((one) => one.earlier));
+  const hasChanged = isComparable && ids.some((_, place) => !kept.has(place));
+  if (earlier.decisions === undefined) {
+    if (!hasChanged) return { erased: new Set(), withheld: new Set() };
+    if (options.keepsEarlier !== true) throw new RecordsError('read-differently');
+  }
+  const decisions = earlier.decisions ?? (await readDecisions(target, ids, options));
+  const successors = (decided: ReadonlySet<string>): Set<string> => {
+    const isDecided = ids.map((id) => decided.has(id));
+    const same = readings.filter(({ earlier: place }) => place !== undefined && isDecided[place]);
+    const changed = hasChanged ? changedSuccessors(readings, isDecided, kept) : [];
+    return new Set([...same, ...changed].flatMap(({ nonce }) => nonce ?? []));
+  };
+  return { erased: successors(decisions.erased), withheld: successors(decisions.withheld) };
+}
+
+/**
+ * The changed readings that may stand for a decided record. Both lists are in the file's order, so between two unchanged
+ * records the changed ones pair off. If their numbers differ, every reading that could be its partner counts.
+ */
+function changedSuccessors(
+  readings: readonly Reading[],
+  isDecided: readonly boolean[],
+  kept: ReadonlySet<number | undefined>,
+): Reading[] {
+  const found: Reading[] = [];
+  let run: Reading[] = [];
+  let start = 0;
+  for (const reading of [...readings, { nonce: undefined, earlier: isDecided.length }]) {
+    if (reading.earlier === undefined) run.push(reading);
+    else if (reading.earlier >= start) {
+      const before = isDecided.slice(start, reading.earlier).filter((_, i) => !kept.has(start + i));
+      const gained = run.length - before.length;
+      let next = 0;
+      for (const [i, decided] of before.entries()) {
+        if (!decided) continue;
+        const end = Math.min(run.length, i + Math.max(0, gained) + 1);
+        for (const one of run.slice(Math.max(next, i + Math.min(0, gained)), end)) found.push(one);
+        next = end;
+      }
+      run = [];
+      start = reading.earlier + 1;
+    }
+  }
+  return found;
+}
+
+/** The file's records in order, without those that the chart has from elsewhere. */
+async function listReadings(
+  { client, patient }: Target,
+  items: AsyncIterable<ImportItem>,
+  ids: readonly string[],
+  options: CallOptions,
+): Promise<Reading[]> {
+  const places = new Map(ids.map((id, place) => [id, place]));
+  const readings: Reading[] = [];
+  const look = async (records: readonly UploadRecord[]): Promise<void> => {
+    const found = new Map<Uint8Array, number | undefined>();
+    const onFound = ({ resource }: UploadRecord, id: Uint8Array): void =>
+      void found.set(resource, places.get(toHex(id)) ?? found.get(resource));
+    const init = { patient, records, isRestoring: true, onFound };
+    const { fresh } = await client.records.withoutAnchored(init, options);
+    const nonces = new Map(fresh.map(({ resource, nonce }) => [resource, nonce && toHex(nonce)]));
+    for (const { resource } of records) {
+      const reading = { nonce: nonces.get(resource), earlier: found.get(resource) };
+      if (reading.nonce !== undefined || reading.earlier !== undefined) readings.push(reading);
+    }
+  };
+  const batch: UploadRecord[] = [];
+  try {
+    for await (const item of items) {
+      if (item.kind === 'record') batch.push(importedRecord(item, { author: toHex(client.keys.id) }));
+      if (batch.length === BATCH_RECORDS) await look(batch.splice(0));
+    }
+  } catch (error) {
+    // The import itself will report what is wrong with the file.
+    if (!(error instanceof RecordsError)) throw error;
+  }
+  await look(batch);
+  return readings;
+}
