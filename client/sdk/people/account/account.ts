@@ -177,7 +177,22 @@ export class Account {
    * be stale, so show it only until you have rebuilt the view.
    */
   async lastView(name: string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
-    const secrets = secretsOfView(this.#root, name);
+    return await this.#viewUnder(this.#root, name, options);
+  }
+
+  /**
+   * Like `lastView`, for a view that cannot be rebuilt: it is also looked for under the account's former keys.
+   * @internal
+   */
+  async lastingView(name: string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
+    let view = await this.lastView(name, options);
+    for (const { root } of this.#connection.keys.former ?? [])
+      view ??= await this.#viewUnder(root, name, options);
+    return view;
+  }
+
+  async #viewUnder(root: Uint8Array, name: string, options: CallOptions): Promise<Uint8Array | undefined> {
+    const secrets = secretsOfView(root, name);
     const path = `/views/${toHex(secrets.lookup)}`;
     const { box } = await this.#connection.api.get(path, keptViewSchema, options);
     try {

@@ -38,7 +38,7 @@ function ignoreMissingRoute(error: unknown): undefined {
  * fails.
  */
 async function load<T>(client: PhrClient, name: string): Promise<T | undefined> {
-  const bytes = await client.account.lastView(name).catch(ignoreMissingRoute);
+  const bytes = await client.account.lastingView(name).catch(ignoreMissingRoute);
   if (bytes === undefined) return inMemory(client).get(name) as T | undefined;
   return (JSON.parse(new TextDecoder().decode(bytes)) as { view: T }).view;
 }
