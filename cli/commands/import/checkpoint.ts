@@ -5,6 +5,7 @@ import {
   DATE_ORDERS,
   IMPORT_FORMATS,
   isObject,
+  LINE_MEANINGS,
   SPREADSHEET_EPOCHS,
   type Checkpoint,
   type ImportAnswers,
@@ -35,6 +36,11 @@ const checkpointSchema = z.strictObject({
       dateOrder: z.enum(DATE_ORDERS),
       daysSince: z.literal(SPREADSHEET_EPOCHS),
       columns: z.record(z.string(), z.string()),
+      lines: z.record(z.string(), z.enum(LINE_MEANINGS)),
+      year: z.number(),
+      decimalMark: z.enum(['.', ',']),
+      repeats: z.enum(['keep', 'merge']),
+      future: z.literal('skip'),
       people: z.array(z.string()),
     })
     .partial()

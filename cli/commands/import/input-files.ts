@@ -1,6 +1,7 @@
 import { lstatSync, readdirSync, statSync, type Stats } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import {
+  fileDocument,
   seekableFolderFile,
   sortFolder,
   withEarlierParts,
@@ -92,6 +93,12 @@ export async function listImportInputs(cwd: string, names: readonly string[]): P
     ...inputs,
     ...groupOf({ path: lead.path, name, named: loose.map(inputOf) }, kept, [...skipped.values()]),
   ];
+}
+
+/** The input that keeps a data file as a document. */
+export function asDocument(file: ImportInputFile): ImportInputFile {
+  const { member, ...place } = file;
+  return member ? { ...place, rest: { data: [], documents: [fileDocument(member)], skipped: [] } } : file;
 }
 
 const inputOf = (member: LocalFile): ImportInputFile => ({

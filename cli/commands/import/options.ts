@@ -5,6 +5,7 @@ import {
   isColumnMeaning,
   knownEncoding,
   knownUnit,
+  LINE_MEANINGS,
   resolveTimeZoneInput,
   SPREADSHEET_EPOCHS,
   type ImportAnswers,
@@ -12,6 +13,8 @@ import {
 } from '#client/clinical';
 import { UsageError } from '../../command.ts';
 import type { Options } from '../../options.ts';
+
+const REPEATS = ['keep', 'merge'] as const;
 
 /** Options that resolve the ambiguities of a file. */
 export const IMPORT_OPTIONS = {
@@ -31,9 +34,21 @@ export const IMPORT_OPTIONS = {
   },
   '--days-since <year>': 'epoch of spreadsheet dates such as 44632: 1900, or 1904 for files from old Macs',
   '--column <heading=measure>': {
-    description: `what a column holds, such as "RR oben=systolic": ${COLUMN_MEANINGS.join(', ')}`,
+    description: `what a column holds, such as "RR oben=systolic", "#3=weight" for the third column if it has no heading, or "Fe=test: Ferritin (µg/L)": ${COLUMN_MEANINGS.join(', ')}`,
     repeatable: true,
   },
+  '--line <text=meaning>': {
+    description:
+      'what a line between the readings says about the rows below it: ignore (nothing), specimen, date, or skip to leave them out',
+    repeatable: true,
+  },
+  '--year <year>': 'year of the first row, for dates that have none',
+  '--decimal-mark <mark>': 'decimal mark of results such as 1,125: "." or ","',
+  '--repeats <how>': {
+    description: 'whether equal readings of one day without times are kept apart or merged',
+    choices: REPEATS,
+  },
+  '--future <how>': { description: 'leave out the rows that are dated in the future', choices: ['skip'] },
   '--about <patient>': {
     description:
       "whose records to take from a file about several people: the Patient's id or name, or the name of a sheet or a column",
@@ -61,24 +76,51 @@ export function parseImportOptions(
   const units = options.list('unit').flatMap(splitUnits).map(unitOf);
   const columns = Object.fromEntries(options.list('column').map(columnOf));
   const people = options.list('about').map((one) => one.replace(/^Patient\//, ''));
-  return {
-    ...(people.length === 0 ? {} : { people }),
-    ...(encoding === undefined ? {} : { encoding }),
-    ...(zone === undefined ? {} : { zone }),
-    ...(dateOrder === undefined ? {} : { dateOrder }),
-    ...(daysSince === undefined ? {} : { daysSince }),
-    ...(format === undefined ? {} : { format }),
-    ...(units.length === 0 ? {} : { units }),
-    ...(Object.keys(columns).length === 0 ? {} : { columns }),
-  };
+  const lines = Object.fromEntries(options.list('line').map(lineOf));
+  const year = options.text('year');
+  if (year !== undefined && !/^(?:19|20)\d\d$/.test(year))
+    throw new UsageError('--year takes a year such as 2026');
+  const decimalMark = options.text('decimal-mark');
+  if (decimalMark !== undefined && decimalMark !== '.' && decimalMark !== ',')
+    throw new UsageError('--decimal-mark takes "." or ","');
+  const answers = pickImportOptions({
+    zone,
+    encoding,
+    dateOrder,
+    daysSince,
+    decimalMark,
+    year: year === undefined ? undefined : Number(year),
+    repeats: options.choice('repeats', REPEATS),
+    future: options.choice('future', ['skip'] as const),
+    ...(people.length > 0 && { people }),
+    ...(units.length > 0 && { units }),
+    ...(Object.keys(columns).length > 0 && { columns }),
+    ...(Object.keys(lines).length > 0 && { lines }),
+  });
+  return { ...answers, ...(format && { format }) };
 }
 
 /** Picks the user's answers about a file, without the settings that the command supplies itself. */
-export function pickImportOptions(init: ImportAnswers): ImportAnswers {
-  const { zone, units, dateOrder, daysSince, encoding, columns, people } = init;
-  return JSON.parse(
-    JSON.stringify({ zone, units, dateOrder, daysSince, encoding, columns, people }),
-  ) as ImportAnswers;
+export function pickImportOptions(init: {
+  readonly [K in keyof ImportAnswers]?: ImportAnswers[K] | undefined;
+}): ImportAnswers {
+  const { zone, units, dateOrder, daysSince, encoding, columns, lines, people } = init;
+  const { year, decimalMark, repeats, future } = init;
+  const all = {
+    zone,
+    units,
+    dateOrder,
+    daysSince,
+    encoding,
+    columns,
+    lines,
+    people,
+    year,
+    decimalMark,
+    repeats,
+    future,
+  };
+  return JSON.parse(JSON.stringify(all)) as ImportAnswers;
 }
 
 /** Splits a list at the commas that follow a unit. Other commas belong to a heading, such as "Glucose, fasting". */
@@ -106,4 +148,12 @@ function columnOf(argument: string): [string, string] {
   if (at < 1 || heading === '' || !isColumnMeaning(meaning))
     throw new UsageError(`--column takes "heading=measure"; the measures are ${COLUMN_MEANINGS.join(', ')}`);
   return [heading, meaning];
+}
+
+function lineOf(argument: string): [string, (typeof LINE_MEANINGS)[number]] {
+  const at = argument.lastIndexOf('=');
+  const meaning = LINE_MEANINGS.find((one) => one === argument.slice(at + 1).trim());
+  if (at < 1 || meaning === undefined)
+    throw new UsageError(`--line takes "text=meaning"; the meanings are ${LINE_MEANINGS.join(', ')}`);
+  return [argument.slice(0, at).trim(), meaning];
 }

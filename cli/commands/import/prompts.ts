@@ -1,21 +1,16 @@
 import {
   buildImportOverview,
-  COLUMN_MEANINGS,
-  DATE_ORDERS,
-  isColumnMeaning,
   RecordsError,
-  resolveTimeZoneInput,
   selectPeople,
-  SPREADSHEET_EPOCHS,
-  unitName,
   type FilePerson,
+  type ImportAnswers,
   type ImportOverview,
-  type Resource,
-  type SkippedImportItem,
 } from '#client/clinical';
 import type { CliIo, CommandArgs } from '../../command.ts';
 import type { ImportInputFile } from './input-files.ts';
-import { ownershipIn, withPeople } from './survey.ts';
+import { askAboutTables } from './mapping.ts';
+import { pickImportOptions } from './options.ts';
+import { ownershipIn, surveyFiles, withPeople } from './survey.ts';
 import {
   formatFilePerson,
   formatImportPreview,
@@ -24,56 +19,117 @@ import {
   openImportFile,
   type ImportFileOptions,
 } from './preview.ts';
+import { formatColumns } from './questions.ts';
 import { formatProgressLine, ProgressDisplay } from '../../terminal/progress.ts';
 
+/** How to read a file, and whom it names when it is read so. */
+export interface FileReading {
+  readonly init: ImportFileOptions;
+  readonly people: readonly FilePerson[];
+}
+
+async function previewFile(
+  io: CliIo,
+  file: ImportInputFile,
+  init: ImportFileOptions,
+): Promise<ImportOverview> {
+  const display = new ProgressDisplay(io, false);
+  return await buildImportOverview(await openImportFile(file, init), init.subject, {
+    onBytes: (bytes) => display.show(() => formatProgressLine(bytes, file.size, 'reading')),
+    ...(init.knownOf && { knownOf: init.knownOf }),
+  }).finally(() => display.end());
+}
+
+/** Adds answers to a reading. A table that could not be read before may now name somebody, who must be judged too. */
+export async function withAnswers(
+  file: ImportInputFile,
+  before: FileReading,
+  answers: ImportAnswers,
+): Promise<FileReading> {
+  const init = { ...before.init, ...answers };
+  const { everybody: people } = await surveyFiles([file], init);
+  const isNew = people.some(({ id }) => !before.people.some((one) => one.id === id));
+  return isNew ? { init: { ...init, ownership: undefined }, people } : { ...before, init };
+}
+
 /**
- * Shows a preview of a file, asks about any ambiguities, and asks whether to store it.
- *
- * @param knownOf returns the record's Patients, whose date of birth must not date a document
- * @returns the import options; undefined if the user declines
+ * Shows a preview of a file, asks what it leaves open, and asks whether to store it.
+ * @returns `document` to keep the file as one; undefined if the user declines
  */
 export async function promptForImport(
   io: CliIo,
   file: ImportInputFile,
-  givenOptions: ImportFileOptions,
-  people: readonly FilePerson[],
-  knownOf: () => Promise<readonly Resource[]> = () => Promise.resolve([]),
-): Promise<ImportFileOptions | undefined> {
-  const ask = io.ask ?? (() => Promise.resolve(''));
-  const wanted =
-    givenOptions.people === undefined
-      ? await promptForPatient(ask, file.name, people)
-      : selectPeople(people, givenOptions.people);
-  // If --about names nobody, the import refuses the file and lists its people.
-  if (people.length > 0 && wanted.length === 0 && !givenOptions.ownership)
-    return givenOptions.people?.length ? givenOptions : undefined;
-  let init =
-    people.length === 0 ? givenOptions : { ...givenOptions, people: withPeople(givenOptions, wanted) };
-  init = { ...init, ownership: init.ownership ?? (await ownershipIn([file], init, people, wanted)) };
+  given: FileReading,
+): Promise<FileReading | 'document' | undefined> {
+  const terminal = { ...io, ask: io.ask ?? (() => Promise.resolve('')) };
+  let reading = given;
+  let judged: FileReading['people'] | undefined;
+  let isChanging = false;
   for (;;) {
-    const display = new ProgressDisplay(io, false);
-    const overview = await buildImportOverview(await openImportFile(file, init), init.subject, {
-      onBytes: (bytes) => display.show(() => formatProgressLine(bytes, file.size, 'reading')),
-      knownOf,
-    }).finally(() => display.end());
-    io.out(formatImportPreview(file.name, overview, io.columns));
-    const better = await applyAnswer(ask, overview, init);
-    if (better !== undefined) {
-      init = better;
-      continue;
+    if (reading.people !== judged) {
+      const chosen = await choosePeople(terminal.ask, file, reading, judged !== undefined);
+      // If --about names nobody, the import refuses the file and lists its people.
+      if (chosen === undefined) return judged === undefined && given.init.people?.length ? given : undefined;
+      reading = chosen;
+      judged = reading.people;
     }
+    const { init } = reading;
+    const overview = await previewFile(io, file, init);
+    if (isChanging || overview.questions.length > 0) {
+      const answers = pickImportOptions(init);
+      const better = await askAboutTables(terminal, { name: file.name, form: overview, answers }, (more) =>
+        previewFile(io, file, { ...init, ...more }),
+      );
+      isChanging = false;
+      if (better === 'document') return better;
+      if (JSON.stringify(better) !== JSON.stringify(answers)) {
+        reading = await withAnswers(file, reading, better);
+        continue;
+      }
+    }
+    io.out(formatImportPreview(file.name, overview, io.columns) + formatColumns(overview));
     const withdraws = hasDeletions(overview.leftOut);
     if (overview.records === 0 && !withdraws) {
-      if (!overview.failure && mayBeEmpty(file, givenOptions, overview.leftOut)) return undefined;
-      throw new RecordsError('nothing-found');
+      if (!overview.failure && mayBeEmpty(file, given.init, overview.leftOut)) return undefined;
+      if (overview.tables.length === 0) throw new RecordsError('nothing-found');
+      const choice = await terminal.ask(
+        'Nothing can be stored yet. Name [c]olumns, keep the file as a [d]ocument, or stop? ',
+      );
+      if (/^d/i.test(choice.trim())) return 'document';
+      if (!/^c/i.test(choice.trim())) throw new RecordsError('nothing-found');
+    } else {
+      const reply = (await terminal.ask(confirmation(overview, withdraws))).trim();
+      if (!/^c(?:olumns?)?$/i.test(reply)) return /^(?:y|$)/i.test(reply) ? reading : undefined;
     }
-    const [person, ...others] = overview.people;
-    const about =
-      person === undefined || others.length > 0 ? '' : ` about ${person.name ?? `Patient/${person.id}`}`;
-    const more = withdraws ? ', and withdraw those that the source deleted' : '';
-    const reply = await ask(`Store these ${overview.records} records${about}${more}? [Y/n] `);
-    return /^(?:y|$)/i.test(reply.trim()) ? init : undefined;
+    isChanging = true;
   }
+}
+
+function confirmation({ records, people, tables }: ImportOverview, withdraws: boolean): string {
+  const [person, ...others] = people;
+  const about =
+    person === undefined || others.length > 0 ? '' : ` about ${person.name ?? `Patient/${person.id}`}`;
+  const more = withdraws ? ', and withdraw those that the source deleted' : '';
+  return `Store these ${records} records${about}${more}? [Y/n${tables.length > 0 ? ', or c to name columns' : ''}] `;
+}
+
+/**
+ * Settles whose records are taken. Undefined if nobody's are.
+ * @param isRevealed whether an answer has only now revealed these people
+ */
+async function choosePeople(
+  ask: (question: string) => Promise<string>,
+  file: ImportInputFile,
+  { init, people }: FileReading,
+  isRevealed: boolean,
+): Promise<FileReading | undefined> {
+  const named = selectPeople(people, init.people);
+  const isOpen = init.people === undefined || (isRevealed && named.length === 0);
+  const wanted = isOpen ? await promptForPatient(ask, file.name, people) : named;
+  if (people.length > 0 && wanted.length === 0 && !init.ownership) return undefined;
+  const chosen = people.length === 0 ? init : { ...init, people: withPeople(init, wanted) };
+  const ownership = init.ownership ?? (await ownershipIn([file], chosen, people, wanted));
+  return { init: { ...chosen, ownership }, people };
 }
 
 /**
@@ -102,69 +158,6 @@ export async function promptForPatient(
   );
   const chosen = reply.split(/\D+/).flatMap((number) => people[Number(number) - 1] ?? []);
   return reply.trim() === '' ? taken : chosen;
-}
-
-/**
- * Asks one question and returns the updated settings; undefined if nothing is ambiguous or the user gives no
- * answer.
- */
-async function applyAnswer(
-  ask: (question: string) => Promise<string>,
-  { leftOut, failure }: ImportOverview,
-  init: ImportFileOptions,
-): Promise<ImportFileOptions | undefined> {
-  const has = (code: SkippedImportItem['code']): SkippedImportItem | undefined =>
-    leftOut.find((left) => left.code === code);
-  if (has('zone-missing') && init.zone === undefined) {
-    const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
-    const reply = (await ask(`In which time zone were these times written? [${here}] `)).trim() || here;
-    if (resolveTimeZoneInput(reply) !== undefined) return { ...init, zone: reply };
-  }
-  if (has('date-order-missing') && init.dateOrder === undefined) {
-    const reply = await ask('Which comes first in these dates? [day/month/year] ');
-    const order = DATE_ORDERS.find((one) => one[0] === reply.trim().toLowerCase()[0]);
-    if (order) return { ...init, dateOrder: order };
-  }
-  const dates = has('date-number')?.about?.choices ?? [];
-  if (dates.length > 0 && init.daysSince === undefined) {
-    const reply = (await ask(`Which is the first date in this file? [${dates.join('/')}] `)).trim();
-    const daysSince = SPREADSHEET_EPOCHS[dates.indexOf(reply)];
-    if (daysSince) return { ...init, daysSince };
-  }
-  if (failure?.code === 'no-time-column' || failure?.code === 'no-measure-column') {
-    const columns: Record<string, string> = {};
-    const meanings = COLUMN_MEANINGS.join(', ');
-    for (const { about } of leftOut.filter(
-      ({ code }) => code === 'column-unknown' || code === 'column-qualified',
-    )) {
-      const reply = (
-        await ask(`What does the column "${about?.column}" hold? (${meanings}; Enter for none) `)
-      ).trim();
-      if (about?.column !== undefined && isColumnMeaning(reply)) columns[about.column] = reply;
-    }
-    if (Object.keys(columns).length > 0) return { ...init, columns: { ...init.columns, ...columns } };
-  }
-  const people = has('person-missing')?.about?.choices ?? [];
-  if (people.length > 0 && init.people === undefined) {
-    const reply = await ask(
-      `Whose readings belong in this record? Separate several with commas. [${people.join('/')}] `,
-    );
-    const named = new Set([reply, ...reply.split(',')].map((one) => one.trim().toLowerCase()));
-    const chosen = people.filter((one) => named.has(one.toLowerCase()));
-    if (chosen.length > 0) return { ...init, people: chosen };
-  }
-  // Ask about all columns together, since an answer also covers the unanswered columns of its measure.
-  const units: { measure: string; unit: string }[] = [];
-  for (const { code, about } of leftOut) {
-    const { column, choices = [] } = about ?? {};
-    if (code !== 'unit-missing' || column === undefined || units.some(({ measure }) => measure === column))
-      continue;
-    const names = choices.map(unitName);
-    const reply = (await ask(`In which unit is "${column}"? [${names.join('/')}] `)).trim().toLowerCase();
-    const unit = names.find((name) => name.toLowerCase() === reply);
-    if (unit !== undefined) units.push({ measure: column, unit });
-  }
-  return units.length === 0 ? undefined : { ...init, units: [...(init.units ?? []), ...units] };
 }
 
 /** Undefined if no questions may be asked. */

@@ -4,6 +4,7 @@ import {
   ENGLISH_DISPLAY_MESSAGES,
   REJECT_TEXTS,
   renderPhrase,
+  TABLE_DOUBTS,
   type Checkpoint,
   type RejectCode,
   type UncheckedReason,
@@ -14,6 +15,7 @@ import { formatProgressLine } from '../../terminal/progress.ts';
 import { wrapLine } from '../../terminal/text.ts';
 import { formatDocument } from './documents.ts';
 import { formatPersonOutcome, formatSkippedItem, placeOf } from './preview.ts';
+import { questionJson } from './questions.ts';
 
 const LISTED_MAX = 200;
 
@@ -40,6 +42,7 @@ export function reportJson(report: ImportReport) {
     height,
     ...(documents.length > 0 && { documents }),
     people,
+    ...(report.questions.length > 0 && { questions: report.questions.map(questionJson) }),
     ...(urgent > 0 && { urgent }),
     ...(sumOf(unchecked) > 0 && { unchecked }),
     ...(unmapped.length > 0 && { unmapped }),
@@ -51,7 +54,9 @@ export type ImportReportJson = ReturnType<typeof reportJson>;
 /** A letter or an unclear table is listed with a remark, but nothing of it was left out. */
 const withoutRemarks = (counts: ImportReport['rejectedByCode']) =>
   Object.fromEntries(
-    Object.entries(counts).filter(([code]) => code !== 'document-alone' && !code.endsWith('-unclear')),
+    Object.entries(counts).filter(
+      ([code]) => code !== 'document-alone' && !TABLE_DOUBTS.some((one) => one === code),
+    ),
   );
 
 const sumOf = (counts: Readonly<Partial<Record<string, number>>>): number =>

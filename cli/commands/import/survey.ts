@@ -8,18 +8,13 @@ import {
   type FilePerson,
   type ImportAnswers,
   type Ownership,
-  type Resource,
 } from '#client/clinical';
 import { choosePeople, findOwnership, findPeopleInFiles } from '#client/sdk';
 import type { ImportInputFile } from './input-files.ts';
 import { openImportFile, type ImportFileOptions } from './preview.ts';
 
 /** Finds the people in the files, and the reports that date results in other files. */
-export async function surveyFiles(
-  files: readonly ImportInputFile[],
-  init: ImportFileOptions,
-  knownOf: () => Promise<readonly Resource[]>,
-) {
+export async function surveyFiles(files: readonly ImportInputFile[], init: ImportFileOptions) {
   const reportDates = new ReportDates();
   const idsBySource = new Map<string, Set<string>>();
   const onRecord: ImportFileOptions['onRecord'] = (item) => {
@@ -32,7 +27,7 @@ export async function surveyFiles(
   const { everybody, byFile } = await findPeopleInFiles(
     openersOf(files, { ...init, onRecord }),
     init.subject,
-    knownOf,
+    init.knownOf ?? (async () => []),
   );
   const byArgument = [...Map.groupBy(byFile, (_, i) => files[i]?.argument).values()];
   const isOnePerson =
@@ -75,7 +70,7 @@ export const ownershipIn = (
   findOwnership(openersOf(files, init), init.subject, choosePeople(everybody, filePersonIds(taken)));
 
 function openersOf(files: readonly ImportInputFile[], init: ImportFileOptions) {
-  const { people: _, stepDays: __, ...everybody } = init;
+  const { people: _, stepDays: __, ownership: ___, ...everybody } = init;
   return files.map(
     (file) => (more: Partial<ImportFileOptions>) => openImportFile(file, { ...everybody, ...more }),
   );

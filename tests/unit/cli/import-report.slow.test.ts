@@ -135,7 +135,7 @@ it('asks for the unit of each column', async () => {
   const { file, init } = await twoScales();
   const replies = ['kg', 'lb'];
   const io = { out: () => {}, err: () => {}, ask: async () => replies.shift() ?? '' };
-  expect((await promptForImport(io, file, init, []))?.units).toEqual([
+  expect((await promptForImport(io, file, { init, people: [] }))?.init.units).toEqual([
     { measure: 'Weight', unit: 'kg' },
     { measure: 'Body weight', unit: 'lb' },
   ]);

@@ -48,10 +48,10 @@ async function openScene(files) {
   });
   await writeOwnerOnce(maria, maria.keys.id);
   const cwd = writeFolder(files);
-  const phr = async (names, flags = {}, ask?) => {
+  const phr = async (names, flags = {}, ask?, exitCode = 0) => {
     const io = { out() {}, err() {}, cwd, ask, signal: new AbortController().signal };
     const args = { options: new Options(flags, cwd), positionals: names, io };
-    expect(await importFilesAs(args, maria, await listImportInputs(cwd, names), {})).toBe(0);
+    expect(await importFilesAs(args, maria, await listImportInputs(cwd, names), {})).toBe(exitCode);
   };
   return { network, maria, bob, cwd, files, phr };
 }
@@ -422,15 +422,17 @@ describe('two named files with different patient ids', () => {
   it.each([
     ['no names', pair([], []), 'a b'],
     ['one name, on a terminal', pair([MARIA], []), 'a b', async () => ''],
-    ['her earlier name', pair([MARIA], [called('Maria', 'Bianchi')]), 'a b'],
+    ['her earlier name', pair([MARIA], [called('Maria', 'Bianchi')]), 'a', undefined, 1],
+    ['her earlier name, confirmed', pair([MARIA], [called('Maria', 'Bianchi')]), 'a b', async () => 'y'],
     ['her twin', pair([MARIA], [called('Lucia', 'Rossi')]), 'a'],
     ['one source', byType([MARIA, first, second]), 'a'],
-  ])('judges files with %s', async (_, files, chart, ask?) => {
+  ])('judges files with %s', async (_, files, chart, ask?, exitCode?) => {
     const { maria, phr } = await openScene(files);
     await phr(
       Object.keys(files).map((path) => `in/${path}`),
       {},
       ask,
+      exitCode,
     );
     expect(await markersIn(maria.chart())).toBe(chart);
   });
