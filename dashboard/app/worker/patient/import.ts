@@ -2,14 +2,18 @@
 import { equalBytes } from '#crypto';
 import type { ImportAnswers, ImportOverview } from '#client/clinical';
 import {
+  AnswerMemory,
   errorFor,
   loadUndo,
+  readLastImport,
   type ImportFolder,
   type ImportProgress,
   type ImportReport,
+  type PhrClient,
   type UndoneImport,
 } from '#client/sdk';
 import { loadFastGroup } from '../account/worker-backend.ts';
+import { browserOfflineStore } from '../browser-store/offline-store.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, ownChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -20,6 +24,8 @@ interface ImportRef {
   name: string;
   /** Tells apart the imports of files with this name. */
   serial: number;
+  /** The number of imports below it in the journal. It allows an undo that directly follows another. */
+  earlierImports?: number;
 }
 
 export type BrowserImportReport = ImportReport & ImportRef;
@@ -27,16 +33,26 @@ export type BrowserImportReport = ImportReport & ImportRef;
 export interface ImportPreviewInput extends WriteTarget {
   /** A file, a folder, or several files that were chosen together. */
   file: File | (ImportFolder & { name: string; size: number });
+  /** Default for a preview: those that are remembered for the file's headings. */
   answers?: ImportAnswers;
+  asDocument?: boolean;
+}
+
+export interface BrowserImportOverview extends ImportOverview {
+  /** The remembered answers under which the file was read. */
+  remembered?: ImportAnswers;
+  /** The patient's last import of a file with this name. */
+  earlier?: LastImport;
 }
 
 export interface ImportInput extends ImportPreviewInput {
   /** The report of a paused import of the same file. */
   resume?: BrowserImportReport;
+  keepsEarlier?: boolean;
 }
 
 export interface LastImport extends ImportRef {
-  atMs: number;
+  atMs?: number;
   count: number;
 }
 
@@ -51,21 +67,43 @@ const inTurn = async <T>(name: string, signal: AbortSignal, work: () => Promise<
 
 export async function previewImport(
   context: WorkerContext,
-  { patient, file, answers }: ImportPreviewInput,
-): Promise<ImportOverview> {
-  const overview = await chartOf(await requireWriteAccess(context, patient)).previewImport(file, {
-    ...answers,
-    signal: context.signal,
-    onProgress: ({ bytesRead }) => context.progress({ what: 'read', done: bytesRead, total: file.size }),
-  });
+  { patient, file, answers, asDocument = false }: ImportPreviewInput,
+): Promise<BrowserImportOverview> {
+  const access = await requireWriteAccess(context, patient);
+  const { client } = access;
+  const { signal } = context;
+  const read = (given: ImportAnswers): Promise<ImportOverview> =>
+    chartOf(access).previewImport(file, {
+      ...given,
+      asDocument,
+      signal,
+      onProgress: ({ bytesRead }) => context.progress({ what: 'read', done: bytesRead, total: file.size }),
+    });
+  const first = await read(answers ?? {});
+  const memory = new AnswerMemory(client, access.patient, browserOfflineStore, { signal });
+  const preview = async (given: ImportAnswers) =>
+    Object.keys(given).length === 0 ? first : await read(given);
+  const remembered =
+    answers === undefined && first.tables.length > 0 ? await memory.recall(file.name, preview) : {};
+  const overview = await preview(remembered);
   if (overview.records >= FAST_GROUP_RECORDS_MIN) void loadFastGroup();
-  return overview;
+  const mayDoubt = overview.tables.length > 0 || overview.people.some(({ isTaken }) => !isTaken);
+  const earlier =
+    mayDoubt && equalBytes(access.patient, client.keys.id) && (await earlierImport(client, file.name));
+  return { ...overview, ...(overview !== first && { remembered }), ...(earlier && { earlier }) };
+}
+
+async function earlierImport(client: PhrClient, name: string): Promise<LastImport | undefined> {
+  const journal = await openBrowserJournal(client, name);
+  const last = await readLastImport(journal);
+  if (last === undefined || last.record.size === 0) return undefined;
+  return { name, serial: journal.serial(), earlierImports: last.earlierImports, count: last.record.size };
 }
 
 /** Imports a file. A pause or a truncated file is not an error: the report says what was stored. */
 export async function importFile(
   context: WorkerContext,
-  { patient, file, answers, resume }: ImportInput,
+  { patient, file, answers = {}, resume, asDocument = false, keepsEarlier = false }: ImportInput,
 ): Promise<BrowserImportReport> {
   const access = await requireWriteAccess(context, patient);
   const [{ client }, { signal }, { name }] = [access, context, file];
@@ -82,11 +120,25 @@ export async function importFile(
     const isOwn = equalBytes(access.patient, client.keys.id);
     const storage = isOwn && { journal: await openBrowserJournal(client, name, true) };
     if (storage) serial = () => storage.journal.serial();
-    return await chartOf(access).import(file, { ...answers, ...storage, resume, signal, onProgress });
+    return await chartOf(access).import(file, {
+      ...answers,
+      ...storage,
+      asDocument,
+      keepsEarlier,
+      resume,
+      signal,
+      onProgress,
+    });
   }).catch((error: unknown) => {
     if (latest === undefined || !(signal.aborted || latest.failure)) throw error;
     return latest;
   });
+  if (report.isDone && report.stored + report.alreadyPresent > 0)
+    await new AnswerMemory(client, access.patient, browserOfflineStore, { signal }).remember(
+      name,
+      report.tables,
+      answers,
+    );
   return { ...report, name, serial: serial() };
 }
 
@@ -105,7 +157,7 @@ export async function lastImport({ signedIn, signal }: WorkerContext): Promise<L
 /** Repeating this call, after a failure or in another tab, erases nothing more. */
 export async function undoBrowserImport(
   context: WorkerContext,
-  { name, serial }: ImportRef,
+  { name, serial, earlierImports }: ImportRef,
 ): Promise<UndoneImport> {
   const access = ownChartAccess(context);
   const { signal } = context;
@@ -113,7 +165,11 @@ export async function undoBrowserImport(
     const journal = await openBrowserJournal(access.client, name);
     // Another tab or device may have imported a file of this name since.
     if (journal.serial() !== serial) throw errorFor('nothing-to-undo');
-    const undone = journal.isUndone
+    const isRepeated =
+      earlierImports === undefined
+        ? journal.isUndone
+        : (await readLastImport(journal))?.earlierImports !== earlierImports;
+    const undone = isRepeated
       ? { ...NOTHING_UNDONE, height: (await access.client.head({ signal })).height }
       : await chartOf(access).undoImport({
           journal,

@@ -5,7 +5,6 @@ import { createRecordContext } from '#client/clinical';
 import { FormWizard, TextField } from '../../../../dashboard/app/design/index.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { ImportFile } from '../../../../dashboard/app/pages/patient/import/import-file.tsx';
-import { ImportQuestions } from '../../../../dashboard/app/pages/patient/import/import-questions.tsx';
 import { SkippedRowsTable } from '../../../../dashboard/app/pages/patient/import/skipped-rows.tsx';
 import { Page as Requests } from '../../../../dashboard/app/pages/patient/requests.tsx';
 import { Page as UnsealRecord } from '../../../../dashboard/app/pages/patient/unseal-record.tsx';
@@ -119,23 +118,6 @@ it.each([
   expect(textOf(screen.getByRole('rowheader'))).toBe(place);
 });
 
-it('offers the people of every file in an import', async () => {
-  const leftOut = [
-    ['Ann', 'Bo'],
-    ['Bo', '2'],
-  ].map((choices) => ({ code: 'person-missing', about: { choices } }));
-  const overview = { leftOut, people: [{ id: 'p1', name: 'Ann Roth', isTaken: false }] };
-  await show(ImportQuestions, { overview, answers: {} });
-  expect(screen.getAllByRole('checkbox').map(({ value }) => value)).toEqual(['p1', 'Ann', 'Bo', '2']);
-});
-
-it('asks once for the unit of a heading that two files have, and says so', async () => {
-  const about = { column: 'Weight', choices: ['kg'] };
-  const leftOut = ['a.csv', 'b.csv'].map((part) => ({ code: 'unit-missing', part, about }));
-  await show(ImportQuestions, { overview: { leftOut, people: [] }, answers: {} });
-  expect(textOf(screen.getByRole('group', { name: /Weight/ }))).toContain('separately');
-});
-
 const counts = { stored: 1, alreadyPresent: 0, withdrawn: 0, duplicates: 0, rejected: 0, urgent: 0 };
 const report = {
   ...counts,
@@ -143,6 +125,7 @@ const report = {
   isDone: true,
   documents: [],
   skipped: [],
+  questions: [],
   unchecked: {},
   rejectedByCode: {},
 };
@@ -152,6 +135,8 @@ async function previewImport(overview: object = {}): Promise<void> {
   worker.answer('patient.previewImport', {
     records: 1,
     people: [],
+    tables: [],
+    questions: [],
     kinds: [],
     documents: [],
     leftOut: [],

@@ -249,7 +249,7 @@ it('the import fills each anchor transaction, and counts each record once if it 
 function devicesOf({ network, maria }, views = new Map()) {
   return () => {
     const client: PhrClient = network.client(maria.keys);
-    vi.spyOn(client.account, 'lastView').mockImplementation(async (name) => views.get(name));
+    vi.spyOn(client.account, 'lastingView').mockImplementation(async (name) => views.get(name));
     vi.spyOn(client.account, 'keepView').mockImplementation(
       async (name, bytes) => void views.set(name, bytes),
     );

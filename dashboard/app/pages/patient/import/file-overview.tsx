@@ -1,10 +1,11 @@
-import { Literal, Notice, Table } from '../../../design/index.ts';
+import { Button, Literal, Notice, Table } from '../../../design/index.ts';
 import { unitText, type ImportOverview } from '#client/clinical';
 import { numberText } from '../../../i18n/format.ts';
 import type { TranslationKey } from '../../../i18n/catalogue-en.ts';
 import { currentLocale, listText } from '../../../i18n/locale.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
+import { columnName, columnsOf, meaningName } from './column-fields.tsx';
 import { limitReason } from './skipped-rows.tsx';
 
 /** Plain names for FHIR types; rare types keep their FHIR name. */
@@ -52,13 +53,19 @@ export function importedPersonName(people: People, { id, name }: People[number])
 function failureText({ code, line, limit }: NonNullable<ImportOverview['failure']>): string {
   if (limit !== undefined) return t('patient.import.too-large', { reason: limitReason(limit) });
   if (code === 'breaks-off' && line !== undefined) return t('patient.import.breaks', { line });
+  if (code === 'encoding-mixed')
+    return `${t('error.encoding-mixed.message')} ${t('error.encoding-mixed.action')}`;
   if (code === 'no-time-column' || code === 'no-measure-column') return t('patient.import.unreadable');
   return t(code === 'no-table' ? 'patient.import.no-table' : 'patient.import.damaged');
 }
 
 /** A preview of a file's contents, before anything is stored. */
 export function FileOverview({ overview, isAsking }: { overview: ImportOverview; isAsking: boolean }) {
-  const { records, people, failure } = overview;
+  const { records, people, questions } = overview;
+  const titles = [...new Set(overview.tables.flatMap((table) => table.titles))];
+  // The questions below say what stops the table.
+  const isAsked = questions.some(({ isBlocking }) => isBlocking) && overview.failure?.code !== 'breaks-off';
+  const failure = isAsked && !overview.failure?.limit ? undefined : overview.failure;
   const unsafe = overview.readability?.unsafe ?? 0;
   const others = people.filter(({ isOther }) => isOther === true);
   const namesOf = (some: People): string => listText(some.map((one) => importedPersonName(people, one)));
@@ -77,6 +84,11 @@ export function FileOverview({ overview, isAsking }: { overview: ImportOverview;
       {others.length === 0 ? null : (
         <p>
           {t('patient.import.others')} <Literal>{namesOf(others)}</Literal>
+        </p>
+      )}
+      {titles.length === 0 ? null : (
+        <p>
+          {t('patient.import.titles')} <Literal>{listText(titles)}</Literal>
         </p>
       )}
       {unsafe === 0 ? null : <p>{t('patient.import.unsafe', { count: unsafe })}</p>}
@@ -118,5 +130,34 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
         },
       ]}
     />
+  );
+}
+
+/** What the columns are read as. */
+export function FileColumns({ tables, onChange }: Pick<ImportOverview, 'tables'> & { onChange: () => void }) {
+  const read = columnsOf(tables).filter(({ meaning = 'ignore' }) => meaning !== 'ignore');
+  return (
+    <>
+      {read.length === 0 ? null : (
+        <Table
+          caption={t('patient.import.columns.read')}
+          rows={read}
+          keyOf={({ key }) => key}
+          columns={[
+            {
+              label: t('patient.import.column'),
+              isHead: true,
+              cell: ({ key }) => <Literal>{columnName(key)}</Literal>,
+            },
+            { label: t('patient.import.column.meaning'), cell: ({ meaning = '' }) => meaningName(meaning) },
+          ]}
+        />
+      )}
+      <div class="actions">
+        <Button kind="secondary" onClick={onChange}>
+          {t('patient.import.change')}
+        </Button>
+      </div>
+    </>
   );
 }

@@ -13,20 +13,24 @@ import {
   SummaryList,
   type FieldError,
 } from '../../../design/index.ts';
-import { filePersonIds, selectPeople, type ImportAnswers, type ImportOverview } from '#client/clinical';
+import { filePersonIds, selectPeople, type ImportAnswers } from '#client/clinical';
 import type { UndoneImport } from '#client/sdk';
 import { useAction } from '../../../state/use-action.ts';
 import { useCheck } from '../../../state/use-check.ts';
-import type { BrowserImportReport, ImportPreviewInput } from '../../../worker/patient/import.ts';
+import type {
+  BrowserImportOverview,
+  BrowserImportReport,
+  ImportPreviewInput,
+} from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import { chartPath, type ChartLocation } from '../../record/chart-location.ts';
 import { LateEntriesNotice } from '../../sharing/late-entries.tsx';
 import { DocumentList } from './document-list.tsx';
 import { EXAMPLE_CSV } from './example-csv.ts';
-import { UndoLastImport, UndoneNotice } from './undo-import.tsx';
+import { UndoEarlierImport, UndoLastImport, UndoneNotice } from './undo-import.tsx';
 import { SkippedRowsTable } from './skipped-rows.tsx';
-import { FileKinds, FileOverview } from './file-overview.tsx';
+import { FileColumns, FileKinds, FileOverview } from './file-overview.tsx';
 import { hasQuestions, ImportQuestions, isPatientUnambiguous } from './import-questions.tsx';
 import { ImportResultNotice } from './import-report.tsx';
 
@@ -50,24 +54,28 @@ function useImport(patient: string) {
   const undo = useAction('patient.undoBrowserImport');
   const [input, setInput] = useState<ImportPreviewInput>();
   const preview = useCheck('patient.previewImport', input);
-  const [file, answers, overview] = [input?.file, input?.answers ?? {}, preview.answer];
+  const overview = preview.answer;
+  const answers = input?.answers ?? overview?.remembered ?? {};
+  const [isChanging, setChanging] = useState(false);
   const [report, setReport] = useState<BrowserImportReport>();
   const [undone, setUndone] = useState<UndoneImport>();
   const [earlierErrors, setEarlierErrors] = useState<readonly unknown[]>([]);
   const errors = [preview.error, take.error, undo.error].filter((error) => !earlierErrors.includes(error));
-  const inspect = (chosen: Chosen, given: ImportAnswers): void =>
-    setInput({ patient, file: chosen, answers: given });
-  const choose = (chosen: Chosen | undefined): void => {
-    setInput(chosen && { patient, file: chosen, answers: {} });
+  const inspect = (next: ImportPreviewInput | undefined): void => {
+    setInput(next);
+    setChanging(false);
     setEarlierErrors([take.error, undo.error]);
+  };
+  const choose = (chosen: Chosen | undefined): void => {
+    inspect(chosen && { patient, file: chosen });
     setReport(undefined);
     setUndone(undefined);
   };
-  const store = async (): Promise<void> => {
+  const store = async (keepsEarlier = false): Promise<void> => {
     if (input === undefined || overview === undefined) return;
     const resume = report === undefined || report.isDone ? {} : { resume: report };
     const shown = overview.people.length > 0 && { people: filePersonIds(selectPeople(overview.people)) };
-    const next = await take.run({ ...input, answers: { ...shown, ...answers }, ...resume });
+    const next = await take.run({ ...input, answers: { ...shown, ...answers }, keepsEarlier, ...resume });
     setUndone(undefined);
     if (next !== undefined) setReport(next);
   };
@@ -81,8 +89,11 @@ function useImport(patient: string) {
     take,
     undo,
     errors,
-    file,
+    input,
+    file: input?.file,
     answers,
+    isChanging,
+    change: () => setChanging(true),
     overview,
     report,
     undone,
@@ -90,6 +101,7 @@ function useImport(patient: string) {
     choose,
     store,
     takeBack,
+    setUndone,
   };
 }
 
@@ -137,9 +149,16 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
           </ImportResultNotice>
         </FocusOnMount>
       )}
+      <EarlierImport one={one} />
       <Buttons one={one} canUndo={canUndo} />
-      {file === undefined || preview.error !== undefined || overview?.records === 0 ? <Example /> : null}
-      {canUndo && report === undefined && (file === undefined || take.error !== undefined) ? (
+      {file === undefined ||
+      preview.error !== undefined ||
+      (overview?.records === 0 && overview.questions.length === 0) ? (
+        <Example />
+      ) : null}
+      {canUndo &&
+      report === undefined &&
+      (file === undefined || (take.error !== undefined && !isDoubling(one))) ? (
         <UndoLastImport />
       ) : null}
     </Form>
@@ -192,24 +211,60 @@ function Example() {
   );
 }
 
+type ImportState = ReturnType<typeof useImport>;
+
+const isDoubling = ({ take, errors }: ImportState): boolean =>
+  take.error?.code === 'read-differently' && errors.includes(take.error);
+
+/** Offers to undo an earlier import of the file, if a question or an answer shows that it may be wrong. */
+function EarlierImport({ one }: { one: ImportState }) {
+  const { input, overview, report, take } = one;
+  if (input === undefined || overview?.earlier === undefined || report !== undefined || take.isRunning)
+    return null;
+  const isDoubted =
+    overview.questions.some(({ isBlocking }) => isBlocking) || !isPatientUnambiguous(overview, one.answers);
+  if (!isDoubted && !isDoubling(one)) return null;
+  const onDone = (undone: UndoneImport): void => {
+    one.setUndone(undone);
+    one.inspect({ ...input });
+  };
+  return (
+    <UndoEarlierImport earlier={overview.earlier} onDone={onDone}>
+      {isDoubling(one) ? (
+        <Button kind="secondary" onClick={() => void one.store(true)}>
+          {t('patient.import.earlier.keep')}
+        </Button>
+      ) : null}
+    </UndoEarlierImport>
+  );
+}
+
 /** Shows what was found in the file, then the open questions, then the remaining details. */
-function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; overview: ImportOverview }) {
-  const { file } = one;
-  const isAsking = file !== undefined && !one.take.isRunning && hasQuestions(overview, one.answers);
+function ImportPreview({ one, overview }: { one: ImportState; overview: BrowserImportOverview }) {
+  const { input, answers } = one;
+  if (input === undefined) return null;
+  const isAsking = !one.take.isRunning && (one.isChanging || hasQuestions(overview, answers));
+  const onKeep =
+    input.file instanceof File ? () => one.inspect({ ...input, answers: {}, asDocument: true }) : undefined;
   const listed = overview.leftOut.reduce((sum, { about }) => sum + (about?.count ?? 1), 0);
   // After an undo, its confirmation gets the focus instead.
   const Box = one.undone === undefined ? FocusOnMount : Fragment;
   return (
     <Box>
       <FileOverview overview={overview} isAsking={isAsking} />
+      {overview.remembered && <Notice text={t('patient.import.remembered')} />}
       {isAsking ? (
         <ImportQuestions
+          input={{ ...input, answers }}
           overview={overview}
-          answers={one.answers}
-          onAnswer={(given) => one.inspect(file, given)}
+          onAnswer={(given: ImportAnswers) => one.inspect({ ...input, answers: given })}
+          onKeep={onKeep}
         />
       ) : null}
       <FileKinds kinds={overview.kinds} />
+      {isAsking || one.take.isRunning || overview.tables.length === 0 ? null : (
+        <FileColumns tables={overview.tables} onChange={one.change} />
+      )}
       <DocumentList documents={overview.documents} count={overview.documentCount} />
       {isAsking && overview.records === 0 ? null : <SkippedRowsTable rows={overview.leftOut} />}
       {overview.leftOutCount > listed ? (
@@ -221,14 +276,15 @@ function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; o
   );
 }
 
-const isReady = ({ overview, answers, report, undo }: ReturnType<typeof useImport>): boolean =>
+const isReady = ({ overview, answers, report, undo, isChanging }: ImportState): boolean =>
   !undo.isRunning &&
+  !isChanging &&
   isPatientUnambiguous(overview, answers) &&
   overview !== undefined &&
   overview.records > 0 &&
   report?.isDone !== true;
 
-function Buttons({ one, canUndo }: { one: ReturnType<typeof useImport>; canUndo: boolean }) {
+function Buttons({ one, canUndo }: { one: ImportState; canUndo: boolean }) {
   const { take, undo, file, report } = one;
   const isPaused = report !== undefined && !report.isDone;
   return (

@@ -65,13 +65,14 @@ export function ImportResultNotice({
   );
 }
 
-function titleOf({ isDone, rejected, rejectedByCode, failure }: BrowserImportReport): string {
+function titleOf({ isDone, rejected, rejectedByCode, failure, questions }: BrowserImportReport): string {
   if (!isDone) return t('patient.import.paused');
-  if (rejected > 0 || failure !== undefined) return t('patient.import.done.partly');
+  if (rejected > 0 || questions.length > 0 || failure !== undefined) return t('patient.import.done.partly');
   return t('column-unknown' in rejectedByCode ? 'patient.import.done.columns' : 'patient.import.done');
 }
 
-function failureText({ line, limit }: NonNullable<BrowserImportReport['failure']>): string {
+function failureText({ code, line, limit }: NonNullable<BrowserImportReport['failure']>): string {
   if (limit !== undefined) return t('patient.import.too-large', { reason: limitReason(limit) });
+  if (code === 'encoding-mixed') return t('error.encoding-mixed.message');
   return line === undefined ? t('patient.import.damaged') : t('patient.import.broke', { line });
 }

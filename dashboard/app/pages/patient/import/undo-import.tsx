@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { UndoneImport } from '#client/sdk';
 import { Button, CommitNotice, Literal, Notice, Panel, Time } from '../../../design/index.ts';
@@ -13,22 +14,50 @@ import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
  */
 export function UndoLastImport() {
   const state = useCall('patient.lastImport', undefined);
-  const { asked, ask, onClose, onDone } = useConfirmation<LastImport>(state.reload);
   const [undone, setUndone] = useState<UndoneImport>();
   const last = state.kind === 'ready' ? state.value : null;
+  const onDone = (done: UndoneImport): void => {
+    setUndone(done);
+    state.reload();
+  };
   return (
     <>
       <UndoneNotice undone={undone} />
       {last === null ? null : (
         <Panel title={t('patient.import.last')}>
-          <Facts last={last} />
-          <div class="actions">
-            <Button kind="secondary" onClick={() => ask(last)}>
-              {t('patient.import.undo')}
-            </Button>
-          </div>
+          <UndoOffer last={last} onDone={onDone} />
         </Panel>
       )}
+    </>
+  );
+}
+
+interface OfferProps {
+  onDone: (undone: UndoneImport) => void;
+  /** Further buttons. */
+  children?: ComponentChildren;
+}
+
+export function UndoEarlierImport({ earlier, ...props }: OfferProps & { earlier: LastImport }) {
+  return (
+    <Panel title={t('patient.import.earlier')}>
+      <p>{t('patient.import.earlier.text')}</p>
+      <UndoOffer last={earlier} {...props} />
+    </Panel>
+  );
+}
+
+function UndoOffer({ last, onDone: onUndone, children }: OfferProps & { last: LastImport }) {
+  const { asked, ask, onClose, onDone } = useConfirmation<LastImport>(() => undefined);
+  return (
+    <>
+      <Facts last={last} />
+      <div class="actions">
+        <Button kind="secondary" onClick={() => ask(last)}>
+          {t('patient.import.undo')}
+        </Button>
+        {children}
+      </div>
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t('patient.import.last.ask')}
@@ -37,8 +66,8 @@ export function UndoLastImport() {
           action={t('patient.import.last.erase')}
           onClose={onClose}
           onDone={(done) => {
-            setUndone(done);
             onDone(done);
+            onUndone(done);
           }}
         >
           <Facts last={asked} />
@@ -62,7 +91,7 @@ function Facts({ last: { name, atMs, count } }: { last: LastImport }) {
   return (
     <p class="line-facts">
       <Literal>{name}</Literal>
-      <Time atMs={atMs} />
+      {atMs === undefined ? null : <Time atMs={atMs} />}
       <span>{t('patient.import.last.count', { count })}</span>
     </p>
   );
