@@ -1,8 +1,7 @@
 /** What an import asks about a file's tables, and how a reply becomes part of `ImportAnswers`. */
 import { TEXT_ENCODINGS } from '../streams/text-decoding.ts';
-import { LINE_MEANINGS, type ImportAnswers, type ParsedItem, type RejectCode } from './import-item.ts';
+import type { ImportAnswers, ParsedItem, RejectCode } from './import-item.ts';
 import { COLUMN_MEANINGS } from './table/column-names.ts';
-import { DATE_ORDERS } from './table/parse-time.ts';
 import { SPREADSHEET_EPOCHS } from './table/serial-date.ts';
 
 /** A table of a file, as the import reads it with the answers so far. */
@@ -33,7 +32,7 @@ export interface ImportQuestion {
   readonly answer: (typeof QUESTIONS)[keyof typeof QUESTIONS][0];
   /** Why it is asked. */
   readonly code: keyof typeof QUESTIONS;
-  /** The key of the column, or the text of the line, that raises it. */
+  /** The key of the column, the text of the line, or the name of the sheet that raises it. */
   readonly key: string;
   readonly line: number;
   readonly part?: string;
@@ -57,7 +56,8 @@ const QUESTIONS = {
   'column-unknown': ['columns', COLUMN_MEANINGS],
   'column-unclear': ['columns', COLUMN_MEANINGS],
   'column-rival': ['columns', COLUMN_MEANINGS],
-  'line-unclear': ['lines', LINE_MEANINGS],
+  'line-unclear': ['lines'],
+  'sheet-unclear': ['lines', ['ignore', 'skip']],
   'decimal-unclear': ['decimalMark', ['.', ',']],
   'repeat-unclear': ['repeats', ['keep', 'merge']],
   future: ['future', ['skip']],
@@ -65,7 +65,7 @@ const QUESTIONS = {
   'unit-missing': ['units'],
   'zone-missing': ['zone'],
   'year-missing': ['year'],
-  'date-order-missing': ['dateOrder', DATE_ORDERS],
+  'date-order-missing': ['dateOrder', ['dmy', 'mdy', 'ymd']],
   'date-number': ['daysSince', SPREADSHEET_EPOCHS.map(String)],
 } as const satisfies Partial<Record<RejectCode, readonly [keyof ImportAnswers, (readonly string[])?]>>;
 
@@ -108,7 +108,7 @@ export function questionIn(item: ParsedItem): ImportQuestion | undefined {
   if (item.kind !== 'reject' || !isAsked(item.code)) return undefined;
   const { code, line, part, about: { column: key = '', choices = [], samples = [], proposed } = {} } = item;
   // An unread column, or a row that is skipped as the user said, is only reported.
-  if ((code === 'column-unknown' || code === 'future') && proposed === undefined) return undefined;
+  if ((code === 'column-unknown' || code === 'future') && samples.length === 0) return undefined;
   const [answer, fixed] = QUESTIONS[code];
   return {
     answer,
@@ -117,7 +117,8 @@ export function questionIn(item: ParsedItem): ImportQuestion | undefined {
     line,
     ...(part && { part }),
     samples: answer === 'daysSince' ? choices : samples,
-    choices: fixed ?? choices,
+    // A year of four figures shows where it stands.
+    choices: (fixed ?? choices).filter((one) => one !== 'ymd' || !/\d{4}/.test(samples.join())),
     ...(proposed !== undefined && { proposed }),
     ...(item.about?.mayNamePerson && { mayNamePerson: true }),
     isBlocking: !PARTIAL.test(code),

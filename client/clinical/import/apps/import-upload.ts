@@ -9,7 +9,10 @@ import { withForm } from '../earlier-conversions/earlier-forms.ts';
 import { WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
 import { observationItem } from '../observation-item.ts';
 import { isAveragedPressure } from './health-auto-export.ts';
-import { readAppEntry, type AppReading, type AppUpload } from './app-upload.ts';
+import { askFirst } from '../table/first-pass.ts';
+import { isInFuture } from '../table/parse-time.ts';
+import type { TableImportOptions } from '../table/table-options.ts';
+import { readAppEntry, type AppEntry, type AppReading, type AppUpload } from './app-upload.ts';
 
 type ReadTable = (name: string) => Promise<ParsedItem[]>;
 
@@ -30,9 +33,21 @@ export const isUnderstood = ({ lists }: AppUpload): boolean =>
 
 export async function* importAppUpload(
   { lists, grid, hasOnlyBodyMeasures }: AppUpload,
-  subject: string,
+  options: TableImportOptions,
   readTable: ReadTable,
 ): AsyncGenerator<ParsedItem> {
+  const { subject, nowMs = Date.now() } = options;
+  const futureIn = (read: AppEntry): string | undefined =>
+    typeof read === 'string'
+      ? undefined
+      : read.find(({ effective }) => isInFuture(effective, undefined, nowMs))?.effective;
+  for (const list of options.future ? [] : lists)
+    for (const [i, entry] of list.entries.entries()) {
+      const time = futureIn(readAppEntry(list, entry));
+      const about = { column: list.name, samples: [time ?? ''], proposed: 'skip' };
+      if (time)
+        yield* askFirst([], options, [{ kind: 'reject', line: FIRST_LINE + i, code: 'future', about }]);
+    }
   const warnings = new WarningCounter();
   for (const list of lists) {
     const about = list.name === '' ? {} : { column: list.name };
@@ -53,7 +68,8 @@ export async function* importAppUpload(
       const earlier = byLine.get(line) ?? [];
       const isAverage = isDaily || (list.averagedBy === 'hour' && isAveragedPressure(row));
       const read = isAverage ? 'column-summary' : readAppEntry(list, row);
-      if (typeof read !== 'string') {
+      if (futureIn(read)) warnings.add('future', line, about);
+      else if (typeof read !== 'string') {
         // The table reader does not know every way in which an app marks the limit of its sensor.
         const same = earlier.filter(
           ({ resource }) =>

@@ -217,7 +217,8 @@ async function* parseFiles(
     const { head, isWhole } = await peekOnly(open());
     const kind = detectFormat(head, isWhole, name);
     if (kind !== 'csv' && kind !== 'xlsx' && kind !== 'json') throw new RecordsError('no-table');
-    return parseFile(kind, { head, source: open() }, { ...options, name }, { bytesRead: 0 });
+    const file = { head, source: open(), reopen: open };
+    return parseFile(kind, file, { ...options, name, form: undefined }, { bytesRead: 0 });
   });
   const together = { earlier: new EarlierRecords(), ...options, stepDays };
   const lost = [...skipped];
@@ -228,17 +229,31 @@ async function* parseFiles(
       const file = { ...(await peek(counted(open()))), reopen: open };
       const kind = detectFormat(file.head, file.isWhole, name);
       if (kind === 'zip' || kind === 'gzip') throw new RecordsError('file-damaged');
-      for await (const item of parseFile(kind, file, { ...together, name, member }, { bytesRead: 0 }))
+      const form = options.form && formOfMember(options.form, name);
+      for await (const item of parseFile(kind, file, { ...together, name, member, form }, { bytesRead: 0 }))
         yield { ...item, part: name };
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
       if (error.code === 'breaks-off') failure ??= error;
-      lost.push(skippedFor(name, error));
+      // A table with open questions has reported them.
+      if (error.code !== 'table-unclear') lost.push(skippedFor(name, error));
     }
   }
   yield* rejectsFor(lost);
   // Avoid `file-damaged` here: it means that nothing was stored, but the other files were.
   if (lost.some(({ code }) => code === 'file-damaged')) throw failure ?? new RecordsError('breaks-off');
+}
+
+/** An export has many tables that hold no readings, so they are shown, but their columns are not asked about. */
+function formOfMember(form: NonNullable<OpenRecordsOptions['form']>, part: string): typeof form {
+  let isRead = false;
+  return {
+    show(table) {
+      isRead ||= table.isRead;
+      form.show({ ...table, part });
+    },
+    ask: (item) => (isRead ? form.ask({ ...item, part }) : undefined),
+  };
 }
 
 function* rejectsFor(skipped: readonly SkippedFile[]): Generator<ParsedItem> {

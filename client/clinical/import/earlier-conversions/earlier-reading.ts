@@ -12,6 +12,11 @@ export interface RowSink {
   end(): Iterable<ParsedItem>;
 }
 
+const signOf = (item: ParsedItem): string | undefined =>
+  item.kind === 'record' ? /^(?!laboratory)[^|]*/.exec(item.key ?? '')?.[0] : undefined;
+const mayBeSame = (a: ParsedItem, b: ParsedItem): boolean =>
+  !signOf(a) || !signOf(b) || signOf(a) === signOf(b);
+
 /** Reads a table, and adds to each record the form that an earlier release gave it. */
 export class WithEarlierReading implements RowSink {
   readonly #table: RowSink;
@@ -60,7 +65,9 @@ export class WithEarlierReading implements RowSink {
   *#withForms(items: Iterable<ParsedItem>): Generator<ParsedItem> {
     for (const item of items) {
       const stored = item.kind === 'record' ? this.#stored.get(item.line) : undefined;
-      const old = stored?.shift();
+      // That release may have read the row's vital signs in another order, or left one out.
+      const at = stored?.findIndex((one) => one === undefined || mayBeSame(one, item)) ?? -1;
+      const [old] = at < 0 ? [] : (stored?.splice(at, 1) ?? []);
       if (stored?.length === 0) this.#stored.delete(item.line);
       yield old ? withForm(item, old) : item;
     }

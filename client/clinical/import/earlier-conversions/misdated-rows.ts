@@ -11,7 +11,7 @@ import { isBlankCell } from '../../datatypes/parse-value.ts';
 import type { TimeCell } from '../table/parse-time.ts';
 import { RowTimeReader, type RowTime } from '../table/row-time.ts';
 import type { TableImportOptions } from '../table/table-options.ts';
-import { TableRow } from '../table/table-row.ts';
+import type { TableRow } from '../table/table-row.ts';
 import type { TimeGroup } from '../table/time-columns.ts';
 import { ValueReader } from '../table/value-reader.ts';
 import { EARLIER_CONTEXT_RULES } from './misread-context.ts';
@@ -31,7 +31,13 @@ export class MisdatedRows {
     day: TimeCell | undefined,
   ) {
     this.#reader = new RowTimeReader({ ...group, fallback: {} }, layout, nowMs, day);
-    this.#values = new ValueReader(layout, options, new WarningCounter(), 0, EARLIER_CONTEXT_RULES);
+    this.#values = new ValueReader(
+      layout,
+      { ...options, repeats: 'merge' },
+      new WarningCounter(),
+      0,
+      EARLIER_CONTEXT_RULES,
+    );
   }
 
   /** Must be called for every row, in order. */
@@ -50,10 +56,9 @@ export class MisdatedRows {
     person: string,
   ): ParsedItem[] {
     const time = this.#times.get(row);
-    const copy = new TableRow(row.line, row.cells, row.caption);
     const earlier =
       time && 'iso' in time
-        ? [...this.#values.read(copy, columns, time.iso, person)].flatMap((one) => one.items)
+        ? [...this.#values.read(row.copy(), columns, time.iso, person)].flatMap((one) => one.items)
         : [];
     return items.map((item, i) => {
       if (item.kind !== 'record') return item;

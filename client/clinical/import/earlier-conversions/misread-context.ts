@@ -12,7 +12,7 @@ import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import type { TableLayout, ValueColumn } from '../table/layout.ts';
 import { CONTEXT_RULES, RANGE_ROLES, type ContextRules } from '../table/row-context.ts';
 import type { TableImportOptions } from '../table/table-options.ts';
-import { LIST_CELL, TableRow } from '../table/table-row.ts';
+import { LIST_CELL, type TableRow } from '../table/table-row.ts';
 import { ValueReader, type ReadValue } from '../table/value-reader.ts';
 import { withForm } from './earlier-forms.ts';
 
@@ -83,10 +83,9 @@ export class MisreadContext {
       const { rest: _, ...whole } = column;
       return column.isIrregular ? whole : column;
     });
-    const copy = (): TableRow => new TableRow(row.line, row.cells, row.caption);
     const earlier = [
-      ...this.#values.read(copy(), apart, effective, person),
-      ...this.#meterValues.flatMap((reader) => [...reader.read(copy(), columns, effective, person)]),
+      ...this.#values.read(row.copy(), apart, effective, person),
+      ...this.#meterValues.flatMap((reader) => [...reader.read(row.copy(), columns, effective, person)]),
     ];
     return values.flatMap((value) => {
       const stored = earlier

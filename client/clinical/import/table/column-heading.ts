@@ -2,6 +2,7 @@
  * Parses a heading into name, unit and qualifiers. The name determines a column's meaning; a unit alone never
  * does.
  */
+import { namesBlood } from '../../laboratory/analytes.ts';
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { namesOtherTest } from '../../laboratory/specimen-names.ts';
 import { knownUnit } from '../../codes/units.ts';
@@ -70,7 +71,7 @@ export const normalizeHeading = (text: string): string =>
 
 export const parseHeading = (heading: string): ColumnHeading => parseHeadingWith(heading, {});
 
-/** @param hasEarlierSpecimens whether "urine/24h" is a unit even beside another, as it was in releases up to 0.9.0 */
+/** @param hasEarlierSpecimens whether to read remarks as earlier releases did; see `hasMisreadRemark` */
 export function parseHeadingWith(
   heading: string,
   { hasEarlierSpecimens = false }: { readonly hasEarlierSpecimens?: boolean },
@@ -94,7 +95,8 @@ export function parseHeadingWith(
     .map((note) => note.trim());
   const hasKnownUnit = trailingUnit !== undefined || notes.some(isKnownUnit);
   const isRemark = (note: string): boolean =>
-    !isUnit(note) || (hasKnownUnit && !hasEarlierSpecimens && !isKnownUnit(note) && namesOtherTest(note));
+    !isUnit(note) ||
+    (!hasEarlierSpecimens && !isKnownUnit(note) && (hasKnownUnit ? namesOtherTest(note) : isRatio(note)));
   const writtenUnit =
     trailingUnit ??
     notes.find((note) => knownUnit(note) !== undefined) ??
@@ -109,7 +111,9 @@ export function parseHeadingWith(
 
   const plain = columnRoleFor(words);
   const isSummary = [words, ...remarks.map(normalizeHeading)].some(isAggregateHeading);
-  if (isSummary && plain !== 'low' && plain !== 'high') return { ...parsed, isSummary };
+  const isLimit =
+    (plain === 'low' || plain === 'high') && !(hasEarlierSpecimens && words.startsWith('normal m'));
+  if (isSummary && !isLimit) return { ...parsed, isSummary };
   if (plain !== undefined && remarks.length === 0) return { ...parsed, role: plain };
   if (plain !== undefined && plain !== 'value' && !isVitalRole(plain)) return { ...parsed, role: plain };
   const vital = vitalSignIn(name);
@@ -133,6 +137,14 @@ function isUnit(text: string): boolean {
   if (isKnownUnit(text)) return true;
   return /^(?:°\S+|[^\s/,]{0,7}\/[^\s,]{1,12}|pg|s|sec)$/.test(text) && vitalSignIn(text) === undefined;
 }
+
+/** Whether a text such as "total/HDL" has only words around its slash, and none of them is a unit or is short like one. */
+const isRatio = (text: string): boolean =>
+  /^\p{L}{2,}\/\p{L}{2,}$/u.test(text) &&
+  !namesBlood(text) &&
+  !text
+    .split('/')
+    .some((side) => /^\p{Ll}{1,3}$/u.test(side) || [side, `/${side}`, `${side}/L`].some(isKnownUnit));
 
 /** Splits off a unit that follows the name without brackets, as in `Glucose mg/dL` and `weight_kg`. */
 function splitUnit(name: string): readonly [string, string] | undefined {

@@ -20,16 +20,16 @@ function placeOf(text: string, lines: number): number {
 export class CsvRowReader {
   readonly #separator: string;
   #text = '';
-  #line: number;
+  #line = 1;
   #endsInReturn = false;
   /** Set while skipping an overlong line. */
   #isSkipping = false;
-  /** The number of heading columns. */
-  width: number | undefined;
+  readonly #widthOf: () => number | undefined;
 
-  constructor(separator: string, firstLine = 1) {
+  /** @param widthOf gives the number of columns under the current heading */
+  constructor(separator: string, widthOf = (): number | undefined => undefined) {
     this.#separator = separator;
-    this.#line = firstLine;
+    this.#widthOf = widthOf;
   }
 
   /** Adds a chunk and yields the complete rows. */
@@ -78,7 +78,7 @@ export class CsvRowReader {
 
   /** Whether a row of several lines is malformed, and may have swallowed other rows. */
   #hasStrayQuote(fields: readonly string[], isMisquoted: boolean): boolean {
-    const { width } = this;
+    const width = this.#widthOf();
     if (width === undefined) return false;
     const holds = (cells: number): boolean =>
       fields.some((field) => field.includes('\n') && field.split(this.#separator).length >= cells);

@@ -14,8 +14,7 @@ import { ownerIn, saysNothing } from './json-owner.ts';
 import { isPlannedWord } from './qualifiers.ts';
 import { isUnreadable, readParts, type TablePart } from './table-parts.ts';
 import type { TableImportOptions } from './table-options.ts';
-import { COLUMNS_MAX } from './table-reader.ts';
-import { LIST_CELL, type SourceRow } from './table-row.ts';
+import { COLUMNS_MAX, LIST_CELL, type SourceRow } from './table-row.ts';
 
 /** Maximum depth searched for lists and values. Anything deeper in a row is reported as one cell. */
 const DEPTH_MAX = 4;
@@ -65,6 +64,13 @@ function headingOf(path: readonly string[], hasOwnTime: boolean): string {
   return standsAlone ? name : [...parents, name].join('.');
 }
 
+/** The keys around a member, as far as they name a vital sign. */
+const measureAround = (path: readonly string[]): string =>
+  path
+    .slice(0, -1)
+    .filter((key) => isVitalRole(parseHeading(key).role))
+    .join('.');
+
 function* rowsOf(list: readonly JsonObject[], owner: StatedPerson | undefined): Generator<SourceRow> {
   const columns = new Map<string, { readonly path: readonly string[]; readonly index: number }>();
   for (const row of list)
@@ -75,7 +81,15 @@ function* rowsOf(list: readonly JsonObject[], owner: StatedPerson | undefined): 
     }
   const paths = [...columns.values()].map(({ path }) => path);
   const hasOwnTime = paths.some((path) => path.length === 1 && parseHeading(path[0] ?? '').role === 'time');
-  yield { line: 1, fields: paths.map((path) => headingOf(path, hasOwnTime)) };
+  const headings = paths.map((path) => headingOf(path, hasOwnTime));
+  const parents = paths.map(measureAround);
+  const isDetail = (i: number): boolean =>
+    ['time', 'unit'].some((role) => role === parseHeading(headings[i] ?? '').role);
+  yield {
+    line: 1,
+    fields: headings,
+    ...(parents.some((one, i) => one !== '' && isDetail(i)) && { parents }),
+  };
   for (const [i, row] of list.entries()) {
     const fields = paths.map(() => '');
     for (const [path, text] of cellsOf(row)) fields[columns.get(path.join('\0'))?.index ?? 0] = text;
@@ -125,7 +139,7 @@ export async function* parseJsonTable(
   const byName = new Map(lists.map((list) => [list.name, list]));
   const items =
     upload !== undefined && upload.lists.length <= LISTS_MAX && isUnderstood(upload)
-      ? importAppUpload(upload, options.subject, (name) => tryReadList(byName.get(name), options))
+      ? importAppUpload(upload, options, (name) => tryReadList(byName.get(name), options))
       : readParts(lists, { ...options, source: 'json' });
   const owners = new Set(lists.map(({ owner }) => JSON.stringify(owner)));
   const owner = owners.size === 1 ? lists[0]?.owner : undefined;
@@ -144,8 +158,15 @@ function withOwner(item: ParsedItem, owner: StatedPerson): ParsedItem {
 async function tryReadList(list: TablePart | undefined, options: TableImportOptions): Promise<ParsedItem[]> {
   if (list === undefined) return [];
   const items: ParsedItem[] = [];
+  const app = {
+    source: 'json',
+    isKnownApp: true,
+    form: undefined,
+    future: 'skip',
+    repeats: 'merge',
+  } as const;
   try {
-    for await (const item of readParts([list], { ...options, source: 'json' })) items.push(item);
+    for await (const item of readParts([list], { ...options, ...app })) items.push(item);
   } catch (error) {
     if (!isUnreadable(error)) throw error;
   }

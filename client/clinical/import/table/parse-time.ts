@@ -1,4 +1,4 @@
-import { DAY_MS } from '#base';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import {
   formatUtcOffset,
   parseTimeZone,
@@ -233,6 +233,18 @@ function calendarOf({ date, isOpen }: TimeCell, order: DateOrder | undefined, no
     : sure === 'dmy'
       ? ([yearOf(c), b, a] as const)
       : ([yearOf(c), a, b] as const);
+}
+
+/** How far a device's clock may be ahead, as after a missed change from summer time. */
+const CLOCK_SKEW_MS = 2 * HOUR_MS;
+/** The UTC offset in minutes at which each day begins first. */
+export const EARLIEST_ZONE = 14 * 60;
+
+/** Whether a FHIR time, or the start of a FHIR date in a zone, is yet to come. */
+export function isInFuture(iso: string, zone: ImportTimeZone | undefined, nowMs: number): boolean {
+  const aheadMs = Date.parse(iso) - nowMs - CLOCK_SKEW_MS;
+  if (iso.includes('T') || aheadMs < -DAY_MS) return aheadMs > 0;
+  return aheadMs > utcOffsetsAtLocalTime(zone ?? EARLIEST_ZONE, nowMs)[0] * MINUTE_MS;
 }
 
 const two = (value: number): string => String(value).padStart(2, '0');

@@ -4,6 +4,8 @@ import { normalizeHeading, parseMeridiem, type Meridiem } from './column-heading
 import { isAggregateHeading } from './column-names.ts';
 import type { TableLayout } from './layout.ts';
 import {
+  EARLIEST_ZONE,
+  isInFuture,
   parseTimeCell,
   parseZoneName,
   toFhirDateTime,
@@ -18,7 +20,7 @@ import type { TableRow } from './table-row.ts';
 import type { TimeGroup } from './time-columns.ts';
 import { parseTimeZone } from '../../datatypes/time-zone.ts';
 
-export type RowTime = FhirTime | { readonly fault: TimeCellError };
+export type RowTime = FhirTime | { readonly fault: TimeCellError | 'future' };
 
 const BAD_TIME = { fault: 'bad-time' } as const;
 
@@ -62,7 +64,11 @@ export class RowTimeReader {
     const time = this.#layout.format?.days ? dayOf(written) : this.#zoned(written, row);
     const { zone } = this.#layout;
     const order = this.#source === this.group ? this.#layout.order : this.#layout.fallbackOrder;
-    return toFhirDateTime(time, { zone, order: order ?? this.#source.date?.order }, this.#nowMs);
+    const rules = { zone: zone ?? EARLIEST_ZONE, order: order ?? this.#source.date?.order };
+    const moment = toFhirDateTime(time, rules, this.#nowMs);
+    if ('fault' in moment) return moment;
+    if (isInFuture(moment.iso, zone, this.#nowMs)) return { fault: 'future' };
+    return time.clock && (time.zone ?? zone) === undefined ? { fault: 'zone-missing' } : moment;
   }
 
   /** Marks the time cells as consumed. */

@@ -2,6 +2,7 @@ import type { JsonObject } from '../../resource.ts';
 import type { ImportAnswers, ImportOptions } from '../import-item.ts';
 import type { ImportForm } from '../questions.ts';
 import type { StatedPerson } from '../stated-person.ts';
+import type { EqualReadings } from './equal-readings.ts';
 import type { StepSourceByDay } from './step-deduplication.ts';
 import type { TablePeople } from './table-people.ts';
 import type { TableSurvey } from './table-survey.ts';
@@ -23,15 +24,21 @@ export type TableImportOptions = ImportOptions &
     /** Shared by the tables of one file. @internal */
     readonly tablePeople?: TablePeople;
     /** Collects the file's tables and questions. @internal */
-    readonly form?: ImportForm;
+    readonly form?: Pick<ImportForm, 'show' | 'ask'> | undefined;
     /** Loads the Patients that identify the record's owner, so that her own name as a title raises no question. @internal */
     readonly knownOf?: () => Promise<readonly JsonObject[]>;
+    /** Shared by the tables of one file. @internal */
+    readonly equalReadings?: EqualReadings;
+    /** Set for the lists of an app that we know, whose columns need no explanation. @internal */
+    readonly isKnownApp?: boolean;
+    /** Set during the first pass, which makes no records. @internal */
+    readonly surveying?: TableSurvey;
     /** The findings of the first pass over this table. @internal */
     readonly survey?: TableSurvey | undefined;
     /** The details on the workbook's cover sheet. @internal */
     readonly cover?: StatedPerson | undefined;
     /** See `TableHints`. @internal */
     readonly isEarlierReading?: boolean;
-    /** Whether to find the specimen above or in a heading as releases up to 0.9.0 did. @internal */
+    /** Whether to read the remarks in headings as earlier releases did; see `hasMisreadRemark`. @internal */
     readonly hasEarlierSpecimens?: boolean;
   };

@@ -81,6 +81,7 @@ export function timeGroups(
 ): TimeGroup[] {
   const dated = values.flatMap((column) => (column.date ? { values: [column], heading: column.date } : []));
   if (dated.length > 0) return dated;
+  if (described.some(({ column }) => column.parent)) return nestedGroups(values, described);
   const first = values[0]?.index ?? 0;
   const last = values.at(-1)?.index ?? 0;
   const trails = described.some(
@@ -116,6 +117,22 @@ export function timeGroups(
         groups.find(({ date }) => date)?.date,
     }))
     .filter((group) => group.values.length > 0);
+}
+
+/** Whether a JSON member such as `date` stands within a measure that holds this value. */
+export const isBeside = ({ parent }: ImportColumn, value: ImportColumn): boolean =>
+  Boolean(parent) && `${value.parent}.`.startsWith(`${parent}.`);
+
+/** In JSON, a measure has the time within it, or else that of its row. */
+function nestedGroups(values: readonly ImportColumn[], described: readonly TimeColumn[]): TimeGroup[] {
+  const shared = chooseTimes(described.filter(({ column }) => !column.parent));
+  const timesOf = (value: ImportColumn) => described.filter(({ column }) => isBeside(column, value));
+  return [...Map.groupBy(values, (value) => timesOf(value)[0]).values()].map((group) => {
+    const { date, clock } = chooseTimes(group.slice(0, 1).flatMap(timesOf));
+    return date
+      ? { values: group, date, clock, fallback: shared }
+      : { values: group, ...shared, ...(clock && { clock }) };
+  });
 }
 
 /**

@@ -1,0 +1,143 @@
+/** Finds the columns that may change whose a value is or what it means, and that only the user can explain. */
+import { isBlankCell } from '../../datatypes/parse-value.ts';
+import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
+import type { ParsedItem } from '../import-item.ts';
+import { namesOtherEvent } from './column-names.ts';
+import { columnKey, isMeasured, type ImportColumn } from './header-row.ts';
+import { isInertColumn, isInertLabel, nameIn } from './inert.ts';
+import { panelColumn } from './layout.ts';
+import { parseTimeCell } from './parse-time.ts';
+import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
+import type { TableHeader } from './table-header.ts';
+import { tellsPeopleApart } from './table-people.ts';
+import { plainText } from './table-row.ts';
+
+/** A result that its heading marks as an earlier one. It is reported and not stored. */
+export const EARLIER_RESULT = /\((?:previous|prev|prior|vorwert|vorbefund|change|delta)\b/i;
+
+const CELLS_MAX = 2_000;
+/** A fraction or a sentence shows that its column holds measurements or remarks. */
+const NO_LABEL = /^[+-]?\d*[.,]\d+(?: ?\D+)?$|^(?:\S+ ){5}/;
+
+/** The columns that claim the same role for a value, or have a remark that may withdraw their claim. */
+function rivalColumns(columns: readonly ImportColumn[]): ImportColumn[] {
+  const of = (role: string): ImportColumn[] => columns.filter((one) => one.role === role && !one.date);
+  const isNamed = columns.some(({ role, words }) => role === 'test' || role === 'kind' || words === 'name');
+  const values = isNamed ? of('value').filter(({ name }) => !EARLIER_RESULT.test(name)) : [];
+  const hasRemark = ({ name, writtenUnit = '' }: ImportColumn): boolean =>
+    name.includes('(') || parseTimeCell(writtenUnit)?.date !== undefined;
+  const isOddTime = ({ text, zone, meridiem }: ImportColumn): boolean =>
+    /\(.*[^\P{L}ymdhstja].*\)/iu.test(text) && !namesOtherEvent(text) && zone === undefined && !meridiem;
+  return [
+    ...(new Set(values.map(({ words }) => words)).size > 1 ? values : values.filter(hasRemark)),
+    ...(of('range').length > columns.filter(isMeasured).length ? of('range') : []),
+    ...(of('time').length > 1 ? of('time').filter(isOddTime) : []),
+  ];
+}
+
+/** A cell that names a specimen is read as such in any column. */
+const isUnderstood = (cell: string): boolean =>
+  isBlankCell(cell) ||
+  parseTimeCell(cell) !== undefined ||
+  /^[ap]\.? ?m\.?$/i.test(cell) ||
+  isInertLabel(cell) ||
+  isOtherSpecimen(cell);
+
+/** A column in doubt, with what its cells have shown so far. */
+interface Watched {
+  readonly column: ImportColumn;
+  readonly line: number;
+  /** A column of names is open even if all of its cells are equal. */
+  readonly kind: 'rival' | 'component' | 'name' | 'unread';
+  readonly cells: Set<string>;
+  hasLabel?: boolean;
+  isHarmless?: boolean;
+}
+
+export class ColumnQuestions {
+  readonly #all = new Map<string, Watched>();
+  #current: (readonly [index: number, Watched])[] = [];
+
+  #panel: ImportColumn | undefined;
+
+  readonly #pairs = new Set<string>();
+
+  /** Begins to watch the columns under a heading. */
+  watch({ line, columns, headings }: TableHeader): void {
+    const rivals = rivalColumns(columns);
+    this.#panel = panelColumn(columns);
+    const kindOf = (column: ImportColumn): Watched['kind'] | undefined => {
+      if (rivals.includes(column)) return 'rival';
+      if (this.#panel && column.role === 'test' && column !== this.#panel) return 'component';
+      if (column.role !== undefined || isInertColumn(column) || tellsPeopleApart([column])) return undefined;
+      return /\bname$/.test(column.words) ? 'name' : 'unread';
+    };
+    this.#current = columns.flatMap((column) => {
+      const kind = column.answer === undefined ? kindOf(column) : undefined;
+      if (kind === undefined) return [];
+      const key = columnKey(headings, column.index);
+      const watched = this.#all.get(key) ?? { column, line, kind, cells: new Set() };
+      this.#all.set(key, watched);
+      return [[column.index, watched]];
+    });
+  }
+
+  /** Adds a row that has a value. */
+  add(fields: readonly string[]): void {
+    for (const [index, watched] of this.#current) {
+      if (watched.isHarmless) continue;
+      const { cells, kind } = watched;
+      const cell = plainText(fields[index] ?? '');
+      if (kind === 'component') {
+        // Under "Pulse", the component "Standing" is no test.
+        const panel = plainText(fields[this.#panel?.index ?? -1] ?? '');
+        const pair = `${panel}: ${cell}`;
+        if (!this.#pairs.has(pair) && cell !== '' && namesTest(panel) && !namesTest(cell)) cells.add(pair);
+        if (this.#pairs.size < CELLS_MAX) this.#pairs.add(pair);
+        watched.isHarmless = cells.size >= CELLS_MAX;
+        continue;
+      }
+      const isNew = !cells.has(cell);
+      if (isNew && kind === 'unread') watched.isHarmless = NO_LABEL.test(cell);
+      // A number that never recurs only identifies its row.
+      if (!watched.hasLabel && isNew !== /\d/.test(cell)) watched.hasLabel = !isUnderstood(cell);
+      if (cells.size < CELLS_MAX) cells.add(cell);
+    }
+  }
+
+  get questions(): ParsedItem[] {
+    return [...this.#all].flatMap(([key, watched]): ParsedItem[] => {
+      const { column, kind, line, hasLabel, isHarmless, cells } = watched;
+      const filled = [...cells].filter((cell) => !isBlankCell(cell));
+      const samples = someOf(filled);
+      if (kind === 'rival' || kind === 'component') {
+        const proposed = this.#rivalProposal(watched, filled);
+        const about = { column: key, samples, ...(proposed && { proposed }) };
+        return filled.length === 0 ? [] : [{ kind: 'reject', line, code: 'column-rival', about }];
+      }
+      const names = samples.map((cell) => (/^\p{Ll}/u.test(cell) ? '' : nameIn(cell)));
+      const mayNamePerson =
+        kind === 'name' ||
+        mayHoldPeople(column) ||
+        names.some((name) => /^\p{Lu}\p{Ll}+ \p{Lu}\p{Ll}/u.test(name));
+      if (!hasLabel || isHarmless || (cells.size < 2 && !mayNamePerson)) return [];
+      const proposed = mayHoldPeople(column) ? 'person' : !mayNamePerson && !names.some(Boolean) && 'ignore';
+      const about = {
+        column: key,
+        samples,
+        ...(proposed && { proposed }),
+        ...(mayNamePerson && { mayNamePerson }),
+      };
+      return [{ kind: 'reject', line, code: 'column-unclear', about }];
+    });
+  }
+
+  /** Of several values, the only one with numbers is likely to be the result. */
+  #rivalProposal({ column }: Watched, filled: readonly string[]): string | undefined {
+    const numeric = [...this.#all.values()].filter(
+      (one) => one.column.role === 'value' && areMost([...one.cells].filter(Boolean), isNumber),
+    );
+    if (column.role !== 'value' || numeric.length !== 1) return undefined;
+    return areMost(filled, isNumber) ? 'value' : 'flag';
+  }
+}

@@ -1,0 +1,87 @@
+/** Completes dates that are spread over several columns, or that lack their year. */
+import { isBlankCell } from '../../datatypes/parse-value.ts';
+import { DATE_PARTS, type DatePart } from './column-names.ts';
+import type { ImportColumn } from './header-row.ts';
+import { parseTimeCell, type DateOrder } from './parse-time.ts';
+import { sampleCells, type SampleRows } from './time-columns.ts';
+
+const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
+
+/** Puts a year into "3/14", "14.03. 08:15" or "14 Mar". */
+const withYear = (cell: string, year: number | string): string =>
+  /^\d\d?[-./]\d/.test(cell)
+    ? cell.replace(/^(\d\d?([-./])\d\d?)\.?(?=$|[ ,])/, (_, day: string, mark: string) => day + mark + year)
+    : cell.replace(/(?=,? \d\d?:\d\d|$)/, ` ${year}`);
+
+const hasDate = (cell: string): boolean => parseTimeCell(cell)?.date !== undefined;
+
+/** 2000 is a leap year. */
+export const lacksYear = (cell: string): boolean => !hasDate(cell) && hasDate(withYear(cell, 2000));
+
+/** The columns that hold parts of a date: those that the user has named, and "Year", "Month" and "Day" if all are there. */
+function partsOf(columns: readonly ImportColumn[], isDated: boolean): Map<DatePart, ImportColumn> {
+  const headed = (part: DatePart): ImportColumn | undefined =>
+    columns.find(({ answer, words }) => answer === undefined && words === part.replace(' of month', ''));
+  const answered = (part: DatePart): ImportColumn | undefined =>
+    columns.find(({ answer }) => answer === part);
+  const isWhole =
+    !isDated && (['month', 'day of month'] as const).every((part) => answered(part) ?? headed(part));
+  return new Map(
+    DATE_PARTS.flatMap((part) => {
+      const column = answered(part) ?? (isWhole ? headed(part) : undefined);
+      return column ? [[part, column]] : [];
+    }),
+  );
+}
+
+export class DateParts {
+  readonly parts: ReadonlyMap<DatePart, ImportColumn>;
+  /** The column that receives the whole date. */
+  readonly index: number;
+  readonly #firstYear: number | undefined;
+  #year: number | undefined;
+  #month: number | undefined;
+
+  /** @param year that of the first row, if the user has given it */
+  constructor(columns: readonly ImportColumn[], rows: SampleRows, year: number | undefined) {
+    const times = columns.filter(({ role }) => role === 'time');
+    const holding = (test: (cell: string) => boolean): ImportColumn | undefined =>
+      times.find(({ index }) => sampleCells(rows, index).some(test));
+    const dated = holding(hasDate);
+    this.parts = partsOf(columns, dated !== undefined);
+    this.index = (this.parts.get('day of month') ?? dated ?? holding(lacksYear))?.index ?? -1;
+    this.#firstYear = year;
+    this.#year = year;
+  }
+
+  /**
+   * Moves the whole date into one cell.
+   * @param rows given if the rows come in order, so that the year turns between December and January
+   */
+  complete(cells: string[], rows?: { readonly order: DateOrder | undefined }): string[] {
+    if (this.index < 0 || (this.parts.size === 0 && this.#year === undefined)) return cells;
+    const [year, month, day, hour, minute] = DATE_PARTS.map((part) => {
+      const cell = cells[this.parts.get(part)?.index ?? -1] ?? '';
+      return isBlankCell(cell) ? '' : cell.replace(/^(\d+)\.0+$/, '$1');
+    });
+    let date = day ? `${day} ${MONTHS[Number(month) - 1] ?? month}` : (cells[this.index] ?? '');
+    if (isBlankCell(date)) return cells;
+    if (lacksYear(date)) {
+      const known = year || (rows ? this.#yearOf(date, rows.order) : this.#firstYear);
+      if (known) date = withYear(date, known);
+    }
+    for (const { index } of this.parts.values()) if (index < cells.length) cells[index] = '';
+    const clock = hour && /^\d+$/.test(hour) ? `${hour}:${(minute ?? '').padStart(2, '0')}` : hour;
+    cells[this.index] = `${date} ${clock}`.trim();
+    return cells;
+  }
+
+  #yearOf(cell: string, order: DateOrder | undefined): number | undefined {
+    const { date, isOpen } = parseTimeCell(withYear(cell, 2000)) ?? {};
+    const month = date?.[isOpen && order === 'mdy' ? 0 : 1] ?? 0;
+    const step = month - (this.#month ?? month);
+    if (this.#year !== undefined && Math.abs(step) === 11) this.#year -= Math.sign(step);
+    this.#month = month;
+    return this.#year;
+  }
+}
