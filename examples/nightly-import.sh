@@ -6,8 +6,9 @@
 #                     --keystore dr-keller.keystore --passphrase-file passphrase
 #
 # Existing records are not stored twice and interrupted imports resume, so the files can stay where they are.
-# A file about somebody else is left out and named on standard error, and the script goes on. If that file does belong
-# in the record, import it once by hand with --about. Then take it out of the folder.
+# A file with open questions is named on standard error, the others are imported, and the script fails. Import that file
+# once by hand: the answers are remembered. A file about somebody else is named and left out too. If it does belong in
+# the record, import it by hand with --about, and take it out of the folder.
 folder=$1
 shift
 failed=0
