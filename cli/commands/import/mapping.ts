@@ -22,7 +22,7 @@ const PROMPTS: Readonly<
   Record<Exclude<ImportQuestion['answer'], 'columns'>, (key: string) => readonly [string, ...string[]]>
 > = {
   encoding: () => ['In which encoding was this file saved?'],
-  lines: (key) => [`What does the line "${key}" say about the rows below it?`],
+  lines: (key) => [`What does "${key}" say about the rows below it?`],
   people: () => ['Whose readings belong in this record? Separate several with commas.'],
   units: (key) => [`In which unit is "${key}"?`],
   zone: () => ['In which time zone were these times written?'],
@@ -60,7 +60,8 @@ export async function askAboutTables(
       terminal.out(formatColumns(shown));
     }
   }
-  if (form.questions.length === 0 || shown.questions.some(({ answer }) => answer === 'columns')) {
+  const isUnread = shown.tables.length > 0 && !shown.tables.some(({ isRead }) => isRead);
+  if (form.questions.length === 0 || isUnread || shown.questions.some(({ answer }) => answer === 'columns')) {
     const named = await askColumns(terminal, shown, answers);
     if (named === 'document') return named;
     if (named !== answers) shown = await preview(named);

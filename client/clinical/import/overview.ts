@@ -210,11 +210,16 @@ async function withMatches(
 ): Promise<ImportQuestion> {
   if (question.answer !== 'people') return question;
   const known = await knownOf();
-  const { same: own = [], different: others = [] } = Object.groupBy(question.choices, (name) => {
+  const {
+    same: own = [],
+    different = [],
+    unsure = [],
+  } = Object.groupBy(question.choices, (name) => {
     const person = statedPerson({ name });
     return person ? compareStated(person, known) : 'unknown';
   });
-  return { ...question, own, others };
+  // Beside her own name, one that only resembles it is a relative's.
+  return { ...question, own, others: own.length > 0 ? [...different, ...unsure] : different };
 }
 
 /** Previews documents one at a time, because a PDF is held in memory while it is read. */

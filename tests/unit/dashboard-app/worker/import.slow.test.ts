@@ -123,7 +123,10 @@ it("the page's example table is imported completely", async () => {
 it('an unparsed column is reported, and not counted as lost readings', async () => {
   const context = contextOf((await openClinic()).maria);
   const file = new File(['Date,Pulse,Mood\n2026-03-14 07:30,68,dizzy\n2026-03-15 07:30,x,\n'], 'mine.csv');
-  const report = await patientCalls['patient.importFile'](context, { file, answers: { zone: 'UTC' } });
+  const report = await patientCalls['patient.importFile'](context, {
+    file,
+    answers: { zone: 'UTC', columns: { Mood: 'ignore' } },
+  });
   expect(report).toMatchObject({ stored: 1, rejected: 1 });
   expect(report.skipped.map(({ code }) => code).toSorted()).toEqual(['bad-value', 'column-unknown']);
 });

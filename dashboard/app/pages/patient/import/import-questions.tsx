@@ -28,7 +28,11 @@ export const isPatientUnambiguous = (
 ): boolean => people !== undefined || overview?.people.every(({ isTaken }) => isTaken) === true;
 
 export const hasQuestions = (overview: ImportOverview, answers: ImportAnswers): boolean =>
-  overview.questions.length > 0 || !isPatientUnambiguous(overview, answers);
+  overview.questions.length > 0 || isUnread(overview) || !isPatientUnambiguous(overview, answers);
+
+/** Whether the file has tables, but none with known columns of dates and values. */
+const isUnread = ({ records, tables }: ImportOverview): boolean =>
+  records === 0 && tables.length > 0 && !tables.some(({ isRead }) => isRead);
 
 const fieldNameOf = ({ answer }: Asked, place: number): string => `import-${answer}-${place}`;
 
@@ -127,7 +131,7 @@ export function ImportQuestions({
         questions={form.questions}
         chosen={chosen}
         problems={problems}
-        isOpen={!hasQuestions(overview, given)}
+        isOpen={isUnread(overview) || !hasQuestions(overview, given)}
         onChoose={(key, meaning) => reply({ answer: 'columns', key }, meaning)}
       />
       {fields.filter((_, place) => asked[place]?.answer !== 'encoding')}

@@ -29,7 +29,7 @@ const CHOICES: Partial<Record<Asked['answer'], readonly (readonly [string, Trans
 
 /** Asks any question but those about columns and people. */
 export function QuestionField({
-  question: { answer, key, part, samples = [], choices = [] },
+  question: { answer, code, key, part, samples = [], choices = [] },
   name,
   value,
   problems,
@@ -54,7 +54,9 @@ export function QuestionField({
       : '',
   ];
   const hint = hints.join(' ').trim();
-  const label = t(`patient.import.ask.${answer}`, { column: answer === 'lines' ? key : columnName(key) });
+  const label = t(`patient.import.ask.${code === 'sheet-unclear' ? 'sheet' : answer}`, {
+    column: answer === 'lines' ? key : columnName(key),
+  });
   const field = { name, label, problems, ...(hint !== '' && { hint }) };
   if (answer === 'zone') return <TextField {...field} value={value ?? ''} onInput={onReply} width="medium" />;
   if (answer === 'year')
@@ -67,7 +69,9 @@ export function QuestionField({
     return <SelectField {...field} value={value ?? ''} onChange={onReply} options={options} />;
   }
   const offered =
-    CHOICES[answer]?.map(([one, text]) => ({ value: one, label: t(text) })) ??
+    CHOICES[answer]
+      ?.filter(([one]) => choices.length === 0 || choices.includes(one))
+      .map(([one, text]) => ({ value: one, label: t(text) })) ??
     choices.map((one, i) => ({
       value: one,
       label: answer === 'daysSince' ? (samples[i] ?? one) : currentLocale().unit(unitName(one)),

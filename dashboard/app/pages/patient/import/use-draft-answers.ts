@@ -25,9 +25,16 @@ export function useDraftAnswers(input: ImportPreviewInput, overview: ImportOverv
         : answers,
     layout,
   );
+  // An answered line keeps its field, in its place and with its choices.
+  const lines = useRef(
+    new Map(Object.keys(layout.lines ?? {}).map((key): [string, Asked] => [key, { answer: 'lines', key }])),
+  ).current;
+  for (const one of form.questions) if (one.answer === 'lines') lines.set(one.key, one);
   const all: Asked[] = [
     ...(layout.encoding === undefined ? [] : [{ answer: 'encoding', key: '' } as const]),
-    ...Object.keys(layout.lines ?? {}).map((key) => ({ answer: 'lines', key }) as const),
+    ...[...lines.values()].filter(
+      (one) => form.questions.some(({ key }) => key === one.key) || replyIn(layout, one),
+    ),
     ...form.questions,
     // Some questions arise only from other answers, as rows in the future do from a year.
     ...(JSON.stringify(layout) === JSON.stringify(layoutOf(given)) ? overview.questions : []),
