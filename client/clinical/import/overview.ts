@@ -189,6 +189,7 @@ export async function buildImportOverview(
     if (!(error instanceof RecordsError)) throw error;
     failure = importFailure(error);
   }
+  for (const person of form.stated) count.people.addUnread(person);
   const view = count.view(
     format,
     count.people.namesAnybody(subject.replace(/^.*\//, '')) ? await knownOf() : [],

@@ -1,6 +1,7 @@
 /** What an import asks about a file's tables, and how a reply becomes part of `ImportAnswers`. */
 import { TEXT_ENCODINGS } from '../streams/text-decoding.ts';
 import type { ImportAnswers, ParsedItem, RejectCode } from './import-item.ts';
+import type { StatedPerson } from './stated-person.ts';
 import { COLUMN_MEANINGS } from './table/column-names.ts';
 import { SPREADSHEET_EPOCHS } from './table/serial-date.ts';
 
@@ -127,6 +128,8 @@ export function questionIn(item: ParsedItem): ImportQuestion | undefined {
 
 /** Collects the tables and questions of a file. One answer serves all its tables, so each question is listed once. */
 export class ImportForm {
+  /** The people of the tables that have questions, so that the user can be asked about them at the same time. */
+  readonly stated: { readonly details: StatedPerson; readonly records: number }[] = [];
   readonly #tables = new Map<string, ImportTable>();
   readonly #questions = new Map<string, ImportQuestion>();
 

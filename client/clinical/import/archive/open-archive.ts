@@ -248,6 +248,7 @@ async function* parseFiles(
 function formOfMember(form: NonNullable<OpenRecordsOptions['form']>, part: string): typeof form {
   let isRead = false;
   return {
+    stated: form.stated,
     show(table) {
       isRead ||= table.isRead;
       form.show({ ...table, part });

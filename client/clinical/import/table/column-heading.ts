@@ -51,6 +51,8 @@ export interface ColumnHeading {
 const BRACKETS = /[([{<]([^)\]}>]*)[)\]}>]?/g;
 /** Bracketed text that is not part of a reading's id. */
 const NO_UNIT = /^(?:[ymdhs:./\-\sta]+|utc|gmt|local|optional|manual|oral|ear|forehead)$/i;
+/** The headings of limits that releases up to 0.10.0 did not know. */
+export const ADDED_LIMIT = /^(?:normal(?= m)|range(?= m)|(?:normal|ref|reference) range) (min|max|low|high)$/;
 const HEADING_LENGTH_MAX = 200;
 const PHRASE_WORDS_MAX = 4;
 
@@ -111,9 +113,9 @@ export function parseHeadingWith(
 
   const plain = columnRoleFor(words);
   const isSummary = [words, ...remarks.map(normalizeHeading)].some(isAggregateHeading);
-  const isLimit =
-    (plain === 'low' || plain === 'high') && !(hasEarlierSpecimens && words.startsWith('normal m'));
-  if (isSummary && !isLimit) return { ...parsed, isSummary };
+  const limit = hasEarlierSpecimens ? undefined : ADDED_LIMIT.exec(words)?.[1];
+  if (limit !== undefined) return { ...parsed, role: /min|low/.test(limit) ? 'low' : 'high' };
+  if (isSummary && plain !== 'low' && plain !== 'high') return { ...parsed, isSummary };
   if (plain !== undefined && remarks.length === 0) return { ...parsed, role: plain };
   if (plain !== undefined && plain !== 'value' && !isVitalRole(plain)) return { ...parsed, role: plain };
   const vital = vitalSignIn(name);

@@ -189,11 +189,11 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
   ],
   [
     'low',
-    'low, ref low, reference low, range low, normal low, normal min, lower limit, ref min, reference min, untergrenze',
+    'low, ref low, reference low, range low, normal low, lower limit, ref min, reference min, untergrenze',
   ],
   [
     'high',
-    'high, ref high, reference high, range high, normal high, normal max, upper limit, ref max, reference max, obergrenze',
+    'high, ref high, reference high, range high, normal high, upper limit, ref max, reference max, obergrenze',
   ],
   ['flag', 'flag, flags, abnormal, abnormal flag, interpretation, bewertung'],
   ['status', 'status, result status'],

@@ -15,6 +15,7 @@ import { plainText } from './table-row.ts';
 /** A result that its heading marks as an earlier one. It is reported and not stored. */
 export const EARLIER_RESULT = /\((?:previous|prev|prior|vorwert|vorbefund|change|delta)\b/i;
 
+const ID_HEADING = /^$|id$|\b(?:no|nr|number|code|slot|memory)\b/;
 const CELLS_MAX = 2_000;
 /** A fraction or a sentence shows that its column holds measurements or remarks. */
 const NO_LABEL = /^[+-]?\d*[.,]\d+(?: ?\D+)?$|^(?:\S+ ){5}/;
@@ -51,6 +52,8 @@ interface Watched {
   readonly kind: 'rival' | 'component' | 'name' | 'unread';
   readonly cells: Set<string>;
   hasLabel?: boolean;
+  /** Whether a cell may be somebody's name. */
+  hasName?: boolean;
   isHarmless?: boolean;
 }
 
@@ -62,10 +65,15 @@ export class ColumnQuestions {
 
   readonly #pairs = new Set<string>();
 
+  #time: ImportColumn | undefined;
+  readonly #days = new Set<string>();
+  #sharesDays = false;
+
   /** Begins to watch the columns under a heading. */
   watch({ line, columns, headings }: TableHeader): void {
     const rivals = rivalColumns(columns);
     this.#panel = panelColumn(columns);
+    this.#time = columns.find(({ role }) => role === 'time');
     const kindOf = (column: ImportColumn): Watched['kind'] | undefined => {
       if (rivals.includes(column)) return 'rival';
       if (this.#panel && column.role === 'test' && column !== this.#panel) return 'component';
@@ -84,6 +92,11 @@ export class ColumnQuestions {
 
   /** Adds a row that has a value. */
   add(fields: readonly string[]): void {
+    if (this.#current.length > 0 && !this.#sharesDays) {
+      const day = parseTimeCell(plainText(fields[this.#time?.index ?? -1] ?? ''))?.date?.join() ?? '';
+      this.#sharesDays = day === '' || this.#days.has(day);
+      this.#days.add(day);
+    }
     for (const [index, watched] of this.#current) {
       if (watched.isHarmless) continue;
       const { cells, kind } = watched;
@@ -101,6 +114,11 @@ export class ColumnQuestions {
       if (isNew && kind === 'unread') watched.isHarmless = NO_LABEL.test(cell);
       // A number that never recurs only identifies its row.
       if (!watched.hasLabel && isNew !== /\d/.test(cell)) watched.hasLabel = !isUnderstood(cell);
+      if (isNew && cells.size < CELLS_MAX)
+        watched.hasName ||=
+          !isUnderstood(cell) &&
+          /^\p{L}[\p{L}\p{M} .'’-]*$/u.test(cell) &&
+          (/^\p{Ll}+$/u.test(cell) || !/^\p{Ll}/u.test(cell));
       if (cells.size < CELLS_MAX) cells.add(cell);
     }
   }
@@ -120,7 +138,10 @@ export class ColumnQuestions {
         kind === 'name' ||
         mayHoldPeople(column) ||
         names.some((name) => /^\p{Lu}\p{Ll}+ \p{Lu}\p{Ll}/u.test(name));
-      if (!hasLabel || isHarmless || (cells.size < 2 && !mayNamePerson)) return [];
+      // Scores and codes in a diary with one row a day leave no room for a second person.
+      const mayDivide =
+        cells.size > 1 && (watched.hasName || this.#sharesDays || ID_HEADING.test(column.words));
+      if (!hasLabel || isHarmless || !(mayDivide || mayNamePerson)) return [];
       const proposed = mayHoldPeople(column) ? 'person' : !mayNamePerson && !names.some(Boolean) && 'ignore';
       const about = {
         column: key,

@@ -16,9 +16,16 @@ function placeOf(text: string, lines: number): number {
   return at;
 }
 
+export interface CsvDialect {
+  readonly separator: string;
+  /** Whether each whole row is in quotes, as when a spreadsheet opened the file with another separator and saved it. */
+  readonly isWrapped: boolean;
+}
+
 /** Reads rows from chunked text in bounded memory (RFC 4180, with any separator and line ending). */
 export class CsvRowReader {
   readonly #separator: string;
+  readonly #isWrapped: boolean;
   #text = '';
   #line = 1;
   #endsInReturn = false;
@@ -27,8 +34,9 @@ export class CsvRowReader {
   readonly #widthOf: () => number | undefined;
 
   /** @param widthOf gives the number of columns under the current heading */
-  constructor(separator: string, widthOf = (): number | undefined => undefined) {
+  constructor({ separator, isWrapped }: CsvDialect, widthOf = (): number | undefined => undefined) {
     this.#separator = separator;
+    this.#isWrapped = isWrapped;
     this.#widthOf = widthOf;
   }
 
@@ -63,7 +71,7 @@ export class CsvRowReader {
         const spanned = linesIn(fields);
         isBroken = spanned > 1 && this.#hasStrayQuote(fields, misquoted.has(row));
         if (isBroken) break;
-        yield { line: this.#line + lines, fields };
+        yield { line: this.#line + lines, fields: this.#isWrapped ? this.#unwrap(fields) : fields };
         lines += spanned;
       }
       this.#line += lines;
@@ -74,6 +82,12 @@ export class CsvRowReader {
       yield { line: this.#line, fields: null };
       this.#skip();
     }
+  }
+
+  #unwrap(fields: string[]): string[] {
+    const [row = '', ...others] = fields;
+    if (others.length > 0) return fields;
+    return Papa.parse<string[]>(row, { delimiter: this.#separator }).data[0] ?? fields;
   }
 
   /** Whether a row of several lines is malformed, and may have swallowed other rows. */

@@ -55,9 +55,10 @@ export function* askFirst(
 ): Generator<ParsedItem> {
   const isAnyRead = surveys.some(([, { hasHeading }]) => hasHeading);
   const stops = [...more];
-  for (const [part, { tables, questions, followUps, hasHeading }] of surveys) {
+  for (const [part, { tables, questions, followUps, hasHeading, stated }] of surveys) {
     const inPart = <T>(one: T): T => (part === '' ? one : { ...one, part });
     for (const table of tables) form?.show(inPart(table));
+    if (questions.length > 0) form?.stated.push(...stated.values());
     // Beside a table of readings, a sheet without any is only reported.
     if (hasHeading || !isAnyRead) for (const item of [...questions, ...followUps]) form?.ask(inPart(item));
     if (hasHeading) stops.push(...questions.filter((item) => questionIn(item)?.isBlocking).map(inPart));

@@ -1,10 +1,13 @@
 /** Describes a table's columns, and proposes what the unknown ones hold. Nothing is read by these guesses. */
+import { convertUnit, knownUnit } from '../../codes/units.ts';
+import { WEIGHT } from '../../codes/vital-sign-codes.ts';
+import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { analyteByPrintedName } from '../../laboratory/analytes.ts';
 import { titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { RejectDetails } from '../import-item.ts';
 import type { ImportTable } from '../questions.ts';
 import { parseHeading } from './column-heading.ts';
-import { isVitalRole, meaningOf, namesOtherEvent } from './column-names.ts';
+import { columnRoleFor, isVitalRole, meaningOf, namesOtherEvent } from './column-names.ts';
 import { lacksYear } from './date-parts.ts';
 import { columnKey, hasMeasure, hasTime, type ImportColumn } from './header-row.ts';
 import { parseTimeCell } from './parse-time.ts';
@@ -47,42 +50,114 @@ const BY_HEADING: readonly (readonly [RegExp, string])[] = [
 export const namesTest = (cell: string): boolean =>
   analyteByPrintedName(cell) !== undefined || isVitalRole(parseHeading(cell).role);
 
-function proposalFor(
+const isBetween = (cell: string | undefined, low: number, high: number): boolean =>
+  /^\d+$/.test(cell ?? '') && Number(cell) >= low && Number(cell) <= high;
+
+/** The first of two neighbouring columns whose numbers look like a blood pressure. */
+function systolicAmong(open: readonly ImportColumn[], rows: SampleRows): ImportColumn | undefined {
+  return open.find(({ index }, i) => {
+    const filled = rows.filter((row) => row[index]);
+    const fitting = filled.filter(
+      (row) => isBetween(row[index], 80, 240) && isBetween(row[index + 1], 40, Number(row[index]) - 15),
+    );
+    return open[i + 1]?.index === index + 1 && 2 * fitting.length > filled.length;
+  });
+}
+
+/** What a column holds, as far as its own heading and cells show. */
+function evidentMeaning(
   column: ImportColumn,
   columns: readonly ImportColumn[],
   rows: SampleRows,
 ): string | undefined {
   const cells = sampleCells(rows, column.index);
-  const content = likelyContent(column, rows);
-  const has = (role: string): boolean => columns.some((one) => one.role === role);
+  const lacks = (role: string): boolean => !columns.some((one) => one.role === role);
   const headed = BY_HEADING.find(([pattern]) => pattern.test(column.words))?.[1];
   if (headed !== undefined) return headed;
-  // A date as a heading dates its values once the rows have names.
-  if (parseTimeCell(column.text)?.date) return 'ignore';
-  const isClock = areMost(cells, (cell) => /^\d\d?:\d\d/.test(cell) && parseTimeCell(cell) !== undefined);
-  if ((content === 'dates' || isClock) && !hasTime(columns)) return 'time';
-  if (areMost(cells, (cell) => /^\d{2,3} ?\/ ?\d{2,3}$/.test(cell))) return 'blood pressure';
+  if (areMost(cells, (cell) => /^\d{2,3} ?\/ ?\d{2,3}$/.test(cell) && Number.parseInt(cell) > 60))
+    return 'blood pressure';
   if (areMost(cells, titlesOtherSpecimen)) return 'specimen';
-  if (!has('test') && areMost([...new Set(cells)], namesTest)) return 'test name';
-  if (content !== 'numbers' || hasMeasure(columns)) return 'ignore';
-  if (has('test') || has('kind')) return 'value';
-  // A measure that we do not know is kept under its own heading.
-  return column.writtenUnit === undefined ? undefined : 'laboratory result';
+  if (lacks('test') && areMost([...new Set(cells)], namesTest)) return 'test name';
+  if (lacks('unit') && areMost(cells, (cell) => cell.includes('/') && parseLabUnit(cell) !== undefined))
+    return 'unit';
+  if (lacks('range') && areMost(cells, (cell) => /^[\d.]+ ?[-–] ?[\d.]+$/.test(cell)) && !lacks('test'))
+    return 'reference range';
+  const isMass = convertUnit(1, knownUnit(column.text) ?? '', WEIGHT.ucum) !== undefined;
+  return isMass && !hasMeasure(columns) ? 'weight' : undefined;
+}
+
+/**
+ * Proposes a meaning for each open column, except for numbers that could be any measure.
+ * @param title the names of the file and the sheet
+ */
+function proposalsFor(
+  open: readonly ImportColumn[],
+  columns: readonly ImportColumn[],
+  rows: SampleRows,
+  title: string,
+): Map<ImportColumn, string | undefined> {
+  const proposals = new Map(open.map((column) => [column, evidentMeaning(column, columns, rows)]));
+  const free = (): ImportColumn[] => open.filter((one) => proposals.get(one) === undefined);
+  const propose = (column: ImportColumn | undefined, meaning: string): void => {
+    if (column && proposals.get(column) === undefined) proposals.set(column, meaning);
+  };
+  const isClock = (cell: string): boolean => /^\d\d?:\d\d/.test(cell) && parseTimeCell(cell) !== undefined;
+  if (!hasTime(columns)) {
+    propose(
+      free().find((one) => likelyContent(one, rows) === 'dates'),
+      'time',
+    );
+    propose(
+      free().find(({ index }) => areMost(sampleCells(rows, index), isClock)),
+      'time',
+    );
+  }
+  // A date as a heading dates its values once the rows have names.
+  const numbers = free().filter(
+    (one) => likelyContent(one, rows) === 'numbers' && !parseTimeCell(one.text)?.date,
+  );
+  const upper = systolicAmong(
+    numbers.filter(({ words }) => !hasMeasure(columns) || /bp|press|druck|sys|dia/.test(words)),
+    rows,
+  );
+  for (const [i, meaning] of upper ? ['systolic', 'diastolic'].entries() : [])
+    propose(columns[(upper?.index ?? 0) + i], meaning);
+  const meanings = [...proposals.values(), ...columns.map(({ role }) => role && meaningOf(role))];
+  const titled = title
+    .split(' ')
+    .map(columnRoleFor)
+    .find((role) => typeof role === 'object');
+  const isKnown = hasMeasure(columns) || meanings.includes('weight');
+  for (const column of isKnown ? [] : numbers)
+    if (meanings.includes('test name')) propose(column, 'value');
+    else if (titled && numbers.length === 1) propose(column, meaningOf(titled));
+    // A measure that we do not know is kept under its own heading.
+    else if (column.writtenUnit !== undefined && column.role === undefined)
+      propose(column, 'laboratory result');
+  for (const column of free()) if (isKnown || !numbers.includes(column)) propose(column, 'ignore');
+  return proposals;
 }
 
 /** @param headings as the file has them */
-export const describeColumns = (
+export function describeColumns(
   headings: readonly string[],
   columns: readonly ImportColumn[],
   rows: SampleRows,
-): ImportTable['columns'] =>
-  columns.flatMap((column) => {
+  title: string,
+): ImportTable['columns'] {
+  // "Measurement" may hold the measure's name or its value.
+  const isOpen = (one: ImportColumn): boolean =>
+    one.answer === undefined &&
+    (one.role === undefined ||
+      (one.role === 'kind' && !hasMeasure(columns) && likelyContent(one, rows) === 'numbers'));
+  const proposals = proposalsFor(columns.filter(isOpen), columns, rows, title);
+  return columns.flatMap((column) => {
     const { index, role, answer } = column;
     const heading = headings[index]?.trim() ?? '';
     const samples = someOf(sampleCells(rows, index));
     if (heading === '' && samples.length === 0) return [];
-    const meaning = answer ?? (role && meaningOf(role));
-    const proposed = meaning === undefined ? proposalFor(column, columns, rows) : undefined;
+    const meaning = proposals.has(column) ? undefined : (answer ?? (role && meaningOf(role)));
+    const proposed = proposals.get(column);
     return {
       key: columnKey(headings, index),
       heading,
@@ -91,3 +166,4 @@ export const describeColumns = (
       ...(proposed && { proposed }),
     };
   });
+}

@@ -24,7 +24,7 @@ export type TableImportOptions = ImportOptions &
     /** Shared by the tables of one file. @internal */
     readonly tablePeople?: TablePeople;
     /** Collects the file's tables and questions. @internal */
-    readonly form?: Pick<ImportForm, 'show' | 'ask'> | undefined;
+    readonly form?: Pick<ImportForm, 'show' | 'ask' | 'stated'> | undefined;
     /** Loads the Patients that identify the record's owner, so that her own name as a title raises no question. @internal */
     readonly knownOf?: () => Promise<readonly JsonObject[]>;
     /** Shared by the tables of one file. @internal */

@@ -60,7 +60,7 @@ export function* refuseTable(
       };
       survey.questions.push({ kind: 'reject', line: row.line, code: 'line-unclear', about });
     }
-    survey.addTable({ line, columns: all, headings, titles: above.map(textOfLine) }, all, below, false);
+    survey.addTable({ line, columns: all, headings, titles: above.map(textOfLine) }, below, false, options);
   }
   if (heading === undefined) throw new RecordsError('no-table', { line });
   const hasMeasures = hasMeasure(columns);
