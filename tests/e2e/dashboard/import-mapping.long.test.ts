@@ -54,8 +54,7 @@ it('still undoes that import, and remembers its answers, in a new browser after 
   await choose(page, 'april.csv', '2026-04-14,71.5');
   await page.getByText(uiText('patient.import.remembered')).waitFor();
   await store(page);
-  await navigateInApp(page, '/patient/records');
-  await page.getByRole('tab', { name: uiText('record.timeline') }).click();
-  await page.getByRole('link', { name: /71\.5/ }).first().waitFor();
-  expect(await page.getByRole('link', { name: /70\.5/ }).count()).toBe(0);
+  await choose(page, 'march.csv', '2026-03-14,70.5');
+  await store(page);
+  expect(await page.locator('.summary dd').first().innerText()).toBe('1');
 });

@@ -2,7 +2,7 @@
  * The inputs of an import. Every input is read more than once, because its patients are checked before
  * anything is stored.
  */
-import { concatBytes, sha256, toHex, utf8 } from '#crypto';
+import { utf8 } from '#crypto';
 import {
   fileDocument,
   openFolder,
@@ -20,6 +20,7 @@ import { ClientError } from '#node/api';
 import { fileNameOf, toFileSource, type FileInput } from '../../records/files/file-input.ts';
 import type { FileSource } from '../../records/files/manifest.ts';
 import type { ResourceInput } from '../../records/store/resources.ts';
+import { fileFingerprint, FINGERPRINT_BYTES, fingerprintOf } from './fingerprint.ts';
 
 /** Several files that are imported together. Those that hold no data, such as PDFs, are kept as documents. */
 export interface ImportFolder {
@@ -52,10 +53,7 @@ export interface ImportSource {
 
 const FILES_MAX = 100_000;
 const STREAM_BYTES_MAX = 64 * 1024 * 1024;
-const FINGERPRINT_BYTES = 64 * 1024;
 const SAMPLED_FILES = 16;
-
-const fingerprintOf = (...parts: Uint8Array[]): string => toHex(sha256(concatBytes(...parts))).slice(0, 16);
 
 export async function toImportSource(
   input: ImportInput,
@@ -73,9 +71,8 @@ export async function toImportSource(
       : given;
   const fixed = { name, keepsDocuments: true };
   if ('read' in source) {
-    const head = await source.read(0, Math.min(source.size, FINGERPRINT_BYTES));
     return {
-      fingerprint: fingerprintOf(utf8(`${source.size}/`), head),
+      fingerprint: await fileFingerprint(source),
       open: (options) => openRecords(source, { ...options, ...fixed }),
     };
   }

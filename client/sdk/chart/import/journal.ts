@@ -127,13 +127,15 @@ async function idsIn(journal: ImportJournal, ranges: readonly Pick<JournalledImp
 export interface LastImport extends Readonly<Record<JournalKind, ReadonlySet<string>>> {
   readonly isDone: boolean;
   readonly earlierImports: number;
+  readonly fingerprint: string | undefined;
 }
 
 export async function readLastImport(journal: ImportJournal): Promise<LastImport | undefined> {
   const { imports } = await scan(journal);
   const last = imports.pop();
   if (last === undefined) return undefined;
-  return { ...(await idsIn(journal, [last])), isDone: last.isDone, earlierImports: imports.length };
+  const { isDone, fingerprint } = last;
+  return { ...(await idsIn(journal, [last])), isDone, fingerprint, earlierImports: imports.length };
 }
 
 /** Begins to undo the last import, after noting the decisions about those of its records that no undo has touched. */

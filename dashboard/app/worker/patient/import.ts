@@ -4,6 +4,7 @@ import type { ImportAnswers, ImportOverview } from '#client/clinical';
 import {
   AnswerMemory,
   errorFor,
+  fileFingerprint,
   loadUndo,
   readLastImport,
   type ImportFolder,
@@ -42,7 +43,7 @@ export interface BrowserImportOverview extends ImportOverview {
   /** The remembered answers under which the file was read. */
   remembered?: ImportAnswers;
   /** The patient's last import of a file with this name. */
-  earlier?: LastImport;
+  earlier?: LastImport & { isSameFile: boolean };
 }
 
 export interface ImportInput extends ImportPreviewInput {
@@ -89,15 +90,26 @@ export async function previewImport(
   if (overview.records >= FAST_GROUP_RECORDS_MIN) void loadFastGroup();
   const mayDoubt = overview.tables.length > 0 || overview.people.some(({ isTaken }) => !isTaken);
   const earlier =
-    mayDoubt && equalBytes(access.patient, client.keys.id) && (await earlierImport(client, file.name));
+    mayDoubt && equalBytes(access.patient, client.keys.id) && (await earlierImport(client, file));
   return { ...overview, ...(overview !== first && { remembered }), ...(earlier && { earlier }) };
 }
 
-async function earlierImport(client: PhrClient, name: string): Promise<LastImport | undefined> {
+async function earlierImport(
+  client: PhrClient,
+  file: ImportPreviewInput['file'],
+): Promise<BrowserImportOverview['earlier']> {
+  const { name } = file;
   const journal = await openBrowserJournal(client, name);
   const last = await readLastImport(journal);
   if (last === undefined || last.record.size === 0) return undefined;
-  return { name, serial: journal.serial(), earlierImports: last.earlierImports, count: last.record.size };
+  const isSameFile = file instanceof File && last.fingerprint === (await fileFingerprint(file));
+  return {
+    name,
+    serial: journal.serial(),
+    earlierImports: last.earlierImports,
+    count: last.record.size,
+    isSameFile,
+  };
 }
 
 /** Imports a file. A pause or a truncated file is not an error: the report says what was stored. */

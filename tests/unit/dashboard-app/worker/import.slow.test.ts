@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { toHex, utf8 } from '#crypto';
-import type { PhrClient, Profile } from '#client/sdk';
+import { AnswerMemory, type PhrClient, type Profile } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { EXAMPLE_CSV } from '../../../../dashboard/app/pages/patient/import/example-csv.ts';
@@ -322,4 +322,16 @@ it('offers no undo on a device that has only part of a long journal', async () =
   await (await openBrowserJournal(laptop, 'export.zip', true)).append(lines);
   expect(await Array.fromAsync((await openBrowserJournal(laptop, 'export.zip')).read())).toEqual(lines);
   expect(await patientCalls['patient.lastImport'](contextOf(device()))).toBeNull();
+});
+
+it('remembers answers on another device, but not for the chart of another patient', async () => {
+  const clinic = await openClinic();
+  const device = devicesOf(clinic);
+  const fileOf = (month: string) => new File([`Date,Weight\n2026-${month}-01,70\n`], `${month}.csv`);
+  const answers = { units: [{ measure: 'Weight', unit: 'kg' }] };
+  await patientCalls['patient.importFile'](contextOf(device()), { file: fileOf('03'), answers });
+  const overview = await patientCalls['patient.previewImport'](contextOf(device()), { file: fileOf('04') });
+  expect(overview).toMatchObject({ records: 1, remembered: answers });
+  const others = new AnswerMemory(device(), clinic.bob.keys.id, undefined, {});
+  expect(await others.recall('04.csv', () => clinic.maria.chart().previewImport(fileOf('04')))).toEqual({});
 });

@@ -4,7 +4,6 @@ import { fieldErrorIf, SelectField, TextField, type FieldError } from '../../../
 import { COLUMN_MEANINGS, columnRoleFor, type ImportQuestion, type ImportTable } from '#client/clinical';
 import type { TranslationKey } from '../../../i18n/catalogue-en.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
-import { listText } from '../../../i18n/locale.ts';
 import { hasTranslation, t } from '../../../i18n/translate.ts';
 
 type Column = ImportTable['columns'][number];
@@ -23,6 +22,10 @@ const columnFieldName = (place: number): string => `import-column-${place}`;
 /** A column's heading, or its position if it has none. */
 export const columnName = (key: string): string =>
   /^#\d+$/.test(key) ? t('patient.import.column.number', { number: key.slice(1) }) : key;
+
+/** A comma would not do between cells, which may have decimal commas. */
+export const cellsText = (cells: readonly string[]): string =>
+  t('patient.import.cells', { cells: cells.join(' | ') });
 
 export function meaningName(meaning: string): string {
   if (meaning.startsWith(NAMED_TEST)) return meaning.slice(NAMED_TEST.length);
@@ -118,9 +121,7 @@ function ColumnField({
     isDoubted
       ? t(question.code === 'column-rival' ? 'patient.import.why.rival' : 'patient.import.why.column')
       : '',
-    cells.length === 0
-      ? t('patient.import.cells.none')
-      : t('patient.import.cells', { cells: listText(cells) }),
+    cells.length === 0 ? t('patient.import.cells.none') : cellsText(cells),
   ];
   const others = COLUMN_MEANINGS.filter((one) => one !== 'ignore');
   const meanings = new Set(['ignore', ...others, ...(isNamed || value === '' ? [] : [value])]);

@@ -223,7 +223,7 @@ function EarlierImport({ one }: { one: ImportState }) {
     return null;
   const isDoubted =
     overview.questions.some(({ isBlocking }) => isBlocking) || !isPatientUnambiguous(overview, one.answers);
-  if (!isDoubted && !isDoubling(one)) return null;
+  if (!(isDoubted && overview.earlier.isSameFile) && !isDoubling(one)) return null;
   const onDone = (undone: UndoneImport): void => {
     one.setUndone(undone);
     one.inspect({ ...input });

@@ -16,7 +16,7 @@ import {
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { ImportPreviewInput } from '../../../worker/patient/import.ts';
-import { ColumnFields, columnProblems, columnsOf } from './column-fields.tsx';
+import { ColumnFields, columnName, columnProblems, columnsOf } from './column-fields.tsx';
 import { importedPersonName } from './file-overview.tsx';
 import { QuestionField, type Asked } from './question-field.tsx';
 import { idOf, useDraftAnswers } from './use-draft-answers.ts';
@@ -87,6 +87,7 @@ export function ImportQuestions({
   const columns = columnsOf(form.tables);
   const chosen = new Map(Object.entries(answers.columns ?? {}));
   const people = peopleIn([form, overview]);
+  const peopleColumn = form.questions.find(({ answer }) => answer === 'people')?.key;
   const taken = ticked ?? people.own;
 
   const finish = (): void => {
@@ -139,6 +140,9 @@ export function ImportQuestions({
         <CheckboxesField
           name="import-people"
           label={t('patient.import.ask.people')}
+          {...(peopleColumn && {
+            hint: t('patient.import.ask.people.hint', { column: columnName(peopleColumn) }),
+          })}
           values={taken}
           onChange={setTicked}
           choices={people.choices}

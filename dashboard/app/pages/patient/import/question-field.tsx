@@ -1,9 +1,9 @@
 import { RadiosField, SelectField, TextField, type FieldError } from '../../../design/index.ts';
 import { LINE_MEANINGS, TEXT_ENCODINGS, unitName, type ImportQuestion } from '#client/clinical';
 import type { TranslationKey } from '../../../i18n/catalogue-en.ts';
-import { currentLocale, listText } from '../../../i18n/locale.ts';
+import { currentLocale } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
-import { columnName } from './column-fields.tsx';
+import { cellsText, columnName } from './column-fields.tsx';
 
 /** What a field needs of its question. An answered line or encoding keeps its field, although nothing asks any more. */
 export type Asked = Pick<ImportQuestion, 'answer' | 'key'> & Partial<ImportQuestion>;
@@ -43,9 +43,7 @@ export function QuestionField({
 }) {
   if (answer === 'columns' || answer === 'people') return null;
   const hints = [
-    samples.length === 0 || answer === 'daysSince'
-      ? ''
-      : t('patient.import.cells', { cells: listText(samples) }),
+    samples.length === 0 || answer === 'daysSince' ? '' : cellsText(samples),
     answer === 'zone' ||
     answer === 'encoding' ||
     answer === 'future' ||
