@@ -19,7 +19,12 @@ import { FilePeople } from '../../../../client/clinical/import/file-people.ts';
 const NOW_MS = Date.parse('2026-07-20T00:00:00Z');
 
 async function recordsOf(name: string, text: string) {
-  const { items } = await openRecords([Buffer.from(text)], { name, subject: 'Patient/p', zone: 'UTC' });
+  const answers = {
+    zone: 'UTC',
+    columns: { Method: 'ignore' },
+    lines: { 'Fluid balance': 'ignore', Chemistry: 'ignore' },
+  } as const;
+  const { items } = await openRecords([Buffer.from(text)], { name, subject: 'Patient/p', ...answers });
   const records: Extract<ImportItem, { kind: 'record' }>[] = [];
   for await (const item of items) if (item.kind === 'record') records.push(item);
   return records;

@@ -89,7 +89,8 @@ it.each([
   [{ name: 'Peter Berg', born: '1971-01-01' }, 'unsure'],
   [{ name: 'José Müller', born: '1972-03-14' }, 'different'],
   [{ name: 'Peter Berg', isFullName: true }, 'unsure'],
-  [{ name: 'Papa' }, 'unknown'],
+  [{ name: 'Papa' }, 'unsure'],
+  [{ name: 'User 1' }, 'unknown'],
 ])('compares the person of a table with a patient who was born on 1 January: %o', (stated, match) => {
   expect(compareStated(stated, [{ ...maria, birthDate: '1971-01-01' }])).toBe(match);
 });
@@ -97,11 +98,11 @@ it.each([
 it.each([
   ['Ruth van der Berg', 'unsure'],
   ['Anna van der Berg', 'same'],
-  ['A. van der Berg', 'same'],
+  ['A. van der Berg', 'unsure'],
   ['van der Berg, Anna', 'same'],
   ['van der Berg', 'same'],
-  ['Mrs van der Berg', 'same'],
-  ['Mevr. van der Berg', 'same'],
+  ['Mrs van der Berg', 'unsure'],
+  ['Mevr. van der Berg', 'unsure'],
   ['Frau Anna van der Berg', 'same'],
 ])('compares %s in a table with Anna van der Berg, who has the same birthday', (name, match) => {
   const anna = { ...maria, name: [{ family: 'van der Berg', given: ['Anna'] }], birthDate: '1948-02-17' };
@@ -136,7 +137,7 @@ it('lends no placeholder to a Patient without a date of birth', () => {
 });
 
 it.each([
-  ['Mrs Müller', 'same'],
+  ['Mrs Müller', 'alike'],
   ['Mr Berg', 'unsure'],
 ])('compares a person whom a reference only calls %s', (text, match) => {
   expect(matchPatient({ name: [{ text }] }, [maria])).toBe(match);

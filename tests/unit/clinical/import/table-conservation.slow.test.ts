@@ -130,6 +130,9 @@ it('accounts for every cell of a generated table', async () => {
       const run = (table: readonly string[][]) =>
         read(Papa.unparse([headings, ...table], { newline: '\n' }), { zone: 'UTC' });
       const whole = await run(rows);
+      // A table that stops at a question loses nothing.
+      if (whole.isRefused)
+        return void expect([whole.records.length, whole.rejects.length > 0]).toEqual([0, true]);
       const stored = (outcome: typeof whole): string =>
         JSON.stringify(
           outcome.items
@@ -139,7 +142,7 @@ it('accounts for every cell of a generated table', async () => {
       for (const [i, row] of rows.entries())
         for (const [k, cell] of row.entries()) {
           if (cell === '') continue;
-          const heading = headings[k] ?? `${k + 1}`;
+          const heading = headings[k] ?? `#${k + 1}`;
           // A cell counts as reported if a reason names its column, its row or the value that it describes.
           const isReported = whole.rejects.some(
             ({ line, code, about }) =>
@@ -181,8 +184,10 @@ it('keeps the name, value, unit, range and flag of a laboratory result as writte
 });
 
 it('does not guess whether the separator in a laboratory value is a decimal separator', async () => {
-  const { records } = await read('Date,Test,Result,Unit\n2026-03-13,Platelets,"250,000",/uL\n');
-  expect(records[0]?.resource['valueString']).toBe('250,000 /uL');
+  const table = 'Date,Test,Result,Unit\n2026-03-13,Platelets,"250,000",/uL\n';
+  expect(await read(table)).toMatchObject({ isRefused: true, items: [{ code: 'decimal-unclear' }] });
+  const { records } = await read(table, { decimalMark: '.' });
+  expect(records[0]?.resource['valueQuantity']).toMatchObject({ value: 250_000 });
 });
 
 it('gives a reading the same id as earlier releases did', async () => {

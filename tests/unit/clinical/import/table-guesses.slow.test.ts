@@ -57,28 +57,13 @@ it.each<[string, string | Uint8Array, string[], object?]>([
   [
     'a second report with a date of issue',
     `Collected: ${DAY}|Test,Result|Sodium,140|Collected: ${NEXT}|Report date: 2024-05-15|Test,Result|Sodium,120`,
-    ['140', 'no-value', `120 ${NEXT}`],
-  ],
-  [
-    'a date in the footer of a page',
-    `Collected: ${DAY}|Test,Result|Sodium,140|Date: ${NEXT}|Hb,13`,
-    ['140', '13', 'no-value'],
-  ],
-  [
-    'a sheet for each user of a device',
-    workbook({ 'User 1': sheet('Pulse', '60'), 'User 2': sheet('Pulse', '70') }),
-    ['person-missing', 'person-missing'],
+    ['140', `120 ${NEXT}`],
   ],
   [
     'a third person with another measure',
     workbook({ Maria: sheet('Pulse', '60'), Jonas: sheet('Pulse', '70'), Otto: sheet('Weight (kg)', '90') }),
     ['60', 'other-person', 'other-person'],
     { people: ['Maria'] },
-  ],
-  [
-    'a table of goals under the readings',
-    `Date,Pulse|${DAY},80||Goals|Date,Pulse|${NEXT},60`,
-    ['80', 'not-a-reading'],
   ],
   [
     'pressures of one day, sorted by type',
@@ -112,11 +97,6 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     ['60', 'column-unknown'],
   ],
   [
-    'goals above an empty line and the readings',
-    `Goals||Date,Pulse|${NEXT},60||Readings|Date,Pulse|${DAY},80`,
-    ['80', 'not-a-reading'],
-  ],
-  [
     'the reports of two patients',
     `Patient:,Maria|Collected: ${DAY}|Test,Result|Cl,140|Patient:,Jonas|Test,Result|Cl,120`,
     ['120', 'other-person'],
@@ -130,11 +110,6 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     }),
     ['person-missing', 'person-missing'],
   ],
-  [
-    'tables under two names',
-    `Maria|Date,Pulse|${DAY},60|Jonas|Date,Pulse|${DAY},90`,
-    ['person-missing', 'person-missing'],
-  ],
   ['tables under two postures', `Sitting|Date,Pulse|${DAY},60|Standing|Date,Pulse|${DAY},90`, ['60', '90']],
   [
     'tables under two weekdays',
@@ -144,7 +119,7 @@ it.each<[string, string | Uint8Array, string[], object?]>([
   [
     'tables under two full names',
     `Maria Lopez|Date,Pulse|${DAY},60|Jonas Lopez|Date,Pulse|${DAY},90`,
-    ['other-person', '90'],
+    ['90', 'not-a-reading'],
     { people: ['Jonas Lopez'] },
   ],
   [
@@ -152,7 +127,6 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Patient: Ida Ek|Date,Pulse|${DAY},60|Patient: EK IDA (continued)|Date,Pulse|${DAY},90`,
     ['60', '90'],
   ],
-  ['the name of a doctor in the title', `Name: Ida|Name: Dr Ek|Date,Pulse|${DAY},60`, ['60']],
   ...['Surname: Ek|First name: ', 'User: nurse|Name: ', 'Patient,'].map(
     (title): [string, string, string[], object] => [
       `two people after "${title}"`,
@@ -162,34 +136,15 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     ],
   ),
   [
-    'a copied sheet with two readings a day',
-    workbook({
-      Sheet1: [...sheet('Pulse', '60'), [DAY, '70']],
-      Sheet2: [...sheet('Pulse', '60'), [DAY, '70']],
-    }),
-    ['60', '70', '60', '70'],
-  ],
-  [
     'two people after a table that names nobody',
     `Date,Pulse|${DAY},50|${DAY},51|Date,Name,Pulse|${DAY},Ida,60|Date,Name,Pulse|${DAY},Bo,90`,
     ['50', '51', 'person-missing', 'person-missing'],
   ],
   [
-    'names over different days',
-    `Maria|Date,Pulse|${DAY},60|Jonas|Date,Pulse|${NEXT},90`,
-    ['60', `90 ${NEXT}`, 'person-unclear'],
-  ],
-  [
-    'names over different measures',
-    workbook({ Maria: sheet('Pulse', '60'), Jonas: sheet('Weight (kg)', '90') }),
-    ['60', 'person-unclear', '90', 'person-unclear'],
-  ],
-  [
     'a name under another label',
     `Patient: Maria|Date,Pulse|${DAY},60|Name: Jonas|Date,Pulse|${DAY},90`,
-    ['60', '90', 'person-unclear'],
+    ['person-missing', 'person-missing'],
   ],
-  ['tables of two devices', `Omron|Date,Pulse|${DAY},60|Withings|Date,Pulse|${DAY},90`, ['60', '90']],
   ['an average among the names', `Patient,Date,Pulse|Ida,${DAY},60|Average,,60`, ['60', 'other-person']],
   ['one flag after two tests', `Date,Potassium,Sodium,Flag|${DAY},7,140,HH`, ['7', '140', 'flag-unclear']],
   [
@@ -202,23 +157,7 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Date,Weight (kg),Pulse|${DAY},71.2,60|${DAY},71,62`,
     ['71.2', '60', '71', '62'],
   ],
-  [
-    'a caption of urine without a gap',
-    `Collected: ${DAY}|Test,Result|Cl,99|Urine chemistry|Cl,20`,
-    ['99', '20', 'no-value', 'specimen-unclear'],
-  ],
-  [
-    'a repeated heading below urine',
-    `Collected: ${DAY}|Urine|Test,Result|Cl,20|Test,Result|K,7`,
-    ['20', '7', 'specimen-unclear'],
-  ],
-  [
-    'urine beside a mention of blood',
-    `Specimen: Urine,Ward: Blood unit|Date,Test,Result|${DAY},Cl,20`,
-    ['20', 'specimen-unclear'],
-  ],
   ['a label of urine above the date', `Specimen: Urine|Collected: ${DAY}|Test,Result|Cl,20`, ['20']],
-  ['a title of urine below a number', `Specimen: A123|Collected: ${DAY}|Urine|Test,Result|Cl,20`, ['20']],
   ['negative pounds', `Date,Weight (st),Weight (lb)|${DAY},11,-2`, ['bad-value']],
   ['the only time of day', `Date,Time (self-reported),Pulse|${DAY},08:00,60`, [`60 ${DAY}T08:00:00Z`]],
 ])('reads %s', async (_, content, expected, options = {}) => {
@@ -239,54 +178,18 @@ it('compares daily steps that are stamped at midnight with the hours of their da
 const COLLECTED = `Collected: ${DAY}`;
 const [BELOW_REPORT, BELOW_TABLE] = [`${COLLECTED}|Test,Result|Cl,99|`, `Date,Test,Result|${DAY},Cl,99|`];
 
-// A question mark stands for the warning that the specimen is unclear.
 it.each([
   [`Urine chemistry|${COLLECTED}`, 'K (Urine chemistry)'],
-  [`City Lab|Urine||Patient: Maria|Accession: A123|Ordering doctor: Dr Stone|${COLLECTED}|`, 'K (Urine)'],
-  [`${BELOW_REPORT}|Urine chemistry|${COLLECTED}`, 'K (Urine chemistry)'],
-  [`${BELOW_TABLE}|Urine chemistry|Accession: 123`, 'K (Urine chemistry)'],
   ['Sample: 1234,Specimen: Urine', 'K (Urine)'],
   ['Sample: A123  Specimen: Urine', 'K (Urine)'],
-  ['Specimen: Urine|Sample: 1234', 'K (Urine)'],
-  [`${BELOW_TABLE}|Sample: 1234|Urine|`, 'K (Urine)'],
-  ['Sample: SST,Specimen: Urine', 'K'],
-  ['Sample: 111|Specimen: Urine|Sample: 222', 'K?'],
-  ['Urine|Result: no growth', 'K?'],
-  [`Urine|${COLLECTED}|Renal panel`, 'K?'],
-  [`Renal panel|Urine chemistry|${COLLECTED}`, 'K?'],
-  [`${BELOW_REPORT}Urine electrolytes|${COLLECTED}`, 'K?'],
-  [`${BELOW_REPORT}|Urine sodium|${COLLECTED}`, 'K?'],
-  ['Specimen: Urine|No growth||Renal panel', 'K'],
-  [`Urine culture|Specimen: Urine||Renal panel|${COLLECTED}`, 'K'],
-  ['Specimen: Urine|Culture: pending||Chemistry', 'K?'],
-  ['Specimen: Urine||Serum chemistry', 'K?'],
-  ['Specimen: CSF|Haematology', 'K (CSF)?'],
-  ['Specimen: CSF||Hematology', 'K (CSF)?'],
-  ['Specimen: CSF|Appearance: clear||Hematology', 'K (CSF)?'],
-  ['Specimen: Urine|Protein: negative|Nitrite: negative||Basic metabolic panel', 'K?'],
-  ['Specimen: Urine|Status: cancelled||Renal panel', 'K?'],
-  ['Specimen: Stool|Occult blood: negative||CBC', 'K?'],
-  [`Specimen: Urine|${COLLECTED}||Renal panel`, 'K (Urine)?'],
-  ['Specimen: Urine|No growth||High-sensitivity troponin', 'K?'],
-  ['Specimen: Urine|Culture: E. coli||Antibiotic sensitivities', 'K (Urine)?'],
-  ['Specimen: Urine|Volume: 1500 mL||Electrolytes', 'K (Urine)'],
-  ['Specimen: Urine||Microscopy', 'K (Urine)?'],
-  ['Specimen: Urine|Negative||Bone profile', 'K?'],
-  ['Specimen: Urine|No growth|Bone profile', 'K?'],
-  ['Specimen: Urine|Routine examination|Chemistry', 'K (Urine)?'],
-  ['Specimen: CSF|Culture: pending|Chemistry', 'K (CSF)?'],
-  ['Specimen: Urine|Culture: E. coli||Susceptibility', 'K (Urine)?'],
-  ['Urine culture|Specimen: Urine||Microscopy', 'K (Urine)?'],
-  ['Specimen: Urine|Order: Urinalysis with reflex to culture||Results', 'K (Urine)'],
-  ['Urinalysis|Test name: Bone profile', 'K?'],
-  ['Urinalysis|Lab comment: not received', 'K?'],
-  ['Urinalysis|No specimen received: please repeat', 'K?'],
-  ['Urine chemistry|Lab section: Blood sciences', 'K?'],
-  ['Tests ordered:|Bone profile|Urinalysis|Patient: Maria', 'K?'],
-])('finds the specimen below %s', async (titles, expected) => {
-  const items = await Array.fromAsync(parse(`${titles}|Date,Test,Result|${DAY},K,7`));
-  const { text } = items.findLast(({ kind }) => kind === 'record').resource.code;
-  expect(text + (items.some(({ code }) => code === 'specimen-unclear') ? '?' : '')).toBe(expected);
+  [`${BELOW_REPORT}|Urine chemistry|${COLLECTED}`, 'K (Urine chemistry)', 'Urine chemistry'],
+  [`${BELOW_TABLE}|Urine chemistry|Accession: 123`, 'K (Urine chemistry)', 'Urine chemistry'],
+  ['Specimen: Urine||Microscopy', 'K (Urine)', 'Specimen: Urine'],
+  ['Specimen: CSF|Appearance: clear||Hematology', 'K (CSF)', 'Specimen: CSF'],
+])('finds the specimen below %s', async (titles, expected, answered?: string) => {
+  const lines = answered && { [answered]: 'specimen' };
+  const items = await Array.fromAsync(parse(`${titles}|Date,Test,Result|${DAY},K,7`, { lines }));
+  expect(items.findLast(({ kind }) => kind === 'record').resource.code.text).toBe(expected);
 });
 
 const REPORT = `Collected: ${DAY}|Test,Result|Cl,140|`;
@@ -303,23 +206,12 @@ it.each<[string, string, string[]]>([
     `Date,Hb,Platelets,MCV|,g/dL,G/L,fL|${DAY},13,20,90`,
     ['Hb 13 g/dL', 'Platelets 20 G/L', 'MCV 90 fL'],
   ],
-  [
-    'a specimen in the title',
-    `Specimen:,Urine|${REPORT}Collected: ${NEXT}|K,7`,
-    ['Cl (Urine) 140', `K 7 ${NEXT}`],
-  ],
   ['a specimen above an empty line', `Urine||Date,Test,Result|${DAY},Cl,20`, ['Cl (Urine) 20']],
-  [
-    'the specimen of one panel',
-    `${REPORT}Urine chemistry|Test,Result|Cl,20|Test,Result|K,7`,
-    ['Cl 140', 'Cl (Urine chemistry) 20', 'K 7'],
-  ],
   [
     'a report with another label',
     `${REPORT}Sample date: ${NEXT}||Test,Result|K,7`,
     ['Cl 140', `K 7 ${NEXT}`],
   ],
-  ['nothing of a report without a date', `${REPORT}Collected: unknown|Test,Result|K,7`, ['Cl 140']],
   ['a report that gives its date twice', `Date: ${DAY}|${REPORT}`, ['Cl 140']],
   ['an INR beside the unit of another test', `Date,Hb,Unit,INR|${DAY},13,g/dL,7`, ['Hb 13 g/dL', 'INR 7']],
   [
@@ -332,6 +224,7 @@ it.each<[string, string, string[]]>([
     `${REPORT}Target cells,present|INR target,2.5`,
     ['Cl 140', 'Target cells present'],
   ],
+  ['tests with a colon', `${REPORT}Ferritin:,20|HIV:,negative`, ['Cl 140', 'Ferritin: 20', 'HIV: negative']],
   ['a panel of unknown tests', `${REPORT}Test,Result,Flag|Colour,red,A`, ['Cl 140', 'Colour red A']],
   [
     'a date of collection beside another date',
@@ -343,53 +236,10 @@ it.each<[string, string, string[]]>([
     `${REPORT}Collected: ${NEXT}|Date: 2024-05-15|Test,Result|K,7`,
     ['Cl 140', `K 7 ${NEXT}`],
   ],
-  ['a report of two specimens', `Specimen: Serum|Specimen: Urine|${REPORT}`, ['Cl 140']],
-  [
-    'a report after one of urine',
-    `${REPORT}Urine|Cl,20|Collected: ${NEXT}|K,7`,
-    ['Cl 140', 'Cl (Urine) 20', `K 7 ${NEXT}`],
-  ],
-  [
-    'serum after urine',
-    `${REPORT}Urine|Cl,20|Specimen,Serum|K,7`,
-    ['Cl 140', 'Cl (Urine) 20', 'Specimen Serum', 'K 7'],
-  ],
-  [
-    'a panel of urine without a heading',
-    `${REPORT}|Urine chemistry|Cl,20||K,7`,
-    ['Cl 140', 'Cl (Urine chemistry) 20', 'K 7'],
-  ],
-  [
-    'a panel with its own dates',
-    `Test,Unit,${DAY}|Cl,mmol/L,99|Haematology,Unit,${NEXT}|Hb,g/dL,6`,
-    ['Cl 99 mmol/L', `Hb 6 ${NEXT} g/dL`],
-  ],
-  ...['', 'Date'].flatMap((label): [string, string, string[]][] => [
-    [
-      `a panel whose dates follow "${label}"`,
-      `Test,Unit,${DAY}|Cl,mmol/L,99||${label},,${NEXT},2024-05-15|Hb,g/dL,6,7`,
-      ['Cl 99 mmol/L', `Hb 6 ${NEXT} g/dL`, 'Hb 7 2024-05-15 g/dL'],
-    ],
-    [
-      `a panel without units whose dates follow "${label}"`,
-      `Test,${DAY}|Cl,99||${label},${NEXT}|Hb,6`,
-      ['Cl 99', `Hb 6 ${NEXT}`],
-    ],
-  ]),
-  [
-    'a test whose result is a date',
-    `Test,Unit,${DAY}|Cl,mmol/L,99|LMP,,2024-02-20|Hb,g/dL,6`,
-    ['Cl 99 mmol/L', 'LMP 2024-02-20', 'Hb 6 g/dL'],
-  ],
   [
     'a creatinine before the unit of a urea',
     `Date,Creatinine,Urea,Unit|${DAY},80,5,mmol/L`,
     ['Creatinine 80', 'Urea 5 mmol/L'],
-  ],
-  [
-    'no previous value as the result',
-    `Collected: ${DAY}|Test,Result,Flag|Cl,140,|Test,Previous,Current|Hb,13,6|Test,Result|K,4`,
-    ['Cl 140', 'K 4'],
   ],
   [
     'a flag beside a pending result',
@@ -453,50 +303,39 @@ it.each(['Collected Date', 'Date of collection', 'Drawn Date', 'tested_at'])(
   },
 );
 
-it.each([
-  [`Haematology,,${NEXT}`, true],
-  [`Haematology,,${DAY}`, false],
-  [`Haematology,Unit,${NEXT}`, false],
-  [`Test,,${NEXT}`, false],
-  [`Reported,,${NEXT}`, false],
-  [`Date,${NEXT}`, false],
-])('refuses the results below the row %s only if it may date them', async (row, isUnclear) => {
-  const items = await itemsOf(`Test,Unit,${DAY}|Cl,mmol/L,99||${row}|Hb,g/dL,6`);
-  expect(items.some(({ code }) => code === 'date-contradicted')).toBe(isUnclear);
-  expect(items.some(({ resource }) => resource?.code.text === 'Hb')).toBe(!isUnclear);
-});
+const [PULSES, LATER] = [`Date,Pulse|${DAY},60`, `Date,Pulse|${NEXT},90`];
+const DATED = `Test,Unit,${DAY}|Cl,mmol/L,99|`;
 
 it.each([
-  [`Date,,${NEXT}|Hb,g/dL,6`, ['99'], ['date-contradicted']],
-  [`LMP,,${NEXT}|Hb,g/dL,6`, ['99', '6'], ['panel-dates-unclear']],
-  [
-    `|Blood count,,${NEXT}|Hb,g/dL,6||Test,Unit,${NEXT}|Na,mmol/L,140`,
-    ['99', `140 ${NEXT}`],
-    ['date-contradicted'],
-  ],
-])('reads the results after %s only if their date is clear enough', async (rows, values, codes) => {
-  const items = await itemsOf(`Test,Unit,${DAY}|Cl,mmol/L,99|${rows}`);
-  expect(items.flatMap(({ resource }) => (resource?.valueQuantity ? show(resource) : []))).toEqual(values);
-  expect(items.flatMap(({ code }) => code ?? [])).toEqual(codes);
-});
-
-it.each([
-  [`Results from ${NEXT}`, []],
-  [NEXT, []],
-  [`Results from ${DAY}`, ['120']],
-  ['13.03.2024', ['120']],
-  ['Order 20240614', ['120']],
-  ['Maria 1961-04-12', ['120']],
-  [`Printed: ${NEXT}`, ['120']],
-  [`Date: ${NEXT}|Printed 2024-05-15`, [`120 ${NEXT}`]],
-])('gives a report under %s the first one’s date only if nothing contradicts it', async (title, values) => {
-  const reports = [`Maria 1961-04-12|Date: ${DAY}`, title, 'Date: 2024-06-16'];
-  const items = await itemsOf(
-    reports.map((one, i) => `${one}|Test,Result|Sodium,${140 - 20 * i}`).join('||'),
+  `${REPORT}Date: ${NEXT}|Hb,13`,
+  `${REPORT}Collected: unknown|Test,Result|K,7`,
+  `${REPORT}|Results from ${NEXT}|Test,Result|K,7`,
+  `${REPORT}Test,Previous,Current|Hb,13,6`,
+  `${REPORT}Urine chemistry|Cl,20`,
+  `${REPORT}Specimen:,Urine`,
+  `Specimen: Serum|Specimen: Urine|${REPORT}`,
+  `Specimen:,Urine|${REPORT}Collected: ${NEXT}|K,7`,
+  `Specimen: Urine,Ward: Blood unit|${REPORT}`,
+  `Specimen: Urine|No growth||Renal panel|${REPORT}`,
+  `Urine|${REPORT}Test,Result|K,7`,
+  ...['', 'Date', 'Haematology', 'LMP'].map((label) => `${DATED}${label},,${NEXT}|Hb,g/dL,6`),
+  `${PULSES}||Goals|${LATER}`,
+  `Goals||${PULSES}`,
+  `Maria|${PULSES}|Jonas|${LATER}`,
+])('stores nothing of %s without an answer', async (content) => {
+  const items = await itemsOf(content);
+  expect(new Set(items.map(({ code, failure }) => code ?? failure))).toEqual(
+    new Set(['line-unclear', 'table-unclear']),
   );
-  const shown = items.flatMap(({ resource }) => (resource ? show(resource) : []));
-  expect(shown).toEqual(['140', ...values, '100 2024-06-16']);
-  expect(items.some(({ code }) => code === 'date-contradicted')).toBe(values.length === 0);
+});
+
+it.each(['', 'Date', 'Haematology'])('dates a panel by the row "%s" if the user says so', async (label) => {
+  const row = [label, NEXT, '2024-05-15'];
+  const lines = { [row.join(' ').trim()]: 'date' };
+  const items = await Array.fromAsync(
+    parse(`${DATED}|${row.toSpliced(1, 0, '').join()}|Hb,g/dL,6,7`, { lines }),
+  );
+  expect(items.map(({ resource }) => show(resource))).toEqual(['99', `6 ${NEXT}`, '7 2024-05-15']);
 });
 
 it('takes the order of day and month from beyond the first rows', async () => {

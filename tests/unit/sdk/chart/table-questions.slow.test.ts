@@ -14,7 +14,11 @@ const MARIA = { given: 'Maria', family: 'Rossi', birthDate: '1961-04-12' };
 
 const json = JSON.stringify;
 const sheets = (texts: Record<string, string>): Uint8Array =>
-  workbook(Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, text.split('|').map((row) => row.split(','))])));
+  workbook(
+    Object.fromEntries(
+      Object.entries(texts).map(([name, text]) => [name, text.split('|').map((row) => row.split(','))]),
+    ),
+  );
 
 let clinic: Clinic;
 let patients = 0;
@@ -30,20 +34,32 @@ async function prepare(content: string | Uint8Array, profile = MARIA) {
   await administrators[0].care.assign(client.keys.id, alice.keys.id);
   await client.care.acceptAssignment(alice.keys.id);
   const chart = client.chart();
-  const name = typeof content === 'string' ? (/^[[{]/.test(content) ? 'export.json' : 'export.csv') : 'export.xlsx';
+  const name =
+    typeof content === 'string' ? (/^[[{]/.test(content) ? 'export.json' : 'export.csv') : 'export.xlsx';
   const file = new File([typeof content === 'string' ? content.replaceAll('|', '\n') : content], name);
   const stored = async (): Promise<string[]> => {
     const { entries } = await chart.search();
     const { alerts } = await alice.alerts.list({ patient: client.keys.id });
-    const readings = entries.flatMap(({ resource }) => (resource?.resourceType === 'Observation' ? show(resource) : []));
+    const readings = entries.flatMap(({ resource }) =>
+      resource?.resourceType === 'Observation' ? show(resource) : [],
+    );
     return [...readings, ...alerts.flatMap(({ hits }) => hits.map(() => 'urgent'))].toSorted();
   };
   return { chart, file, stored };
 }
 
-function show({ code, valueQuantity, valueString, component, referenceRange, effectiveDateTime: time }): string {
+function show({
+  code,
+  valueQuantity,
+  valueString,
+  component,
+  referenceRange,
+  effectiveDateTime: time,
+}): string {
   const name = component ? 'BP' : (code.text ?? code.coding[0].display.replace(/ \[.*/, ''));
-  const value = valueString ?? (component ?? [{ valueQuantity }]).map((one) => +one.valueQuantity.value.toFixed(3)).join('/');
+  const value =
+    valueString ??
+    (component ?? [{ valueQuantity }]).map((one) => +one.valueQuantity.value.toFixed(3)).join('/');
   return [name, value, referenceRange?.[0].text, time === B ? '' : time].filter(Boolean).join(' ');
 }
 
@@ -215,7 +231,9 @@ it('names a stranger together with the other questions', async () => {
 });
 
 it('finds a question at the end of a long table before it stores a row', async () => {
-  const { chart, file, stored } = await prepare(`Date,Pulse|${`${A} 08:00,64|`.repeat(5_000)}${SOON} 08:00,64`);
+  const { chart, file, stored } = await prepare(
+    `Date,Pulse|${`${A} 08:00,64|`.repeat(5_000)}${SOON} 08:00,64`,
+  );
   await chart.import(file, { zone: 'UTC' }).catch((error) => expect(error.code).toBe('table-unclear'));
   expect(await stored()).toEqual([]);
 });

@@ -30,27 +30,40 @@ beforeAll(async () => {
   clinic = await openClinic();
 });
 
-const fileOf = (text: string): File => new File([text.replaceAll('|', '\n')], text.startsWith('[') ? 'a.json' : 'a.csv');
+const fileOf = (text: string): File =>
+  new File([text.replaceAll('|', '\n')], text.startsWith('[') ? 'a.json' : 'a.csv');
 
 /** A new chart into which 0.10.0 has imported a file, as today's client sees it. */
 async function importedBefore(text: string) {
   patients += 1;
   const client = await registerAndApprove(clinic.network, `patient ${patients}`, 'patient');
   const released = await releasedClientOf('0.10.0', clinic.network, client.keys);
-  await released.chart().import(fileOf(text), { zone: 'UTC' }).catch((error) => expect(error.code).toMatch(/^no-/));
+  await released
+    .chart()
+    .import(fileOf(text), { zone: 'UTC' })
+    .catch((error) => expect(error.code).toMatch(/^no-/));
   const { entries } = await client.chart().search();
-  const stored = entries.flatMap(({ resource }) => (resource?.resourceType === 'Observation' ? JSON.stringify(resource) : []));
+  const stored = entries.flatMap(({ resource }) =>
+    resource?.resourceType === 'Observation' ? JSON.stringify(resource) : [],
+  );
   return { stored, subject: `Patient/${toHex(client.keys.id)}` };
 }
 
 /** The forms of each reading in a file, today's first; undefined if the import asks instead. */
 async function formsOf(text: string, options: object): Promise<string[][] | undefined> {
   const file = fileOf(text);
-  const { items, form } = await openRecords([await file.bytes()], { name: file.name, subject: '', zone: 'UTC', ...options });
+  const { items, form } = await openRecords([await file.bytes()], {
+    name: file.name,
+    subject: '',
+    zone: 'UTC',
+    ...options,
+  });
   const all = await Array.fromAsync(items).catch(() => []);
   const records = all.filter(({ kind }) => kind === 'record');
   if (records.length === 0 && form.questions.length > 0) return undefined;
-  return records.map(({ bytes, earlierForms = [] }) => [bytes, ...earlierForms].map((one) => new TextDecoder().decode(one)));
+  return records.map(({ bytes, earlierForms = [] }) =>
+    [bytes, ...earlierForms].map((one) => new TextDecoder().decode(one)),
+  );
 }
 
 it.each(LINES)('makes the bytes of 0.10.0 or asks, wherever the line "%s" stands', async (line) => {
@@ -78,8 +91,15 @@ it.each(LINES)('makes the bytes of 0.10.0 or asks, wherever the line "%s" stands
 
 it.each<[string, string, object?]>([
   ['limits that it left out', 'Date,Test,Result,Normal Min,Normal Max|2024-03-13,Ferritin,9,15,150'],
-  ['a remark that it took for a unit', 'Date,Test,Result|2024-03-13,Cholesterol (total/HDL),4.1|2024-03-13,Sodium,140'],
-  ['a decimal mark that it misread', 'Date,Test,Result,Range|2024-03-13,TSH,"1,125",0.4-4.0', { decimalMark: ',' }],
+  [
+    'a remark that it took for a unit',
+    'Date,Test,Result|2024-03-13,Cholesterol (total/HDL),4.1|2024-03-13,Sodium,140',
+  ],
+  [
+    'a decimal mark that it misread',
+    'Date,Test,Result,Range|2024-03-13,TSH,"1,125",0.4-4.0',
+    { decimalMark: ',' },
+  ],
   ['a number that it stored as words', 'Date,Test,Result|2024-03-13,TSH,1.125', { decimalMark: '.' }],
   ['equal readings that it merged', 'Date,Morning pulse,Evening pulse|2024-03-13,64,64', { repeats: 'keep' }],
   ['a column that it left out', 'date,weightkg,pulse|2024-03-13,70,64'],
