@@ -253,8 +253,13 @@ const SENDERS: { [Route in RouteName]: (sending: Sending<DraftOf<Route>>) => Pro
   'app-file': (sending) => importFile(sending, 'export.xml', appleHealthText(sending.draft)),
 
   table(sending) {
-    const { file, dateOrder } = sending.draft;
-    return importFile(sending, `download.${file}`, tableBytes(sending.draft), dateOrder && { dateOrder });
+    const { file, dateOrder, lines = {}, hasDecimalPoint } = sending.draft;
+    const answers = {
+      ...(dateOrder && { dateOrder }),
+      lines,
+      decimalMark: hasDecimalPoint ? '.' : ',',
+    } as const;
+    return importFile(sending, `download.${file}`, tableBytes(sending.draft), answers);
   },
 
   // Each fact has a device of its own, whose counter is then always 1.

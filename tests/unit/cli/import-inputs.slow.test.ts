@@ -92,7 +92,9 @@ it.each(IMPORT_INPUTS)(
     expect(reasons).toEqual(leftOut);
     for (const { text } of looked.leftOut) expect(text).not.toMatch(/[{}]|undefined/);
     expect(code).toBe(
-      leftOut.some((reason) => /nothing-found|breaks-off|file-damaged|format-unknown|no-measure/.test(reason))
+      leftOut.some((reason) =>
+        /nothing-found|breaks-off|file-damaged|format-unknown|no-measure|table-unclear/.test(reason),
+      )
         ? 1
         : 0,
     );

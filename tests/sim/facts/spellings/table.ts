@@ -221,6 +221,7 @@ export const TABLE: Spellings<TableDraft> = {
       if (topic.specimen) test[1] = topic.names[0].split(',')[0]!;
       const culture = ['Specimen: Urine', 'No growth', '', 'Blood tests'];
       draft.titles.push(...(topic.specimen ? [topic.specimen.name] : culture), 'Accession: A1234');
+      draft.lines = topic.specimen ? { [topic.specimen.name]: 'specimen' } : { 'Specimen: Urine': 'ignore' };
     },
   },
 

@@ -14,6 +14,7 @@ export interface TableDraft {
   encoding: 'utf8' | 'utf8-bom' | 'utf16le';
   /** What the user answers if the import asks. */
   dateOrder?: 'dmy' | 'mdy';
+  lines?: Record<string, 'ignore' | 'specimen'>;
 }
 
 export function writeTable(wording: Wording): TableDraft {

@@ -12,6 +12,8 @@ export interface ReimportCase {
   readonly content: string | Uint8Array;
   /** Default: times are in UTC. */
   readonly options?: ImportOptions;
+  /** The answers to questions that earlier releases did not ask. */
+  readonly answers?: ImportOptions;
   /** What is imported the second time, if it differs, such as a message with a new control id. */
   readonly resent?: string;
   /** The number of entries that 0.6.0 left out, and that the second import therefore adds. */
@@ -100,6 +102,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   },
   {
     name: 'a table with a panel of uncommon tests',
+    answers: { lines: { 'Allergy panel': 'ignore' } },
     changedAfter: '0.9.0',
     file: 'results.csv',
     content: `Date,Test,Component,Comparator,Result,Unit,Range\n${TIME},Allergy panel,Birch IgE,<,0.1,kU/L,0-0.35\n${TIME},Allergy panel,Cat IgE,,5,kU/L,0-0.35\n`,
@@ -165,6 +168,7 @@ export const CONVERSIONS: readonly Conversion[] = [
   },
   {
     name: 'a cumulative report whose second panel has only dates for a heading',
+    answers: { lines: { '2024-04-14': 'date' } },
     file: 'results.csv',
     content: 'Test,Unit,2024-03-13\nSodium,mmol/L,140\n\n,,2024-04-14\nHb,g/dL,13\n',
     show: ({ code, effectiveDateTime }) => (code?.text === 'Hb' ? effectiveDateTime : undefined),
@@ -247,6 +251,7 @@ export const CONVERSIONS: readonly Conversion[] = [
     ['a blood panel below a urine culture', 'Specimen: Urine\nNo growth\n\nRenal panel', 'Potassium'],
   ].map(([name, titles, shown]): Conversion => ({
     name: `a table with ${name}`,
+    answers: { lines: { 'Specimen: Urine': 'ignore' } },
     changedAfter: '0.9.0',
     file: 'results.csv',
     content: `${titles}\nCollected: 2024-04-12\nTest,Result,Unit\nPotassium,7.1,mmol/L\n`,
@@ -461,7 +466,7 @@ const HL7_FIXTURES = new URL('../../../fixtures/hl7/', import.meta.url);
 export const FIXTURES: readonly ReimportCase[] = [
   ...IMPORT_INPUTS.filter(
     ({ stored, leftOut = [] }) => stored.length > 0 && !leftOut.join().includes('breaks-off'),
-  ).map((input) => ({ ...input, options: optionsOf(input.answers ?? []) })),
+  ).map(({ answers = [], ...input }) => ({ ...input, options: optionsOf(answers) })),
   {
     name: 'an HL7 admission with a local critical flag',
     file: 'admission.hl7',

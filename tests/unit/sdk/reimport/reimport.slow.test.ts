@@ -59,7 +59,7 @@ async function expectNothingUndone(release, input: ReimportCase, act, isChosen) 
 
   const { resent } = input;
   const gains = release === '0.6.0' ? (input.gains ?? 0) : 0;
-  const again = { ...input, options, content: resent ?? input.content };
+  const again = { ...input, options: { ...options, ...input.answers }, content: resent ?? input.content };
   const reports = [await importInto(alice.chart({ patient }), again), await importInto(maria.chart(), again)];
   if (resent === undefined) expect(reports.map((report) => report.stored)).toEqual([gains, 0]);
   for (const [i, after] of (await views()).entries()) {
@@ -83,7 +83,7 @@ async function formsOf(client, input: ReimportCase): Promise<string[][]> {
 
 it.each(CONVERSIONS)('gives an empty chart the right values of $name', async (input) => {
   const chart = (await openClinic()).maria.chart();
-  await importInto(chart, input);
+  await importInto(chart, { ...input, options: { ...input.options, ...input.answers } });
   const shown = (await entriesOf(chart)).flatMap(({ resource }) => input.show(resource) ?? []);
   expect(shown).toHaveLength(input.shown.length);
   expect(shown).toEqual(expect.arrayContaining(input.shown));
