@@ -28,7 +28,7 @@ import { formatLateEntries, formatNewPregnancy, lateEntriesJson } from '../late-
 import { checkpointPath, readImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
 import { asDocument, type ImportInputFile } from './input-files.ts';
 import { pickImportOptions } from './options.ts';
-import { mayBeEmpty, readabilityLines, readForm } from './preview.ts';
+import { mayBeEmpty, mayHaveTables, readabilityLines, readForm } from './preview.ts';
 import { askerOf, promptForImport, withAnswers, type FileReading } from './prompts.ts';
 import { formatOpenQuestions, optionsOf } from './questions.ts';
 import { formatImportProgress, formatImportReport, reportJson } from './report.ts';
@@ -90,7 +90,7 @@ async function recallAnswers(
   { init }: FileReading,
 ): Promise<ImportAnswers> {
   const given = pickImportOptions(init);
-  if (file.rest || options.flag('ask-again')) return given;
+  if (options.flag('ask-again') || !(await mayHaveTables(file))) return given;
   const merged = (earlier: ImportAnswers): ImportAnswers => ({
     ...earlier,
     ...given,

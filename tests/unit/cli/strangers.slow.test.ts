@@ -6,7 +6,7 @@ import { zipSync } from 'fflate';
 import { expect, it, onTestFinished } from 'vitest';
 import { Options } from '#cli';
 import { utf8 } from '#crypto';
-import { IMPORT_FORMATS, type ImportFormat } from '#client/clinical';
+import { IMPORT_FORMATS, withAnswer, type ImportFormat } from '#client/clinical';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { formatImportPreview } from '../../../cli/commands/import/preview.ts';
@@ -225,6 +225,16 @@ it.each([
   expect([records, people.some(({ isTaken }) => !isTaken)]).toEqual([1, isStranger]);
 });
 
+/** Previews a file with its doubted columns and lines ignored, which must hide no stranger. */
+async function previewIgnoring(input: File) {
+  const { questions } = await reader.previewImport(input, UTC);
+  const doubts = questions.filter(({ answer }) => answer === 'columns' || answer === 'lines');
+  return await reader.previewImport(
+    input,
+    doubts.reduce((answers, one) => withAnswer(answers, one, 'ignore'), UTC),
+  );
+}
+
 it('names the other person of a carer’s export, and takes it once he is chosen', async () => {
   const chart = (await newPatient()).chart();
   const [user, caredFor] = [HER, STRANGER].map((one) => ({ name: nameOf(one), dob: one.birthDate }));
@@ -247,23 +257,26 @@ it.each([
       { profile: { name: `${first} Rossi` } },
       { user: { fullName: `${first} Rossi` } },
       { subject: { name: { first, last: 'Rossi' } } },
-      { name: 'Morning', user: { name: `${first} Rossi` } },
-      { User: 'Bob Stone', 'Patient name': `${first} Rossi` },
     ].map((inside) => [inside, first !== HER.given]),
   ),
+  [{ name: 'Morning', user: { name: 'Lucia Rossi' } }, true],
+  [{ User: 'Bob Stone', 'Patient name': 'Lucia Rossi' }, true],
+  // Every name must be hers, and any word may be a name.
+  [{ name: 'Morning', user: { name: 'Maria Rossi' } }, true],
+  [{ User: 'Bob Stone', 'Patient name': 'Maria Rossi' }, true],
   [{ patient: { name: { given: ['Maria'], family: 'Rossi' } } }, false],
   [{ 'Profile name': 'Morning round', 'Birth year': '1961' }, false],
-  [{ profile: { name: 'Default' }, birthYear: 1961 }, false],
+  [{ profile: { name: 'Default' }, birthYear: 1961 }, true],
 ])('judges readings that each have %j', async (inside, isStranger) => {
   const json = file('a.json', JSON.stringify([{ ...inside, date: DAY, weight_kg: 80 }]));
-  const { people, records } = await reader.previewImport(json, UTC);
+  const { people, records } = await previewIgnoring(json);
   expect([records, people.some(({ isTaken }) => !isTaken)]).toEqual([1, isStranger]);
 });
 
 it.each([
   [{ firstName: 'Bob', lastName: 'Stone' }, ['Bob Stone']],
   [{ user: { name: 'Bob Stone', dob: HIS_BIRTH } }, ['Bob Stone']],
-  [{ user: { name: 'Maria Rossi', dob: '1961' } }, []],
+  [{ user: { name: 'Maria Rossi', dob: '1961' } }, ['Maria Rossi']],
 ])('prefers %j to the account that owns each reading', async (above, strangers) => {
   const weights = [{ owner: { name: 'Home account' }, date: DAY, weight_kg: 80 }];
   const { people } = await reader.previewImport(file('a.json', JSON.stringify({ ...above, weights })), UTC);
@@ -281,15 +294,15 @@ it.each([
 });
 
 it.each([
-  ['a nickname', `User,Date,Pulse|Papa,${DAY},60`, false],
-  ['the name of a device’s user', `Name,Date,Pulse|Default User,${DAY},60`, false],
-  ['her birth date under another name', `Name,DOB,Date,Pulse|Grandma,12/04/1961,${DAY},60`, false],
+  ['a nickname', `User,Date,Pulse|Papa,${DAY},60`, true],
+  ['the name of a device’s user', `Name,Date,Pulse|Default User,${DAY},60`, true],
+  ['her birth date under another name', `Name,DOB,Date,Pulse|Grandma,12/04/1961,${DAY},60`, true],
   ['her birth date, month first', `DOB (mm/dd/yy),Date,Pulse|4/12/61,${DAY},60`, false],
   ['her birth date without a century', `Born,Date,Pulse|12-Apr-61,${DAY},60`, false],
   ['her year of birth', `Birth year,Date,Pulse|1961,${DAY},60`, false],
   ['a placeholder', `DOB,Date,Pulse|1900-01-01,${DAY},60`, false],
   ['the birth of her child', `Baby's date of birth,Date,Pulse|2024-03-01,${DAY},60`, false],
-  ['her earlier family name', `First name,Last name,Date,Pulse|Maria,Bianchi,${DAY},60`, false],
+  ['her earlier family name', `First name,Last name,Date,Pulse|Maria,Bianchi,${DAY},60`, true],
   ['her husband in one column', `Patient name,Date,Pulse|Paolo Rossi,${DAY},60`, true],
   ['her husband in a title', `Patient: Paolo Rossi||Date,Pulse|${DAY},60`, true],
   [
@@ -302,17 +315,17 @@ it.each([
     [name, `Name,Date,Pulse|${name},${DAY},60`, true],
     [`${name} with her name`, `Name,Date,Pulse|${name.replace(/paolo/i, 'maria')},${DAY},60`, false],
   ]),
-  ['a numbered user', `Name,Birth year,Date,Pulse|Default User (1),1961,${DAY},60`, false],
+  ['a numbered user', `Name,Birth year,Date,Pulse|Default User (1),1961,${DAY},60`, true],
   ...['Mrs Rossi', 'Sig.ra Rossi', 'Frau M. Rossi', 'ROSSI MARIA', 'Nonna Maria'].map((name) => [
     name,
     `Name,Date,Pulse|${name},${DAY},60`,
-    false,
+    name !== 'ROSSI MARIA',
   ]),
-  ['her married name of two words', `First name,Last name,Date,Pulse|Maria,De Luca,${DAY},60`, false],
+  ['her married name of two words', `First name,Last name,Date,Pulse|Maria,De Luca,${DAY},60`, true],
   [
     'the name of a nurse',
     `Patient,User first name,User last name,Date,Pulse|Maria,Bob,Stone,${DAY},60`,
-    false,
+    true,
   ],
   ['a subscriber’s birth date', `Subscriber DOB,Date,Pulse|1950-03-02,${DAY},60`, false],
   ['his name in two columns', `First name,Last name,Date,Pulse|Bob,Stone,${DAY},60`, true],
@@ -326,7 +339,7 @@ it.each([
   ['his birth date in brackets', `Name: Bob Stone (born 2 March 1950)||Date,Pulse|${DAY},60`, true],
   ['his birth date before his sex', `DOB: 02/03/1950  Sex: M||Date,Pulse|${DAY},60`, true],
   ['his birth date below its label', `Name,Date of birth|Bob Stone,1950-03-02||Date,Pulse|${DAY},60`, true],
-  ['her birth date after her name', `"Patient: Mum, DOB: April 12, 1961"||Date,Pulse|${DAY},60`, false],
+  ['her birth date after her name', `"Patient: Mum, DOB: April 12, 1961"||Date,Pulse|${DAY},60`, true],
   ['his month of birth', `DOB,Date,Pulse|1950-03,${DAY},60`, true],
   ['her month of birth', `DOB,Date,Pulse|1961-04,${DAY},60`, false],
   ['his birth date as a serial number', `DOB,Date,Pulse|18324,${DAY},60`, true],
@@ -345,7 +358,7 @@ it.each([
     true,
   ],
 ])('judges a table with %s', async (_, text, isStranger) => {
-  const { people, records } = await reader.previewImport(file('a.csv', text.replaceAll('|', '\n')), UTC);
+  const { people, records } = await previewIgnoring(file('a.csv', text.replaceAll('|', '\n')));
   expect([records, people.some(({ isTaken }) => !isTaken)]).toEqual([1, isStranger]);
 });
 
@@ -388,7 +401,7 @@ it.each([
 it.each([
   [[STRANGER], true],
   [[HER], false],
-  [[HER, STRANGER], false],
+  [[HER, STRANGER], true],
 ])('compares the cover sheet of %j', async (named, isStranger) => {
   const Cover = named.map(({ birthDate }) => ['Date of birth', birthDate]);
   const Pulse = [
@@ -406,7 +419,8 @@ it.each([
 
 it('finds a stranger beside a later list', async () => {
   const text = `{"pulse":[{"date":"${DAY}","pulse":60}],"more":{"dob":"1950-03-02","steps":[{"date":"${DAY}","steps":900}]}}`;
-  await expect(reader.import(file('a.json', text), UTC)).rejects.toMatchObject({ code: 'somebody-else' });
+  await expect(reader.import(file('a.json', text), UTC)).rejects.toMatchObject({ code: 'table-unclear' });
+  expect((await previewIgnoring(file('a.json', text))).people).toMatchObject([{ isTaken: false }]);
 });
 
 const rowsOn = (text: string) =>
@@ -422,37 +436,33 @@ it.each([
   ['asks', 'Slot,Date,Weight (kg)|1,@1,62|2,@1,95|1,@2,62.2|2,@2,95.1|,@3,62.1'],
   ['asks', 'Zq,Date,Weight (kg)|F,@1,62|M,@1,95'],
   ['asks', 'Kid,Date,Pulse|Anna,@1,80|Ben,@1,99'],
-  ['warns', 'Wearer,Date,Pulse|Anna,@1,80|Ben,@1,99'],
-  ['warns', 'Wearer,Date,Pulse|Anna,@1,80|Ben,@1,99|,@2,81'],
-  ['reads', 'Zq,Date,Weight (kg)|,@1,75|Holiday,@1,57|,@2,75'],
+  ['asks', 'Wearer,Date,Pulse|Anna,@1,80|Ben,@1,99'],
+  ['asks', 'Wearer,Date,Pulse|Anna,@1,80|Ben,@1,99|,@2,81'],
+  ['asks', 'Zq,Date,Weight (kg)|,@1,75|Holiday,@1,57|,@2,75'],
   ['asks', 'Twin,Date,Weight (kg)|Anna,@1,14.1|Ben,@1,14.6'],
   ['reads', 'Date,Temperature (degrees C)|@1,38.5'],
   ['reads', 'Date,temp_degrees_f|@1,101'],
   ['reads', 'Arm,Date,Blood pressure|Left,@1,120/80|Right,@1,150/95'],
   ['reads', 'When,Date,Weight (kg)|Before,@1,74|After,@1,70.5'],
-  ['reads', 'Nurse,Date,Pulse|Anna,@1,80|Ben,@2,99'],
-  ['reads', 'Place,Date,Weight (kg)|Clinic,@1,3.2|Nursery,@2,4.4|Clinic,@4,6.3|Nursery,@9,8.9'],
-  ['reads', 'Phase,Date,Weight (kg)|Start,@1,120|Finish,@9,85'],
-  ['reads', 'Scale,Date,Weight|a,@1,75 kg|b,@1,165 lb'],
-  ['reads', 'Scale,Date,Weight,Unit|a,@1,75,kg|b,@1,165,lb'],
+  ['asks', 'Nurse,Date,Pulse|Anna,@1,80|Ben,@2,99'],
+  ['asks', 'Place,Date,Weight (kg)|Clinic,@1,3.2|Nursery,@2,4.4|Clinic,@4,6.3|Nursery,@9,8.9'],
+  ['asks', 'Phase,Date,Weight (kg)|Start,@1,120|Finish,@9,85'],
+  ['asks', 'Scale,Date,Weight|a,@1,75 kg|b,@1,165 lb'],
+  ['asks', 'Scale,Date,Weight,Unit|a,@1,75,kg|b,@1,165,lb'],
   ['reads', 'Row,Date,Weight (kg)|1,@1,75|2,@2,57|3,@3,75'],
   ['reads', 'Row,Date,Weight (kg)|1,@1,75|2,@1,57'],
   ['reads', 'Date,Weight (kg),Fat %|@1,75,21.5|@1,57,20.9'],
-  ['reads', 'Scale,Date,Weight (kg)|a,@1,75|a,@2,75|b,@3,57|a,@4,75|b,@5,75|a,@6,75|b,@7,75'],
+  ['asks', 'Scale,Date,Weight (kg)|a,@1,75|a,@2,75|b,@3,57|a,@4,75|b,@5,75|a,@6,75|b,@7,75'],
 ])('%s for %s', async (expected, text, columns = {}) => {
-  const { records, leftOut } = await reader.previewImport(rowsOn(text), { ...UTC, columns });
-  const asked = leftOut.find(({ code }) => code === 'person-missing');
-  const isWarned = leftOut.some(({ code }) => code === 'person-unclear');
-  expect([asked ? 'asks' : isWarned ? 'warns' : 'reads', records === 0]).toEqual([
-    expected,
-    expected === 'asks',
-  ]);
-  if (asked) expect(asked.about.choices.join()).toMatch(/^(Anna,Ben|1,2$|F,M$)/);
+  const { records, questions } = await reader.previewImport(rowsOn(text), { ...UTC, columns });
+  expect([questions.length > 0, records === 0]).toEqual([expected === 'asks', expected === 'asks']);
 });
 
 it('takes one child from every table with her column', async () => {
   const table = rowsOn('Kid,Date,Weight (kg)|Anna,@1,23.5|Ben,@1,14.6||Kid,Date,Pulse|Anna,@2,80|Ben,@3,99');
-  expect(await reader.previewImport(table, { ...UTC, people: ['Ben'] })).toMatchObject({ records: 2 });
+  expect(
+    await reader.previewImport(table, { ...UTC, columns: { Kid: 'person' }, people: ['Ben'] }),
+  ).toMatchObject({ records: 2 });
 });
 
 it('shows its advice on a column in the text of a dry run', async () => {

@@ -114,7 +114,7 @@ describe('a command that ends early', () => {
 it('prints no control characters from a file', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'phr-controls-'));
   const content =
-    'time,pulse,\u001B]0;owned\u0007\u001B[2Jnote\n2026-02-03T07:00:00Z,62,x\n2026-02-04T07:00:00Z,64,\n';
+    'time,pulse,\u001B]0;owned\u0007\u001B[2Jnote\n2026-02-03T07:00:00Z,62,1\n2026-02-04T07:00:00Z,64,\n';
   writeFileSync(join(folder, 'a.csv'), content);
   const { out, err, code } = await phr(['import', '--dry-run', 'a.csv'], { cwd: folder });
   rmSync(folder, { recursive: true });

@@ -29,7 +29,8 @@ const SERVERS = ['feed', 'FHIR server', 'pull'];
 const STORED_BY = {
   same: [...APPS, ...SCRIPTS, ...FILES, ...SERVERS],
   reordered: [...APPS, ...SCRIPTS, ...FILES],
-  alike: [...APPS, ...SCRIPTS],
+  placeholder: APPS,
+  alike: [],
   contradicted: [],
 };
 
@@ -42,7 +43,7 @@ const PEOPLE = [
   ['alike', 'Maria/Rossi', 'Maria/Bianchi'],
   ['reordered', 'Maria/Rossi', 'Мария/Росси'],
   ['alike', 'Jürgen/Müller', 'JUERGEN/MUELLER'],
-  ['alike', 'Maria/Rossi', 'Maria/Rossi/1900-01-01'],
+  ['placeholder', 'Maria/Rossi', 'Maria/Rossi/1900-01-01'],
   ['alike', 'Anna Maria/Rossi', 'AM/Rossi'],
   ['contradicted', 'Maria/Rossi', 'Paolo/Rossi/0001-01-01'],
   ['same', 'Maria/Rossi', 'Maria Teresa/Rossi'],
@@ -234,7 +235,7 @@ it.each([
 
 it.each([
   ['FHIR', 'Bob/Stone/1950-03-02', 'Maria/Rossi'],
-  ['table', 'Paolo/Rossi/', 'Maria/Bianchi'],
+  ['table', 'Paolo/Rossi/', 'Maria/Rossi'],
 ])(
   'names a misfiled %s about %s on two nights, and imports the files about %s',
   async (format, his, hers) => {
@@ -270,4 +271,17 @@ it('names a folder’s only file if it refuses it, and stores it with --about', 
     err: expect.stringMatching(/stone\/a\.json was not imported.*--about/),
   });
   expect(await nightly(patient, 'stone', files, { people: ['p'] })).toMatchObject({ exit: 0, uploaded: 2 });
+});
+
+it('fails a night on which a name that may be hers is left out, and imports the other files', async () => {
+  const patient = await enrol(who('Maria/Rossi'));
+  const files = {
+    'a.csv': FORMATS.table(who('Maria/Bianchi'), 60)[1],
+    'b.json': FORMATS.FHIR(who('Maria/Rossi'), 61)[1],
+  };
+  expect(await nightly(patient, 'bianchi', files)).toMatchObject({
+    exit: 1,
+    uploaded: 2,
+    err: expect.stringContaining('bianchi/a.csv'),
+  });
 });
