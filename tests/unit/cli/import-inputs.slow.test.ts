@@ -43,6 +43,7 @@ const onPage = async (name: string, content: string | Uint8Array, answers: reado
   const client = {
     keys: { id: new Uint8Array(32) },
     ...nobody,
+    account: { lastingView: () => Promise.resolve(undefined) },
     alerts: { localCodes: () => Promise.resolve(undefined) },
     chart: (target) => new Chart(createChartContext(client, target, Date.now)),
   };

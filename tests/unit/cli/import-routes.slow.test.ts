@@ -424,7 +424,7 @@ describe('two named files with different patient ids', () => {
     ['one name, on a terminal', pair([MARIA], []), 'a b', async () => ''],
     ['her earlier name', pair([MARIA], [called('Maria', 'Bianchi')]), 'a', undefined, 1],
     ['her earlier name, confirmed', pair([MARIA], [called('Maria', 'Bianchi')]), 'a b', async () => 'y'],
-    ['her twin', pair([MARIA], [called('Lucia', 'Rossi')]), 'a'],
+    ['her twin', pair([MARIA], [called('Lucia', 'Rossi')]), 'a', undefined, 1],
     ['one source', byType([MARIA, first, second]), 'a'],
   ])('judges files with %s', async (_, files, chart, ask?, exitCode?) => {
     const { maria, phr } = await openScene(files);
