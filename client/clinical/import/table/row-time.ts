@@ -76,8 +76,9 @@ export class RowTimeReader {
     const { date, clock, meridiem } = this.#sourceOf(row) ?? this.group;
     row.take(date);
     row.take(clock);
-    if (/^(?:am|pm)$/.test(parseMeridiem(row.peek(meridiem)) ?? '')) row.take(meridiem);
-    if (parseZoneName(row.peek(this.#layout.at.zone)) !== undefined) row.take(this.#layout.at.zone);
+    if (meridiem && /^(?:am|pm)$/.test(parseMeridiem(row.peek(meridiem)) ?? '')) row.take(meridiem);
+    const { zone } = this.#layout.at;
+    if (zone && parseZoneName(row.peek(zone)) !== undefined) row.take(zone);
   }
 
   /** The columns that date a row; undefined if it has no date. */
@@ -102,7 +103,7 @@ export class RowTimeReader {
     if (first.date !== undefined) this.#current = { day, isHeading: !hasValue && ownClock === undefined };
     if (second === undefined) return undefined;
     const { clock: said, zone } = clock === undefined ? first : second;
-    const half = parseMeridiem(row.peek(meridiem)) ?? (clock ?? date)?.meridiem;
+    const half = (meridiem && parseMeridiem(row.peek(meridiem))) ?? (clock ?? date)?.meridiem;
     const exact = said && half ? inHalf(said, half) : said;
     const minutes = exact && exact.hour * 60 + exact.minute;
     const current = this.#current;

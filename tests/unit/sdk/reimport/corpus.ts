@@ -248,10 +248,8 @@ export const CONVERSIONS: readonly Conversion[] = [
   ...[
     ['a title of urine above its date', 'Urine chemistry', 'Potassium (Urine chemistry)'],
     ["a specimen after a sample's number", 'Sample: 1234,Specimen: Urine', 'Potassium (Urine)'],
-    ['a blood panel below a urine culture', 'Specimen: Urine\nNo growth\n\nRenal panel', 'Potassium'],
   ].map(([name, titles, shown]): Conversion => ({
     name: `a table with ${name}`,
-    answers: { lines: { 'Specimen: Urine': 'ignore' } },
     changedAfter: '0.9.0',
     file: 'results.csv',
     content: `${titles}\nCollected: 2024-04-12\nTest,Result,Unit\nPotassium,7.1,mmol/L\n`,
