@@ -79,7 +79,7 @@ export async function importFile(args: CommandArgs, one: FileImport, given: File
   const isEmpty = found === 0 && !report.rejectedByCode['erased-before'];
   if (checkpoint === undefined && isEmpty && !mayBeEmpty(file, given.init, report.skipped))
     throw new RecordsError('nothing-found');
-  await memory.remember(file.name, report.tables, reading.init);
+  await memory.remember(file.name, report.tables, reading.init, options.flag('ask-again'));
   return ask !== undefined || report.questions.length === 0;
 }
 

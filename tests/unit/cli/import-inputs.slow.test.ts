@@ -117,14 +117,14 @@ it.each(IMPORT_INPUTS)(
         .flatMap(({ what, unit, count }) => Array(count).fill([what, unit].filter(Boolean).join(' ')))
         .toSorted(),
     ).toEqual(kinds.toSorted());
-    const ofWholeFile = /nothing-found|breaks-off|file-damaged|no-measure/;
+    const ofWholeFile = /nothing-found|breaks-off|file-damaged|no-measure|table-unclear/;
     expect(page.leftOut.map(({ line, code: reason, about }) => [line, reason, about?.column])).toEqual(
       looked.leftOut
         .filter(({ code: reason }) => !ofWholeFile.test(reason))
         .map(({ line, code: reason, column }) => [line, reason, column]),
     );
     const broken = looked.leftOut.find(({ code: reason }) =>
-      /breaks-off|file-damaged|no-measure/.test(reason),
+      /breaks-off|file-damaged|no-measure|table-unclear/.test(reason),
     );
     expect(page.failure).toEqual(
       broken && { code: broken.code, ...(broken.code !== 'file-damaged' && { line: broken.line }) },

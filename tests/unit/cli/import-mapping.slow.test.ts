@@ -158,3 +158,13 @@ it('keeps a heading from running as a command when its option is pasted', () => 
     String.raw`--column '$(id) it'\''s=ignore'`,
   );
 });
+
+it('forgets the earlier answers once it has asked again', async () => {
+  const { write, run, values } = await setUp();
+  for (const month of [3, 4, 5])
+    write(`${month}.csv`, csv('Date,Pulse,Score', `2026-0${month}-01,6${month},9${month}.5`));
+  await run('3.csv', { column: ['Score=weight'], unit: ['kg'] });
+  await run('4.csv', { 'ask-again': true });
+  await run('5.csv');
+  expect(await values()).toEqual([63, 64, 65, 93.5]);
+});

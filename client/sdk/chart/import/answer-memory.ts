@@ -99,13 +99,21 @@ export class AnswerMemory {
     return form.questions.reduce(answer, answers);
   }
 
-  /** Call after an import. The node's copy is only a convenience, so its failure is none of the import's. */
-  async remember(name: string, tables: readonly ImportTable[], given: ImportAnswers): Promise<void> {
+  /**
+   * Call after an import. The node's copy is only a convenience, so its failure is none of the import's.
+   * @param isAfresh also forgets the earlier answers that were not given again
+   */
+  async remember(
+    name: string,
+    tables: readonly ImportTable[],
+    given: ImportAnswers,
+    isAfresh = false,
+  ): Promise<void> {
     const lasting = LASTING.flatMap((key) => (given[key] === undefined ? [] : [[key, given[key]] as const]));
-    if (tables.length === 0 || lasting.length === 0) return;
+    if (tables.length === 0 || (lasting.length === 0 && !isAfresh)) return;
     const layout = layoutOf(tables, name);
     const known = await this.#load();
-    const before = known.find((one) => one.layout === layout)?.answers;
+    const before = isAfresh ? {} : known.find((one) => one.layout === layout)?.answers;
     const all = [
       { layout, atMs: Date.now(), answers: { ...before, ...Object.fromEntries(lasting) } },
       ...known.filter((one) => one.layout !== layout),

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import type { Chart, ImportOptions, PhrClient } from '#client/sdk';
+import { releasedClientOf } from '../../../support/released-programs.ts';
 import { openClinic } from '../support/clinic.ts';
 
 const DIARY = utf8(
@@ -91,4 +92,26 @@ it('applies no decision to another file that takes the place of an undone one', 
   await chart.undoImport({ journal });
   const other = utf8('Date,Pulse\n2026-04-01,60\n2026-04-02,61\n');
   expect(await chart.import(other, { journal })).toMatchObject({ stored: 2 });
+});
+
+it('replaces what release 0.10.0 misread, without the result that the patient has erased', async () => {
+  const { network, maria } = await openClinic();
+  const table = utf8(
+    'Date,Test,Result (old),Value,Unit\n2026-03-01,Sodium,130,140,mmol/L\n2026-03-01,Potassium,3,4,mmol/L\n',
+  );
+  const lines: string[] = [];
+  const journal = { read: () => lines, append: (more: readonly string[]) => void lines.push(...more) };
+  await (await releasedClientOf('0.10.0', network, maria.keys)).chart().import(table, { journal });
+  const chart = maria.chart();
+  const values = async (): Promise<number[]> =>
+    (await readings(maria, chart)).map(({ text }) => Number.parseInt(text));
+  expect(await values()).toEqual([130, 3]);
+  await chart.erase((await readings(maria, chart))[0].entry);
+
+  await expect(chart.import(table, { journal })).rejects.toMatchObject({ code: 'table-unclear' });
+  const options = { journal, columns: { 'Result (old)': 'ignore', Value: 'value' } };
+  await expect(chart.import(table, options)).rejects.toMatchObject({ code: 'read-differently' });
+  await chart.undoImport({ journal });
+  await chart.import(table, options);
+  expect(await values()).toEqual([4]);
 });

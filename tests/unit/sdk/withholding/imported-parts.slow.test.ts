@@ -46,6 +46,8 @@ describe('the unread columns of a table', () => {
     expect(await own.undoImport()).toMatchObject({ erased: 1 });
     expect(await everyWord(own)).toBe('');
     await own.import(diary, UTC);
+    expect(await everyWord(own)).toBe('zqlithium');
+    await own.import(diary, { ...UTC, isRestoring: true });
     expect(await everyWord(own)).toBe('zqdizzy zqlithium zqsertraline');
   });
 
