@@ -92,7 +92,10 @@ export function describeQuestion({
   samples,
   choices,
 }: ImportQuestion): string {
-  const place = [part, key === '' ? (answer === 'future' ? `line ${line}` : 'The file') : `"${key}"`];
+  const place = [
+    part,
+    key === '' ? (answer === 'future' ? `line ${line}` : !part && 'The file') : `"${key}"`,
+  ];
   const text = rejectText(code, { choices: answer === 'daysSince' ? samples : choices });
   const cells = answer === 'daysSince' || samples.length === 0 ? '' : ` (${samples.join(' | ')})`;
   return plainText(`${place.filter(Boolean).join(', ')} ${text}${cells}`);

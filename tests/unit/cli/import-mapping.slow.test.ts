@@ -159,12 +159,26 @@ it('keeps a heading from running as a command when its option is pasted', () => 
   );
 });
 
-it('forgets the earlier answers once it has asked again', async () => {
+it('forgets a file’s answers once it has asked again', async () => {
   const { write, run, values } = await setUp();
-  for (const month of [3, 4, 5])
-    write(`${month}.csv`, csv('Date,Pulse,Score', `2026-0${month}-01,6${month},9${month}.5`));
-  await run('3.csv', { column: ['Score=weight'], unit: ['kg'] });
-  await run('4.csv', { 'ask-again': true });
-  await run('5.csv');
+  const month = (n: number): void => write('a.csv', csv('Date,Pulse,Score', `2026-0${n}-01,6${n},9${n}.5`));
+  month(3);
+  await run('a.csv', { column: ['Score=weight'], unit: ['kg'] });
+  month(4);
+  await run('a.csv', { 'ask-again': true });
+  month(5);
+  await run('a.csv');
   expect(await values()).toEqual([63, 64, 65, 93.5]);
+});
+
+it('keeps the units of two scales with the same headings apart, and asks about a third', async () => {
+  const { write, run, values } = await setUp();
+  write('in/home.csv', csv('Date,Weight', '2026-03-01,70'));
+  write('in/gym.csv', csv('Date,Weight', '2026-03-02,154'));
+  await run('in/home.csv', { unit: ['kg'] });
+  await run('in/gym.csv', { unit: ['lb'] });
+  write('in/home.csv', csv('Date,Weight', '2026-03-01,70', '2026-03-03,71'));
+  write('in/hotel.csv', csv('Date,Weight', '2026-03-04,72'));
+  expect((await run('in')).text).toContain('hotel.csv has open questions');
+  expect((await values()).map(Math.round)).toEqual([70, 70, 71]);
 });

@@ -2,6 +2,7 @@
  * Remembers how a user's tables are read, by their headings and for one chart: another patient's scale may count in pounds.
  * The answers are sealed at her node for her other devices, and on this device because the node forgets after 30 days.
  */
+import { DAY_MS } from '#base';
 import { draftSlot, sha256, toHex, utf8 } from '#crypto';
 import {
   columnRoleFor,
@@ -34,9 +35,15 @@ const LASTING = [
 /** The stored text is padded to a multiple of this size, which hides the lengths of the headings. */
 const PADDED_TO = 4096;
 const TEXT_LENGTH_MAX = 64 * 1024;
+/** A file under a new name takes the answers on which this many of the latest files agree. */
+const COMPARED_FILES = 3;
+/** Unchanged answers are saved again after this time, so that the node keeps them. */
+const REFRESH_MS = 7 * DAY_MS;
 
 interface Remembered {
+  /** Digests of the file's headings and of its name. */
   readonly layout: string;
+  readonly file: string;
   readonly atMs: number;
   readonly answers: ImportAnswers;
 }
@@ -79,21 +86,31 @@ export class AnswerMemory {
       form = await preview(answers);
     }
     const layout = layoutOf(form.tables, name);
-    const earlier = all.find((one) => one.layout === layout)?.answers;
-    if (earlier === undefined) return {};
-    if (earlier.encoding !== encoding) answers = {};
+    const alike = all.filter((one) => one.layout === layout);
+    // Two scales may write the same headings and count in different units.
+    const own = alike.filter(({ file }) => file === fileOf(name));
+    const earlier = (own.length > 0 ? own : alike.slice(0, COMPARED_FILES)).map((one) => one.answers);
+    const agreed = (question: Pick<ImportQuestion, 'answer' | 'key'>): string | undefined => {
+      const [reply, other] = new Set(earlier.flatMap((one) => replyIn(one, question) ?? []));
+      return other === undefined ? reply : undefined;
+    };
+    if (earlier.length === 0) return {};
+    if (agreed({ answer: 'encoding', key: '' }) !== encoding) answers = {};
     const isDoubted = (key: string): boolean =>
       form.questions.some((one) => one.key === key && one.mayNamePerson);
-    const columns = Object.entries(earlier.columns ?? {}).filter(
-      ([key, meaning]) => meaning === 'person' || !isDoubted(key),
-    );
+    const columns = earlier
+      .flatMap((one) => Object.entries(one.columns ?? {}))
+      .filter(
+        ([key, meaning]) =>
+          agreed({ answer: 'columns', key }) === meaning && (meaning === 'person' || !isDoubted(key)),
+      );
     if (columns.length > 0) {
       answers = { ...answers, columns: Object.fromEntries(columns) };
       form = await preview(answers);
     }
     // An answer that nobody asks for could overrule what this file says itself.
     const answer = (before: ImportAnswers, question: ImportQuestion): ImportAnswers => {
-      const reply = question.mayNamePerson ? undefined : replyIn(earlier, question);
+      const reply = question.mayNamePerson ? undefined : agreed(question);
       return reply === undefined ? before : withAnswer(before, question, reply);
     };
     return form.questions.reduce(answer, answers);
@@ -101,7 +118,7 @@ export class AnswerMemory {
 
   /**
    * Call after an import. The node's copy is only a convenience, so its failure is none of the import's.
-   * @param isAfresh also forgets the earlier answers that were not given again
+   * @param isAfresh also forgets this file's earlier answers that were not given again
    */
   async remember(
     name: string,
@@ -112,12 +129,18 @@ export class AnswerMemory {
     const lasting = LASTING.flatMap((key) => (given[key] === undefined ? [] : [[key, given[key]] as const]));
     if (tables.length === 0 || (lasting.length === 0 && !isAfresh)) return;
     const layout = layoutOf(tables, name);
+    const file = fileOf(name);
     const known = await this.#load();
-    const before = isAfresh ? {} : known.find((one) => one.layout === layout)?.answers;
-    const all = [
-      { layout, atMs: Date.now(), answers: { ...before, ...Object.fromEntries(lasting) } },
-      ...known.filter((one) => one.layout !== layout),
-    ];
+    const before = known.find((one) => one.layout === layout && one.file === file);
+    const answers = { ...(!isAfresh && before?.answers), ...Object.fromEntries(lasting) };
+    const atMs = Date.now();
+    if (
+      before &&
+      atMs - before.atMs < REFRESH_MS &&
+      JSON.stringify(before.answers) === JSON.stringify(answers)
+    )
+      return;
+    const all = [{ layout, file, atMs, answers }, ...known.filter((one) => one !== before)];
     while (JSON.stringify(all).length > TEXT_LENGTH_MAX) all.pop();
     this.#loading = Promise.resolve(all);
     const json = JSON.stringify(all);
@@ -135,7 +158,7 @@ export class AnswerMemory {
     return toHex(draftSlot(this.#table.keys(), this.#view));
   }
 
-  /** The newest answers for each layout, newest first. */
+  /** The newest answers for each file, newest first. */
   #load(): Promise<Remembered[]> {
     const load = async (): Promise<Remembered[]> => {
       const view = await this.#client.account.lastingView(this.#view, this.#options).catch(ignoreClientError);
@@ -145,11 +168,15 @@ export class AnswerMemory {
       ];
       const all = texts.flatMap((text) => JSON.parse(text ?? '[]') as Remembered[]);
       const oldestFirst = all.toSorted((a, b) => a.atMs - b.atMs);
-      return uniqueBy(oldestFirst, ({ layout }) => layout).toSorted((a, b) => b.atMs - a.atMs);
+      return uniqueBy(oldestFirst, ({ layout, file }) => layout + file).toSorted((a, b) => b.atMs - a.atMs);
     };
     return (this.#loading ??= load());
   }
 }
+
+const digestOf = (text: string): string => toHex(sha256(utf8(text))).slice(0, 16);
+
+const fileOf = (name: string): string => digestOf(name.replace(/^.*\//, ''));
 
 /** Identifies a kind of file by its headings. If they do not say what was measured, the words of its name count too. */
 function layoutOf(tables: readonly ImportTable[], name: string): string {
@@ -161,7 +188,7 @@ function layoutOf(tables: readonly ImportTable[], name: string): string {
     );
   });
   const words = isVague ? name.replaceAll(/^.*\/|\P{L}/gu, '') : '';
-  return toHex(sha256(utf8(JSON.stringify([words, ...headings.map(String).toSorted()])))).slice(0, 32);
+  return digestOf(JSON.stringify([words, ...headings.map(String).toSorted()]));
 }
 
 function ignoreClientError(error: unknown): undefined {
