@@ -3,7 +3,7 @@ import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { namesOtherEvent } from './column-names.ts';
-import { columnKey, isMeasured, type ImportColumn } from './header-row.ts';
+import { columnKeys, isMeasured, type ImportColumn } from './header-row.ts';
 import { isInertColumn, isInertLabel, nameIn } from './inert.ts';
 import { panelColumn } from './layout.ts';
 import { parseTimeCell } from './parse-time.ts';
@@ -71,6 +71,7 @@ export class ColumnQuestions {
 
   /** Begins to watch the columns under a heading. */
   watch({ line, columns, headings }: TableHeader): void {
+    const keys = columnKeys(headings);
     const rivals = rivalColumns(columns);
     this.#panel = panelColumn(columns);
     this.#time = columns.find(({ role }) => role === 'time');
@@ -83,7 +84,7 @@ export class ColumnQuestions {
     this.#current = columns.flatMap((column) => {
       const kind = column.answer === undefined ? kindOf(column) : undefined;
       if (kind === undefined) return [];
-      const key = columnKey(headings, column.index);
+      const key = keys[column.index] ?? '';
       const watched = this.#all.get(key) ?? { column, line, kind, cells: new Set() };
       this.#all.set(key, watched);
       return [[column.index, watched]];

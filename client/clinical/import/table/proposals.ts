@@ -4,12 +4,11 @@ import { WEIGHT } from '../../codes/vital-sign-codes.ts';
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { analyteByPrintedName } from '../../laboratory/analytes.ts';
 import { titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
-import type { RejectDetails } from '../import-item.ts';
 import type { ImportTable } from '../questions.ts';
 import { parseHeading } from './column-heading.ts';
-import { columnRoleFor, isVitalRole, meaningOf, namesOtherEvent } from './column-names.ts';
+import { columnRoleFor, isEntryTime, isVitalRole, meaningOf, namesOtherEvent } from './column-names.ts';
 import { lacksYear } from './date-parts.ts';
-import { columnKey, hasMeasure, hasTime, type ImportColumn } from './header-row.ts';
+import { columnKeys, hasMeasure, hasTime, type ImportColumn } from './header-row.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { sampleCells, type SampleRows } from './time-columns.ts';
 
@@ -30,12 +29,9 @@ export function isDateCell(cell: string): boolean {
   return (date ?? epochMs) !== undefined || (!/^\d+\.\d+$/.test(cell) && lacksYear(cell));
 }
 
-export function likelyContent({ index, text }: ImportColumn, rows: SampleRows): RejectDetails['holds'] {
-  const cells = sampleCells(rows, index);
-  if (areMost(cells, isDateCell)) return namesOtherEvent(text) ? undefined : 'dates';
-  if (areMost(cells, isNumber)) return 'numbers';
-  return areMost(cells, (cell) => /^\p{L}/u.test(cell)) ? 'words' : undefined;
-}
+const holds = ({ index }: ImportColumn, rows: SampleRows, test: (cell: string) => boolean): boolean =>
+  areMost(sampleCells(rows, index), test);
+const isQuantity = (cell: string): boolean => isNumber(cell) && !isDateCell(cell);
 
 const PERSON = /\b(?:who|wearer|owner|kid|child|family member)\b/;
 export const mayHoldPeople = ({ words }: ImportColumn): boolean => PERSON.test(words);
@@ -102,20 +98,19 @@ function proposalsFor(
     if (column && proposals.get(column) === undefined) proposals.set(column, meaning);
   };
   const isClock = (cell: string): boolean => /^\d\d?:\d\d/.test(cell) && parseTimeCell(cell) !== undefined;
-  if (!hasTime(columns)) {
-    propose(
-      free().find((one) => likelyContent(one, rows) === 'dates'),
-      'time',
+  // The date of a report or an entry may be long after that of the measurement.
+  if (!hasTime(columns.filter(({ words }) => !isEntryTime(words)))) {
+    const times = free().filter(
+      ({ text, words }) => !namesOtherEvent(text) && !(hasTime(columns) && isEntryTime(words)),
     );
-    propose(
-      free().find(({ index }) => areMost(sampleCells(rows, index), isClock)),
-      'time',
-    );
+    for (const test of hasTime(columns) ? [isDateCell] : [isDateCell, isClock])
+      propose(
+        times.find((one) => holds(one, rows, test)),
+        'time',
+      );
   }
   // A date as a heading dates its values once the rows have names.
-  const numbers = free().filter(
-    (one) => likelyContent(one, rows) === 'numbers' && !parseTimeCell(one.text)?.date,
-  );
+  const numbers = free().filter((one) => holds(one, rows, isQuantity) && !parseTimeCell(one.text)?.date);
   const upper = systolicAmong(
     numbers.filter(({ words }) => !hasMeasure(columns) || /bp|press|druck|sys|dia/.test(words)),
     rows,
@@ -148,8 +143,8 @@ export function describeColumns(
   // "Measurement" may hold the measure's name or its value.
   const isOpen = (one: ImportColumn): boolean =>
     one.answer === undefined &&
-    (one.role === undefined ||
-      (one.role === 'kind' && !hasMeasure(columns) && likelyContent(one, rows) === 'numbers'));
+    (one.role === undefined || (one.role === 'kind' && !hasMeasure(columns) && holds(one, rows, isQuantity)));
+  const keys = columnKeys(headings);
   const proposals = proposalsFor(columns.filter(isOpen), columns, rows, title);
   return columns.flatMap((column) => {
     const { index, role, answer } = column;
@@ -159,7 +154,7 @@ export function describeColumns(
     const meaning = proposals.has(column) ? undefined : (answer ?? (role && meaningOf(role)));
     const proposed = proposals.get(column);
     return {
-      key: columnKey(headings, index),
+      key: keys[index] ?? '',
       heading,
       samples,
       ...(meaning && { meaning }),

@@ -3,7 +3,7 @@ import { RecordsError } from '../../records-error.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { isVitalRole } from './column-names.ts';
 import { hasMeasure, hasNamedRows, hasTime, parseHeaderRow, type ImportColumn } from './header-row.ts';
-import { isDateCell, isNumber, likelyContent } from './proposals.ts';
+import { isDateCell, isNumber } from './proposals.ts';
 import { unreadColumn } from './row-reader.ts';
 import type { TableImportOptions } from './table-options.ts';
 import { COLUMNS_MAX, plainText, type SourceRow } from './table-row.ts';
@@ -47,7 +47,7 @@ export function* refuseTable(
   );
   const headings =
     heading?.fields ?? Array.from({ length: Math.max(0, ...below.map(({ length }) => length)) }, () => '');
-  const all = parseHeaderRow(headings, options);
+  const all = parseHeaderRow(headings.slice(0, COLUMNS_MAX), options);
   const columns = all.filter(({ text }) => text !== '');
   const survey = options.surveying;
   if (survey && all.length > 1) {
@@ -63,17 +63,11 @@ export function* refuseTable(
     survey.addTable({ line, columns: all, headings, titles: above.map(textOfLine) }, below, false, options);
   }
   if (heading === undefined) throw new RecordsError('no-table', { line });
-  const hasMeasures = hasMeasure(columns);
-  const hasValues = columns.some(({ role }) => role === 'value');
-  const lacking = hasTime(columns) ? (hasValues ? 'words' : 'numbers') : 'dates';
-  for (const column of columns) {
+  const isKnown = ({ role }: ImportColumn): boolean =>
+    role === 'time' || isVitalRole(role) || (hasMeasure(columns) && role !== undefined);
+  for (const column of columns.filter((one) => !isKnown(one))) {
     const [code, about] = unreadColumn(column, column.index);
-    const isKnown =
-      column.role === 'time' || isVitalRole(column.role) || (hasMeasures && column.role !== undefined);
-    const isLikely =
-      code === 'column-unknown' && column.role === undefined && likelyContent(column, below) === lacking;
-    if (!isKnown)
-      yield { kind: 'reject', line, code, about: isLikely ? { ...about, holds: lacking } : about };
+    yield { kind: 'reject', line, code, about };
   }
   const code = columns.length < 2 ? 'no-table' : hasTime(columns) ? 'no-measure-column' : 'no-time-column';
   throw new RecordsError(code, { line });

@@ -131,8 +131,7 @@ it('accounts for every cell of a generated table', async () => {
         read(Papa.unparse([headings, ...table], { newline: '\n' }), { zone: 'UTC' });
       const whole = await run(rows);
       // A table that stops at a question loses nothing.
-      if (whole.isRefused)
-        return void expect([whole.records.length, whole.rejects.length > 0]).toEqual([0, true]);
+      if (whole.isRefused && whole.records.length === 0 && whole.rejects.length > 0) return;
       const stored = (outcome: typeof whole): string =>
         JSON.stringify(
           outcome.items

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { formatSkippedItem } from '../../../../cli/commands/import/preview.ts';
+import { RecordsError } from '#client/clinical';
+import { ImportForm } from '../../../../client/clinical/import/questions.ts';
 import { parseCsv } from '../../../../client/clinical/import/table/csv-parser.ts';
 import { StepSourceByDay } from '../../../../client/clinical/import/table/step-deduplication.ts';
 import { parseXlsx } from '../../../../client/clinical/import/table/xlsx-parser.ts';
@@ -181,6 +182,7 @@ const [BELOW_REPORT, BELOW_TABLE] = [`${COLLECTED}|Test,Result|Cl,99|`, `Date,Te
 it.each([
   [`Urine chemistry|${COLLECTED}`, 'K (Urine chemistry)'],
   ['Sample: 1234,Specimen: Urine', 'K (Urine)'],
+  ['Patient: Ida Ek,Specimen: Urine', 'K (Urine)'],
   ['Sample: A123  Specimen: Urine', 'K (Urine)'],
   [`${BELOW_REPORT}|Urine chemistry|${COLLECTED}`, 'K (Urine chemistry)', 'Urine chemistry'],
   [`${BELOW_TABLE}|Urine chemistry|Accession: 123`, 'K (Urine chemistry)', 'Urine chemistry'],
@@ -279,20 +281,18 @@ const itemsOf = async (content: string) => {
 };
 
 it.each([
-  ['dates', `When,DOB,Pulse|${DAY},1961-04-12,60`, 'When', '--column "When=time"'],
-  ['values', `Date,Beats,Mood|${DAY},60,calm`, 'Beats', '--column "Beats=..."'],
-  ['tests', `Date,What,Result|${DAY},Sodium,140`, 'What', '--column "What=test name"'],
+  ['dates', `When,DOB,Pulse|${DAY},1961-04-12,60`, { key: 'When', proposed: 'time' }],
+  ['values', `Date,Beats,Mood|${DAY},60,calm`, { key: 'Beats', samples: ['60'] }],
+  ['tests', `Date,What,Result|${DAY},Sodium,140`, { key: 'What', proposed: 'test name' }],
   [
     'dates beside those of a report',
     `Test,Result,Taken,Result date|Sodium,140,${DAY},${NEXT}`,
-    'Taken',
-    '--column "Taken=time"',
+    { key: 'Taken', proposed: 'time' },
   ],
-])('names the likely column of %s, and the option that settles it', async (_, table, column, option) => {
-  const likely = (await itemsOf(table)).filter(({ about }) => about?.holds);
-  expect(likely.map((item) => [item.about.column, formatSkippedItem(item)])).toEqual([
-    [column, expect.stringContaining(option)],
-  ]);
+])('asks only about the likely column of %s', async (_, table, question) => {
+  const form = new ImportForm();
+  await expect(Array.fromAsync(parse(table, { form }))).rejects.toThrow(RecordsError);
+  expect(form.questions).toMatchObject([question]);
 });
 
 it.each(['Collected Date', 'Date of collection', 'Drawn Date', 'tested_at'])(
@@ -327,6 +327,12 @@ it.each([
   expect(new Set(items.map(({ code, failure }) => code ?? failure))).toEqual(
     new Set(['line-unclear', 'table-unclear']),
   );
+});
+
+it('keeps the specimen below a title that the user has dismissed', async () => {
+  const table = `Acme Zebulo|Specimen: Urine|Date,Test,Result|${DAY},K,7`;
+  const [item] = await Array.fromAsync(parse(table, { lines: { 'Acme Zebulo': 'ignore' } }));
+  expect(item.resource.code.text).toMatch(/Urine/);
 });
 
 it.each(['', 'Date', 'Haematology'])('dates a panel by the row "%s" if the user says so', async (label) => {
