@@ -5,6 +5,7 @@ import {
   DATE_ORDERS,
   IMPORT_FORMATS,
   isObject,
+  LINE_MEANINGS,
   SPREADSHEET_EPOCHS,
   type Checkpoint,
   type ImportAnswers,
@@ -30,10 +31,16 @@ const checkpointSchema = z.strictObject({
   answers: z
     .strictObject({
       zone: z.string(),
+      encoding: z.string(),
       units: z.array(z.strictObject({ measure: z.string().optional(), unit: z.string() })),
       dateOrder: z.enum(DATE_ORDERS),
       daysSince: z.literal(SPREADSHEET_EPOCHS),
       columns: z.record(z.string(), z.string()),
+      lines: z.record(z.string(), z.enum(LINE_MEANINGS)),
+      year: z.number(),
+      decimalMark: z.enum(['.', ',']),
+      repeats: z.enum(['keep', 'merge']),
+      future: z.literal('skip'),
       people: z.array(z.string()),
     })
     .partial()

@@ -13,6 +13,8 @@ import { exceededLimit, type ImportLimit } from './limits.ts';
 import type { OpenedFile } from './open-records.ts';
 import { FilePeople, type FilePerson } from './file-people.ts';
 import type { JsonObject } from '../resource.ts';
+import type { ImportQuestion, ImportTable } from './questions.ts';
+import { compareStated, statedPerson } from './stated-person.ts';
 import { Readability } from './readability.ts';
 import { previewResource, quantityUnit } from './record-preview.ts';
 
@@ -57,6 +59,10 @@ export interface ImportOverview {
   readonly kinds: readonly ImportKindSummary[];
   /** The subjects that the records name. Empty for data from a device or an app, which is about its owner. */
   readonly people: readonly FilePerson[];
+  /** The file's tables, with what each column is read as. */
+  readonly tables: readonly ImportTable[];
+  /** Everything that the user has yet to answer about them. */
+  readonly questions: readonly ImportQuestion[];
   readonly leftOut: readonly SkippedImportItem[];
   /** The number of values and records left out; `leftOut` lists the reasons. */
   readonly leftOutCount: number;
@@ -139,6 +145,8 @@ export class ImportOverviewBuilder {
       duplicates: this.#duplicates,
       kinds: [...this.#kinds.values()].toSorted((a, b) => b.count - a.count),
       people: this.people.list(known, this.#subject),
+      tables: [],
+      questions: [],
       leftOut: this.#leftOut,
       leftOutCount: this.#leftOutCount,
       ...(converted + unsafe > 0 && { readability: { converted, unsafe } }),
@@ -160,7 +168,7 @@ export function importFailure(error: RecordsError): NonNullable<ImportOverview['
  * record
  */
 export async function buildImportOverview(
-  { format, items, documents }: OpenedFile,
+  { format, items, documents, form }: OpenedFile,
   subject: string,
   {
     onBytes = () => undefined,
@@ -181,17 +189,38 @@ export async function buildImportOverview(
     if (!(error instanceof RecordsError)) throw error;
     failure = importFailure(error);
   }
+  for (const person of form.stated) count.people.addUnread(person);
   const view = count.view(
     format,
     count.people.namesAnybody(subject.replace(/^.*\//, '')) ? await knownOf() : [],
   );
   return {
     ...view,
+    tables: form.tables,
+    questions: await Promise.all(form.questions.map((one) => withMatches(one, knownOf))),
     records: view.records + documents.length,
     documents: await previewDocuments(documents.slice(0, DOCUMENTS_MAX), knownOf),
     documentCount: documents.length,
     ...(failure && { failure }),
   };
+}
+
+async function withMatches(
+  question: ImportQuestion,
+  knownOf: () => Promise<readonly JsonObject[]>,
+): Promise<ImportQuestion> {
+  if (question.answer !== 'people') return question;
+  const known = await knownOf();
+  const {
+    same: own = [],
+    different = [],
+    unsure = [],
+  } = Object.groupBy(question.choices, (name) => {
+    const person = statedPerson({ name });
+    return person ? compareStated(person, known) : 'unknown';
+  });
+  // Beside her own name, one that only resembles it is a relative's.
+  return { ...question, own, others: own.length > 0 ? [...different, ...unsure] : different };
 }
 
 /** Previews documents one at a time, because a PDF is held in memory while it is read. */

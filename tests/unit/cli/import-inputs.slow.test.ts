@@ -43,6 +43,7 @@ const onPage = async (name: string, content: string | Uint8Array, answers: reado
   const client = {
     keys: { id: new Uint8Array(32) },
     ...nobody,
+    account: { lastingView: () => Promise.resolve(undefined) },
     alerts: { localCodes: () => Promise.resolve(undefined) },
     chart: (target) => new Chart(createChartContext(client, target, Date.now)),
   };
@@ -92,7 +93,9 @@ it.each(IMPORT_INPUTS)(
     expect(reasons).toEqual(leftOut);
     for (const { text } of looked.leftOut) expect(text).not.toMatch(/[{}]|undefined/);
     expect(code).toBe(
-      leftOut.some((reason) => /nothing-found|breaks-off|file-damaged|format-unknown|no-measure/.test(reason))
+      leftOut.some((reason) =>
+        /nothing-found|breaks-off|file-damaged|format-unknown|no-measure|table-unclear/.test(reason),
+      )
         ? 1
         : 0,
     );
@@ -114,14 +117,14 @@ it.each(IMPORT_INPUTS)(
         .flatMap(({ what, unit, count }) => Array(count).fill([what, unit].filter(Boolean).join(' ')))
         .toSorted(),
     ).toEqual(kinds.toSorted());
-    const ofWholeFile = /nothing-found|breaks-off|file-damaged|no-measure/;
+    const ofWholeFile = /nothing-found|breaks-off|file-damaged|no-measure|table-unclear/;
     expect(page.leftOut.map(({ line, code: reason, about }) => [line, reason, about?.column])).toEqual(
       looked.leftOut
         .filter(({ code: reason }) => !ofWholeFile.test(reason))
         .map(({ line, code: reason, column }) => [line, reason, column]),
     );
     const broken = looked.leftOut.find(({ code: reason }) =>
-      /breaks-off|file-damaged|no-measure/.test(reason),
+      /breaks-off|file-damaged|no-measure|table-unclear/.test(reason),
     );
     expect(page.failure).toEqual(
       broken && { code: broken.code, ...(broken.code !== 'file-damaged' && { line: broken.line }) },

@@ -16,20 +16,28 @@ function placeOf(text: string, lines: number): number {
   return at;
 }
 
+export interface CsvDialect {
+  readonly separator: string;
+  /** Whether each whole row is in quotes, as when a spreadsheet opened the file with another separator and saved it. */
+  readonly isWrapped: boolean;
+}
+
 /** Reads rows from chunked text in bounded memory (RFC 4180, with any separator and line ending). */
 export class CsvRowReader {
   readonly #separator: string;
+  readonly #isWrapped: boolean;
   #text = '';
-  #line: number;
+  #line = 1;
   #endsInReturn = false;
   /** Set while skipping an overlong line. */
   #isSkipping = false;
-  /** The number of heading columns. */
-  width: number | undefined;
+  readonly #widthOf: () => number | undefined;
 
-  constructor(separator: string, firstLine = 1) {
+  /** @param widthOf gives the number of columns under the current heading */
+  constructor({ separator, isWrapped }: CsvDialect, widthOf = (): number | undefined => undefined) {
     this.#separator = separator;
-    this.#line = firstLine;
+    this.#isWrapped = isWrapped;
+    this.#widthOf = widthOf;
   }
 
   /** Adds a chunk and yields the complete rows. */
@@ -63,7 +71,7 @@ export class CsvRowReader {
         const spanned = linesIn(fields);
         isBroken = spanned > 1 && this.#hasStrayQuote(fields, misquoted.has(row));
         if (isBroken) break;
-        yield { line: this.#line + lines, fields };
+        yield { line: this.#line + lines, fields: this.#isWrapped ? this.#unwrap(fields) : fields };
         lines += spanned;
       }
       this.#line += lines;
@@ -76,9 +84,15 @@ export class CsvRowReader {
     }
   }
 
+  #unwrap(fields: string[]): string[] {
+    const [row = '', ...others] = fields;
+    if (others.length > 0) return fields;
+    return Papa.parse<string[]>(row, { delimiter: this.#separator }).data[0] ?? fields;
+  }
+
   /** Whether a row of several lines is malformed, and may have swallowed other rows. */
   #hasStrayQuote(fields: readonly string[], isMisquoted: boolean): boolean {
-    const { width } = this;
+    const width = this.#widthOf();
     if (width === undefined) return false;
     const holds = (cells: number): boolean =>
       fields.some((field) => field.includes('\n') && field.split(this.#separator).length >= cells);

@@ -4,6 +4,8 @@ import { normalizeHeading, parseMeridiem, type Meridiem } from './column-heading
 import { isAggregateHeading } from './column-names.ts';
 import type { TableLayout } from './layout.ts';
 import {
+  EARLIEST_ZONE,
+  isInFuture,
   parseTimeCell,
   parseZoneName,
   toFhirDateTime,
@@ -18,7 +20,7 @@ import type { TableRow } from './table-row.ts';
 import type { TimeGroup } from './time-columns.ts';
 import { parseTimeZone } from '../../datatypes/time-zone.ts';
 
-export type RowTime = FhirTime | { readonly fault: TimeCellError };
+export type RowTime = FhirTime | { readonly fault: TimeCellError | 'future' };
 
 const BAD_TIME = { fault: 'bad-time' } as const;
 
@@ -62,7 +64,11 @@ export class RowTimeReader {
     const time = this.#layout.format?.days ? dayOf(written) : this.#zoned(written, row);
     const { zone } = this.#layout;
     const order = this.#source === this.group ? this.#layout.order : this.#layout.fallbackOrder;
-    return toFhirDateTime(time, { zone, order: order ?? this.#source.date?.order }, this.#nowMs);
+    const rules = { zone: zone ?? EARLIEST_ZONE, order: order ?? this.#source.date?.order };
+    const moment = toFhirDateTime(time, rules, this.#nowMs);
+    if ('fault' in moment) return moment;
+    if (isInFuture(moment.iso, zone, this.#nowMs)) return { fault: 'future' };
+    return time.clock && (time.zone ?? zone) === undefined ? { fault: 'zone-missing' } : moment;
   }
 
   /** Marks the time cells as consumed. */
@@ -70,8 +76,9 @@ export class RowTimeReader {
     const { date, clock, meridiem } = this.#sourceOf(row) ?? this.group;
     row.take(date);
     row.take(clock);
-    if (/^(?:am|pm)$/.test(parseMeridiem(row.peek(meridiem)) ?? '')) row.take(meridiem);
-    if (parseZoneName(row.peek(this.#layout.at.zone)) !== undefined) row.take(this.#layout.at.zone);
+    if (meridiem && /^(?:am|pm)$/.test(parseMeridiem(row.peek(meridiem)) ?? '')) row.take(meridiem);
+    const { zone } = this.#layout.at;
+    if (zone && parseZoneName(row.peek(zone)) !== undefined) row.take(zone);
   }
 
   /** The columns that date a row; undefined if it has no date. */
@@ -96,7 +103,7 @@ export class RowTimeReader {
     if (first.date !== undefined) this.#current = { day, isHeading: !hasValue && ownClock === undefined };
     if (second === undefined) return undefined;
     const { clock: said, zone } = clock === undefined ? first : second;
-    const half = parseMeridiem(row.peek(meridiem)) ?? (clock ?? date)?.meridiem;
+    const half = (meridiem && parseMeridiem(row.peek(meridiem))) ?? (clock ?? date)?.meridiem;
     const exact = said && half ? inHalf(said, half) : said;
     const minutes = exact && exact.hour * 60 + exact.minute;
     const current = this.#current;

@@ -2,8 +2,9 @@
  * The inputs of an import. Every input is read more than once, because its patients are checked before
  * anything is stored.
  */
-import { concatBytes, sha256, toHex, utf8 } from '#crypto';
+import { utf8 } from '#crypto';
 import {
+  fileDocument,
   openFolder,
   openRecords,
   RecordsError,
@@ -19,6 +20,7 @@ import { ClientError } from '#node/api';
 import { fileNameOf, toFileSource, type FileInput } from '../../records/files/file-input.ts';
 import type { FileSource } from '../../records/files/manifest.ts';
 import type { ResourceInput } from '../../records/store/resources.ts';
+import { fileFingerprint, FINGERPRINT_BYTES, fingerprintOf } from './fingerprint.ts';
 
 /** Several files that are imported together. Those that hold no data, such as PDFs, are kept as documents. */
 export interface ImportFolder {
@@ -51,21 +53,26 @@ export interface ImportSource {
 
 const FILES_MAX = 100_000;
 const STREAM_BYTES_MAX = 64 * 1024 * 1024;
-const FINGERPRINT_BYTES = 64 * 1024;
 const SAMPLED_FILES = 16;
-
-const fingerprintOf = (...parts: Uint8Array[]): string => toHex(sha256(concatBytes(...parts))).slice(0, 16);
 
 export async function toImportSource(
   input: ImportInput,
-  name = fileNameOf(input) ?? '',
+  { name = fileNameOf(input) ?? '', asDocument }: { readonly name?: string; readonly asDocument?: boolean },
 ): Promise<ImportSource> {
-  const source = await toRereadable(input);
+  const given = await toRereadable(input);
+  const modifiedMs = input instanceof File ? input.lastModified : Date.now();
+  const source =
+    asDocument === true && 'read' in given
+      ? {
+          data: [],
+          documents: [fileDocument(seekableFolderFile(name || 'Document', given, modifiedMs))],
+          skipped: [],
+        }
+      : given;
   const fixed = { name, keepsDocuments: true };
   if ('read' in source) {
-    const head = await source.read(0, Math.min(source.size, FINGERPRINT_BYTES));
     return {
-      fingerprint: fingerprintOf(utf8(`${source.size}/`), head),
+      fingerprint: await fileFingerprint(source),
       open: (options) => openRecords(source, { ...options, ...fixed }),
     };
   }
