@@ -27,9 +27,9 @@ import {
   saysUnreadable,
   SUMMARY_SOURCE_CATEGORIES,
   unreadKeywordsIn,
-  withKeyResultsOnly,
   withoutOlderSummaries,
 } from './summary-document.ts';
+import { withKeyResultsOnly } from './key-results.ts';
 import { readSummaryState, type SummaryState } from './summary-audience.ts';
 import { summaryRemainder } from './summary-remainder.ts';
 import { readSummaryStatus } from './summary-status.ts';

@@ -42,12 +42,8 @@ import {
 import { askCurrentHolders } from '../../../keys/threshold/collect-shares.ts';
 import { search, type Hit } from '../../../records/search/search.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from '../compartment.ts';
-import {
-  hasOtherFormat,
-  saysUnreadable,
-  withKeyResultsOnly,
-  withoutOlderSummaries,
-} from '../summary-document.ts';
+import { hasOtherFormat, saysUnreadable, withoutOlderSummaries } from '../summary-document.ts';
+import { withKeyResultsOnly } from '../key-results.ts';
 import { readSummaryStatus } from '../summary-status.ts';
 import { uniqueBy } from '../../../network/collections.ts';
 import { hasEntriesElsewhere } from '../../../records/duplicates/uncopied-entries.ts';
