@@ -29,7 +29,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'records/store/idempotent-uploader.ts': 'own',
   'records/store/records.ts': 'own own own own flagged',
   'records/store/resources.ts': 'own',
-  'records/store/withdrawal.ts': 'own own+flagged',
+  'records/store/withdrawal.ts': 'own+flagged',
   'teamwork/cards.ts': 'own',
   'teamwork/merge/carry-care.ts': 'merge',
   'teamwork/merge/copy-record.ts': 'merge',
