@@ -5,18 +5,16 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { PROBE_COOKIE } from '#node/api';
 import { PagesProbe, probedOrigin, visitPages } from '#node/monitoring/pages-probe.ts';
 import { tlsFiles } from '../tls-files.ts';
 
 const TLS = tlsFiles();
 const node = 'a'.repeat(64);
-/** Answers as a node of release 0.8.0, which does not know the probe's POST. */
 const sound: RequestListener = ({ method }, response) =>
-  response.end(
-    JSON.stringify(
-      method === 'GET' ? { node } : { error: { code: 'method-refused', message: '', safe: '', action: '' } },
-    ),
-  );
+  response
+    .setHeader('set-cookie', PROBE_COOKIE)
+    .end(JSON.stringify(method === 'GET' ? { node } : { probe: {} }));
 const visit = (origin: string, signal = new AbortController().signal) => visitPages({ origin, node, signal });
 
 async function listen(server: Server, scheme = 'http'): Promise<string> {
@@ -51,7 +49,10 @@ it('reports a fault after three failures in a row, and ends it with one success'
   const codes = [200, 502, 502, 502, 200];
   const publicOrigin = await listen(
     createServer((request, response) =>
-      sound(request, response.writeHead(request.method === 'GET' ? codes.shift()! : 405)),
+      sound(
+        request,
+        Object.assign(response, { statusCode: request.method === 'GET' ? codes.shift()! : 200 }),
+      ),
     ),
   );
   const seen: unknown[] = [];

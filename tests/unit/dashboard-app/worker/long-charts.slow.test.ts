@@ -59,6 +59,7 @@ describe('a checkpoint of many stopped prescriptions', () => {
     for (const [writer, listed] of [
       [released, 20],
       [newDevice, 3],
+      [released, 3],
     ]) {
       expect(await (await writer()).chart().updateCheckpoint({ isForced: true })).toBe(true);
       const { short, whole, opened } = await read(newDevice());

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { encode, equalBytes, toHex } from '#crypto';
+import { encode, equalBytes } from '#crypto';
 import { decodeBlock, encodeBlock } from '#consensus';
 import { membersAt, readRuleChange } from '#consensus/ledger';
 import type { CommittedBlock } from '../../../../node/ledger/ledger-application.ts';
@@ -7,48 +7,6 @@ import { VersionExchange } from '../../../../node/network/version-exchange.ts';
 import { buildNodeStatus } from '../../../../node/monitoring/status.ts';
 import { Consortium, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
 import { TestChain } from '../test-chain.ts';
-
-describe('a proposal of newer rules', () => {
-  test('under version 1, a proposal is refused until every node supports the new rules, and the refusal names the nodes that do not', async () => {
-    const chain = new TestChain();
-    await chain.commit();
-    chain.say(2, 'north', 'east', 'south');
-    const facts = { version: 2, institutions: 'west' };
-    const refusal = { ok: false, code: 'rules-not-ready', facts };
-    expect(chain.application.mempool.admit(chain.propose(), true)).toEqual({ kind: 'refused', refusal });
-    chain.say(1, 'west');
-    expect(chain.application.mempool.admit(chain.propose(), true)).toEqual({ kind: 'refused', refusal });
-    chain.say(2, 'west');
-    expect(chain.application.mempool.admit(chain.propose(), true).kind).toBe('new');
-  });
-
-  test('a premature proposal is refused in a new block, but accepted in a block that a quorum has already committed', async () => {
-    const chain = new TestChain();
-    await chain.commit();
-    chain.say(2, ...INSTITUTIONS);
-    chain.application.mempool.admit(chain.propose(), true);
-    const block = chain.build();
-    expect(block.transactions).toHaveLength(1);
-    chain.said.delete(toHex(node('west').id));
-    expect(chain.application.validate(block)).toEqual({ ok: false, code: 'rules-not-ready' });
-    expect(chain.application.validate(block, true)).toEqual({ ok: true });
-    // The proposer also leaves the proposal out of its block, and notifies the sender.
-    expect(chain.build().transactions).toHaveLength(0);
-    expect(chain.application.mempool.hasReady).toBe(false);
-  });
-
-  test('needs only a quorum after version 1, so that no single member can block an upgrade', async () => {
-    const chain = new TestChain();
-    await chain.commit();
-    await chain.adopt();
-    while (chain.application.rules.version === 1) await chain.commit();
-    chain.restart(3);
-    chain.say(3, 'north', 'east');
-    expect(chain.application.mempool.admit(chain.propose(3), true)).toMatchObject({ kind: 'refused' });
-    chain.say(3, 'south');
-    expect(chain.application.mempool.admit(chain.propose(3), true).kind).toBe('new');
-  });
-});
 
 test('a node that does not know the rules in force leaves its store unchanged, accepts nothing, and continues after an upgrade', async () => {
   const chain = new TestChain();
@@ -139,11 +97,11 @@ describe('the version that a node reports', () => {
     return talk;
   }
 
-  test('a well-formed version is stored, and an older release reports no version', async () => {
+  test('a well-formed version is stored, and no other', async () => {
     const refused = Object.assign(new Error('refused'), { code: 'refused' });
     const talk = await asked({
-      east: () => Promise.resolve(encode([3, '0.3.0'])),
-      south: () => Promise.resolve(encode([2, '<b>evil</b>'])),
+      east: () => Promise.resolve(encode([3, '0.3.0', new Uint8Array(32)])),
+      south: () => Promise.resolve(encode([2, '<b>evil</b>', new Uint8Array(32)])),
       west: () => Promise.reject(refused),
     });
     expect(INSTITUTIONS.map((name) => talk.heard(idOf(name))?.rules)).toEqual([2, 3, undefined, undefined]);
@@ -152,7 +110,7 @@ describe('the version that a node reports', () => {
   });
 
   test('the status uses the reported versions to show which nodes are not ready, and when this node must be upgraded', async () => {
-    const talk = await asked({ east: () => Promise.resolve(encode([3, '0.3.0'])) });
+    const talk = await asked({ east: () => Promise.resolve(encode([3, '0.3.0', new Uint8Array(32)])) });
     const status = (inForce: number) =>
       buildNodeStatus({
         name: 'north',

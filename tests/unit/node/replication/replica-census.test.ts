@@ -110,11 +110,8 @@ test('examines only as many individual records as it queues for repair, even if 
 test('records that no member can take do not hold up the repair of later ones', () => {
   const own = { held: setOf(Array<boolean>(5_000).fill(true)), gone: new RecordBitmap() };
   const member = new PeerInventory(Uint8Array.of(1), NOW_MS);
-  member.recordHeld(
-    Array.from({ length: 5_000 }, (_, i) => i < 4_999),
-    0,
-    NOW_MS,
-  );
+  for (let number = 0; number < 4_999; number += 1) member.signed(number);
+  member.take({ through: 5_000, marks: [] }, 0, NOW_MS);
   const members = { others: [member], accepting: [member], isInReach: () => true };
   const census = new ReplicaCensus({ self, own, ...members, copies: 3, awayMs: AWAY_MS, nowMs: NOW_MS });
   census.count(0, 5_000);

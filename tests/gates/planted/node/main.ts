@@ -1,3 +1,0 @@
-// expected: nothing
-export { createDashboard } from '#dashboard';
-export { openJournal } from '#storage';
