@@ -1,4 +1,5 @@
 /** Finds the columns that may change whose a value is or what it means, and that only the user can explain. */
+import { HEIGHT, WEIGHT } from '../../codes/vital-sign-codes.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { ParsedItem } from '../import-item.ts';
@@ -9,13 +10,14 @@ import { panelColumn } from './layout.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
 import type { TableHeader } from './table-header.ts';
-import { tellsPeopleApart } from './table-people.ts';
+import { isOwnersNamePart, tellsPeopleApart } from './table-people.ts';
 import { plainText } from './table-row.ts';
 
 /** A result that its heading marks as an earlier one. It is reported and not stored. */
 export const EARLIER_RESULT = /\((?:previous|prev|prior|vorwert|vorbefund|change|delta)\b/i;
 
 const ID_HEADING = /^$|id$|\b(?:no|nr|number|code|slot|memory)\b/;
+const GROUPS_MAX = 6;
 const CELLS_MAX = 2_000;
 /** A fraction or a sentence shows that its column holds measurements or remarks. */
 const NO_LABEL = /^[+-]?\d*[.,]\d+(?: ?\D+)?$|^(?:\S+ ){5}/;
@@ -44,12 +46,18 @@ const isUnderstood = (cell: string): boolean =>
   isInertLabel(cell) ||
   isOtherSpecimen(cell);
 
+/** Whether a few groups of weights or heights are too far apart to be one body's. */
+const areApart = (sizes: readonly (readonly [number, number])[]): boolean =>
+  sizes.length <= GROUPS_MAX && sizes.some(([low]) => sizes.some(([, high]) => low > 1.15 * high));
+
 /** A column in doubt, with what its cells have shown so far. */
 interface Watched {
   readonly column: ImportColumn;
   readonly line: number;
   /** A column of names is open even if all of its cells are equal. */
-  readonly kind: 'rival' | 'component' | 'name' | 'unread';
+  readonly kind: 'rival' | 'component' | 'name' | 'stated' | 'unread' | 'inert';
+  /** The lowest and the highest weight or height beside each of its first cells. */
+  readonly sizes: Map<string, readonly [number, number]>;
   readonly cells: Set<string>;
   hasLabel?: boolean;
   /** Whether a cell may be somebody's name. */
@@ -66,6 +74,7 @@ export class ColumnQuestions {
   readonly #pairs = new Set<string>();
 
   #time: ImportColumn | undefined;
+  #size: ImportColumn | undefined;
   readonly #days = new Set<string>();
   #sharesDays = false;
 
@@ -74,18 +83,21 @@ export class ColumnQuestions {
     const keys = columnKeys(headings);
     const rivals = rivalColumns(columns);
     this.#panel = panelColumn(columns);
+    this.#size = columns.find(({ role }) => role === WEIGHT || role === HEIGHT);
     this.#time = columns.find(({ role }) => role === 'time');
     const kindOf = (column: ImportColumn): Watched['kind'] | undefined => {
       if (rivals.includes(column)) return 'rival';
       if (this.#panel && column.role === 'test' && column !== this.#panel) return 'component';
-      if (column.role !== undefined || isInertColumn(column) || tellsPeopleApart([column])) return undefined;
+      if (column.role !== undefined || tellsPeopleApart([column])) return undefined;
+      if (isInertColumn(column)) return this.#size && column.writtenUnit === undefined ? 'inert' : undefined;
+      if (isOwnersNamePart(column)) return 'stated';
       return /\bname$/.test(column.words) ? 'name' : 'unread';
     };
     this.#current = columns.flatMap((column) => {
       const kind = column.answer === undefined ? kindOf(column) : undefined;
       if (kind === undefined) return [];
       const key = keys[column.index] ?? '';
-      const watched = this.#all.get(key) ?? { column, line, kind, cells: new Set() };
+      const watched = this.#all.get(key) ?? { column, line, kind, cells: new Set(), sizes: new Map() };
       this.#all.set(key, watched);
       return [[column.index, watched]];
     });
@@ -112,7 +124,11 @@ export class ColumnQuestions {
         continue;
       }
       const isNew = !cells.has(cell);
-      if (isNew && kind === 'unread') watched.isHarmless = NO_LABEL.test(cell);
+      if (isNew && (kind === 'unread' || kind === 'inert')) watched.isHarmless = NO_LABEL.test(cell);
+      const size = Number.parseFloat(fields[this.#size?.index ?? -1] ?? '');
+      const [low, high] = watched.sizes.get(cell) ?? [size, size];
+      if (size > 0 && cell !== '' && watched.sizes.size <= GROUPS_MAX)
+        watched.sizes.set(cell, [Math.min(low, size), Math.max(high, size)]);
       // A number that never recurs only identifies its row.
       if (!watched.hasLabel && isNew !== /\d/.test(cell)) watched.hasLabel = !isUnderstood(cell);
       if (isNew && cells.size < CELLS_MAX)
@@ -135,14 +151,20 @@ export class ColumnQuestions {
         return filled.length === 0 ? [] : [{ kind: 'reject', line, code: 'column-rival', about }];
       }
       const names = samples.map((cell) => (/^\p{Ll}/u.test(cell) ? '' : nameIn(cell)));
+      const hasTwoBodies = !isHarmless && areApart([...watched.sizes.values()]);
       const mayNamePerson =
+        hasTwoBodies ||
         kind === 'name' ||
+        kind === 'stated' ||
         mayHoldPeople(column) ||
         names.some((name) => /^\p{Lu}\p{Ll}+ \p{Lu}\p{Ll}/u.test(name));
       // Scores and codes in a diary with one row a day leave no room for a second person.
       const mayDivide =
         cells.size > 1 && (watched.hasName || this.#sharesDays || ID_HEADING.test(column.words));
-      if (!hasLabel || isHarmless || !(mayDivide || mayNamePerson)) return [];
+      // The owner's only name is compared with the patient's.
+      const isSettled =
+        kind === 'inert' || (kind === 'stated' && filled.length < 2) || !hasLabel || isHarmless;
+      if (!hasTwoBodies && (isSettled || !(mayDivide || mayNamePerson))) return [];
       const proposed = mayHoldPeople(column) ? 'person' : !mayNamePerson && !names.some(Boolean) && 'ignore';
       const about = {
         column: key,

@@ -22,6 +22,8 @@ import { parseTimeZone } from '../../datatypes/time-zone.ts';
 
 export type RowTime = FhirTime | { readonly fault: TimeCellError | 'future' };
 
+/** A later date is taken for a fault of the file, and not for a wrong clock. */
+const END_OF_CENTURY_MS = Date.UTC(2100, 0);
 const BAD_TIME = { fault: 'bad-time' } as const;
 
 /** The day of the rows above, for diaries that name each day once. */
@@ -66,7 +68,10 @@ export class RowTimeReader {
     const order = this.#source === this.group ? this.#layout.order : this.#layout.fallbackOrder;
     const rules = { zone: zone ?? EARLIEST_ZONE, order: order ?? this.#source.date?.order };
     const moment = toFhirDateTime(time, rules, this.#nowMs);
-    if ('fault' in moment) return moment;
+    if ('fault' in moment) {
+      const isLate = moment.fault === 'bad-time' && 'iso' in toFhirDateTime(time, rules, END_OF_CENTURY_MS);
+      return isLate ? { fault: 'future' } : moment;
+    }
     if (isInFuture(moment.iso, zone, this.#nowMs)) return { fault: 'future' };
     return time.clock && (time.zone ?? zone) === undefined ? { fault: 'zone-missing' } : moment;
   }

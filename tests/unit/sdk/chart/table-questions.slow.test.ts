@@ -104,6 +104,14 @@ it.each<[string, string | Uint8Array, Record<string, string>, string[]]>([
   ['dates without a year', 'Date,Pulse|30.12.,64|02.01.,66', { Date: '2023' }, ['Heart rate 64 2023-12-30', 'Heart rate 66 2024-01-02']],
   ['results that no column names', `name,loinc,loinc_desc,result,date|S1,2951-2,Sodium,140,${B}`, { name: 'ignore', loinc_desc: 'test name' }, ['Sodium 140']],
   ['types that are no known measures', `Date,Type,Value|${B},waist,80`, { Type: 'test name' }, ['waist 80']],
+  ['two people who take turns', `Date,Weight (kg),Zq|${A},95,1|${B},55,2`, { Zq: 'ignore' }, ['Body weight 55', `Body weight 95 ${A}`]],
+  ['two people as devices', `Date,Weight (kg),Device|${B},70,Paolo|${B},55,Maria`, { Device: 'ignore' }, ['Body weight 55', 'Body weight 70']],
+  ...['Paolo Conti Health Report', 'Report for Paolo', 'paolo conti glucose log'].map((title): [string, string, Record<string, string>, string[]] => [`the title "${title}"`, `${title}|${PULSE}`, { [title]: 'skip' }, []]),
+  ['a name as the footer', `${PULSE}|Paolo Conti`, { 'Paolo Conti': 'ignore' }, ['Heart rate 64']],
+  ['a dated title', `${LAB}|${B},Urinalysis,,|${B},Potassium,45,mmol/L`, { Urinalysis: 'specimen' }, ['Potassium (Urinalysis) 45']],
+  ['a row that is years ahead', `${PULSE}|${day(-900)},190`, { Date: 'skip' }, ['Heart rate 64']],
+  ['a year that turns between distant rows', 'Date,Pulse|15.11.,60|20.02.,61|10.03.,62', { Date: '2023' }, ['Heart rate 60 2023-11-15', 'Heart rate 61 2024-02-20', 'Heart rate 62 2024-03-10']],
+  ['two dates that may be in two years', 'Date,Pulse|20 Oct,60|15 Jan,61', { Date: '2023' }, ['Heart rate 60 2023-10-20']],
   ['pounds and ounces', `date,lbs,oz|${B},9,10`, { lbs: 'weight', oz: 'weight' }, ['Body weight 4.366']],
   ['a pressure beside a known column', `date,bp1,bp2,pulse|${B},142,87,64`, { bp1: 'systolic', bp2: 'diastolic' }, ['BP 142/87', 'Heart rate 64']],
   ['codes that may be two people’s', `Date,Gruppe,Pulse|${B},1,64|${B},2,88|${A},1,66`, { Gruppe: 'ignore' }, ['Heart rate 64', `Heart rate 66 ${A}`, 'Heart rate 88']],
@@ -139,6 +147,9 @@ it.each<[string, string | Uint8Array, string[]]>([
   ['a unit under a title', `Gewicht|Datum,kg,Puls|${B},64.2,66`, ['Body weight 64.2', 'Heart rate 66']],
   ...['marker_name', 'biomarkerName'].map((name): [string, string, string[]] => [`tests under "${name}"`, `date,${name},value|${B},Ferritin,31`, ['Ferritin 31']]),
   ['a score on each day', `Date,Stress,Pulse|${A},1,66|${B},1,64|${day(1)},2,65`, ['Heart rate 64', `Heart rate 65 ${day(1)}`, `Heart rate 66 ${A}`]],
+  ['her name in two columns', `Patient first name,Patient last name,Date,Pulse|Maria,Rossi,${B},64`, ['Heart rate 64']],
+  ['her name as the owner', json([{ owner: { name: 'Maria Rossi' }, date: B, pulse: 64 }]), ['Heart rate 64']],
+  ['the year in a column', 'Date,Year,Pulse|14.03.,2024,64', ['Heart rate 64 2024-03-14']],
   ['every row in quotes', `"Date,Pulse"|"${B},64"`, ['Heart rate 64']],
   ['a date in three columns', 'Year,Month,Day,Time,Pulse|2024,3,14,08:10,64', ['Heart rate 64 2024-03-14T08:10:00Z']],
 ])('reads a file with %s at once', async (_, content, expected) => {
@@ -173,6 +184,8 @@ const NAMED: [string, (name: string) => string][] = [
   ['a title above her own name', (name) => `Patient: ${name}|Name,Date,Pulse|Maria Rossi,${B},64`],
   ['a column', (name) => `Name,Date,Pulse|${name},${B},64`],
   ['two columns', (name) => `First name,Last name,Date,Pulse|${name.replace(' ', ',')},${B},64`],
+  ['her own columns', (name) => `Patient first name,Patient last name,Date,Pulse|${name.replace(' ', ',')},${B},64`],
+  ['an owner', (name) => json([{ owner: { name }, date: B, pulse: 64 }])],
   ['an account', (name) => json({ account: { name }, readings: [{ date: B, pulse: 64 }] })],
   ['a numbered name', (name) => json({ name: `${name} (123)`, readings: [{ date: B, pulse: 64 }] })],
   ['a member beside her own name', (name) => json([{ user: 'Maria Rossi', name, date: B, pulse: 64 }])],
@@ -236,4 +249,10 @@ it('finds a question at the end of a long table before it stores a row', async (
   );
   await chart.import(file, { zone: 'UTC' }).catch((error) => expect(error.code).toBe('table-unclear'));
   expect(await stored()).toEqual([]);
+});
+
+it('does not read a table with headings by the positions that were given for another', async () => {
+  const { chart, file } = await prepare(`Date,Beats|${B},60`);
+  const preview = await chart.previewImport(file, { columns: { '#1': 'time', '#2': 'weight' } });
+  expect(preview).toMatchObject({ records: 0, questions: [{ key: 'Beats' }] });
 });
