@@ -42,7 +42,15 @@ const LATE_IMPORT_MS_MAX = 84 * DAY_MS;
  * @param context the records written with it
  */
 export function isArrival(resource: JsonObject, context: RecordContext): boolean {
-  if (isEnteredInError(resource) || isOriginal(resource)) return false;
+  return !isEnteredInError(resource) && isRecentResult(resource, context);
+}
+
+/** Whether a record withdraws what would otherwise be an arrival. */
+export const isRecentWithdrawal = (resource: JsonObject, context: RecordContext): boolean =>
+  isEnteredInError(resource) && isRecentResult(resource, context);
+
+function isRecentResult(resource: JsonObject, context: RecordContext): boolean {
+  if (isOriginal(resource)) return false;
   const type = resourceTypeOf(resource);
   const isListedType =
     type === 'Observation'
@@ -104,6 +112,9 @@ function isRecent(resource: JsonObject, context: RecordContext): boolean {
   if (timeMs === undefined) return !isImported || isFromMessage(resource);
   if (timeMs >= nowMs - ARRIVAL_MS_MAX) return true;
   const issued = [resource, ...parentsOf(resource, context)].find((one) => one['issued'])?.['issued'];
+  // A feed may send a late report or letter without saying when it was issued. It may also be sending its history.
+  if (issued === undefined && isFromMessage(resource) && !isImported && timeMs >= nowMs - LATE_IMPORT_MS_MAX)
+    return true;
   return (
     timeMs >= nowMs - (isImported ? LATE_IMPORT_MS_MAX : LATE_REPORT_MS_MAX) &&
     (fhirDateEndMs(textOf(issued ?? resource['date']) ?? '') ?? 0) >= nowMs - ISSUED_MS_MAX

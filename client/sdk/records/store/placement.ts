@@ -100,7 +100,7 @@ export function fitKeywords(keywords: readonly string[], slots: number): string[
   const [room, all] = [Math.floor(KEYWORDS_MAX / slots), distinct(keywords)];
   if (all.length <= room) return all;
   const structural = all.filter((keyword) =>
-    /^(\*$|filed:|id:|replaces:|repeats:|type:|flag:)/.test(keyword),
+    /^(\*$|alert:|filed:|id:|replaces:|repeats:|type:|flag:)/.test(keyword),
   );
   const key = all.filter(
     (keyword) => !keyword.startsWith('type:') && KEY_INFORMATION_KEYWORDS.includes(keyword),

@@ -4,6 +4,7 @@ import { readAcknowledgement, stateKeys } from '#consensus/ledger';
 import {
   isArrival,
   isNoteOrFinding,
+  isRecentWithdrawal,
   NEW_RESULT_KEYWORD,
   type RecordContext,
   type Resource,
@@ -28,7 +29,16 @@ export async function findArrivals(
   { resources, routine, context }: ParsedUpload,
   options: CallOptions,
 ): Promise<boolean[]> {
-  const waiting = await findStillWaiting(connection, init.records, options);
+  // A version that only adds a label takes its predecessor's place in the inbox, if that still waits.
+  const repeats = init.records.filter(
+    ({ isDerived, urgent, keywords }) => isDerived && urgent && keywords.includes(NEW_RESULT_KEYWORD),
+  );
+  // A doctor may have acted on a result that its sender now withdraws.
+  const withdrawals = init.records.filter(({ isRelayed }, i) => {
+    const resource = resources[i];
+    return isRelayed && resource && isRecentWithdrawal(resource, context);
+  });
+  const isReviewed = await readPredecessors(connection, [...repeats, ...withdrawals], options);
   const typed = new Set<QueuedRecord>();
   const arrivals = init.records.filter((record, i) => {
     const resource = resources[i];
@@ -39,26 +49,31 @@ export async function findArrivals(
     return true;
   });
   const isOwnWork = typed.size > 0 && (await isTypedByClinician(connection, init, [...typed], options));
-  const listed = new Set([...waiting, ...arrivals.filter((one) => !isOwnWork || !typed.has(one))]);
+  const listed = new Set([
+    ...repeats.filter((one) => isReviewed.get(one) === false),
+    ...withdrawals.filter((one) => isReviewed.get(one)),
+    ...arrivals.filter((one) => !isOwnWork || !typed.has(one)),
+  ]);
   return init.records.map((record) => record.isListed ?? listed.has(record));
 }
 
-/** A version that only adds a label replaces its predecessor in the inbox, so it must wait there if that still does. */
-async function findStillWaiting(
+/** Whether the predecessor of each record has been acknowledged. A first version has no entry. */
+async function readPredecessors(
   { state }: Connection,
   records: readonly QueuedRecord[],
   options: CallOptions,
-): Promise<QueuedRecord[]> {
-  const repeats = records.flatMap((record) => {
-    const { amends, isDerived, urgent, keywords } = record;
-    return amends && isDerived && urgent && keywords.includes(NEW_RESULT_KEYWORD) ? { record, amends } : [];
-  });
-  if (repeats.length === 0) return [];
+): Promise<Map<QueuedRecord, boolean>> {
+  const versions = records.flatMap((record) =>
+    record.amends ? { record, previous: record.amends.recordId } : [],
+  );
+  if (versions.length === 0) return new Map();
   const { get } = await state.read(
-    repeats.map(({ amends }) => stateKeys.acknowledgement(amends.recordId)),
+    versions.map(({ previous }) => stateKeys.acknowledgement(previous)),
     options,
   );
-  return repeats.flatMap(({ record, amends }) => (readAcknowledgement(get, amends.recordId) ? [] : record));
+  return new Map(
+    versions.map(({ record, previous }) => [record, readAcknowledgement(get, previous) !== undefined]),
+  );
 }
 
 /** A program may relay other people's letters as resources, so a staff account's job counts for those. */

@@ -113,6 +113,32 @@ describe('the inbox', () => {
     await expectListed(world, 'alice', results(...ids));
   });
 
+  it('has what a feed delivers late, and its withdrawal after the review', async () => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    const { hospital, gp } = routes;
+    const time = hl7Time(ago(44));
+    const send = (status: string): Promise<void> =>
+      hospital.send(
+        'ORU^R01',
+        ago(0),
+        `OBR|||A1|P^Panel|||${time}`,
+        `OBX|1|NM|2823-3^Potassium^LN||4.4|mmol/L|3.5-5.0||||${status}`,
+      );
+    await send('F');
+    await hospital.send(
+      'MDM^T02',
+      ago(0),
+      `TXA|1|CN|TX|${time}||${time}||||||D1|||||AU`,
+      'OBX|1|TX|N^Letter^L||GP to repeat MRI||||||F',
+    );
+    expect(await texts(gp)).toEqual(['2 results and 1 letter to review']);
+    await fileAll(gp);
+    world.wait(1);
+    await send('W');
+    expect(await texts(gp)).toEqual([expect.stringMatching(/^\d results? to review$/)]);
+  });
+
   it('of a colleague has a report in a share without laboratory results', async () => {
     using world = await World.open();
     await world.assign('alice');
@@ -136,6 +162,20 @@ describe('a letter', () => {
     await fileAll(await world.as('nurse'));
     expect(await texts(await world.as('gp'))).toEqual(['1 letter to review']);
   });
+
+  it.each([[[]], [['study-heart']]])(
+    'is found by all its words, however long, with the labels %j',
+    async (labels) => {
+      using world = await World.open();
+      await world.assign('alice');
+      const words = Array.from({ length: 80 }, (_, i) => `unremarkable${i}`);
+      const long = letter({ content: [{ attachment: attachment([...words, 'rib'].join(' ')) }] });
+      const chart = (await world.as('pat')).chart();
+      const { recordId } = await chart.create(long, { labels });
+      await expectListed(world, 'alice', results(toHex(recordId)));
+      expect((await chart.search({ text: 'rib' })).entries).toHaveLength(1);
+    },
+  );
 
   it('goes to the ward if she has no doctor', async () => {
     using world = await World.open();
