@@ -5,7 +5,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { PROBE_COOKIE } from '#node/api';
+import { PROBE_COOKIE } from '../../../node/api/browser-probe.ts';
 import { PagesProbe, probedOrigin, visitPages } from '#node/monitoring/pages-probe.ts';
 import { tlsFiles } from '../tls-files.ts';
 
