@@ -61,13 +61,18 @@ export function optionsOf(answers: ImportAnswers): string[] {
   );
 }
 
-/** The replies that are worth listing, the likeliest first. */
+/** The replies that are worth listing, the likeliest first. One in capitals is for the user to fill in. */
 export function likelyReplies({ answer, code, choices, proposed }: ImportQuestion): string[] {
   const usual: Partial<Record<typeof answer, readonly string[]>> = {
-    columns: code === 'column-unclear' ? ['ignore', 'person', 'specimen'] : ['ignore'],
+    columns:
+      code === 'column-unclear'
+        ? ['ignore', 'person', 'specimen']
+        : proposed
+          ? ['ignore']
+          : ['MEANING', 'ignore'],
     encoding: [],
     zone: [Intl.DateTimeFormat().resolvedOptions().timeZone],
-    year: proposed === undefined ? [String(new Date().getFullYear())] : [],
+    year: proposed === undefined ? ['YYYY'] : [],
   };
   return [...new Set([proposed ?? [], usual[answer] ?? choices].flat())];
 }

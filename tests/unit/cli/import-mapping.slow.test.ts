@@ -182,3 +182,19 @@ it('keeps the units of two scales with the same headings apart, and asks about a
   expect((await run('in')).text).toContain('hotel.csv has open questions');
   expect((await values()).map(Math.round)).toEqual([70, 70, 71]);
 });
+
+it('asks again whether a line names the specimen, if it was ignored in an earlier report', async () => {
+  const { write, run, values } = await setUp();
+  const report = (month: number, potassium: number): string =>
+    csv(
+      'Date,Test,Result,Unit',
+      `2026-0${month}-01,Sodium,140,mmol/L`,
+      'Urinalysis',
+      `2026-0${month}-01,Potassium,${potassium},mmol/L`,
+    );
+  write('a.csv', report(3, 4));
+  await run('a.csv', { line: ['Urinalysis=ignore'] });
+  write('a.csv', report(4, 45));
+  expect((await run('a.csv')).outcome).toBe('table-unclear');
+  expect(await values()).toEqual([4, 140]);
+});

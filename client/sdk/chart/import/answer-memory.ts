@@ -110,8 +110,10 @@ export class AnswerMemory {
     }
     // An answer that nobody asks for could overrule what this file says itself.
     const answer = (before: ImportAnswers, question: ImportQuestion): ImportAnswers => {
-      const reply = question.mayNamePerson ? undefined : agreed(question);
-      return reply === undefined ? before : withAnswer(before, question, reply);
+      const reply = agreed(question);
+      return reply !== undefined && isReusable(question, reply)
+        ? withAnswer(before, question, reply)
+        : before;
     };
     return form.questions.reduce(answer, answers);
   }
@@ -172,6 +174,12 @@ export class AnswerMemory {
     };
     return (this.#loading ??= load());
   }
+}
+
+/** How far a specimen reaches differs from report to report. Such a question has the lines that follow as its samples. */
+function isReusable({ answer, samples, proposed, mayNamePerson }: ImportQuestion, reply: string): boolean {
+  if (mayNamePerson) return false;
+  return answer !== 'lines' || (samples.length === 0 && (proposed !== 'specimen' || reply === 'specimen'));
 }
 
 const digestOf = (text: string): string => toHex(sha256(utf8(text))).slice(0, 16);
