@@ -9,7 +9,7 @@ import { utf8 } from '#crypto';
 import { IMPORT_FORMATS, withAnswer, type ImportFormat } from '#client/clinical';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
-import { formatImportPreview } from '../../../cli/commands/import/preview.ts';
+import { formatOpenQuestions } from '../../../cli/commands/import/questions.ts';
 import { workbook } from '../clinical/import/workbook-inputs.ts';
 import { openClinic, registerAndApprove } from '../sdk/support/clinic.ts';
 
@@ -470,7 +470,7 @@ it('shows its advice on a column in the text of a dry run', async () => {
     'a.csv',
     'ID,TimeStamp,BloodPressure\n1,21/11/2024 07:30,124/78\n1,22/11/2024 07:50,182/104\n',
   );
-  expect(formatImportPreview('a.csv', await reader.previewImport(table, UTC), 200)).toContain(
+  expect(formatOpenQuestions('a.csv', await reader.previewImport(table, UTC), 200)).toContain(
     '--column "TimeStamp=time"',
   );
 });
