@@ -184,21 +184,26 @@ describe('a letter', () => {
     expect(await texts(await world.as('nurse'))).toEqual(['1 letter to review']);
   });
 
-  it('goes to the ward once her doctor has gone', async () => {
-    using world = await World.open();
-    await world.assign('alice');
-    const pat = await world.as('pat');
-    const stay = {
-      patient: world.patient,
-      team: await world.team('ward'),
-      untilMs: world.now + 9 * 86_400_000,
-    };
-    await pat.carePeriods.open(stay);
-    const id = await add(world, 'pat', letter());
-    await expectListed(world, 'nurse');
-    await world.suspend('alice');
-    await expectListed(world, 'nurse', results(id));
-  });
+  it.each(['suspend', 'recover'] as const)(
+    'goes to the ward once her doctor cannot read it (%s)',
+    async (act) => {
+      using world = await World.open();
+      await world.assign('alice');
+      const pat = await world.as('pat');
+      const stay = {
+        patient: world.patient,
+        team: await world.team('ward'),
+        untilMs: world.now + 60 * 86_400_000,
+      };
+      await pat.carePeriods.open(stay);
+      const id = await add(world, 'pat', letter());
+      await expectListed(world, 'nurse');
+      await world[act]('alice');
+      // Nothing tells a ward of a doctor's recovery before its weekly check.
+      if (act === 'recover') world.wait(7);
+      await expectListed(world, 'nurse', results(id));
+    },
+  );
 
   it("is opened by itself, and the patient's own files are offered together", async () => {
     using world = await World.open();
