@@ -322,7 +322,15 @@ describe(`the programs of release ${LAST_RELEASE} beside current nodes`, () => {
   it('lets the FHIR server store an urgent result, which a current client lists for her doctors', async () => {
     const token = 'a-token-for-the-installed-server-0123456789';
     writeFileSync(file('token'), token, { mode: 0o600 });
-    const options = ['--token-file', file('token'), '--port', '0', ...signedInAs('noor-jansen', NODE.south)];
+    const options = [
+      '--token-file',
+      file('token'),
+      '--port',
+      '0',
+      '--index',
+      file('index'),
+      ...signedInAs('noor-jansen', NODE.south),
+    ];
     const server = spawn(process.execPath, [old.phr, 'fhir', ...options], {
       stdio: ['ignore', 'pipe', 'ignore'],
     });
@@ -339,7 +347,8 @@ describe(`the programs of release ${LAST_RELEASE} beside current nodes`, () => {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/fhir+json' };
     const body = JSON.stringify({ ...pulse(201), subject: { reference: `Patient/${toHex(stay)}` } });
     await until(async () => {
-      expect((await fetch(`${url}/Observation`, { method: 'POST', headers, body })).status).toBe(201);
+      const created = await fetch(`${url}/Observation`, { method: 'POST', headers, body });
+      expect(created.status, await created.text()).toBe(201);
     }, 1000);
     const found = await fetch(`${url}/Observation?patient=${toHex(stay)}`, { headers });
     expect(await found.json()).toMatchObject({ entry: [{ resource: { valueQuantity: { value: 201 } } }] });
