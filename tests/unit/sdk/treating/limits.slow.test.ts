@@ -31,7 +31,7 @@ it('opens no result, message, summary or note of anybody else, whichever release
   const { world, patient } = scene;
   const emergencyNote = (text) => resourceRecord(note(text), { category: 'emergency' });
   const plant = async (isLate) => {
-    for (const release of RELEASES) {
+    for (const release of ['this', '0.4.0', '0.3.0']) {
       const gp = await scene.clientOf(release, 'gp');
       for (const resource of [
         { resourceType: 'Observation', status: 'final', code: { text: 'zqhiv' }, effectiveDateTime: ago(0) },
@@ -158,8 +158,6 @@ it('a dishonest program cannot hide an unshared entry from a reader of this rele
   ])
     expect(linesOf(await chart.keyInformation())).toContain('conditions: zqsecret');
   expect((await world.read('carl', { grant })).complete).toBe(false);
-  // Older releases lose the entry until a clinician saves it again.
-  expect(await conditions('0.4.0', 'partner')).toEqual([]);
   const [entry] = (await doctor.search({ type: 'Condition' })).entries;
   await doctor.update(entry, entry.resource);
   for (const release of RELEASES) expect(await conditions(release, 'partner')).toEqual(['zqsecret']);

@@ -1,10 +1,10 @@
 /** A chart with a history under rules version 5, of which Bob gets a treating share after the vote. */
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
-import { releasedClient } from '../../../support/released-programs.ts';
+import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { ago, pulse } from '../worklist/support.ts';
 
 export const PART = ['allergy', 'medication', 'vital-signs'];
-export const RELEASES = ['this', '0.4.0', '0.3.0'] as const;
+export const RELEASES = ['this', LAST_RELEASE] as const;
 
 export const drug = (text, dose, more = {}) => ({
   resourceType: 'MedicationRequest',

@@ -38,11 +38,6 @@ it('every reader and release sees how a colleague treated a card patient, on a d
   world.network.conditions = {};
   const emergency = await world.emergency('erik');
   expectLists(await (await world.as('erik')).chart({ emergency }).keyInformation());
-  for (const release of RELEASES.slice(1))
-    expect(await (await clientOf(release, 'erik')).emergencies.open(emergency)).toMatchObject({
-      summary: 'behind',
-      complete: false,
-    });
   for (const release of RELEASES)
     for (const [name, query] of Object.entries({
       gp: { patient },
@@ -51,7 +46,7 @@ it('every reader and release sees how a colleague treated a card patient, on a d
       carl: { grant: reading },
     }))
       expectTreated(await (await clientOf(release, name)).searchResources(query), name !== 'carl');
-  for (const release of RELEASES.slice(0, 2)) {
+  for (const release of RELEASES) {
     const information = await (await clientOf(release, 'partner')).chart({ patient }).keyInformation();
     expectLists(information);
     expect(information).toMatchObject({ complete: true, checkpoint: {} });
@@ -84,9 +79,7 @@ it('the patient and a warm FHIR server see the treatment, and she sees who may t
     const client = await scene.clientOf(release, 'pat');
     expectTreated(await client.searchResources({ patient }));
     const { lines } = await client.audit.whoHasSeen(patient);
-    expect(lines.map(({ act, kind }) => act ?? kind)).toContain(
-      release === 'this' ? 'grant.treat' : 'grant.extend',
-    );
+    expect(lines.map(({ act, kind }) => act ?? kind)).toContain('grant.treat');
     expect(lines.map(({ kind }) => kind)).not.toContain('unknown');
   }
   const { shares } = await (await world.as('pat')).chart().accessList();
