@@ -2,15 +2,15 @@ import type { NodeServices } from '#node/services';
 import { accountOf, replyJson, type RouteHandlers } from './handler-types.ts';
 
 /** Handlers for an HL7 server's encrypted reports of its held messages. The reader or writer is taken from the session. */
-export function heldHandlers({ heldReports }: Pick<NodeServices, 'heldReports'>) {
+export function heldHandlers(services: Pick<NodeServices, 'heldReports'>) {
   return {
-    'GET /held': ({ actor }) => replyJson({ reports: heldReports.read(accountOf(actor).id) }),
+    'GET /held': ({ actor }) => replyJson({ reports: services.heldReports.read(accountOf(actor).id) }),
     'POST /held': ({ actor, body }) => {
-      heldReports.post(accountOf(actor).id, body);
+      services.heldReports.post(accountOf(actor).id, body);
       return { kind: 'none' };
     },
     'POST /held/removal': ({ actor, body }) => {
-      heldReports.forget(accountOf(actor).id, body.server);
+      services.heldReports.forget(accountOf(actor).id, body.server);
       return { kind: 'none' };
     },
   } satisfies Partial<RouteHandlers>;
