@@ -320,7 +320,7 @@ it('correcting a next of kin keeps what the form does not show', () => {
 });
 
 it('a result from paper stands beside the laboratory’s, and closes no alert', async () => {
-  const { her, id, patient, add } = await newPatient('paper');
+  const { id, patient, add } = await newPatient('paper');
   const result = (value: number, minutesAgo: number, high: number): ChartEntry => ({
     kind: 'result',
     test: 'Potassium',
