@@ -2,6 +2,7 @@
 import { RECORD_SLOTS_MAX, sha256, toHex, utf8 } from '#crypto';
 import {
   documentWords,
+  JUDGED_KEYWORD,
   KEY_INFORMATION_KEYWORDS,
   keywordsOf,
   KEYWORDS_MAX,
@@ -68,12 +69,13 @@ export function placed<T extends QueuedRecord>(record: T, placement: Placement):
     month,
     labels,
     alsoIn: { categories, months },
-    keywords: fitKeywords(
-      keywords.length * slots > KEYWORDS_MAX ? withWordsLast(record, keywords) : keywords,
-      slots,
-    ),
+    keywords: fitWordsLast(record, keywords, slots),
   };
 }
+
+/** Like `fitKeywords`, but drops the resource's own words before any other keyword. */
+export const fitWordsLast = (record: QueuedRecord, keywords: string[], slots: number): string[] =>
+  fitKeywords(keywords.length * slots > KEYWORDS_MAX ? withWordsLast(record, keywords) : keywords, slots);
 
 /** A reader can still match a resource's words after opening it, but not a keyword that its writer added. */
 function withWordsLast({ resource: bytes, category, month }: QueuedRecord, keywords: string[]): string[] {
@@ -81,8 +83,11 @@ function withWordsLast({ resource: bytes, category, month }: QueuedRecord, keywo
   const derived = new Set(
     resource && [...keywordsOf(resource, { category, month }), ...documentWords(resource)],
   );
+  // The mark that vouches for a report's contained tests must go before any of them does.
   const rankOf = (keyword: string): number =>
-    Number(derived.has(keyword) && /^(?:contained:|[\p{L}\p{N}]+$)/u.test(keyword));
+    keyword === JUDGED_KEYWORD
+      ? 2
+      : Number(derived.has(keyword) && /^(?:contained:|[\p{L}\p{N}]+$)/u.test(keyword));
   return keywords.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
