@@ -105,11 +105,7 @@ export class ColumnQuestions {
 
   /** Adds a row that has a value. */
   add(fields: readonly string[]): void {
-    if (this.#current.length > 0 && !this.#sharesDays) {
-      const day = parseTimeCell(plainText(fields[this.#time?.index ?? -1] ?? ''))?.date?.join() ?? '';
-      this.#sharesDays = day === '' || this.#days.has(day);
-      this.#days.add(day);
-    }
+    if (this.#current.length > 0 && !this.#sharesDays) this.#noteDay(fields);
     for (const [index, watched] of this.#current) {
       if (watched.isHarmless) continue;
       const { cells, kind } = watched;
@@ -138,6 +134,12 @@ export class ColumnQuestions {
           (/^\p{Ll}+$/u.test(cell) || !/^\p{Ll}/u.test(cell));
       if (cells.size < CELLS_MAX) cells.add(cell);
     }
+  }
+
+  #noteDay(fields: readonly string[]): void {
+    const day = parseTimeCell(plainText(fields[this.#time?.index ?? -1] ?? ''))?.date?.join() ?? '';
+    this.#sharesDays = day === '' || this.#days.has(day);
+    this.#days.add(day);
   }
 
   get questions(): ParsedItem[] {
