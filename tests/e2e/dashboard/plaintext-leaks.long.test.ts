@@ -13,6 +13,7 @@ import {
   generateCanaries,
   type NeedleMatch,
 } from '../../../scripts/devnet/canary/needles.ts';
+import { genesisFile } from '../../../scripts/devnet/prepare.ts';
 import { mergeScans, scanDirectory, scanFile } from '../../../scripts/devnet/canary/scan-files.ts';
 import { scanMemory } from '../../../scripts/devnet/canary/scan-memory.ts';
 import { scanTraffic } from '../../../scripts/devnet/canary/traffic.ts';
@@ -189,7 +190,7 @@ describe('searching for the entered text', () => {
       box: toBase64Url(utf8(control.word('box'))),
       label: toBase64Url(utf8(control.word('label'))),
     };
-    const { genesisBytes: genesis } = fixture.nodes;
+    const genesis = new Uint8Array(readFileSync(genesisFile(fixture.dataDir)));
     const node = { baseUrl: fixture.node().apiUrl, genesis, nodeId: await fixture.nodeId() };
     const connection = new Connection({ ...node, backend: nobleBackend, keys: structuredClone(alice.keys) });
     await changeCredential(connection, '/wraps', json, {});
