@@ -30,6 +30,9 @@ export const CATEGORIES = [
 /** One of `CATEGORIES`. */
 export type Category = (typeof CATEGORIES)[number];
 
+/** The types of a letter, a note or an added file. */
+export const LETTER_TYPES = ['DocumentReference', 'Composition', 'Media'];
+
 const BY_TYPE: Readonly<Record<string, Category>> = {
   Patient: 'demographics',
   Person: 'demographics',

@@ -3,15 +3,14 @@
  * it says: screening may mark a result, but it cannot know every way in which one says something important.
  */
 import { DAY_MS } from '#base';
-import { categoryOf } from '../category.ts';
+import { categoryOf, LETTER_TYPES } from '../category.ts';
 import { eventDateOf } from '../clinical-month.ts';
 import { isFromMessage, isOriginal } from '../codes/hl7-names.ts';
 import { loincCodesOf } from '../codes/standard-codes.ts';
-import { GLUCOSE, STEPS } from '../codes/vital-sign-codes.ts';
+import { STEPS } from '../codes/vital-sign-codes.ts';
 import { conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
 import { originOf } from '../identity/origin.ts';
-import { isRowId } from '../identity/reference.ts';
 import { labelsOf } from '../laboratory/local-meaning.ts';
 import { isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
 import { parentsOf } from '../meaning/result-parents.ts';
@@ -19,9 +18,8 @@ import { hasSensorCode } from '../meaning/test-identity.ts';
 import { measuredDateOf } from '../measurement/interpret.ts';
 import { isFromLaboratory } from '../measurement/unjudged.ts';
 import { at, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
+import { LATE_REPORT_MS_MAX } from './urgent-findings.ts';
 
-/** The types of a letter, a note or an added file. */
-export const LETTER_TYPES = ['DocumentReference', 'Composition', 'Media'];
 /** Vital signs, questionnaires and social history are listed only if screening marks them. */
 const RESULT_CATEGORIES = new Set(['laboratory', 'imaging', 'procedure', 'other']);
 /** FHIR's categories of routine readings, which are filed under `other` if a sender spells them in her own way. */
@@ -32,9 +30,7 @@ const TEST_ANSWER = /^(?:weakly )?(?:positiv|detected|reactive|equivocal|inconcl
 const ARRIVAL_MS_MAX = 31 * DAY_MS;
 /** A record that was issued within this time is listed although it is older. */
 const ISSUED_MS_MAX = 7 * DAY_MS;
-/** Maximum age of such a record. */
-export const LATE_REPORT_MS_MAX = 365 * DAY_MS;
-/** The same for an import. It allows for a slow culture, but not for an export that stamps its own date on everything. */
+/** `LATE_REPORT_MS_MAX` for an import. It allows for a slow culture, but not for an export that stamps its own date on everything. */
 const LATE_IMPORT_MS_MAX = 84 * DAY_MS;
 
 /**
@@ -70,14 +66,6 @@ export function isNoteOrFinding(resource: JsonObject, context: RecordContext): b
   return (
     type === 'Composition' || (type === 'DocumentReference' && objectsOf(resource['content']).every(isText))
   );
-}
-
-/** Whether an upload's only laboratory results are several glucose readings of a table or an app, without a range. */
-export function isGlucoseDiary(resources: readonly JsonObject[]): boolean {
-  const results = resources.filter((one) => categoryOf(one) === 'laboratory');
-  const isReading = ({ id, code, referenceRange }: JsonObject): boolean =>
-    isRowId(textOf(id) ?? '') && referenceRange === undefined && loincCodesOf(code).includes(GLUCOSE.code);
-  return results.length > 1 && results.every(isReading);
 }
 
 /** A concentration or a test's answer may be a bedside test's result. This guess only adds to the inbox. */

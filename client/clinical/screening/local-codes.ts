@@ -46,7 +46,7 @@ export interface SenderHabits {
 export interface LocalCodes {
   /** Local tests, keyed by `codeKey`. */
   readonly codes: ReadonlyMap<string, LocalTest>;
-  /** The `codeKey` of each code that is bedside charting. @internal */
+  /** The codes that are bedside charting, keyed like `codes`. */
   readonly bedside?: ReadonlySet<string>;
   readonly flags: readonly LocalFlag[];
   readonly limits: readonly LocalLimit[];

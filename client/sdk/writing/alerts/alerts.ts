@@ -29,7 +29,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type { SupersededHits } from '../../reading/entries/superseded-hits.ts';
-import { AlertLister, type AlertList, type AlertQuery, type AlertSource } from './alert-list.ts';
+import type { AlertList, AlertLister, AlertQuery, AlertSource } from './alert-list.ts';
 import type { AlertLimits, LimitsStore } from './limits-store.ts';
 import type { DeviceSilences } from './silent-devices.ts';
 import type { ResultsToReview, ReviewQuery } from './review.ts';
@@ -66,13 +66,19 @@ function hasLeft(get: Get, doctor: Uint8Array, height: number): boolean {
 /** Alerts about urgent values. No call raises one: every upload is screened against the patient's limits. */
 export class Alerts {
   readonly #parts: AlertsParts;
-  readonly #lister: AlertLister;
+  #lister: AlertLister | undefined;
   /** The network's term in which this client acknowledged each record, by hex id. A restart can undo that. */
   readonly #acknowledged = new BoundedMap<string, number>(ACKNOWLEDGED_KEPT_MAX);
 
   constructor(parts: AlertsParts) {
     this.#parts = parts;
-    this.#lister = new AlertLister(parts);
+  }
+
+  /** A program that only writes needs none of this code. */
+  async #loadLister(): Promise<AlertLister> {
+    if (this.#lister) return this.#lister;
+    const loaded = await import('./alert-list.ts').catch(throwUnreachable);
+    return (this.#lister ??= new loaded.AlertLister(this.#parts));
   }
 
   /**
@@ -85,7 +91,7 @@ export class Alerts {
    * @throws ClientError `no-access` without the patient's keys; `refused` when the grant has ended
    */
   async list(query: AlertSource & AlertQuery, options: CallOptions = {}): Promise<AlertList> {
-    return await this.#lister.list(query, options);
+    return await (await this.#loadLister()).list(query, options);
   }
 
   /**
@@ -96,7 +102,7 @@ export class Alerts {
    */
   async toReview(source: AlertSource & ReviewQuery, options: CallOptions = {}): Promise<ResultsToReview> {
     const { findResultsToReview } = await import('./review.ts').catch(throwUnreachable);
-    return await findResultsToReview(this.#parts.connection, this.#lister, source, options);
+    return await findResultsToReview(this.#parts.connection, await this.#loadLister(), source, options);
   }
 
   /**
@@ -150,7 +156,7 @@ export class Alerts {
     records: readonly Uint8Array[],
     options: CallOptions = {},
   ): Promise<(Acknowledgement | null)[]> {
-    return await this.#lister.acknowledgements(records, options);
+    return await (await this.#loadLister()).acknowledgements(records, options);
   }
 
   /**

@@ -1,0 +1,73 @@
+/** The one alert that a reader makes of an urgent set of observations. */
+import { toHex } from '#crypto';
+import {
+  GLUCOSE,
+  hasReducedConsciousness,
+  objectsOf,
+  vitalSignOf,
+  type JsonObject,
+  type UrgentResult,
+} from '#client/clinical';
+import { isReplaced } from '../../records/store/versions.ts';
+import type { Hit } from '../../records/search/search.ts';
+import type { StoredNews2 } from './news2-keyword.ts';
+
+export interface ScoredResult extends UrgentResult {
+  readonly news2?: StoredNews2 | undefined;
+}
+
+/**
+ * Makes the results of each urgent set one run, shown as its total with the values that scored. If one of them was
+ * corrected, the total no longer holds, and they stay separate. A run shows only its worst set, so a value of another open
+ * set that is urgent by itself stays separate too.
+ */
+export function joinNews2<
+  T extends ScoredResult & { readonly hit: Hit; readonly acknowledgement: object | null },
+>(results: readonly T[]): T[] {
+  const sets = Map.groupBy(
+    results,
+    ({ hit, news2, timeMs }) => `${toHex(hit.writer)}/${news2?.timeMs ?? timeMs}`,
+  );
+  const joined = [...sets.values()].flatMap((set): { own: T; scored?: T }[] => {
+    const [score] = set
+      .flatMap(({ news2 }) => (news2?.isUrgent ? news2 : []))
+      .toSorted((a, b) => b.total - a.total || Number(b.isComplete) - Number(a.isComplete));
+    if (score === undefined || set.some(({ hit }) => isReplaced(hit))) return set.map((own) => ({ own }));
+    // Another urgent result of that moment, such as a glucose, is not part of the score.
+    const { members = [], others = [] } = Object.groupBy(set, ({ news2, run }) =>
+      news2 || isSignRun(run) ? 'members' : 'others',
+    );
+    const { total, isComplete, timeMs } = score;
+    const resource = {
+      resourceType: 'Observation',
+      status: 'final',
+      code: { coding: [{ system: 'http://snomed.info/sct', code: '1104051000000101' }], text: 'NEWS2' },
+      effectiveDateTime: new Date(timeMs).toISOString(),
+      valueQuantity: { value: total, ...(!isComplete && { comparator: '>=' }) },
+      interpretation: [{ coding: [{ code: 'HH' }] }],
+      component: members.flatMap((one) => valuesIn(one.resource)),
+    };
+    return [
+      ...members.map((own) => ({ own, scored: { ...own, run: 'news2', severity: total, resource, timeMs } })),
+      ...others.map((own) => ({ own })),
+    ];
+  });
+  const worst = joined
+    .flatMap(({ scored }) => (scored?.acknowledgement === null ? [scored] : []))
+    .toSorted((a, b) => a.severity - b.severity)
+    .at(-1);
+  return joined.map(({ own, scored = own }) =>
+    own.acknowledgement === null && scored.resource !== worst?.resource && isUrgentAlone(own) ? own : scored,
+  );
+}
+
+const isUrgentAlone = ({ findings, resource }: UrgentResult): boolean =>
+  findings.length > 0 || [resource, ...objectsOf(resource['component'])].some(hasReducedConsciousness);
+
+/** A set that was sent one resource at a time has no keyword on its first. */
+const isSignRun = (run: string): boolean => (vitalSignOf(run.split('/')[0] ?? '') ?? GLUCOSE) !== GLUCOSE;
+
+const valuesIn = (observation: JsonObject): JsonObject[] =>
+  [observation, ...objectsOf(observation['component'])]
+    .map((part) => Object.entries(part).filter(([name]) => /^(code$|value)/.test(name)))
+    .flatMap((members) => (members.length > 1 ? [Object.fromEntries(members)] : []));
