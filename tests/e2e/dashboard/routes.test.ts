@@ -74,7 +74,7 @@ const found: Record<'marked' | 'clipped' | 'small' | 'arabic' | 'printed', strin
 let printed = 0;
 
 beforeAll(async () => {
-  fixture = await ClinicFixture.open(20_400, [...VISITORS, 'north-admin-2']);
+  fixture = await ClinicFixture.open(20_700, [...VISITORS, 'north-admin-2']);
   visits = routeVisits(fixture, await findParameters(windowOf));
 });
 

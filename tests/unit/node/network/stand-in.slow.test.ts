@@ -298,7 +298,7 @@ describe('phr doctor', () => {
     ['failed: east is refused: in a network of two', () => void (members.list = members.list.slice(0, 2))],
     ['failed: central is refused: it is not the name', () => startNorth('central')],
     ['failed: east is refused: it is not the name', () => void (members.list[2]!.name = 'east')],
-    ['failed: south does not answer', () => startNorth('south')],
+    ['warning: south does not answer', () => startNorth('south')],
     ['failed: east does not serve its pages', () => east.standIn.serve(undefined)],
     [
       'failed: east serves its pages only on its own machine',
