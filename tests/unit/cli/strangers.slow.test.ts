@@ -449,8 +449,9 @@ it.each([
   ['asks', 'Phase,Date,Weight (kg)|Start,@1,120|Finish,@9,85'],
   ['asks', 'Scale,Date,Weight|a,@1,75 kg|b,@1,165 lb'],
   ['asks', 'Scale,Date,Weight,Unit|a,@1,75,kg|b,@1,165,lb'],
-  ['reads', 'Row,Date,Weight (kg)|1,@1,75|2,@2,57|3,@3,75'],
-  ['reads', 'Row,Date,Weight (kg)|1,@1,75|2,@1,57'],
+  ['reads', 'Row,Date,Weight (kg)|1,@1,75|2,@2,74|3,@3,75'],
+  ['asks', 'Row,Date,Weight (kg)|1,@1,75|2,@2,57|3,@3,75'],
+  ['asks', 'Row,Date,Weight (kg)|1,@1,75|2,@1,57'],
   ['reads', 'Date,Weight (kg),Fat %|@1,75,21.5|@1,57,20.9'],
   ['asks', 'Scale,Date,Weight (kg)|a,@1,75|a,@2,75|b,@3,57|a,@4,75|b,@5,75|a,@6,75|b,@7,75'],
 ])('%s for %s', async (expected, text, columns = {}) => {
