@@ -44,7 +44,7 @@ const KINDS: Record<string, (text: string, date: string) => { resourceType: stri
     resourceType: 'Device',
     status: 'active',
     type: { text },
-    patient: { display: 'pat' },
+    patient: { display: 'pat Example' },
   }),
   pregnancy: (text, date) => result(text, date, 'social-history', '82810-3'),
   surveyed: (text, date) => result(text, date, 'survey', '82810-3'),
