@@ -1,6 +1,14 @@
 /** Many servers stamp each export anew. Storing such a version would put a reviewed result into the inbox again. */
 import { DAY_MS } from '#base';
-import { at, CATEGORIES, LETTER_TYPES, monthAt, originOf, type Resource } from '#client/clinical';
+import {
+  at,
+  CATEGORIES,
+  LETTER_TYPES,
+  monthAt,
+  originOf,
+  withholdingOf,
+  type Resource,
+} from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Records } from './records.ts';
 import { tryParseResource } from './resource-record.ts';
@@ -25,7 +33,8 @@ export async function withoutRestamped(
   const stamped = records.flatMap((record) => {
     const resource = record.origin && record.month >= firstMonth ? tryParseResource(record) : undefined;
     const isCompared = resource?.['meta'] !== undefined && COMPARED_TYPES.has(resource.resourceType);
-    const id = isCompared ? idKeywordOf(resource) : undefined;
+    // A restricted version is always stored, because it also withholds the earlier ones.
+    const id = isCompared && withholdingOf(resource) === undefined ? idKeywordOf(resource) : undefined;
     return resource && id ? { record, resource, id } : [];
   });
   // Several versions in one import need their stamps, which put them in order.

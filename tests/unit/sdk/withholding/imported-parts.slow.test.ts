@@ -28,12 +28,13 @@ describe('the unread columns of a table', () => {
     ],
     'diary.csv',
   );
+  const answers = { ...UTC, columns: { intakes: 'ignore' } };
 
   it('stay out of shares, and go with their reading in an erasure and an undo', async () => {
     using scene = await openScene();
     const { own, doctors } = scene;
-    expect(await own.import(diary, UTC)).toMatchObject({ stored: 2 });
-    expect(await own.import(diary, UTC)).toMatchObject({ stored: 0 });
+    expect(await own.import(diary, answers)).toMatchObject({ stored: 2 });
+    expect(await own.import(diary, answers)).toMatchObject({ stored: 0 });
     expect(await everyWord(doctors)).toBe('zqdizzy zqlithium zqsertraline');
     const { shared } = await scene.share();
     expect(await everyWord(shared)).toBe('zqdizzy');
@@ -45,9 +46,9 @@ describe('the unread columns of a table', () => {
     expect(await everyWord(own)).toBe('zqlithium');
     expect(await own.undoImport()).toMatchObject({ erased: 1 });
     expect(await everyWord(own)).toBe('');
-    await own.import(diary, UTC);
+    await own.import(diary, answers);
     expect(await everyWord(own)).toBe('zqlithium');
-    await own.import(diary, { ...UTC, isRestoring: true });
+    await own.import(diary, { ...answers, isRestoring: true });
     expect(await everyWord(own)).toBe('zqdizzy zqlithium zqsertraline');
   });
 
@@ -55,7 +56,7 @@ describe('the unread columns of a table', () => {
     using scene = await openScene();
     await (await releasedClient('0.4.0', scene.world, 'pat')).chart().import(diary, UTC);
     const { hits } = await scene.own.records.find({});
-    for (const chart of [scene.own, scene.doctors]) await chart.import(diary, UTC);
+    for (const chart of [scene.own, scene.doctors]) await chart.import(diary, answers);
     expect((await scene.own.records.find({})).hits).toHaveLength(hits.length);
   });
 });
