@@ -43,7 +43,7 @@ export function findMisconverted(resources: readonly Resource[]): Map<Resource, 
   );
 }
 
-/** What today's code makes of these messages in an empty chart. Ids derive from the messages, so they are the stored ones. */
+/** Converts these messages again, as if the chart were empty. Ids derive from the messages, so they are the stored ones. */
 function convertAgain(originals: readonly Resource[]): Map<string, Resource> {
   const chart = new Map<string, Resource>();
   const dateOf = ({ date }: Resource): number => Date.parse(textOf(date) ?? '') || 0;

@@ -1,4 +1,4 @@
-/** What an import asks about a file's tables, and how a reply becomes part of `ImportAnswers`. */
+/** An import's questions about a file's tables, and how a reply becomes part of `ImportAnswers`. */
 import { TEXT_ENCODINGS } from '../streams/text-decoding.ts';
 import type { ImportAnswers, ParsedItem, RejectCode } from './import-item.ts';
 import type { StatedPerson } from './stated-person.ts';
@@ -20,9 +20,9 @@ export interface ImportTable {
     /** Empty if the column has none. */
     readonly heading: string;
     readonly samples: readonly string[];
-    /** What it is read as. Omitted if its heading is not understood, and the user has not named it. */
+    /** The meaning it is read with. Omitted if its heading is not understood, and the user has not named it. */
     readonly meaning?: string;
-    /** What it probably holds, if it has no meaning. Nothing is read by this guess. */
+    /** Its probable content, if it has no meaning. Nothing is read by this guess. */
     readonly proposed?: string;
   }[];
 }

@@ -60,7 +60,7 @@ function systolicAmong(open: readonly ImportColumn[], rows: SampleRows): ImportC
   });
 }
 
-/** What a column holds, as far as its own heading and cells show. */
+/** A column's content, as far as its own heading and cells show. */
 function evidentMeaning(
   column: ImportColumn,
   columns: readonly ImportColumn[],
