@@ -1,7 +1,9 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 import { utf8 } from '#crypto';
 import { ClientError } from '#node/api';
 import {
+  deferSaves,
   flushCachedViews,
   loadCachedView,
   saveCachedView,
@@ -22,6 +24,22 @@ it('blanks the pages of a view that it replaces without having loaded it', async
   saveCachedView(client, 'summary', undefined);
   await flushCachedViews(client);
   expect(keepView).toHaveBeenCalledWith('summary/0', new Uint8Array());
+});
+
+it('uploads a view once for work that changes it twice, also if the work fails', async () => {
+  const keepView = vi.fn((_: string, bytes: Uint8Array) => Promise.resolve(bytes));
+  const client = { account: { lastView: () => Promise.resolve(), keepView } } as never;
+  const work = deferSaves(client, ['list'], async () => {
+    saveCachedView(client, 'list', 'first');
+    await setImmediate();
+    saveCachedView(client, 'list', 'second');
+    throw new ClientError('unreachable');
+  });
+  await expect(work).rejects.toBeInstanceOf(ClientError);
+  await flushCachedViews(client);
+  expect(keepView.mock.calls.map(([, bytes]) => JSON.parse(new TextDecoder().decode(bytes)).view)).toEqual([
+    'second',
+  ]);
 });
 
 it('reports an outage only to the concurrent caller that must reach the node', async () => {

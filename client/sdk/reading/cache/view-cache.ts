@@ -2,7 +2,7 @@
  * Caches a page's last content, encrypted at the node for the user's other devices, and on this device where
  * that is worthwhile.
  */
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
+import { DAY_MS, HOUR_MS, MINUTE_MS, sleep } from '#base';
 import type { ReadingClient } from '../reading-client.ts';
 import { mapPerClient } from './per-client.ts';
 import {
@@ -21,6 +21,8 @@ const RESAVE_MS = 7 * DAY_MS;
 /** A missing view is requested again after this interval, rather than after every change. */
 const REASK_MS = 15 * MINUTE_MS;
 const NODE_LAG_MS_MAX = HOUR_MS;
+/** Longer work saves its progress, in case the page is closed. */
+const DEFERRAL_MS_MAX = 5_000;
 
 export interface SaveOptions {
   /**
@@ -46,6 +48,8 @@ interface Slot {
   writing?: Promise<void>;
   /** The save that is queued behind the running one. */
   next?: SaveOptions | undefined;
+  /** Saves wait for this. See `deferSaves`. */
+  deferral?: Promise<unknown>;
 }
 
 /** Revivers for values that JSON cannot represent: typed arrays in curves, and infinite bounds in ranges. */
@@ -132,13 +136,31 @@ export function saveCachedView(
   slot.writing ??= writeAll(client, name, slot);
 }
 
+/** Saves these views only after `work`, which changes them several times, so that each is uploaded once. */
+export async function deferSaves<T>(
+  client: ReadingClient,
+  names: readonly string[],
+  work: () => Promise<T>,
+): Promise<T> {
+  const ended = new AbortController();
+  const deferral = sleep(DEFERRAL_MS_MAX, ended.signal).catch(() => undefined);
+  for (const name of names) slotOf(client, name).deferral = deferral;
+  try {
+    return await work();
+  } finally {
+    ended.abort();
+  }
+}
+
 /** Resolves when the running saves have ended, for a process that is about to exit. */
 export async function flushCachedViews(client: ReadingClient): Promise<void> {
   for (const { writing } of slots(client).values()) await writing;
 }
 
 async function writeAll(client: ReadingClient, name: string, slot: Slot): Promise<void> {
-  for (let options = slot.next; options !== undefined; options = slot.next) {
+  while (slot.next !== undefined) {
+    await slot.deferral;
+    const options = slot.next;
     slot.next = undefined;
     await write(client, name, slot, options).catch(() => (slot.stored = undefined));
   }
