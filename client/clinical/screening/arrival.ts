@@ -36,24 +36,30 @@ const LATE_IMPORT_MS_MAX = 84 * DAY_MS;
 /**
  * Whether a record is a result, report or document that is recent or has only just been issued.
  * @param context the records written with it
+ * @param isDelivered whether another system sent it to one of our servers, and not as part of a history
  */
-export function isArrival(resource: JsonObject, context: RecordContext): boolean {
-  return !isEnteredInError(resource) && isRecentResult(resource, context);
+export function isArrival(resource: JsonObject, context: RecordContext, isDelivered = false): boolean {
+  return !isEnteredInError(resource) && isRecentResult(resource, context, isDelivered);
 }
+
+/** Whether a result is too old to be a late delivery. What is sent together with one is a history. */
+export const isOldResult = (resource: JsonObject, context: RecordContext): boolean =>
+  isListedType(resource, context) &&
+  (timeOf(resource, context) ?? Infinity) < context.nowMs - LATE_IMPORT_MS_MAX;
 
 /** Whether a record withdraws what would otherwise be an arrival. */
 export const isRecentWithdrawal = (resource: JsonObject, context: RecordContext): boolean =>
-  isEnteredInError(resource) && isRecentResult(resource, context);
+  isEnteredInError(resource) && isRecentResult(resource, context, true);
 
-function isRecentResult(resource: JsonObject, context: RecordContext): boolean {
+const isRecentResult = (resource: JsonObject, context: RecordContext, isDelivered: boolean): boolean =>
+  isListedType(resource, context) && isRecent(resource, context, isDelivered);
+
+function isListedType(resource: JsonObject, context: RecordContext): boolean {
   if (isOriginal(resource)) return false;
   const type = resourceTypeOf(resource);
-  const isListedType =
-    type === 'Observation'
-      ? RESULT_CATEGORIES.has(categoryOf(resource)) && !isDiaryEntry(resource, context)
-      : LETTER_TYPES.includes(type) ||
-        (type === 'DiagnosticReport' && categoryOf(resource) !== 'vital-signs');
-  return isListedType && isRecent(resource, context);
+  return type === 'Observation'
+    ? RESULT_CATEGORIES.has(categoryOf(resource)) && !isDiaryEntry(resource, context)
+    : LETTER_TYPES.includes(type) || (type === 'DiagnosticReport' && categoryOf(resource) !== 'vital-signs');
 }
 
 /** Whether a record that a clinician entered herself is a note or a bedside finding. A test's result or a file never is. */
@@ -85,24 +91,28 @@ function isDiaryEntry(observation: JsonObject, context: RecordContext): boolean 
   );
 }
 
-function isRecent(resource: JsonObject, context: RecordContext): boolean {
+function timeOf(resource: JsonObject, context: RecordContext): number | undefined {
+  // A discharge letter is as recent as the end of its stay.
+  const end = at(resource, 'effectivePeriod', 'end') ?? at(resource, 'context', 'period', 'end');
+  return fhirDateEndMs(
+    textOf(end) ?? measuredDateOf(resource, context) ?? eventDateOf(resource, context.nowMs),
+  );
+}
+
+function isRecent(resource: JsonObject, context: RecordContext, isDelivered: boolean): boolean {
   const { nowMs } = context;
   const { file, fileId, server } = originOf(resource);
   // A pull stores its copies through the FHIR server, with their source.
   const source = isFromMessage(resource) ? undefined : (fileId ?? at(resource, 'meta', 'source'));
   const isImported = (file ?? server ?? source) !== undefined;
-  // A discharge letter is as recent as the end of its stay.
-  const end = at(resource, 'effectivePeriod', 'end') ?? at(resource, 'context', 'period', 'end');
-  const timeMs = fhirDateEndMs(
-    textOf(end) ?? measuredDateOf(resource, context) ?? eventDateOf(resource, nowMs),
-  );
+  const timeMs = timeOf(resource, context);
   // An undated record in an export may be years old, but a message is news.
   if (timeMs === undefined) return !isImported || isFromMessage(resource);
   if (timeMs >= nowMs - ARRIVAL_MS_MAX) return true;
   const issued = [resource, ...parentsOf(resource, context)].find((one) => one['issued'])?.['issued'];
   // A feed may send a late report or letter without saying when it was issued. It may also be sending its history.
-  if (issued === undefined && isFromMessage(resource) && !isImported && timeMs >= nowMs - LATE_IMPORT_MS_MAX)
-    return true;
+  const isFed = (isDelivered || isFromMessage(resource)) && !isImported;
+  if (issued === undefined && isFed && timeMs >= nowMs - LATE_IMPORT_MS_MAX) return true;
   return (
     timeMs >= nowMs - (isImported ? LATE_IMPORT_MS_MAX : LATE_REPORT_MS_MAX) &&
     (fhirDateEndMs(textOf(issued ?? resource['date']) ?? '') ?? 0) >= nowMs - ISSUED_MS_MAX

@@ -4,6 +4,7 @@ import { readAcknowledgement, stateKeys } from '#consensus/ledger';
 import {
   isArrival,
   isNoteOrFinding,
+  isOldResult,
   isRecentWithdrawal,
   NEW_RESULT_KEYWORD,
   type RecordContext,
@@ -39,12 +40,13 @@ export async function findArrivals(
     return isRelayed && resource && isRecentWithdrawal(resource, context);
   });
   const isReviewed = await readPredecessors(connection, [...repeats, ...withdrawals], options);
+  const isHistory = resources.some((one) => one && isOldResult(one, context));
   const typed = new Set<QueuedRecord>();
   const arrivals = init.records.filter((record, i) => {
     const resource = resources[i];
     if (record.urgent !== undefined || record.isUnlisted || resource === undefined || routine[i])
       return false;
-    if (!isArrival(resource, context)) return false;
+    if (!isArrival(resource, context, record.isRelayed === true && !isHistory)) return false;
     if (record.enteredAs && isNoteOrFinding(resource, context)) typed.add(record);
     return true;
   });

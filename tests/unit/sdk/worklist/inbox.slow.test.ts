@@ -139,6 +139,25 @@ describe('the inbox', () => {
     expect(await texts(gp)).toEqual([expect.stringMatching(/^\d results? to review$/)]);
   });
 
+  it('has what is posted late to the FHIR server, but no history', async () => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    const { hospital, gp } = routes;
+    const { subject } = hospital;
+    const entry = [50, 400].map((days) => ({
+      resource: report({ subject, effectiveDateTime: ago(days) }),
+      request: { method: 'POST', url: 'DiagnosticReport' },
+    }));
+    expect((await hospital.transaction(...entry)).status).toBe(200);
+    await hospital.create(report({ subject, effectiveDateTime: ago(100) }));
+    await hospital.create(report({ subject, effectiveDateTime: ago(45), issued: ago(44) }));
+    await hospital.pull([report({ subject, id: 'pulled', effectiveDateTime: ago(46) })]);
+    expect(await texts(gp)).toEqual([]);
+    await hospital.create(report({ subject, effectiveDateTime: ago(40) }));
+    await hospital.create(letter({ subject, date: ago(40) }));
+    expect(await texts(gp)).toEqual(['1 result and 1 letter to review']);
+  });
+
   it('of a colleague has a report in a share without laboratory results', async () => {
     using world = await World.open();
     await world.assign('alice');
