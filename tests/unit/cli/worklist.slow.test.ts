@@ -69,3 +69,18 @@ it('invents no time for an appointment on a day', async () => {
     /2027-03-04 +Berg/,
   );
 });
+
+it('prints urgent items, marked results, other items and then letters, whatever their age', async () => {
+  const id = Uint8Array.of(1);
+  const row = { kind: 'results', person: { name: 'Berg', born: '' }, records: [id], marked: [], letters: [] };
+  const items = [
+    { ...row, text: 'letter', letters: [id] },
+    { ...row, text: 'normal' },
+    { ...row, text: 'marked', marked: [id] },
+    { ...row, text: 'urgent', kind: 'urgent-value', isUrgent: true },
+  ];
+  const client = { worklist: { list: async () => ({ items, unchecked: [], complete: true }) } };
+  const out = vi.fn();
+  await printWorklist(client, { options: new Options({}, '.'), io: { out } });
+  expect(out.mock.calls.join('').match(/[a-z]+$/gm)).toEqual(['urgent', 'marked', 'normal', 'letter']);
+});
