@@ -17,7 +17,7 @@ export class FakeHeldRoutes {
   answer(route: string, json: object, person: Uint8Array): Response {
     const service = new HeldReports(this.#store(), this.#get, () => Date.now());
     try {
-      if (route === 'GET /held') return jsonResponse({ reports: service.read(person) });
+      if (route === 'GET /held') return jsonResponse({ reports: service.read(person), isElsewhere: false });
       if (route === 'POST /held') service.post(person, heldPostSchema.parse(json));
       else service.forget(person, heldRemovalSchema.parse(json).server);
       return new Response(null, { status: 204 });

@@ -1,13 +1,20 @@
 /** The lines of `phr worklist` about held HL7 messages. */
 import type { HeldQueue, HeldSummary } from '#client/sdk';
 
+const GAPS = {
+  failed: 'the node did not answer',
+  elsewhere: 'their server may report to another node',
+};
+
 const timeOf = (timeMs: number): string =>
   `${new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
 export function heldLines(held: HeldSummary | undefined): string[] {
   if (held === undefined) return [];
-  if (held.queues.length === 0) return ['NOT CHECKED: held HL7 messages, because the node did not answer.'];
-  return held.queues.flatMap((queue) => [...countLines(queue), ...stateLines(queue)]);
+  return [
+    ...held.queues.flatMap((queue) => [...countLines(queue), ...stateLines(queue)]),
+    ...(held.gap ? [`NOT CHECKED: held HL7 messages, because ${GAPS[held.gap]}.`] : []),
+  ];
 }
 
 function countLines({ messages, urgent, oldestMs, url, state }: HeldQueue): string[] {

@@ -13,19 +13,27 @@ import type { Network } from './network.ts';
 const PROTOCOL = '/phr/staff-policy/1.0.0';
 const BYTES_MAX = 4096;
 const LIMITS = { requestBytesMax: BYTES_MAX, responseBytesMax: BYTES_MAX, concurrentMax: 64 };
+/** This many ids fit in `BYTES_MAX`. */
+const HL7_SERVERS_MAX = 48;
 const TIMEOUT_MS = 3_000;
 /** member -> its latest policy. */
 const ROW_NAMESPACE = 'staff-policies';
 
 /** Unknown fields are dropped, so that a later release can add some. */
-const policySchema = z.object({ secondFactor: z.boolean(), standIn: z.optional(z.string()) });
+const policySchema = z.object({
+  secondFactor: z.boolean(),
+  standIn: z.optional(z.string()),
+  /** The HL7 servers that report their held messages to the member, and so to no other. */
+  hl7Servers: z.optional(z.array(z.string())),
+});
 export type StaffPolicy = z.infer<typeof policySchema>;
 
 type MemberAnswer = StaffReport['members'][number];
 
 interface StaffPoliciesInit {
   readonly self: Uint8Array;
-  readonly own: StaffPolicy;
+  readonly own: Omit<StaffPolicy, 'hl7Servers'>;
+  readonly hl7Servers?: () => string[];
   readonly members: () => readonly { readonly id: Uint8Array; readonly name: string }[];
   readonly network: Pick<Network, 'handle' | 'request' | 'onPeer'>;
   readonly rows: Pick<LedgerStore, 'get' | 'put'>;
@@ -46,7 +54,7 @@ export class StaffPolicies {
       PROTOCOL,
       (from, bytes) => {
         this.#keep(from, bytes);
-        return Promise.resolve(encode(init.own));
+        return Promise.resolve(this.#encodeOwn());
       },
       LIMITS,
     );
@@ -82,14 +90,19 @@ export class StaffPolicies {
   }
 
   async exchangeWith(member: Uint8Array): Promise<MemberAnswer['answer']> {
-    const { network, own } = this.#init;
+    const { network } = this.#init;
     const options = { signal: this.#stopped.signal, bytesMax: BYTES_MAX, timeoutMs: TIMEOUT_MS };
     try {
-      this.#keep(member, await network.request(member, PROTOCOL, encode(own), options));
+      this.#keep(member, await network.request(member, PROTOCOL, this.#encodeOwn(), options));
       return 'applies';
     } catch {
       return 'silent';
     }
+  }
+
+  #encodeOwn(): Uint8Array {
+    const hl7Servers = this.#init.hl7Servers?.().slice(0, HL7_SERVERS_MAX) ?? [];
+    return encode({ ...this.#init.own, ...(hl7Servers.length > 0 && { hl7Servers }) });
   }
 
   #keep(member: Uint8Array, bytes: Uint8Array): void {

@@ -7,17 +7,34 @@ import { concatBytes, decode, encode, equalBytes, fromHex, toHex } from '#crypto
 import { findMember, readPerson, type Get } from '#consensus/ledger';
 import { HELD_SERVERS_MAX, type HeldPost, type HeldReport } from '#node/api';
 import type { LedgerStore, PrivateRow } from '#storage';
+import type { StaffPolicy } from '../network/staff-policies.ts';
 import { newestItems } from './care-updates.ts';
 import { ServiceError } from './service-types.ts';
 
 /** audience | writer | server -> `StoredReport` */
 const REPORTS = 'held-reports';
+const SERVER_ID_BYTES = 32;
 const ROW_BYTES_MAX = 4096;
 /** A server reports every 30 seconds. */
 const SILENT_MS = 2 * MINUTE_MS;
 
 export type HeldRows = Pick<LedgerStore, 'write' | 'range'>;
 type StoredReport = Omit<HeldReport, 'isSilent' | 'mayForget'> & { readonly isStopping: boolean };
+
+/** The hex ids of the HL7 servers that have reported to this node. */
+export const reportingServers = (rows: Pick<HeldRows, 'range'>): string[] => [
+  ...new Set(rows.range(REPORTS, new Uint8Array(), -1).map(([key]) => toHex(key.subarray(-SERVER_ID_BYTES)))),
+];
+
+/**
+ * Whether a member's HL7 servers may report to another node than this one, as when its staff work at a stand-in.
+ * @param stated what that member said last, if it ever did
+ */
+export function mayReportElsewhere(rows: HeldRows, stated: StaffPolicy | undefined): boolean {
+  if (stated?.hl7Servers === undefined) return stated === undefined;
+  const here = reportingServers(rows);
+  return !stated.hl7Servers.every((server) => here.includes(server));
+}
 
 export class HeldReports {
   readonly #rows: HeldRows;

@@ -6,6 +6,8 @@ import { systemClock } from '../../node/runtime/clock.ts';
 import { untilTrue } from '../until.ts';
 import { Mesh } from './mesh.ts';
 
+const SERVERS = Array.from({ length: 60 }, (_, i) => toHex(new Uint8Array(32).fill(i)));
+
 let mesh: Mesh;
 afterEach(() => mesh.stop());
 
@@ -16,6 +18,7 @@ it('members learn each other’s policy on connecting, and keep it over a restar
     policies[index] = new StaffPolicies({
       self,
       own: { secondFactor },
+      hl7Servers: () => (secondFactor ? SERVERS : []),
       members: () => mesh.nodes.map(({ id }, i) => ({ id, name: ['north', 'east', 'south'][i]! })),
       network,
       rows: {
@@ -41,7 +44,7 @@ it('members learn each other’s policy on connecting, and keep it over a restar
 
   for (const { network } of mesh.nodes.slice(0, 2)) await network.stop();
   await mesh.restart(1, (network) => attach(network, 1, east, false));
-  expect(policies[1]!.of(north)).toEqual({ secondFactor: true });
+  expect(policies[1]!.of(north)).toEqual({ secondFactor: true, hl7Servers: SERVERS.slice(0, 48) });
   expect(await policies[1]!.exchange()).toContainEqual({ name: 'north', answer: 'silent' });
 
   await mesh.restart(0, (network) => attach(network, 0, north, false));

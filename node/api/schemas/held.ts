@@ -25,7 +25,10 @@ export const heldPostSchema = z.strictObject({
     .check(z.maxLength(HELD_REPORTS_MAX)),
 });
 export const heldRemovalSchema = z.strictObject({ server: hex32 });
-/** `heardMs` is the time of the report, by the node's clock. */
+/**
+ * `heardMs` is the time of the report, by the node's clock. `isElsewhere` says that a server of the reader's institution may
+ * report to another node.
+ */
 export const heldReportsSchema = z.object({
   reports: z
     .array(
@@ -41,6 +44,7 @@ export const heldReportsSchema = z.object({
       }),
     )
     .check(z.maxLength(HELD_SERVERS_MAX * 512)),
+  isElsewhere: z.boolean(),
 });
 export type HeldPost = z.infer<typeof heldPostSchema>;
 export type HeldReport = z.infer<typeof heldReportsSchema>['reports'][number];

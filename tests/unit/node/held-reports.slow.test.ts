@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import { toHex } from '#crypto';
+import { concatBytes, toHex } from '#crypto';
 import { HELD_SERVERS_MAX } from '#node/api';
+import { mayReportElsewhere } from '../../../node/services/held-reports.ts';
 import { FakeHeldRoutes } from '../../../testing/fake-held.ts';
 import { jobs } from '../ledger/care-teams.ts';
 import { idOf, manyIds, sceneOf } from '../ledger/refusals/scene.ts';
@@ -36,4 +37,17 @@ it('refuses one server too many for a team, but keeps its other reports and lets
   for (const server of servers) post('gp', [team], server);
   expect([post('gp', [team, idOf('gp')], extra), post('gp', [team], servers[0])]).toEqual([false, true]);
   expect(await count('gp')).toBe(HELD_SERVERS_MAX + 1);
+});
+
+it('knows when another member’s servers may hold messages that were not reported here', () => {
+  const [moved, left] = manyIds(2);
+  const rows = { range: () => [[concatBytes(idOf('gp'), idOf('gp'), moved), new Uint8Array()]] };
+  const stating = (...servers: Uint8Array[]): boolean =>
+    mayReportElsewhere(rows, { secondFactor: false, hl7Servers: servers.map((id) => toHex(id)) });
+  expect([stating(left), stating(moved, left), mayReportElsewhere(rows, undefined)]).toEqual([
+    true,
+    true,
+    true,
+  ]);
+  expect([stating(moved), mayReportElsewhere(rows, { secondFactor: true })]).toEqual([false, false]);
 });

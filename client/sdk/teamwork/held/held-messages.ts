@@ -32,8 +32,10 @@ export interface HeldSummary {
   readonly queues: readonly HeldQueue[];
   /** The number of urgent messages in all `queues`. */
   readonly urgent: number;
-  /** False if more may be held, because a queue is not `current` or the node could not be asked. */
+  /** False if more may be held, because a queue is not `current` or there is a `gap`. */
   readonly complete: boolean;
+  /** Why a queue may be missing: the node did not answer, or a server reports to another node, as at a stand-in. */
+  readonly gap?: 'failed' | 'elsewhere';
 }
 
 /** Tells care teams about the messages that an HL7 server holds. Only counts pass through the node, and they are sealed. */

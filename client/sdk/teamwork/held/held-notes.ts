@@ -72,9 +72,10 @@ export class HeldNotes {
   }
 
   async list(options: CallOptions): Promise<HeldSummary | undefined> {
-    const reports = await this.#fetch(options).catch(tolerateFailure(options));
-    if (reports === undefined) return { queues: [], urgent: 0, complete: false };
-    if (reports.length === 0) return undefined;
+    const answer = await this.#fetch(options).catch(tolerateFailure(options));
+    if (answer === undefined) return { queues: [], urgent: 0, complete: false, gap: 'failed' };
+    const { reports, isElsewhere } = answer;
+    if (reports.length === 0 && !isElsewhere) return undefined;
     const opened = await Promise.all(
       reports.map(async (report) => ({
         ...report,
@@ -89,7 +90,8 @@ export class HeldNotes {
     return {
       queues,
       urgent: queues.reduce((sum, { urgent }) => sum + urgent, 0),
-      complete: queues.every(({ state }) => state === 'current'),
+      complete: !isElsewhere && queues.every(({ state }) => state === 'current'),
+      ...(isElsewhere && { gap: 'elsewhere' }),
     };
   }
 
@@ -124,12 +126,13 @@ export class HeldNotes {
     if (sealed.includes(undefined)) throw errorFor('roster-key');
   }
 
-  async #fetch(options: CallOptions): Promise<HeldReport[]> {
+  async #fetch(options: CallOptions): Promise<z.infer<typeof heldReportsSchema>> {
     try {
-      return (await this.#connection.api.get('/held', heldReportsSchema, options)).reports;
+      return await this.#connection.api.get('/held', heldReportsSchema, options);
     } catch (error) {
       // No server can report through a node that has yet to be updated.
-      if (error instanceof ClientError && error.api?.code === 'not-found') return [];
+      if (error instanceof ClientError && error.api?.code === 'not-found')
+        return { reports: [], isElsewhere: false };
       throw error;
     }
   }

@@ -10,14 +10,19 @@ import { Ago } from './alert-value.tsx';
 export function HeldNotices() {
   const held = worklist.value?.held;
   if (held === undefined) return null;
-  if (held.queues.length === 0) return <Notice tone="halt" text={t('urgent.held.unknown')} />;
   const shown = held.queues.filter(({ messages, state }) => messages > 0 || state !== 'current');
-  return shown.length === 0 ? null : (
+  return shown.length === 0 && held.gap === undefined ? null : (
     <div class="stack">
       {shown.flatMap((queue) => [
         <CountNotice key={queue.server} queue={queue} />,
         <StateNotice key={`${queue.server} state`} queue={queue} />,
       ])}
+      {held.gap === undefined ? null : (
+        <Notice
+          tone="halt"
+          text={t(held.gap === 'failed' ? 'urgent.held.unknown' : 'urgent.held.elsewhere')}
+        />
+      )}
     </div>
   );
 }

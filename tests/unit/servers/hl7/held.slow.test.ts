@@ -20,6 +20,7 @@ import {
 import { printWorklist } from '../../../../cli/commands/worklist.ts';
 import { getWorklist } from '../../../../dashboard/app/worker/alerts/worklist.ts';
 import { fetchUrl, refusalResponse } from '../../../../testing/fake-responses.ts';
+import { heldLines } from '../../../../cli/commands/worklist-held.ts';
 import { SequenceMeter } from '../../sdk/scale/sequence-meter.ts';
 import { administratorsAt, createTeam } from '../../sdk/support/region.ts';
 import { openHospital, type Hospital } from '../fhir/hospital.ts';
@@ -272,7 +273,7 @@ it('shows the node boxes of one size for every team, whichever has a message', a
 
 it.each([
   ['has yet to be updated', 404, 'not-found', { complete: true }],
-  ['fails', 500, 'internal', { complete: false, held: { queues: [], complete: false } }],
+  ['fails', 500, 'internal', { complete: false, held: { queues: [], complete: false, gap: 'failed' } }],
 ])('still lists the records’ items through a node that %s', async (_, status, code, expected) => {
   const { network, consultant } = hospital;
   await deliver(result(pid('Ann')));
@@ -282,6 +283,19 @@ it.each([
       : await network.fetchOf(1)(input, request);
   const list = await network.clientOver(consultant.keys, wire, 1).worklist.list({ kinds: ['urgent-value'] });
   expect(list).toMatchObject({ items: [{ kind: 'urgent-value' }], ...expected });
+});
+
+it('is incomplete at a member to which the server does not report', async () => {
+  const { network, consultant } = hospital;
+  const wire: typeof fetch = async (input, request) =>
+    fetchUrl(input).endsWith('/held')
+      ? Response.json({ reports: [], isElsewhere: true })
+      : await network.fetchOf(1)(input, request);
+  const { held, complete } = await network.clientOver(consultant.keys, wire, 1).worklist.list();
+  expect([complete, ...heldLines(held)]).toEqual([
+    false,
+    expect.stringMatching(/^NOT CHECKED.*another node/),
+  ]);
 });
 
 it('costs no round trip, on a new device or at a refresh', async () => {
