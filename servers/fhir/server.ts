@@ -1,13 +1,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { convertFhirXml } from '#client/clinical';
 import type { StoredFile } from '#client/sdk';
-import { LocalServer, readBody } from '../local-server.ts';
+import { LocalServer } from '../local-server.ts';
 import { AccessScopes } from './auth/access.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
 import { FhirError, fhirError, operationOutcome, toFhirError } from './fhir-error.ts';
 import { FhirRouter } from './router.ts';
 import { OAuthServer, type OAuthServerInit } from './auth/oauth-server.ts';
+import { readRequestBody, withJsonBody } from './format/request-body.ts';
 import { acceptsOnlyXml, encodeFhirXml } from './format/xml-encoder.ts';
 
 /** Maximum request size: enough for several laboratory Bundles or one large document. */
@@ -16,7 +16,8 @@ export const FHIR_BODY_BYTES_MAX = 32 * 1024 * 1024;
 const FORM_BYTES_MAX = 64 * 1024;
 const CONNECTIONS_MAX = 256;
 const REQUEST_TIMEOUT_MS = 60_000;
-const HOST = /^[A-Za-z0-9.-]{1,253}(?::\d{1,5})?$|^\[[0-9a-f:]{2,45}\](?::\d{1,5})?$/;
+/** Proxies and containers send names with underscores. The host is repeated in links, so no other sign is allowed. */
+const HOST = /^(?:[\w.~-]{1,253}|\[[0-9a-f:.]{2,45}\])(?::\d{1,5})?$/i;
 /** The token may be part of the URL, for clients that can be configured with only a server address. */
 const PATH = /^(?:\/([^/]{32,256}))?\/fhir(?:\/(.*))?$/;
 
@@ -91,8 +92,7 @@ export class FhirServer extends LocalServer {
     const publicBase = this.#init.url ?? `http://${host}/fhir`;
     const base = inPath === undefined ? publicBase : publicBase.replace(/\/fhir$/, `/${inPath}/fhir`);
     const bytesMax = isPublic ? FORM_BYTES_MAX : FHIR_BODY_BYTES_MAX;
-    const body = await readBody(incoming, bytesMax);
-    if (body === undefined) throw fhirError(413, 'too-long', `the body must be at most ${bytesMax} bytes`);
+    const body = await readRequestBody(incoming, bytesMax);
     const request = {
       method,
       path: decoded(path),
@@ -104,7 +104,7 @@ export class FhirServer extends LocalServer {
       access,
       header,
     };
-    return isResourceInXml(request) ? await inJson(request) : request;
+    return await withJsonBody(request);
   }
 
   async #accessOf(token: string): Promise<AccessScopes> {
@@ -141,23 +141,6 @@ function decoded(path: string): string {
 /** The response format requested by `_format`, or else by the Accept header. */
 const acceptedFormat = ({ url = '', headers }: IncomingMessage): string =>
   URL.parse(url, 'http://host')?.searchParams.get('_format') ?? headers.accept ?? '';
-
-/** A Binary can hold any XML, so it is parsed as a resource only if its content type says so. */
-const isResourceInXml = ({ path, body, header }: FhirRequest): boolean =>
-  body.length > 0 &&
-  (path.startsWith('Binary') ? /fhir\+xml/i : /\bxml\b/i).test(header('content-type') ?? '');
-
-/** @throws FhirError 400 */
-async function inJson(request: FhirRequest): Promise<FhirRequest> {
-  try {
-    const body = await convertFhirXml([request.body]);
-    const header: FhirRequest['header'] = (name) =>
-      name === 'content-type' ? 'application/fhir+json' : request.header(name);
-    return { ...request, body, header };
-  } catch {
-    throw fhirError(400, 'structure', 'the body is not valid FHIR XML');
-  }
-}
 
 /** @throws FhirError 406 if the caller accepts no supported format */
 function checkFormat(accepted: string): void {

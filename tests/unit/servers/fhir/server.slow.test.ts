@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { get } from 'node:http';
+import { gzipSync } from 'node:zlib';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createLocalJWKSet, exportJWK, generateKeyPair, jwtVerify, SignJWT, type JSONWebKeySet } from 'jose';
@@ -108,6 +110,42 @@ describe('the FHIR server over HTTP', () => {
     expect([head.status, head.headers.get('etag'), await head.text()]).toEqual([200, 'W/"1"', '']);
     expect((await fetch(`${origin}/fhir/Patient`, { method: 'OPTIONS' })).status).toBe(204);
     expect((await call('/fhir/Patient', { headers: { accept: 'text/turtle' } })).status).toBe(406);
+  });
+
+  it('reads a body as its headers describe it', async () => {
+    const subject = `Patient/${fixture?.patient}`;
+    const json = JSON.stringify({
+      resourceType: 'Flag',
+      status: 'active',
+      code: { text: 'Łódź' },
+      subject: { reference: subject },
+    });
+    const xml = `<Flag xmlns="http://hl7.org/fhir"><status value="active"/><code><text value="Łódź"/></code><subject><reference value="${subject}"/></subject></Flag>`;
+    const latin2 = (text: string) => Buffer.from(text.replace('Łódź', '\xA3\xF3d\xBC'), 'latin1');
+    const post = async (body: Buffer, type: string, encoding = 'identity') => {
+      const headers = { 'content-type': `application/fhir+${type}`, 'content-encoding': encoding };
+      const answer = await call('/fhir/Flag', { method: 'POST', headers, body: new Uint8Array(body) });
+      return answer.ok ? (await answer.json()).code.text : answer.status;
+    };
+    expect([
+      await post(latin2(xml), 'xml; charset=ISO-8859-2'),
+      await post(latin2(json), 'json;charset="iso-8859-2"'),
+      await post(Buffer.from(json), 'json; charset=ISO-8859-1'),
+      await post(gzipSync(json), 'json', 'gzip'),
+      await post(latin2(xml), 'xml'),
+      await post(latin2(xml), 'xml; charset=unknown'),
+      await post(Buffer.from(json), 'json', 'br'),
+      await post(Buffer.from(json), 'json', 'gzip'),
+      await post(gzipSync(Buffer.alloc(33 << 20)), 'json', 'gzip'),
+    ]).toEqual(['Łódź', 'Łódź', 'Łódź', 'Łódź', 400, 415, 415, 400, 413]);
+  });
+
+  it.each([
+    ['fhir_server:7490', 200],
+    ['fhir/server', 400],
+  ])('answers the Host %s with %i', async (host, status) => {
+    const [answer] = await once(get(`${origin}/fhir/metadata`, { headers: { host } }), 'response');
+    expect(answer.resume().statusCode).toBe(status);
   });
 
   it('uses XML with clients that accept nothing else', async () => {
