@@ -186,6 +186,14 @@ export class SubscriptionManager implements Monitored {
     request.access.require('Subscription', 'c', 'r');
     const resource = { ...parseObjectBody(request.body), resourceType: 'Subscription' as const };
     const plan = parseSubscription(resource, this.#init.origins ?? []);
+    // The guide joins such filters with AND. Stored subscriptions keep their OR, because they could fall silent.
+    if (new Set(plan.filters.map(({ type }) => type)).size < plan.filters.length)
+      throw fhirError(
+        422,
+        'not-supported',
+        'send one filter for each type: join conditions with "&", and alternatives with a comma',
+        'Subscription.criteria',
+      );
     // Require access to each filter's type, because the subscription could otherwise never send a
     // notification.
     for (const filter of plan.filters) {

@@ -364,3 +364,19 @@ describe('subscriptions at a server with registered programs', () => {
     expect((await listed(TOKEN)).map(({ status }) => status)).toEqual(['off', 'active']);
   });
 });
+
+it('refuses two filters for one type, which would otherwise be alternatives', async () => {
+  if (fixture === undefined) throw new Error('no fixture');
+  const call = createRouterCaller(notifying(fixture.alice));
+  const create = (...filters: string[]) => {
+    const extension = filters.map((valueString) => ({
+      url: `${GUIDE}/backport-filter-criteria`,
+      valueString,
+    }));
+    return call('POST', 'Subscription', { body: { ...subscription(), _criteria: { extension } } });
+  };
+  await expect(
+    create(`Observation?patient=${fixture.patient}`, 'Observation?category=laboratory'),
+  ).rejects.toThrow('one filter for each type');
+  expect(await create('Observation?category=laboratory', 'Condition?code=1')).toMatchObject({ status: 201 });
+});
