@@ -26,7 +26,7 @@ import { allowedCodes } from '../format/structure.ts';
  */
 const SYSTEM = SERVER_TAG_SYSTEM;
 const ALIAS_SYSTEM = 'urn:phr-mesh:fhir:alias';
-type Mark = 'chosen-id' | 'deleted' | 'resolved' | `reported-${boolean}`;
+type Mark = 'chosen-id' | 'deleted' | 'relayed' | 'resolved' | `reported-${boolean}`;
 
 export const SUBSETTED = {
   system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue',

@@ -386,7 +386,9 @@ export class WritePlanner {
         [...aliases].filter((alias) => alias !== undefined).filter((alias) => alias !== patient),
       );
     }
-    const identified = isPublic ? withClientAssignedId(resource, id) : resource;
+    // The server cannot tell a reply from the copy of an old message, so readers let it answer only what it names.
+    const relayed = resource.resourceType === 'Communication' ? marked(resource, 'relayed') : resource;
+    const identified = isPublic ? withClientAssignedId(relayed, id) : relayed;
     return draft?.method === 'DELETE' ? marked(identified, 'deleted') : identified;
   }
 }

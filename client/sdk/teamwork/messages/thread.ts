@@ -2,7 +2,15 @@
  * Reads the messages of a chart, and decides which of them wait for an answer. They are found by their resource type,
  * which every release and program gives them.
  */
-import { authorshipOf, isCopiedMessage, isNotification, objectsOf, partyOf, textOf } from '#client/clinical';
+import {
+  authorshipOf,
+  isCopiedMessage,
+  isNotification,
+  objectsOf,
+  partyOf,
+  textOf,
+  type JsonObject,
+} from '#client/clinical';
 import {
   openAuthoredEntries,
   versionsByEntry,
@@ -79,6 +87,10 @@ function isMessage({ resource: current, own, isByClinician }: AuthoredEntry): bo
   );
 }
 
+/** The FHIR server stores a reference to a message that has a UUID as `urn:uuid:`. */
+const namedId = (reference: JsonObject): string =>
+  /^urn:uuid:(.+)/.exec(textOf(reference['reference']) ?? '')?.[1] ?? partyOf(reference).id;
+
 /**
  * A doctor's message answers everything up to the message that it names, or up to itself if it names none. A message
  * that arrived while the doctor was typing therefore keeps waiting. A notification, a copy from another system, or a
@@ -100,7 +112,7 @@ function findUnanswered(messages: readonly AuthoredEntry[]): {
       continue;
     }
     const references = isByClinician ? objectsOf(own.resource['inResponseTo']) : [];
-    const named = references.flatMap((one) => earlier.get(partyOf(one).id) ?? []);
+    const named = references.flatMap((one) => earlier.get(namedId(one)) ?? []);
     for (const one of named) if (sentAs(one).height < first.height) answered.add(one);
     const isReply = !isNotification(own.resource) && !isCopiedMessage(own.resource, first.timeMs);
     if (authorshipOf(own.resource)?.kind === 'doctor' && isReply) {

@@ -99,6 +99,10 @@ it('lets a copied message answer only what it names, and shows it at its own dat
   ]);
   expect(messages[2].timeMs).toBe(Date.parse('2019-05-02T10:00:00Z'));
 
+  // The server cannot tell a reply from a copy, however recent its date is.
+  for (const sent of [now().slice(0, 10), now()]) await hospital.create(letter('posted', { sent }));
+  expect(await isWaiting()).toBe(true);
+
   const inResponseTo = [{ reference: `Communication/${toHex(chestPain.recordId)}` }];
   await gp
     .chart({ patient })

@@ -71,7 +71,15 @@ const WRITERS = {
       }),
   },
   chart: program((client, resource) => client.chart({ patient }).create(resource)),
-  fhir: program((client, resource) => overFhir(client, 'POST', resource.resourceType, resource)),
+  fhir: {
+    ...program((client, resource) => overFhir(client, 'POST', resource.resourceType, resource)),
+    // A portal names the question, because the server cannot tell its reply from a copied one.
+    async answer(text) {
+      const [{ resource: question }] = (await overFhir(gp, 'GET', 'Communication?_sort=-_lastUpdated')).entry;
+      const inResponseTo = [{ reference: `Communication/${question.id}` }];
+      await overFhir(gp, 'POST', 'Communication', reply(patient, gp.keys.id, text, { inResponseTo }));
+    },
+  },
   phr: program((client, resource) => {
     writeFileSync(join(cwd, 'entry.json'), JSON.stringify(resource));
     return command(client, `outbox add entry.json --offline-dir offline --patient ${toHex(patient)}`);
