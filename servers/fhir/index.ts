@@ -16,7 +16,7 @@ export {
   publicKeySet,
   type ClientKey,
 } from './pull/backend-services.ts';
-export { pullExport, type PullResult } from './pull/pull.ts';
+export { notReady, pullExport, type PullResult } from './pull/pull.ts';
 export { PULL_PROBLEMS, PullState, type PullProblem } from './pull/pull-state.ts';
 export { RemoteServer, type TokenSource } from './pull/remote-server.ts';
 export { FhirRouter, type FhirRouterInit } from './router.ts';

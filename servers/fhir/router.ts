@@ -16,6 +16,7 @@ import { capabilityStatement } from './handlers/capability-statement.ts';
 import { answerGroup } from './handlers/group.ts';
 import { matchOperation } from './handlers/match.ts';
 import { processMessage, withMessagePatient } from './handlers/message.ts';
+import { notAtSourceOperation } from './handlers/not-at-source.ts';
 import { isWriteMethod, write } from './handlers/write-handlers.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
 import { fhirError, type FhirError } from './fhir-error.ts';
@@ -39,6 +40,7 @@ import { RESOURCE_ID } from './write/resource-draft.ts';
 import { WriteQueue, type WriteTurn } from './write/write-queue.ts';
 
 const EXPORT = /^(?:Patient\/|Group\/[^/]+\/)?\$export$/;
+const NOT_AT_SOURCE = /^Patient\/[^/]+\/\$not-at-source$/;
 
 export interface FhirRouterInit extends FhirRepository {
   /** The widest access for any caller, as SMART scopes. Defaults to everything that the account can do. */
@@ -155,6 +157,12 @@ export class FhirRouter {
     if (method === 'GET') return await get(records, request, type, rest);
     const last = rest.at(-1) ?? '';
     if (method === 'POST' && last === '$validate') return validateOperation(request, type);
+    if (method === 'POST' && NOT_AT_SOURCE.test(request.path))
+      return await this.#inTurn(
+        request,
+        (context) => notAtSourceOperation(context.records, context.request, rest[0] ?? ''),
+        { isAlone: true },
+      );
     if (method === 'POST' && last.startsWith('$'))
       return await get(
         records,

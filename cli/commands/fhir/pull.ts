@@ -22,6 +22,11 @@ import { requireOwner } from '../../files/owner.ts';
 
 const HOURS_DEFAULT = 24;
 const REPORT_FILE = 'not-stored.ndjson';
+const WEEKLY_TEXTS = {
+  done: 'The weekly full export was compared too.',
+  waiting: 'The source is still making the weekly full export. A later run collects it.',
+  failed: 'The weekly full export failed or was incomplete. A later run repeats it.',
+};
 const KEY_ID_OPTION = {
   '--key-id <kid>': "the key's id at the server (default: its own id, or its thumbprint)",
 };
@@ -48,8 +53,9 @@ const fromCommand: Command = {
   summary: "copy an export into the records of your server's patients",
   description: `
 Asks the source for a Bulk Data export and writes it through a running "phr fhir". A resource is stored only if its patient
-is a certain match there. The first run copies everything; later runs copy changes and withdraw what the source deleted. If
-a run is interrupted, run the same command again to resume it.
+is a certain match there. The first run copies everything, and later runs copy changes. Once a week a run also compares a
+full export, and withdraws what the source has deleted or marks what it no longer exports. If a run is interrupted, run the
+same command again to resume it.
 
 Exits with 3 if anything is not stored; ${REPORT_FILE} in the state directory lists it. See docs/INTEGRATION.md.`,
   arguments: { '<source>': "the other server's FHIR base URL" },
@@ -60,6 +66,7 @@ Exits with 3 if anything is not stored; ${REPORT_FILE} in the state directory li
     '--group <id>': "export this Group's patients (default: all patients)",
     '--type <types>': 'resource types besides Patient, separated by commas (default: all)',
     '--full': 'match every patient again, and request a full export before the changes',
+    '--restart': 'abandon an export that an earlier run left unfinished, and ask for a new one',
     '--client-id <id>': 'your client id at the source, for SMART backend services',
     '--key <file>': 'private RSA or P-384 key, as PEM, JWK or JWK Set',
     ...KEY_ID_OPTION,
@@ -101,7 +108,7 @@ async function pull(args: CommandArgs): Promise<ExitCode> {
   const hours = options.integer('hours', { min: 1, max: 500 }) ?? HOURS_DEFAULT;
   const deadline = AbortSignal.timeout(hours * HOUR_MS);
   const servers = await serversOf(args, AbortSignal.any([io.signal, deadline]));
-  const { pullExport, PullState } = await import('#servers/fhir');
+  const { notReady, pullExport, PullState } = await import('#servers/fhir');
   const directory = options.requiredPath('state');
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   requireOwner(directory);
@@ -114,15 +121,25 @@ async function pull(args: CommandArgs): Promise<ExitCode> {
       file,
       JSON.stringify({ from: servers.source.base, group, types, to: servers.destination.base }),
     );
-    const init = { ...servers, state, group, types, isFull: options.flag('full') };
+    const init = {
+      ...servers,
+      state,
+      group,
+      types,
+      isFull: options.flag('full'),
+      isRestart: options.flag('restart'),
+    };
     const result = await withProgress(io, options.flag('json'), ({ show }) =>
       pullExport({ ...init, onProgress: (text) => show?.(() => text) }),
     );
     return await report(args, result, state.problems(), join(directory, REPORT_FILE));
   } catch (cause) {
-    if (deadline.aborted)
-      throw new Error('the --hours limit was reached; run the same command again to resume', { cause });
-    throw cause;
+    if (!deadline.aborted) throw cause;
+    const job = state?.job('incremental-export') ?? state?.job('full-export');
+    const advice = job === undefined ? '' : ` (${notReady(job.askedMs)})`;
+    throw new Error(`the --hours limit was reached; run the same command again to resume${advice}`, {
+      cause,
+    });
   } finally {
     state?.close();
     unlock();
@@ -211,10 +228,12 @@ async function report(
   } finally {
     closeSync(handle);
   }
-  const { since, patients, stored, unchanged, withdrawn } = result;
+  const { since, patients, stored, unchanged, withdrawn, marked, weekly } = result;
   const lines = [
     `${since === undefined ? 'Full export' : `Changes since ${since}`}: ${stored} stored, ${unchanged} unchanged, ${withdrawn} withdrawn. Patients matched: ${patients}.`,
   ];
+  if (weekly !== undefined) lines.push(WEEKLY_TEXTS[weekly]);
+  if (marked > 0) lines.push(`Marked as no longer at the source: ${marked}.`);
   if (counts.size > 0)
     lines.push(
       'Open problems, from this run and earlier ones:',

@@ -1,6 +1,7 @@
 /** Phrases for an entry's authors and for its latest change. */
 import { changeOf } from '../identity/clinical-change.ts';
 import { authorshipOf, type Authorship } from '../identity/authorship.ts';
+import { isNotAtSource } from '../not-at-source.ts';
 import type { JsonObject } from '../resource.ts';
 import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 import { mayBeOtherPatient } from '../identity/undone-merge.ts';
@@ -40,6 +41,9 @@ export const authorsPhrase = (authors: readonly LineAuthor[] = []): Phrase =>
 /** Warns about the copy of a merge that was undone. Returns '' for any other entry. */
 export const otherPatientPhrase = (resource: unknown): Phrase =>
   mayBeOtherPatient(resource) ? keyedPhrase('other-patient') : '';
+
+export const notAtSourcePhrase = (resource: JsonObject): Phrase =>
+  isNotAtSource(resource) ? keyedPhrase('not-at-source') : '';
 
 /** Names who copied or refiled an entry, e.g. `refiled by the patient`. Returns '' if its author's own record was read. */
 export function refilingPhrase(resource: JsonObject): Phrase {

@@ -2,7 +2,7 @@ import { at, isObject, objectsOf, textOf, type JsonObject } from '../resource.ts
 import { HL7_REPLACED_URL } from '../codes/hl7-names.ts';
 import { isStaffEntry } from '../staff-entry.ts';
 import { authorshipOf, hasCorrectionTag } from '../identity/authorship.ts';
-import { changePhrase, refilingPhrase } from './authorship.ts';
+import { changePhrase, notAtSourcePhrase, refilingPhrase } from './authorship.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { resultsOf } from '../meaning/specimen.ts';
 import { extensionOriginalText, isBareCode, nonEmptyText } from '../datatypes/codeable-concept.ts';
@@ -163,6 +163,7 @@ export function displayResource(
       correctionPhrase(json, context),
       selfReportWarning(json),
       refilingPhrase(json),
+      notAtSourcePhrase(json),
       ...warnings,
     ].filter((one): one is Phrase => !isEmptyPhrase(one)),
     value: unsaid(

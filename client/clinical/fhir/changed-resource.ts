@@ -5,7 +5,8 @@
 import { hasPassed, isAhead } from '../datatypes/clock.ts';
 import { withoutConceptExtensions } from '../datatypes/codeable-concept.ts';
 import { durationMs } from '../datatypes/duration.ts';
-import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { metaWithSourceMark } from '../not-at-source.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import {
   CHANGE_URL,
   dosageMember,
@@ -36,7 +37,8 @@ export function changedResource(
   );
   const members = Object.entries({
     ...withoutNarrative(before, BEFORE_CHANGE),
-    meta: { ...(isObject(before['meta']) && before['meta']), lastUpdated: now },
+    // The entry is now the clinician's own, whether or not its source still has it.
+    meta: { ...metaWithSourceMark(before, false), lastUpdated: now },
     extension: [
       ...objectsOf(before['extension']).filter((one) => !isOutdated(one)),
       { url: CHANGE_URL, extension: parts },

@@ -133,6 +133,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'both-sides': 'both sides',
   subpotent: 'subpotent, does not count',
   implausible: 'implausible, not believed',
+  'not-at-source': 'no longer at the source, may be out of date',
   'staff-entry': 'entered by staff, not by a doctor',
   reported: 'reported, not prescribed here',
   'no-substitution': 'no substitution',

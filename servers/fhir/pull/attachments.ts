@@ -30,6 +30,9 @@ export async function inlineAttachments(
   const attachments: Record<string, unknown>[] = attachmentsIn(resource);
   for (const [i, attachment] of attachments.entries()) {
     const url = textOf(attachment['url']);
+    // Some servers store a file apart, and export its attachment empty.
+    if (url === undefined && !('data' in attachment))
+      failure ??= 'the source sent neither its file nor a link';
     if (url === undefined || 'data' in attachment || /^(?:#|data:)/.test(url)) continue;
     try {
       if (i >= ATTACHMENTS_MAX) throw new PullError(`it has more than ${ATTACHMENTS_MAX} files`);
@@ -82,6 +85,8 @@ async function readFile(
   // A Binary is longer than the file that it encodes.
   const bytes = await readBytes(response, isJson ? 2 * bytesMax : bytesMax);
   const json = isJson ? await readJson(new Response(new Uint8Array(bytes))) : {};
+  if (json['resourceType'] === 'OperationOutcome')
+    throw new PullError('the source answered with an error instead of the file');
   const file =
     json['resourceType'] === 'Binary'
       ? {

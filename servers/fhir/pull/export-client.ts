@@ -1,12 +1,23 @@
 /** The client side of https://hl7.org/fhir/uv/bulkdata/export.html */
 import { z } from 'zod';
-import { isObject, objectsOf, readByteLines, type Resource } from '#client/clinical';
+import { MINUTE_MS } from '#base';
+import { isObject, objectsOf, readByteLines, textOf, type Resource } from '#client/clinical';
 import { parseJsonBody } from '../write/resource-draft.ts';
-import { describeRefusal, PullError, readJson, type RemoteServer } from './remote-server.ts';
+import {
+  delayMs,
+  describeRefusal,
+  PullError,
+  readBytes,
+  readJson,
+  type RemoteServer,
+} from './remote-server.ts';
 
 export const RESOURCE_BYTES_MAX = 24 * 1024 * 1024;
 const FILE_BYTES_MAX = 64 * 1024 ** 3;
 const DEPTH_MAX = 100;
+const PAGES_MAX = 10_000;
+/** Allows for writes that had not committed when an export began. */
+const OVERLAP_MS = 10 * MINUTE_MS;
 /** Maximum consecutive failures of a poll, or of a download that makes no progress. */
 const FAILURES_MAX = 5;
 const TYPE = /^[A-Z][A-Za-z]{1,63}$/;
@@ -29,9 +40,26 @@ const manifestSchema = z.object({
   output: z.array(fileSchema).nullish(),
   deleted: z.array(fileSchema).nullish(),
   error: z.array(fileSchema).nullish(),
+  // Version 4's name for `error`.
+  outcome: z.array(fileSchema).nullish(),
+  link: z.array(z.object({ relation: z.string(), url: z.string() })).nullish(),
 });
-export type Manifest = z.infer<typeof manifestSchema>;
+type ManifestPage = z.infer<typeof manifestSchema>;
 export type ManifestFile = z.infer<typeof fileSchema>;
+export type Manifest = Pick<ManifestPage, 'transactionTime' | 'requiresAccessToken'> &
+  Record<'output' | 'deleted' | 'error', readonly ManifestFile[]>;
+
+export interface StartedExport {
+  /** The address to poll. */
+  readonly address: string;
+  /** When it was asked for, by our clock. */
+  readonly askedMs: number;
+  /**
+   * A time up to which it holds every change, by the source's clock. Some sources give the export's end as its
+   * `transactionTime`, although it lacks what was written meanwhile.
+   */
+  readonly coveredMs: number;
+}
 
 export interface ExportSelection {
   readonly group?: string | undefined;
@@ -41,12 +69,12 @@ export interface ExportSelection {
 /** The export seems to have failed or expired, so a new one may be needed. */
 export class ExportEndedError extends PullError {}
 
-/** @returns the address to poll */
 export async function startExport(
   server: RemoteServer,
   { group, types }: ExportSelection,
   since?: string,
-): Promise<string> {
+): Promise<StartedExport> {
+  const askedMs = Date.now();
   const query = new URLSearchParams({
     ...(types && { _type: [...new Set(['Patient', ...types])].join(',') }),
     ...(since !== undefined && { _since: since }),
@@ -57,32 +85,89 @@ export async function startExport(
   });
   const body = await readJson(response);
   const location = response.headers.get('content-location');
-  if (response.status === 202 && location !== null)
-    return URL.parse(location, response.url)?.href ?? location;
-  throw new PullError(`${server.base} did not start an export (${describeRefusal(response.status, body)})`);
+  if (response.status !== 202 || location === null)
+    throw new PullError(`${server.base} did not start an export (${describeRefusal(response.status, body)})`);
+  const aheadMs = Date.now() - Date.parse(response.headers.get('date') ?? '');
+  const coveredMs = askedMs - (aheadMs > 0 ? aheadMs : 0) - OVERLAP_MS;
+  return { address: URL.parse(location, response.url)?.href ?? location, askedMs, coveredMs };
 }
 
+/** Ends an export, or tells the source that it can delete the files. They expire anyway, so a failure is ignored. */
+export const releaseExport = (server: RemoteServer, address: string): Promise<void> =>
+  server
+    .request(address, { method: 'DELETE', attemptsMax: 1 })
+    .then(({ body }) => body?.cancel())
+    .catch(() => undefined);
+
+/** @returns undefined if the export is not ready within `waitMsMax` */
 export async function awaitManifest(
   server: RemoteServer,
   address: string,
-  onProgress: (text: string) => void,
-): Promise<Manifest> {
-  for (let attempt = 1, failures = 0; ; attempt += 1) {
+  { waitMsMax, onProgress }: { waitMsMax: number; onProgress: (text: string) => void },
+): Promise<Manifest | undefined> {
+  for (let attempt = 1, failures = 0, waitedMs = 0; ; attempt += 1) {
     const response = await server.request(address, { headers: { accept: 'application/json' } });
     const body = await readJson(response);
-    if (response.status === 200) {
-      const { data, error } = manifestSchema.safeParse(body);
-      if (data !== undefined) return data;
-      throw new ExportEndedError(`the export's manifest has no valid ${error.issues[0]?.path.join('.')}`);
-    }
+    if (response.status === 200) return await joinPages(server, parsePage(body));
     failures = response.status === 202 ? 0 : failures + 1;
     const isTransient = objectsOf(body['issue']).some(({ code }) => TRANSIENT.has(code));
     if (failures >= (isTransient ? FAILURES_MAX : 1))
       throw new ExportEndedError(
         `the source did not deliver the export (${response.status}); run the same command again to resume or restart it`,
       );
+    waitedMs += delayMs(attempt, response);
+    if (waitedMs > waitMsMax) return undefined;
     onProgress(response.headers.get('x-progress')?.slice(0, 100) ?? '');
     await server.wait(attempt, response);
+  }
+}
+
+function parsePage(body: unknown): ManifestPage {
+  const { data, error } = manifestSchema.safeParse(body);
+  if (data !== undefined) return data;
+  throw new ExportEndedError(`the export's manifest has no valid ${error.issues[0]?.path.join('.')}`);
+}
+
+async function joinPages(server: RemoteServer, first: ManifestPage): Promise<Manifest> {
+  const nextOf = ({ link }: ManifestPage) => link?.find(({ relation }) => relation === 'next')?.url;
+  const pages = [first];
+  const followed = new Set<string>();
+  for (let next = nextOf(first); next !== undefined;) {
+    if (followed.has(next) || followed.size === PAGES_MAX)
+      throw new ExportEndedError("the export's manifest has no last page");
+    followed.add(next);
+    const response = await server.request(next, { headers: { accept: 'application/json' } });
+    const body = await readJson(response);
+    if (response.status !== 200)
+      throw new ExportEndedError(`the source did not deliver a page of the manifest (${response.status})`);
+    const page = parsePage(body);
+    pages.push(page);
+    next = nextOf(page);
+  }
+  return {
+    transactionTime: first.transactionTime,
+    requiresAccessToken: first.requiresAccessToken,
+    output: pages.flatMap(({ output }) => output ?? []),
+    deleted: pages.flatMap(({ deleted }) => deleted ?? []),
+    error: pages.flatMap(({ error, outcome }) => [...(error ?? []), ...(outcome ?? [])]),
+  };
+}
+
+/** Reads one resource. Only `410 Gone` means deleted, because a narrower scope also gives 403 or 404. */
+export async function readResource(
+  server: RemoteServer,
+  key: string,
+): Promise<Resource | 'deleted' | undefined> {
+  try {
+    const response = await server.request(key, { attemptsMax: 3 });
+    const resource = parseLine(await readBytes(response, RESOURCE_BYTES_MAX));
+    if (response.status === 410) return 'deleted';
+    return response.status === 200 && `${resource?.resourceType}/${textOf(resource?.['id'])}` === key
+      ? resource
+      : undefined;
+  } catch (error) {
+    if (error instanceof PullError || error instanceof TypeError) return undefined;
+    throw error;
   }
 }
 

@@ -75,14 +75,11 @@ export class RemoteServer {
     }
   }
 
-  /** Waits as long as `Retry-After` says, or else with exponential backoff. */
+  /** Waits for `delayMs`. */
   async wait(attempt: number, response?: Response): Promise<void> {
     const { signal, sleep = (ms) => delay(ms, undefined, { signal }) } = this.#init;
     signal.throwIfAborted();
-    const header = response?.headers.get('retry-after') ?? '';
-    const askedMs = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now();
-    const ms = Number.isNaN(askedMs) ? Math.min(WAIT_MS_MIN * 2 ** (attempt - 1), BACKOFF_MS_MAX) : askedMs;
-    await sleep(Math.min(Math.max(ms, WAIT_MS_MIN), RETRY_AFTER_MS_MAX));
+    await sleep(delayMs(attempt, response));
   }
 
   /** @throws PullError unless the address may be contacted */
@@ -121,6 +118,14 @@ export class RemoteServer {
     }
     throw new PullError(`${first.origin} redirects too often`);
   }
+}
+
+/** As long as `Retry-After` says, or else an exponential backoff. */
+export function delayMs(attempt: number, response?: Response): number {
+  const header = response?.headers.get('retry-after') ?? '';
+  const askedMs = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now();
+  const ms = Number.isNaN(askedMs) ? Math.min(WAIT_MS_MIN * 2 ** (attempt - 1), BACKOFF_MS_MAX) : askedMs;
+  return Math.min(Math.max(ms, WAIT_MS_MIN), RETRY_AFTER_MS_MAX);
 }
 
 export async function readBytes({ body }: Response, bytesMax: number): Promise<Buffer> {

@@ -9,6 +9,7 @@ import {
   isObject,
   isShared,
   isSharedType,
+  namesOf,
   parseReference,
   subjectReferences,
   textOf,
@@ -20,7 +21,7 @@ import { PULLED_ID_PREFIX } from '../write/clinician-edits.ts';
 import { withoutEchoes } from '../write/meta-tags.ts';
 import { withoutServerMetadata } from '../write/resource-draft.ts';
 import { inlineAttachments } from './attachments.ts';
-import { isConflict, type Destination } from './destination.ts';
+import { IncompleteMatchError, isConflict, type Destination } from './destination.ts';
 import { RESOURCE_BYTES_MAX } from './export-client.ts';
 import type { Copy, PullProblem, PullState } from './pull-state.ts';
 import { PullError, type RemoteServer } from './remote-server.ts';
@@ -35,6 +36,10 @@ interface CopierInit {
   readonly destination: Destination;
   readonly state: PullState;
   readonly isIncremental: boolean;
+  /** Whether a version replaces a newer one from an earlier export, because the source may have been restored. */
+  readonly mayRevert: boolean;
+  /** The types that the pull asks for, if not all. */
+  readonly types: readonly string[] | undefined;
   readonly requiresAccessToken: boolean;
 }
 
@@ -48,8 +53,10 @@ interface PendingCopy {
 
 export class ResourceCopier {
   readonly counts = { patients: 0, stored: 0, unchanged: 0, withdrawn: 0 };
-  /** Whether a write failed for a reason that may be temporary. */
+  /** Whether a match or a write failed for a reason that may be temporary. */
   needsRetry = false;
+  /** The known Patients whom our server could not compare. Nothing of theirs is stored from this export. */
+  readonly #unconfirmed = new Set<string>();
   readonly #init: CopierInit;
   readonly #pending = new Map<string, PendingCopy>();
   #pendingBytes = 0;
@@ -59,18 +66,21 @@ export class ResourceCopier {
   }
 
   async copy(key: string, resource: Resource): Promise<void> {
-    const { state, isIncremental } = this.#init;
+    const { state, mayRevert } = this.#init;
     const type = resource.resourceType;
+    if (!state.noteSighting(key)) return;
     if (type === 'Patient') return await this.#matchPatient(key, resource);
     if (type === 'Binary') return this.#checkBinary(key, resource);
     if (!isSupportedType(type)) return state.report(key, 'unsupported');
+    const earlierLocal = state.copyOf(key)?.local;
+    if (earlierLocal !== undefined) state.queueUnmark(earlierLocal);
     const updatedMs = Date.parse(textOf(at(resource, 'meta', 'lastUpdated')) ?? '');
-    if (!Number.isNaN(updatedMs) && !state.noteVersion(key, updatedMs, isIncremental))
+    if (!Number.isNaN(updatedMs) && !state.noteVersion(key, updatedMs, !mayRevert))
       return void (this.counts.unchanged += 1);
     if (this.#pending.has(key)) await this.flush();
     const subject = isShared(resource) ? '' : this.#subjectOf(resource);
     if (subject === undefined) return state.report(key, 'no-patient');
-    const patient = subject === '' ? '' : state.copyOf(subject)?.patient;
+    const patient = subject === '' ? '' : this.patientOf(subject);
     const earlier = state.copyOf(key);
     // The source has moved the resource to another patient, so it must be withdrawn from the first record
     // even if it cannot be added to the new one.
@@ -83,6 +93,11 @@ export class ResourceCopier {
     await this.#enqueue({ key, local: this.#localKey(key, patient), subject, patient }, resource);
   }
 
+  /** The patient in whose record the resources about a source's Patient are stored. */
+  patientOf(subject: string): string | undefined {
+    return this.#unconfirmed.has(subject) ? undefined : this.#init.state.copyOf(subject)?.patient;
+  }
+
   /**
    * Applies a deletion from the source.
    * @returns false if the address names none of the source's resources
@@ -91,6 +106,7 @@ export class ResourceCopier {
     const { state } = this.#init;
     const key = this.#sourceKey(address);
     if (key === undefined) return false;
+    if (!state.noteSighting(key)) return true;
     const copy = state.copyOf(key);
     state.resolve(key);
     state.forgetVersion(key);
@@ -149,8 +165,10 @@ export class ResourceCopier {
       if (failure === undefined) {
         this.counts.withdrawn += 1;
         state.endWithdrawal(next.local);
+        state.endMark({ local: next.local, isWanted: false });
       } else if (isConflict(failure)) {
         state.endWithdrawal(next.local);
+        state.queueMark(next);
         state.report(
           next.local,
           'conflict',
@@ -162,18 +180,56 @@ export class ResourceCopier {
 
   async #matchPatient(key: string, resource: Resource): Promise<void> {
     const { state, destination, isIncremental } = this.#init;
-    const patient = await destination.match(resource);
+    const last = state.lastMatch(key);
+    const linked = state.copyOf(key)?.patient;
+    let patient: string | undefined;
+    try {
+      patient = await matchPatient(destination, resource, last);
+    } catch (error) {
+      if (!(error instanceof IncompleteMatchError)) throw error;
+      // Only a known patient makes the next run ask again, or one unreadable chart would hold back every run.
+      if (linked !== undefined) {
+        this.needsRetry = true;
+        this.#unconfirmed.add(key);
+        return state.report(key, 'lost-patient', `${linked}: our server could not compare every patient`);
+      }
+    }
     if (patient === undefined) {
       state.forget(key);
-      return state.report(key, 'unmatched-patient');
+      if (last === undefined) return state.report(key, 'unmatched-patient');
+      state.noteMatch(key, last);
+      return state.report(key, 'lost-patient', last);
     }
     if (patient === key)
       throw new PullError(
         'the source serves the same accounts as your server, so a pull would duplicate their records',
       );
     this.counts.patients += 1;
-    if (isIncremental && state.copyOf(key)?.patient !== patient) state.report(key, 'needs-full-pull');
+    if (isIncremental && linked !== patient) state.report(key, 'needs-full-pull');
+    else state.resolve(key, isIncremental ? 'lost-patient' : undefined);
     state.remember({ key, local: patient, subject: key, patient, digest: '' });
+    state.noteMatch(key, patient);
+    if (!isIncremental && !state.isSurveyed(key, patient)) await this.#survey(key, patient);
+  }
+
+  /** Takes over the patient's copies that the state has lost, so that the export is compared with them too. */
+  async #survey(subject: string, patient: string): Promise<void> {
+    const { state, destination, types } = this.#init;
+    const sources = await destination.sourcesIn(patient);
+    if (sources === undefined) return;
+    for (const [local, address] of sources) {
+      const key = this.#sourceKey(address);
+      const { type = '' } = parseReference(local);
+      // A Device's id does not depend on its patient, and she may have handed it on.
+      if (key === undefined || isSharedType(type) || types?.includes(type) === false) continue;
+      if (local !== this.#localKey(key, patient)) continue;
+      const known = state.copyOf(key);
+      if (known === undefined) state.remember({ key, local, subject, patient, digest: STALE });
+      // The source has since moved it to another patient.
+      else if (known.local !== local && known.subject !== subject)
+        state.queueWithdrawal({ key, local, patient });
+    }
+    state.noteMatch(subject, patient, true);
   }
 
   #checkBinary(key: string, { data }: Resource): void {
@@ -277,4 +333,20 @@ export class ResourceCopier {
     if (type === 'Device' && patient !== '' && copy?.patient && copy.patient !== patient) return atSource;
     return copy?.local ?? (type === 'Patient' ? atSource : this.#localKey(key, patient));
   }
+}
+
+/** A first match is strict. A later one allows another family name, if all else still points to the same patient. */
+async function matchPatient(
+  destination: Destination,
+  resource: Resource,
+  last: string | undefined,
+): Promise<string | undefined> {
+  const name = namesOf(resource).flatMap(({ given }) => (given === '' ? [] : { given: [given] }));
+  if (last === undefined || name.length === 0 || resource['birthDate'] === undefined)
+    return await destination.match(resource);
+  const patient = await destination.match(resource).catch((error: unknown) => {
+    if (!(error instanceof IncompleteMatchError)) throw error;
+    return undefined;
+  });
+  return patient ?? ((await destination.match({ ...resource, name })) === last ? last : undefined);
 }

@@ -1,10 +1,11 @@
 /** Applies `findCurrent` for the lists that hand out hits instead of opened records: alerts and results to review. */
 import { BoundedMap } from '#base';
 import { equalBytes, toHex } from '#crypto';
+import { differingElements, isNotAtSource } from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
-import { correctionChains, isReplaced } from '../../records/store/versions.ts';
+import { correctionChains, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 import type { ChartRecords } from './chart-records.ts';
 import { findCurrent, hasSource } from './find-current.ts';
 
@@ -74,7 +75,7 @@ export class SupersededHits {
       ?.find((one) => !isReplaced(one));
     if (current === undefined) return hit;
     const [before, after] = (await chart.openAvailable([hit, current], options)).records;
-    if (!before || !after || !equalBytes(before.resource, after.resource)) return hit;
+    if (!before || !after || !saysTheSame(before, after)) return hit;
     const { recordId, header, upheld = { recordId, header, isErased: false } } = current;
     return { ...hit, upheld };
   }
@@ -87,6 +88,13 @@ export class SupersededHits {
     await chart.share?.refresh(options);
     return chart;
   }
+}
+
+/** A pull's mark "no longer at the source" corrects nothing. */
+function saysTheSame(before: OpenedRecord, after: OpenedRecord): boolean {
+  if (equalBytes(before.resource, after.resource)) return true;
+  const [a, b] = [before, after].map(parseRecordResource);
+  return a !== undefined && b !== undefined && isNotAtSource(b) && differingElements(a, b).length === 0;
 }
 
 /** The `successors` of `findCurrent`, for a list of work. */

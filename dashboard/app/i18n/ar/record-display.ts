@@ -127,6 +127,7 @@ export const recordDisplayAr: DisplayMessages = {
   'both-sides': 'الجانبان',
   subpotent: 'جرعة ناقصة لا تُحسب',
   implausible: 'غير معقول، لا يُعتد به',
+  'not-at-source': 'لم يعد موجودًا في النظام المصدر، وقد يكون قديمًا',
   'staff-entry': 'أدخله أحد الموظفين وليس طبيبًا',
   reported: 'أُبلغ عنه ولم يوصف هنا',
   'no-substitution': 'لا يجوز الاستبدال',

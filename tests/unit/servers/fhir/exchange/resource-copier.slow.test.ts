@@ -164,7 +164,7 @@ it('reports a prescription until the source exports its drug', async () => {
   feed.publish([ANN, order, named]);
   expect(await feed.pull()).toHaveLength(2);
   expect(feed.problems()).toEqual(['MedicationRequest/r missing-drug']);
-  feed.publish([ANN, order, { resourceType: 'Medication', id: 'm' }]);
+  feed.publish([ANN, order, named, { resourceType: 'Medication', id: 'm' }]);
   await feed.pull(true);
   expect(feed.problems()).toEqual([]);
 });
