@@ -11,7 +11,13 @@ import type { PatientMessage } from './message.ts';
 import { withoutImpliedLoinc } from '../meaning/feed-result.ts';
 import { HL7_REPLACED_URL } from '../codes/hl7-names.ts';
 import { resultId, type Order, type Result } from './orders.ts';
-import { findReplaced, isReportText, withEarlierNotes, withWholeText } from './replaced-results.ts';
+import {
+  findReplaced,
+  isOutdated,
+  isReportText,
+  withEarlierNotes,
+  withWholeText,
+} from './replaced-results.ts';
 import {
   compareRevisions,
   isWithdrawn,
@@ -363,6 +369,7 @@ export class OrderMerge {
 
   #withIsolate(id: string, result: Result, isolates: IsolateFinder): Result {
     const link = isolates.linkOf(result);
+    if (link === 'unnamed') return result;
     const known = this.#draft.get(`Observation/${id}`)?.['derivedFrom'];
     if (
       link === 'unclear' &&
@@ -500,8 +507,13 @@ export class OrderMerge {
     const statuses = [...this.#entries.keys()].map((reference) => this.#draft.get(reference)?.['status']);
     const isRestored = isWithdrawn(stored?.['status']) && !statuses.every(isWithdrawn);
     const isVoid = statuses.length > 0 && statuses.every((one) => one === 'entered-in-error');
-    const rank = ({ reference }: JsonObject): number => {
-      const result = this.#draft.get(String(reference));
+    const newest = verdict === 'newer' ? this.#revision : revisionOf(stored);
+    const rank = (entry: JsonObject): number => {
+      const result = this.#draft.get(String(entry['reference']));
+      const own = revisionOf(entry);
+      const isUnrepeated =
+        own && newest && compareRevisions({ ...own, status: newest.status }, newest) === 'older';
+      if (result && isUnrepeated && isOutdated(result)) return sequence.length + 2;
       const position = verdict === 'newer' ? sequence.indexOf(String(result?.['id'])) : -1;
       return position >= 0 ? position : sequence.length + Number(result?.['status'] === 'amended');
     };

@@ -9,6 +9,7 @@ import {
   isOrganism,
   isSusceptibility,
   mayBeOrganism,
+  namesNothing,
   reportsGrowth,
   testNameOf,
 } from '../laboratory/microbiology.ts';
@@ -25,8 +26,12 @@ const PANEL_TEST = /suscept|sensitiv|antibiogra|\bMIC\b/i;
 /** Units of an inhibitory concentration or a zone diameter, which may lack an interpretation: mg/L, µg/mL, mm. */
 const MIC_UNIT = /^(?:mg\/L|(?:[uµμ]|mc)g\/mL|mm)$/i;
 
-/** A reference to the isolate, `unclear`, or undefined if the result has none. */
-export type IsolateLink = JsonObject | 'unclear' | undefined;
+/**
+ * A reference to the isolate, or undefined if the message says nothing of one.
+ * - `unnamed`: it may be an organism that we did not recognise. The result is filed without one, in the sender's order.
+ * - `unclear`: the message contradicts itself, does not tell its organisms apart, or came before its culture.
+ */
+export type IsolateLink = JsonObject | 'unnamed' | 'unclear' | undefined;
 
 export class IsolateFinder {
   readonly #draft: ChartDraft;
@@ -34,6 +39,8 @@ export class IsolateFinder {
   readonly #ids: ReadonlyMap<Result, string>;
   readonly #earlierReports: readonly string[];
   readonly #organisms: readonly Result[];
+  /** The other texts that are sent like an organism, under its test or the next of a numbered series. */
+  readonly #lookalikes: readonly Result[];
   readonly #susceptibilities: readonly Result[];
   /** The organisms and susceptibilities in the order of the message. */
   readonly #sequence: readonly Result[];
@@ -60,7 +67,10 @@ export class IsolateFinder {
     this.#sequence = results.filter(
       (result) => this.#organisms.includes(result) || this.#susceptibilities.includes(result),
     );
-    this.#unplaced = afterUnrecognisedOrganisms(results, this.#organisms);
+    this.#lookalikes = results.filter(({ elements }) =>
+      this.#organisms.some((organism) => isLookalike(elements, organism.elements)),
+    );
+    this.#unplaced = afterOtherTexts(results, this.#organisms, this.#lookalikes);
     this.#subIdsAreSerial = hasSerialSubIds(results, this.#susceptibilities);
   }
 
@@ -74,9 +84,10 @@ export class IsolateFinder {
   #linkOfSusceptibility(result: Result): IsolateLink {
     const hasOrganisms = this.#organisms.length > 0;
     const isolate = hasOrganisms ? this.#isolateInOrder(result) : undefined;
-    if (isolate !== undefined) return isolate === 'unclear' ? isolate : this.#linkInOrder(isolate);
+    if (isolate !== undefined) return typeof isolate === 'string' ? isolate : this.#linkInOrder(isolate);
     const link = this.#linkInParent(result);
     if (link !== undefined) return link;
+    if (this.#lookalikes.some(({ subId }) => groupOf(subId) === groupOf(result.subId))) return 'unnamed';
     const expectsIsolate =
       hasOrganisms ||
       this.#order.parent !== undefined ||
@@ -114,14 +125,18 @@ export class IsolateFinder {
    * Finds a susceptibility's isolate by its sub-id and its position, which must not contradict each other. Returns
    * undefined if the sub-id refers to an isolate that this message does not repeat.
    */
-  #isolateInOrder(result: Result): Result | 'unclear' | undefined {
+  #isolateInOrder(result: Result): Result | 'unnamed' | 'unclear' | undefined {
     const byPosition = this.#organismByPosition(result);
     const [bySubId, ...others] = this.#organismsBySubId(result);
+    const isUnplaced = this.#unplaced.has(result);
+    if (bySubId && isUnplaced && this.#lookalikes.some(({ subId }) => subId === bySubId.subId))
+      return 'unnamed';
     if (bySubId !== undefined && others.length === 0)
       return byPosition === undefined || byPosition === bySubId ? bySubId : 'unclear';
     const usesSubIds =
       !this.#subIdsAreSerial && [result, ...this.#organisms].every(({ subId }) => subId !== '');
     if (bySubId === undefined && usesSubIds) return undefined;
+    if (isUnplaced) return 'unnamed';
     return byPosition === undefined || this.#isTestedTwice(result, byPosition) ? 'unclear' : byPosition;
   }
 
@@ -151,7 +166,11 @@ export class IsolateFinder {
     const following = this.#sequence.slice(this.#sequence.indexOf(isolate) + 1);
     const end = following.findIndex((later) => this.#organisms.includes(later));
     return (end < 0 ? following : following.slice(0, end)).some(
-      (other) => other !== result && other.test === result.test && other.valueType === result.valueType,
+      (other) =>
+        other !== result &&
+        !this.#unplaced.has(other) &&
+        other.test === result.test &&
+        other.valueType === result.valueType,
     );
   }
 
@@ -187,20 +206,40 @@ const hasSerialSubIds = (results: readonly Result[], susceptibilities: readonly 
   new Set(results.map(({ subId }) => groupOf(subId))).size === results.length &&
   new Set(susceptibilities.map(({ test }) => test)).size > 2;
 
-/** The results from each possible organism that we did not recognise, up to the next one that we did. */
-function afterUnrecognisedOrganisms(results: readonly Result[], organisms: readonly Result[]): Set<Result> {
+/** Whether a result is a text that could be an organism, although we do not recognise one. */
+const isOtherText = (result: JsonObject): boolean =>
+  !isOrganism(result) && !isSusceptibility(result) && !namesNothing(result);
+
+/** Whether a text is sent like an organism, as "Result 2" is beside "Result 1". */
+function isLookalike(result: JsonObject, organism: JsonObject): boolean {
+  const [name, other] = [result, organism].map((one) => testNameOf(one).replaceAll(/[\d\W]/g, ''));
+  return (name === other || mayBeOrganism(result)) && isOtherText(result);
+}
+
+/**
+ * The results whose position links them to no organism, because another text stands between the two. A lookalike right
+ * before an organism counts too, since the two may be listed together.
+ */
+function afterOtherTexts(
+  results: readonly Result[],
+  organisms: readonly Result[],
+  lookalikes: readonly Result[],
+): Set<Result> {
   const found = new Set<Result>();
-  if (organisms.length === 0) return found;
   let lastName = '';
-  let isAfterUnrecognised = false;
-  for (const result of results) {
+  let isUnplaced = false;
+  let isAfterLookalike = false;
+  for (const result of organisms.length === 0 ? [] : results) {
     const name = organismName(result.elements);
-    const repeatsLastName = lastName !== '' && name.includes(lastName);
     if (organisms.includes(result)) {
       lastName = name;
-      isAfterUnrecognised = false;
-    } else if (mayBeOrganism(result.elements) && !repeatsLastName) isAfterUnrecognised = true;
-    if (isAfterUnrecognised) found.add(result);
+      isUnplaced = isAfterLookalike;
+    } else if (isSusceptibility(result.elements)) isAfterLookalike = false;
+    else if (isOtherText(result.elements) && !(lastName !== '' && name.includes(lastName))) {
+      isUnplaced = true;
+      isAfterLookalike ||= lookalikes.includes(result);
+    }
+    if (isUnplaced) found.add(result);
   }
   return found;
 }
@@ -238,22 +277,29 @@ function linkInCulture(
     byElimination,
   );
   if (match === undefined || others.length > 0) return parent?.name ? { display: parent.name } : undefined;
-  const isolate = organismAfter(match, culture, subId) ?? match;
+  const candidates = isolatesLike(match, culture, subId);
+  const named = candidates.filter((one) => byName.includes(one));
+  const [isolate = match, ...rivals] = firstMatch(named, candidates);
+  if (rivals.length > 0)
+    return { display: parent?.name || candidates.map(({ resource }) => organismName(resource)).join(' or ') };
+  const isGuess = subId === '' && byName.length === 0 && !ofParentTest.includes(isolate);
+  if (isGuess && culture.some(({ resource }) => isLookalike(resource, isolate.resource))) return 'unnamed';
   const contradictsName = byName.length > 0 && !byName.includes(isolate);
   if (contradictsName) return 'unclear';
   const resources = culture.map(({ resource }) => resource);
   return { reference: keyOf(isolate.resource), display: numberedName(isolate.resource, resources) };
 }
 
-/** Some laboratories send an isolate as two results with one sub-id: its amount, and then its organism. */
-function organismAfter(
-  first: StoredResult,
-  culture: readonly StoredResult[],
-  subId: string,
-): StoredResult | undefined {
-  const next = culture[culture.indexOf(first) + 1];
-  const isPair = next?.test === first.test && next.hasSubId(subId, 1);
-  return isPair && reportsGrowth(next.resource) && !reportsGrowth(first.resource) ? next : undefined;
+/**
+ * The results with the test and sub-id of `first` that may be an isolate. Some laboratories send an isolate as two
+ * results, its amount and its organism, and others give two isolates one sub-id.
+ */
+function isolatesLike(first: StoredResult, culture: readonly StoredResult[], subId: string): StoredResult[] {
+  const siblings = culture.filter(({ test }) => test === first.test);
+  if (!first.hasSubId(subId)) return [first];
+  const repeats: StoredResult[] = [];
+  for (const one of siblings) if (one.hasSubId(subId, repeats.length + 1)) repeats.push(one);
+  return [first, ...repeats].filter(({ resource }) => reportsGrowth(resource) || !namesNothing(resource));
 }
 
 const withSubId = (results: readonly StoredResult[], subId: string): StoredResult[] =>

@@ -1,6 +1,6 @@
 /**
- * Finds the two fields that releases up to 0.9.0 converted wrongly, by converting the stored originals again. They lost a
- * specimen such as `U^Urine`, and linked susceptibilities to a colony count instead of its organism.
+ * Finds the two fields that earlier releases converted wrongly, by converting the stored originals again. They lost a
+ * specimen such as `U^Urine`, and linked susceptibilities to a colony count, or to an organism that was only a guess.
  */
 import { isFromMessage, isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { parseTimeZone } from '../datatypes/time-zone.ts';
@@ -30,7 +30,9 @@ export function findMisconverted(resources: readonly Resource[]): Map<Resource, 
       const today = converted.get(keyOf(result));
       if (today === undefined || isWithdrawn(result['status']) || !hasSameValue(result, today)) return [];
       const [count, organism] = [linked(result), linked(today)];
+      const wasGuessed = count !== undefined && organism === undefined && converted.has(keyOf(count));
       const changes = {
+        ...(wasGuessed && { derivedFrom: today['derivedFrom'] }),
         ...(isOtherSpecimen(today) && !isOtherSpecimen(result) && { specimen: today['specimen'] }),
         ...(count !== undefined &&
           organism !== undefined &&

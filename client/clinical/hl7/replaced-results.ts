@@ -1,16 +1,20 @@
 /**
- * Decides which text findings a later version of a report replaces implicitly. A text is replaced as a whole,
- * an addendum is appended to it, and an organism replaces "no growth". A numeric result is replaced only
- * explicitly.
+ * Decides which text findings a later version of a report replaces implicitly. A text is corrected as a whole, an addendum
+ * is appended to it, and an organism replaces "no growth". A numeric result is replaced only explicitly. A message may
+ * hold only what is new, so a finding that it merely leaves out stays (`mayDrop`).
  */
 import {
   findingOf,
   isOrganism,
   isPlaceholder,
+  mayBeOrganism,
+  mentionsOrganism,
+  namesOrganism,
   reportsGrowth,
   testNameOf,
 } from '../laboratory/microbiology.ts';
 import { textOf, type JsonObject } from '../resource.ts';
+import { wordsOf } from '../wording/tokenizer.ts';
 import { Hl7Conflict, type IsConfirmed } from './chart-draft.ts';
 import { ADDENDUM, type Order, type Result } from './orders.ts';
 import { compareRevisions, isWithdrawn, stageOf, type Revision } from './revision.ts';
@@ -19,6 +23,8 @@ import { storedTest, timeOf, type StoredResult } from './stored-report.ts';
 const NO_GROWTH = /^no (?:\w+ ){0,2}growth|^kein wachstum/i;
 const CULTURE_KIND = /(?:an)?aerob|fung|mycobact|\bafb\b/;
 const PENDING = /to follow|\bpending|in progress|to date|await|prelim|interim/i;
+/** The sub-ids of a test's only or first answer. Any other, such as `B` or `2.1`, labels a further part. */
+const FIRST_SUB_IDS = ['', '0', '1', '1.1', 'A', 'a'];
 /** Maximum number of sentences compared when looking for one that two texts have in common. */
 const SENTENCES_MAX = 200;
 
@@ -27,6 +33,9 @@ interface Finding extends Pick<Result, 'test' | 'kind'> {
   readonly elements: JsonObject;
   readonly status: unknown;
   readonly hasSubId: boolean;
+  readonly isFirstPart: boolean;
+  /** Whether its sub-id is absent or a line number, rather than a label. */
+  readonly isUnlabelled: boolean;
   readonly hasOrganism: boolean;
   readonly timeMs: number;
   /** Whether the finding's report is final. */
@@ -124,6 +133,8 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
       elements: one.resource,
       status: one.resource['status'],
       hasSubId: !one.hasSubId(''),
+      isFirstPart: FIRST_SUB_IDS.some((subId) => one.hasSubId(subId)),
+      isUnlabelled: one.span !== undefined || one.hasSubId(''),
       hasOrganism: reportsGrowth(one.resource),
       timeMs: timeOf(one.resource),
       isComplete: isFinal(storedStatus),
@@ -147,6 +158,8 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
       ...result,
       test,
       hasSubId: result.subId !== '',
+      isFirstPart: FIRST_SUB_IDS.includes(result.subId),
+      isUnlabelled: result.span !== undefined || result.subId === '',
       hasOrganism: reportsGrowth(result.elements),
       timeMs: timeOf({ effectiveDateTime: order.collected, ...result.elements }),
       isComplete: isFinal(order.status),
@@ -155,9 +168,14 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
     for (const [other, stored] of findings) {
       const verdict = verdictOn(other);
       const isKnown = result.kind === 'addendum' && hasAddendum(stored, sent);
-      if (own === undefined && (isKnown || (verdict === 'older' && replaces(stored, sent, rules))))
+      // Release 0.3.0 stored each line of a text or a file as a result, so the whole takes the place of them all.
+      const drops = (later: Finding, earlier: Finding): boolean =>
+        replaces(later, earlier, rules) &&
+        ((other.isLegacy && earlier === stored && (other.kind === 'file' || other.span !== undefined)) ||
+          mayDrop(earlier, later, order));
+      if (own === undefined && (isKnown || (verdict === 'older' && drops(stored, sent))))
         overtaken.add(result);
-      else if (verdict !== 'older' && replaces(sent, stored, rules)) {
+      else if (verdict !== 'older' && drops(sent, stored)) {
         if (verdict === 'unclear' && !isConfirmed('order-unclear')) throw new Hl7Conflict('order-unclear');
         replaced.add(other);
       }
@@ -171,6 +189,55 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
   if (sections.length > 0 && !isConfirmed('text-unclear')) throw new Hl7Conflict('text-unclear');
   return { replaced: new Set([...replaced, ...sections]), overtaken };
 }
+
+/** A finding may go only if it announced a result, or if a later one repeats, corrects, withdraws or finishes it. */
+function mayDrop(earlier: Finding, later: Finding, order: Order): boolean {
+  const isSameTest = earlier.test === later.test;
+  const areParts = isSameTest && earlier.hasSubId && later.hasSubId;
+  if (isNoGrowth(earlier, order))
+    return isSameTest ? !areParts || isDraft(earlier.status) : isAboutWholeCulture(earlier, later, order);
+  if (earlier.kind !== 'file') {
+    const isTwin = areParts && plain(later.elements) === plain(earlier.elements);
+    if (repeats(later.elements, earlier.elements) && !isTwin) return true;
+    // "E. coli" repeats "E. coli, sensitivities to follow".
+    const rest = plain(earlier.elements).replace(
+      later.hasOrganism && !areParts ? plain(later.elements) : '',
+      '',
+    );
+    if (isPlaceholder(rest)) return true;
+  }
+  return isSameTest && isNextVersion(later, earlier);
+}
+
+/** Whether a later answer of the same test is about the same thing as an earlier one with another sub-id. */
+function isNextVersion(later: Finding, earlier: Finding): boolean {
+  const areFirst = earlier.isFirstPart && later.isFirstPart;
+  if (later.status === 'corrected' || isWithdrawn(later.status))
+    return areFirst || !later.hasSubId || (earlier.isUnlabelled && later.isUnlabelled);
+  if (!isDraft(earlier.status)) return false;
+  if ([reportsGrowth, isOrganism, mayBeOrganism].some((is) => is(earlier.elements)))
+    return areFirst && later.hasOrganism;
+  const isWord = earlier.kind !== 'file' && !isProse(earlier, earlier.elements);
+  return areFirst || (isWord && !(earlier.hasSubId && later.hasSubId));
+}
+
+const isNoGrowth = ({ hasOrganism, elements }: Finding, order: Order): boolean =>
+  !hasOrganism && order.category !== 'imaging' && NO_GROWTH.test(plain(elements));
+
+/** Whether a "no growth" has no subject of its own, as that of a stool's "Salmonella culture" has. A final one stays in doubt. */
+function isAboutWholeCulture({ status, elements }: Finding, later: Finding, order: Order): boolean {
+  const ordered = new Set(wordsOf(testNameOf(order.elements)));
+  const own = wordsOf(testNameOf(elements)).filter((word) => !ordered.has(word) && !CULTURE_KIND.test(word));
+  const name = own.join(' ');
+  return isDraft(status) || later.status === 'corrected'
+    ? !namesOrganism(name)
+    : isPlaceholder(name.replaceAll(/\b(?:organism|bacteria|identified|by)\b/g, ''));
+}
+
+/** Whether a result belongs after those of a later message that has not repeated it. */
+export const isOutdated = (result: JsonObject): boolean =>
+  NO_GROWTH.test(plain(result)) ||
+  (isDraft(result['status']) && isProse({ kind: 'text' }, result) && !mentionsOrganism(result));
 
 // oxlint-disable-next-line complexity -- split `replaces` before adding a branch
 function replaces(
@@ -189,19 +256,21 @@ function replaces(
   const isSilent = plain(later.elements) === '' && later.elements['valueQuantity'] === undefined;
   if (isSilent && !(isSameTest && isWithdrawn(later.status))) return false;
   const { hasOrganism } = earlier;
-  const isNoGrowth = !hasOrganism && order.category !== 'imaging' && NO_GROWTH.test(plain(earlier.elements));
+  const isSterile = isNoGrowth(earlier, order);
   // Each bottle of a culture has its own sub-id, and only a final report settles a bottle's result.
   const isOtherBottle = isSameTest && earlier.hasSubId && later.hasSubId;
   const announces = (text: string): boolean =>
     PENDING.test(text) && ((isSameTest && !isOtherBottle) || hasOrganism || isPlaceholder(text));
   const isPending =
     isDraft(earlier.status) &&
-    (isNoGrowth || [testNameOf(earlier.elements), plain(earlier.elements)].some(announces)) &&
+    (isSterile || [testNameOf(earlier.elements), plain(earlier.elements)].some(announces)) &&
     // An organism with "sensitivities to follow" is a finding, which only the culture's outcome replaces.
     (!hasOrganism || (!isOtherBottle && isOutcomeOf(later, earlier)));
   // A stain or a comment may name an organism that did not grow.
-  const hasGrown = later.hasOrganism && (isSameTest || isDraft(earlier.status) || isOrganism(later.elements));
-  const isContradicted = isNoGrowth && hasGrown && !isWithdrawn(later.status);
+  const hasGrown = isDraft(earlier.status)
+    ? mentionsOrganism(later.elements)
+    : later.hasOrganism && (isSameTest || isOrganism(later.elements));
+  const isContradicted = isSterile && hasGrown && !isWithdrawn(later.status);
   if (isContradicted && !isOtherBottle && !isOtherCulture(later, earlier, order)) return true;
   const isFinished = isDraft(earlier.status) && later.isComplete;
   if (!isSameTest) return isFinished && (isPending || isNextReading(later, earlier, order));
@@ -307,6 +376,7 @@ function unrepeatedSections(
   return unlisted.filter(
     (one) =>
       isSection(one, one.resource) &&
+      !isDraft(one.resource['status']) &&
       changed.every(([{ elements }]) => storedTest(elements) !== one.test) &&
       changed.some(([{ status }]) => compareRevisions({ ...revision, status }, one.revision) !== 'older'),
   );

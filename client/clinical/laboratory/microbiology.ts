@@ -163,3 +163,29 @@ export function mayBeOrganism(result: JsonObject): boolean {
     (finding.length > ORGANISM_LENGTH_MAX && namesOrganism(finding.slice(0, ORGANISM_LENGTH_MAX)))
   );
 }
+
+/** Words that only say how much has grown. */
+const AMOUNT_WORD =
+  /\b(?:heavy|moderate|light|scant|growth|of|colon(?:y|ies)|[ck][fb][ue]|ml|l|x|to|(?:greater|less|more) than)\b/gi;
+
+/**
+ * Whether a whole result is known to name no organism: a number, an amount of growth, a denial or an announcement. Any
+ * other text may be an organism under a name that no pattern knows, such as "VRE".
+ */
+export function namesNothing(result: JsonObject): boolean {
+  const finding = findingOf(result).trim();
+  if (finding.length > ORGANISM_LENGTH_MAX || mayBeOrganism(result)) return false;
+  return finding
+    .split(SENTENCE_END)
+    .map((sentence) => affirmedInSentence(withoutDeniedTraits(sentence)).replaceAll(AMOUNT_WORD, ''))
+    .every((affirmed) => isPlaceholder(affirmed.replaceAll(/(?<!\p{L})\d+|\+/gu, '')));
+}
+
+/** Whether a stain or a comment reports a kind of organism, such as "Gram negative rods". */
+export const mentionsOrganism = (result: JsonObject): boolean =>
+  reportsGrowth(result) ||
+  GROUP.test(
+    affirmedIn(findingOf(result).slice(0, ORGANISM_LENGTH_MAX))
+      .replaceAll(SOUGHT, '')
+      .replace(/^gram\W*$/i, ''),
+  );

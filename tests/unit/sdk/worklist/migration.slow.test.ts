@@ -187,6 +187,28 @@ it('restores the specimen and the organism that 0.9.0 lost, unless a clinician h
   expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
 });
 
+it('takes from a susceptibility the organism that 0.9.0 only guessed', async () => {
+  using world = await openPractice();
+  const { patient } = world;
+  const lines = [
+    'R1^Result 1||Escherichia coli',
+    'CIP^Ciprofloxacin||R',
+    'R2^Result 2||VRE',
+    'LZD^Linezolid||S',
+  ];
+  await importMessage(
+    await releasedClient('0.9.0', world, 'partner'),
+    patient,
+    `OBR|1||A1|WC^Wound culture|||${hl7Time(ago(2))}`,
+    ...lines.map((line, i) => `OBX|${i + 1}|ST|${line}||||||F`),
+  );
+  const gp = await world.fresh('gp');
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ corrected: 1 });
+  const { entries } = await gp.chart({ patient }).search({ type: 'Observation' });
+  const linked = entries.filter(({ resource }) => at(resource, 'derivedFrom') !== undefined);
+  expect(linked.map(({ resource }) => at(resource, 'code', 'text'))).toEqual(['Ciprofloxacin']);
+});
+
 it('keeps a withheld result out of a share, and shows the colleague the others', async () => {
   using world = await openPractice();
   const { patient } = world;

@@ -100,12 +100,98 @@ describe('a narrative report', () => {
     ['an addendum section', text('Seen by Dr Li.', { 3: 'CT&ADT' }), true],
     ['the radiation dose', obx({ 3: 'DLP^Dose', 5: '800', 6: 'mGy.cm' }), true],
     ['a link to the images', text('https://pacs.example/1', { 2: 'RP', 3: 'URL^Images' }), true],
-    ['a text under another code', text('No bleeding is seen.', { 3: 'I^Impression' }), false],
-  ])('drops a preliminary reading only for a final one, in either order: %s', (_, line, isKept) => {
+    ['a signature', text('Electronically signed by Dr Li.', { 3: 'SIG^Signature' }), true],
+    ['a corrected attestation', text('I agree with this report.', { 3: 'ATT^Attestation', 11: 'C' }), true],
+    ['a text under another code', text('No bleeding is seen.', { 3: 'I^Impression' }), true],
+    ['a further part', text('The neck is normal.', { 4: 'B' }), true],
+    ['its own final text', text('No bleeding is seen.', { 4: '1' }), false],
+  ])('drops a preliminary reading only for its own final one, in either order: %s', (_, line, isKept) => {
     const reading = text('Subdural on the left.', { 11: 'P' });
     const messages = [report(9, { 4: 'CT^CT head', 24: 'CT', 25: 'P' }, reading), scan(12, line)];
     for (const sent of [messages, messages.toReversed()])
       expect(filed(...sent).timeline.some((entry) => entry.includes('Subdural'))).toBe(isKept);
+  });
+
+  it('lists a preliminary reading that was not repeated after the final one, in either order', () => {
+    const first = report(
+      9,
+      { 4: 'CT^CT head', 24: 'CT', 25: 'P' },
+      text('Subdural on the left.', { 11: 'P' }),
+    );
+    const messages = [first, scan(12, text('No bleeding is seen.', { 3: 'I^Impression' }))];
+    for (const sent of [messages, messages.toReversed()])
+      expect(filed(...sent).timeline).toEqual([expect.stringMatching(/No bleeding.*Subdural.*preliminary/)]);
+  });
+
+  it.each([
+    ['A', 'B', 'F', 'F'],
+    ['A', 'B', 'P', 'F'],
+    ['A', 'B', 'F', 'C'],
+    ['1.1', '2.1', 'F', 'F'],
+    ['', 'B', 'F', 'F'],
+    ['', '2', 'P', 'F'],
+    ['2', '1', 'F', 'F'],
+  ])('keeps the diagnosis of part "%s" when part "%s" follows, as %s and %s', (a, b, before, after) => {
+    const part = (at: number, value: string, subId: string, status: string): string =>
+      report(at, { 4: 'H^Histology' }, text(value, { 3: 'DX^Diagnosis', 4: subId, 11: status }));
+    const messages = [
+      part(9, 'Invasive ductal carcinoma.', a, before),
+      part(12, 'Benign breast tissue.', b, after),
+    ];
+    for (const sent of [messages, messages.toReversed()])
+      expect(filed(...sent).timeline).toEqual([expect.stringMatching(/^(?=.*carcinoma)(?=.*Benign)/)]);
+  });
+
+  it.each([
+    ['F', 'F', 2],
+    ['P', 'F', 1],
+    ['F', 'C', 1],
+  ])('of a PDF that is %s and a further one that is %s, keeps %i', (before, after, count) => {
+    const pdf = (body: string, fields: Fields): string =>
+      text(`^AP^PDF^Base64^${btoa(`%PDF-1.4\n${body}\n%%EOF`)}`, { 2: 'ED', ...fields });
+    const chart = filed(scan(9, pdf('head', { 11: before })), scan(12, pdf('neck', { 4: '1', 11: after })));
+    expect(chart.ofType('DiagnosticReport')[0]?.['presentedForm']).toHaveLength(count);
+  });
+
+  it.each([
+    [COLI, '1', text('Ward phoned at noon.', { 3: 'ORG^Organism' }), true],
+    ['VRE', '1', text('Ward phoned at noon.', { 3: 'ORG^Organism' }), true],
+    [COLI, '', organism(KLEBSIELLA, '2'), true],
+    ['Gram-negative rods', '', organism(KLEBSIELLA, '1'), false],
+  ])('decides whether a preliminary %s with the sub-id "%s" outlasts %s', (name, subId, final, isKept) => {
+    const first = report(9, { ...CULTURE, 25: 'P' }, organism(name, subId, { 11: 'P' }));
+    expect(
+      filed(first, report(12, CULTURE, final))
+        .timeline.join()
+        .includes(name),
+    ).toBe(isKept);
+  });
+
+  it('replaces a preliminary answer by the final one of its test, although the sub-id has changed', () => {
+    const screen = (value: string, fields: Fields): string =>
+      text(value, { 2: 'ST', 3: 'HIV^HIV screen', ...fields });
+    const messages = [
+      report(9, { 25: 'P' }, screen('Reactive', { 11: 'P' })),
+      report(12, {}, screen('Negative', { 4: '1' })),
+    ];
+    for (const sent of [messages, messages.toReversed()])
+      expect(filed(...sent).latest).toEqual(['HIV screen: Negative']);
+  });
+
+  it.each([
+    ['Gram positive cocci', /^Culture[^:]*: Gram stain: [^;]*$/],
+    ['Gram negative rods', /^Culture[^:]*: Gram stain: [^;]*$/],
+    ['Yeast', /^Culture[^:]*: Gram stain: [^;]*$/],
+    ['GNR', /GNR.*No growth to date/],
+    ['No yeast seen', /No yeast.*No growth to date/],
+  ])('never begins a culture with an earlier "no growth" once its stain says "%s"', (seen, entry) => {
+    const interim = (at: number, line: string): string => report(at, { ...CULTURE, 25: 'P' }, line);
+    const messages = [
+      interim(9, text('No growth to date', { 3: 'R^Result', 11: 'P' })),
+      interim(12, text(seen, { 3: 'GS^Gram stain', 11: 'P' })),
+    ];
+    for (const sent of [messages, messages.toReversed()])
+      expect(filed(...sent).timeline).toEqual([expect.stringMatching(entry)]);
   });
 
   it('a partial change to a report is held until someone confirms it', () => {
@@ -349,10 +435,60 @@ describe('a susceptibility', () => {
     ['Organism', 'Not identified'],
     ['Culture', 'Identification pending'],
     ['Result 2', 'Yeast'],
-  ])('is held after a possible isolate under "%s": %s', (test, text) => {
+    ['Result 2', 'VRE'],
+    ['Result 2', 'ROTHIA MUCILAGINOSA'],
+    ['Result 2', 'GC'],
+    ['Result 2', 'No anaerobes. VRE from broth'],
+    ['VRE screen', 'Positive'],
+    ['Comment', 'VRE also isolated'],
+  ])('is filed without an organism after a possible isolate under "%s": %s', (test, text) => {
     const second = organism(text, '', { 3: `O2^${test}` });
     const sent = report(9, CULTURE, organism(COLI, ''), drug('Amp', 'S'), second, drug('Mero', 'R'));
-    expect(() => filed(sent)).toThrow('which organism');
+    expect(filed(sent).timeline).toEqual([
+      expect.stringMatching(/; Amp \(Escherichia coli\): S; .*; Mero: R$/),
+    ]);
+  });
+
+  it.each(
+    Object.entries({
+      'is listed before it': [
+        organism('VRE', '', { 3: 'R1^Result 1' }),
+        organism(COLI, '', { 3: 'R2^Result 2' }),
+      ],
+      'has its sub-id': [
+        organism(COLI, '1', { 3: 'R1^Result 1' }),
+        organism('VRE', '1', { 3: 'R2^Result 2' }),
+      ],
+      'is in the culture of its panel': [
+        organism(COLI, '', { 3: 'R1^Result 1' }),
+        organism('VRE', '', { 3: 'R2^Result 2' }),
+        panel({}),
+      ],
+    }),
+  )('does not go to the only known organism if an unknown one %s', (_, segments) => {
+    const subId = segments.join().includes('|1|') ? '1' : '';
+    expect(susceptibilities(filed(report(9, CULTURE, ...segments, drug('Mero', 'R', subId))))).toEqual([
+      'Mero: R',
+    ]);
+  });
+
+  it.each(['>100,000 CFU/mL', 'Heavy growth', '3+', '10^5 CFU/mL'])(
+    'keeps its organism across a count of %s',
+    (count) => {
+      const amount = text(count.replace('^', String.raw`\S\ `.trim()), { 2: 'ST', 3: 'CC^Colony count' });
+      const chart = filed(report(9, CULTURE, organism(COLI, ''), amount, drug('Mero', 'R')));
+      expect(susceptibilities(chart)).toEqual([`Mero (${COLI}): R`]);
+    },
+  );
+
+  it.each([
+    ['KLEPNE', '', `KLEPNE or ${COLI}`],
+    [KLEBSIELLA, '', `${KLEBSIELLA} or ${COLI}`],
+    [KLEBSIELLA, COLI, COLI],
+  ])('names both %s and the isolate with its sub-id, unless OBR-26 chooses "%s"', (first, name, shown) => {
+    const isolates = [first, COLI].map((one) => organism(one, '1', { 3: 'ISO^Isolate' }));
+    const chart = filed(report(9, CULTURE, ...isolates, panel({ 26: `ISO^1^${name}` }), drug('Mero', 'R')));
+    expect(susceptibilities(chart)).toEqual([`Mero (${shown}): R`]);
   });
 
   it('is held until its culture arrives, and is updated when the organism is corrected', () => {
@@ -372,12 +508,6 @@ describe('a susceptibility', () => {
       [organism(KLEBSIELLA, ''), organism(COLI, ''), drug('Mero', 'R')],
       [...both, panel({}), drug('Mero', 'R')],
       [...both, drug('Mero', 'R', '3')],
-      [
-        organism(COLI, ''),
-        drug('Amp', 'S'),
-        organism('Rothia mucilaginosa', '', { 3: 'R2^Result 2' }),
-        drug('Mero', 'R'),
-      ],
       [organism(KLEBSIELLA, '1'), drug('Amp', 'R', '1'), drug('Mero', 'R', '2'), organism(COLI, '2')],
     ])
       expect(() => filed(report(9, CULTURE, ...segments))).toThrow('which organism');
@@ -580,16 +710,22 @@ it.each([
 
 it.each(['Yeast', 'Gram-negative rods', 'Rothia mucilaginosa'])('takes %s for growth', (name) => {
   const found = report(12, CULTURE, organism(`${name}, sensitivities to follow`, '1', { 11: 'P' }));
-  const chart = filed(report(9, CULTURE, text('No growth')), found, report(14, CULTURE, organism(COLI, '2')));
+  const chart = filed(
+    report(9, CULTURE, text('No growth', { 3: 'R^Result' })),
+    found,
+    report(14, CULTURE, organism(COLI, '2')),
+  );
   expect(chart.timeline.join()).toContain(name);
-  expect(filed(report(9, CULTURE, text('No growth')), found).timeline.join()).not.toContain('No growth');
+  expect(
+    filed(report(9, CULTURE, text('No growth', { 3: 'R^Result' })), found).timeline.join(),
+  ).not.toContain('No growth');
 });
 
 it.each([
   ['Organism 1', 'Organism 2', KLEBSIELLA, true],
   ['Aerobic culture', 'Anaerobic culture', 'No growth', true],
   ['Culture', 'Organism', COLI, false],
-  ['Preliminary report', 'Organism', KLEBSIELLA, false],
+  ['Preliminary report', 'Organism', KLEBSIELLA, true],
 ])('decides whether an organism under %s outlasts %s: %s', (test, other, outcome, isKept) => {
   const first = report(9, CULTURE, organism(`${COLI}, sensitivities to follow`, '', { 3: test, 11: 'P' }));
   const { timeline } = filed(first, report(12, CULTURE, organism(outcome, '', { 3: other })));
@@ -601,6 +737,9 @@ it.each([
   ['Anaerobic bottle', 'Aerobic bottle', 'Culture', true],
   ['Fungal culture', 'Organism', 'Fungus culture', false],
   ['Aerobic culture', 'Organism', 'Culture', false],
+  ['Blood culture', 'Organism', 'Blood culture', false],
+  ['Salmonella culture', 'STEC culture', 'Stool culture', true],
+  ['VRE screen', 'Organism', 'Stool culture', true],
 ])('decides whether "no growth" under %s outlasts %s in a %s', (test, other, order, isKept) => {
   const { timeline } = filed(
     report(9, { 4: order }, text('No growth', { 3: test })),
@@ -617,7 +756,7 @@ it.each([
 ])('decides whether "no growth" outlasts "%s"', (value, isKept) => {
   const later = report(12, CULTURE, text(value, { 3: 'Extended culture' }));
   expect(
-    filed(report(9, CULTURE, text('No growth')), later)
+    filed(report(9, CULTURE, text('No growth', { 3: 'R^Result' })), later)
       .timeline.join()
       .includes('No growth'),
   ).toBe(isKept);
@@ -647,7 +786,7 @@ it.each([
   ['Comment', 'Identification and sensitivities to follow.', false],
   ['Culture', 'Negative to date', false],
   ['Culture', 'In progress, no organisms isolated to date', false],
-  ['Preliminary report', 'Too young to read', false],
+  ['Preliminary report', 'Too young to read', true],
 ])('decides whether %s "%s" outlasts the final result of another test', (test, value, isKept) => {
   const sent = [report(9, CULTURE, text(value, { 3: test, 11: 'P' })), report(12, CULTURE, text('Negative'))];
   for (const messages of [sent, sent.toReversed()])
@@ -663,6 +802,9 @@ it.each([
   ['Comment', 'Screened for MRSA'],
   ['Extended culture', 'Held for fungus'],
 ])('keeps a final "no growth" after %s: %s', (test, value) => {
-  const chart = filed(report(9, CULTURE, text('No growth')), report(12, CULTURE, text(value, { 3: test })));
+  const chart = filed(
+    report(9, CULTURE, text('No growth', { 3: 'R^Result' })),
+    report(12, CULTURE, text(value, { 3: test })),
+  );
   expect(chart.timeline.join()).toContain('No growth');
 });
