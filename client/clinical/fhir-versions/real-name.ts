@@ -48,7 +48,7 @@ function isName(value: unknown): boolean {
 }
 
 /** Whether a coding says only that the real code is unknown. */
-export const isNullCoding = ({ system, code }: JsonObject): boolean =>
+const isNullCoding = ({ system, code }: JsonObject): boolean =>
   /NullFlavor|data-absent-reason|113883\.5\.1008$/i.test(textOf(system) ?? '') ||
   PLACEHOLDER_CODES.has(textOf(code) ?? '');
 

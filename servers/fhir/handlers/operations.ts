@@ -1,11 +1,20 @@
-import { isNullCoding, isObject, isSelfReported, objectsOf, textOf, type JsonObject } from '#client/clinical';
+import {
+  createRecordContext,
+  isObject,
+  lastResults,
+  objectsOf,
+  textOf,
+  toR4,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
 import { parseObjectBody, requireValidResource } from '../write/resource-draft.ts';
 import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError, notFound, operationOutcome } from '../fhir-error.ts';
 import { patientSummaryBundle, searchBundle } from './response-bundles.ts';
-import { parseDateSpan, tokenValues } from '../search/element-values.ts';
+import { parseDateSpan } from '../search/element-values.ts';
 import { createMatcher, matchesAnyValue } from '../search/matchers.ts';
-import { coversIncludes, includedBy, searchCharts, sortKey, stablePage } from '../search/search.ts';
+import { coversIncludes, includedBy, searchCharts, stablePage } from '../search/search.ts';
 import { searchParametersFor, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import {
   parseFhirSearch,
@@ -15,10 +24,10 @@ import {
   singleValue,
 } from '../search/query-parser.ts';
 import { disclose, discloseAmong } from '../account/disclosure.ts';
-import { restrictedUnless } from '../account/chart-cache.ts';
+import { restrictedUnless, type ChartViews } from '../account/chart-cache.ts';
 import { practitionerOf } from '../auth/access.ts';
 import { RecordSet } from '../account/record-set.ts';
-import { isRecordOwner, withoutCopies, type ResourceView } from '../account/resource-view.ts';
+import { isRecordOwner, newestResource, withoutCopies, type ResourceView } from '../account/resource-view.ts';
 
 /** An operation's parameters, from the query string and, for a POST, from the Parameters resource. */
 export function operationParameters({ method, query, body }: FhirRequest): URLSearchParams {
@@ -144,7 +153,7 @@ function caredBetween(parameters: URLSearchParams): (view: ResourceView) => bool
   };
 }
 
-/** The last results of each code: http://hl7.org/fhir/R4/observation-operation-lastn.html */
+/** The last results of each test: http://hl7.org/fhir/R4/observation-operation-lastn.html */
 export async function lastNOperation(records: RecordSet, request: FhirRequest): Promise<FhirResponse> {
   const { access } = request;
   access.require('Observation', 's');
@@ -153,6 +162,7 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
   if (!/^[1-9]\d{0,3}$/.test(max))
     throw fhirError(400, 'value', 'max must be a whole number from 1 to 9999', 'max');
   parameters.delete('max');
+  const hasUndone = parameters.has('status');
   // Any other sort order would change which results count as the latest.
   parameters.set('_sort', '-date');
   const { query, charts: selected } = await records.select(
@@ -163,7 +173,7 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
     await records.searchable([...selected.keys()]),
     (charts) => {
       const { all, untilMs } = searchCharts({ charts, access }, { ...query, count: 0 });
-      const newest = groupByCode(all).flatMap((group) => newestOf(group, Number(max)));
+      const newest = lastOf(all, charts, { max: Number(max), hasUndone });
       const matches = query.summary === 'count' ? [] : newest;
       const included = includedBy(charts, matches, query);
       const whole = { ...query, count: matches.length, offset: 0 };
@@ -181,45 +191,18 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
   return { status: 200, resource };
 }
 
-/**
- * The first results of a sorted group. Self-reported ones come in addition, so that they displace no laboratory's. So do
- * those with a `focus`, such as a fetus.
- */
-function newestOf(group: readonly ResourceView[], max: number): ResourceView[] {
-  const reported = group.filter(
-    ({ resource }) => !isSelfReported(resource) && resource['focus'] === undefined,
+/** The results of each patient that her chart counts among the last ones. Keeps their order. */
+function lastOf(
+  views: readonly ResourceView[],
+  charts: ChartViews,
+  options: Parameters<typeof lastResults>[2],
+): ResourceView[] {
+  const storedOf = ({ kept }: ResourceView): Resource => toR4(newestResource(kept));
+  const last = new Set(
+    [...Map.groupBy(views, ({ patient }) => patient)].flatMap(([patient, own]) => {
+      const chart = (charts.get(patient)?.all ?? own).map(storedOf);
+      return lastResults(own.map(storedOf), createRecordContext(chart, { nowMs: Date.now() }), options);
+    }),
   );
-  const newest = new Set([...firstWithTies(group, max), ...firstWithTies(reported, max)]);
-  return group.filter((view) => newest.has(view));
-}
-
-/** Results with the same time as the last one are all returned, as the operation requires. */
-function firstWithTies(sorted: readonly ResourceView[], max: number): ResourceView[] {
-  const date = searchParametersFor('Observation').get('date');
-  const times = sorted.map(({ resource }) => date && sortKey(resource, date, true));
-  return sorted.filter((_, i) => i < max || (typeof times[i] === 'number' && times[i] === times[max - 1]));
-}
-
-/**
- * Groups a patient's results as one test if they share any coding, even through a third result. Keeps their
- * order.
- */
-function groupByCode(views: readonly ResourceView[]): ResourceView[][] {
-  const namesOf = ({ resource, patient, key }: ResourceView): string[] => {
-    const tokens = tokenValues(resource['code']).filter(
-      ({ system, code }) => !isNullCoding({ system, code }),
-    );
-    const codes = tokens.flatMap(({ system, code }) => (code === undefined ? [] : `${system}|${code}`));
-    return (codes.length > 0 ? codes : [tokens.at(-1)?.texts[0] ?? key]).map((name) => `${patient} ${name}`);
-  };
-  const parents = new Map<string, string>();
-  const rootOf = (name = ''): string => {
-    let root = name;
-    while (parents.has(root)) root = parents.get(root) ?? '';
-    return root;
-  };
-  for (const [first, ...others] of views.map(namesOf))
-    for (const other of others)
-      if (rootOf(other) !== rootOf(first)) parents.set(rootOf(other), rootOf(first));
-  return [...Map.groupBy(views, (view) => rootOf(namesOf(view)[0])).values()];
+  return views.filter((view) => last.has(storedOf(view)));
 }

@@ -227,11 +227,7 @@ function orderOf(
 }
 
 /** If there are several values, the one that sorts first in the requested direction is used. */
-export function sortKey(
-  resource: JsonObject,
-  parameter: SearchParameter,
-  isDescending: boolean,
-): number | string {
+function sortKey(resource: JsonObject, parameter: SearchParameter, isDescending: boolean): number | string {
   const keys = parameterValues(resource, parameter).flatMap((value): (number | string)[] => {
     switch (parameter.kind) {
       case 'date':

@@ -1,5 +1,8 @@
 import { categoryOf, isLabResult } from '../../category.ts';
-import { resourceTypeOf, type Resource } from '../../resource.ts';
+import { notSaidIn } from '../../datatypes/repetition.ts';
+import { resultsOf } from '../../meaning/specimen.ts';
+import type { ResourceDisplay } from '../types.ts';
+import { resourceTypeOf, type JsonObject, type Resource } from '../../resource.ts';
 import type { DisplayMessages } from '../../wording/english.ts';
 import { isDocument } from './document-sections.ts';
 import type { Entry } from './entry.ts';
@@ -19,7 +22,14 @@ import {
   type KeyInformationSectionId,
 } from '../../meaning/sections.ts';
 import { renderDisplayLine } from '../line.ts';
-import { keyedPhrase, renderPhrase, renderPhraseInline, type Phrase } from '../../wording/phrase.ts';
+import {
+  isEmptyPhrase,
+  joinPhrases,
+  keyedPhrase,
+  renderPhrase,
+  renderPhraseInline,
+  type Phrase,
+} from '../../wording/phrase.ts';
 import { newestResults } from '../measurements/newest-results.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 
@@ -100,11 +110,12 @@ export function patientSummarySections(
   const bloodGroups = groups.get('blood-group');
   const known = new Set([...groups.values()].flatMap(shownResources));
   // A revoked directive must not be listed among the results.
-  const isOther = (one: Resource): boolean =>
-    isResult(one) && !known.has(one) && keyInformationSectionFor(one) !== 'directives';
+  const isListed = (one: Resource): boolean =>
+    isResult(one) && keyInformationSectionFor(one) !== 'directives';
   const newest = (isMeant: (one: Resource) => boolean): Entry[] =>
     newestResults(context, (one) => isMeant(one) && isListable(one, context));
-  const results = newest(isOther);
+  // A result in another section still replaces the older ones of its test.
+  const results = newest(isListed).filter(({ resource }) => !known.has(resource));
   const blood = keySection('', '', bloodGroups === undefined ? [] : [bloodGroups], words);
   const vitals = newest(isVital);
   const shown = countFindings([
@@ -118,18 +129,42 @@ export function patientSummarySections(
   const rest = groups.get('other');
   return [
     ...held,
-    ...findingSection('Diagnostic results', '30954-2', results, words, {
+    ...findingSection('Diagnostic results', '30954-2', results, withoutRepeats(results, context), words, {
       omitted: totals.results - shown.results,
       key: blood[0],
     }),
-    ...findingSection('Vital signs', '8716-3', vitals, words, {
-      omitted: totals.vitals - shown.vitals,
-    }),
+    ...findingSection(
+      'Vital signs',
+      '8716-3',
+      vitals,
+      vitals.map(({ display }) => display),
+      words,
+      {
+        omitted: totals.vitals - shown.vitals,
+      },
+    ),
     ...keySection('Rest of the record', '', rest === undefined ? [] : [rest], words).map((one) => ({
       ...one,
       empty: null,
     })),
   ];
+}
+
+/** The lines of some results. A report that only repeats its one result has none, and gives that result its name. */
+function withoutRepeats(entries: readonly Entry[], context: RecordContext): ResourceDisplay[] {
+  const displays = new Map<JsonObject, ResourceDisplay>(entries.map((one) => [one.resource, one.display]));
+  for (const { resource, display } of entries) {
+    const [only] = resultsOf(resource, context);
+    const result = only && displays.get(only);
+    const isRepeat =
+      display.parts.length === 1 &&
+      isEmptyPhrase(joinPhrases([display.value, display.note, ...display.labels]));
+    if (!only || !result || !isRepeat || resource['presentedForm'] !== undefined) continue;
+    const said = joinPhrases([result.statement, ...result.qualifiers]);
+    const qualifiers = [...notSaidIn(said, [display.statement, ...display.qualifiers]), ...result.qualifiers];
+    displays.set(only, { ...result, qualifiers }).delete(resource);
+  }
+  return [...displays.values()];
 }
 
 /** IPS has no `emptyReason` code for "No known drug allergies", so that statement is kept as an entry. */
@@ -194,6 +229,7 @@ function findingSection(
   title: string,
   code: string,
   entries: readonly Entry[],
+  lines: readonly ResourceDisplay[],
   words: DisplayMessages,
   { omitted, key }: { readonly omitted: number; readonly key?: SummarySection | undefined },
 ): SummarySection[] {
@@ -204,7 +240,7 @@ function findingSection(
     {
       title,
       code,
-      lines: [...(key?.lines ?? []), ...entries.map(({ display }) => renderDisplayLine(display, words))],
+      lines: [...(key?.lines ?? []), ...lines.map((display) => renderDisplayLine(display, words))],
       quotes: [],
       omitted: omitted > 0 ? [renderPhraseInline(count, words)] : [],
       resources,

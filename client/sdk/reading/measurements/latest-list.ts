@@ -61,6 +61,9 @@ const markOf = (height: number, provisionalDays = 0): number =>
 /** Releases up to 0.8.0 leave out the results that a sender filed under another category, and write no such mark. */
 const placementMarkOf = (height: number): number => fingerprintOf(`latest-placed/${height}`);
 
+/** Releases up to 0.10.0 leave out the other answers of the days before a result in words, and write no such mark. */
+const answersMarkOf = (height: number): number => fingerprintOf(`latest-answers/${height}`);
+
 const noneElsewhereMarkOf = (height: number): number => fingerprintOf(`latest-none-elsewhere/${height}`);
 
 /** A checkpoint's pivots with the marks of `list`, and without those of the checkpoint that it replaces. */
@@ -72,18 +75,23 @@ export function withMarks(
   const marked = new Set(pivots);
   if (replaced) for (const days of [0, ...PROVISIONAL_DAYS]) marked.delete(markOf(replaced.height, days));
   if (replaced)
-    for (const markAt of [placementMarkOf, noneElsewhereMarkOf]) marked.delete(markAt(replaced.height));
+    for (const markAt of [placementMarkOf, answersMarkOf, noneElsewhereMarkOf])
+      marked.delete(markAt(replaced.height));
   if (list === undefined) return marked;
   const { height, provisionalDays } = list;
   if (list.hasNoneElsewhere) marked.add(noneElsewhereMarkOf(height));
-  return marked.add(markOf(height)).add(markOf(height, provisionalDays)).add(placementMarkOf(height));
+  return marked
+    .add(markOf(height))
+    .add(markOf(height, provisionalDays))
+    .add(placementMarkOf(height))
+    .add(answersMarkOf(height));
 }
 
 export function listOf(checkpoint: Checkpoint | undefined): LatestList | undefined {
   const entries = checkpoint?.lists.measurements;
   if (!checkpoint?.history.pivots.has(markOf(checkpoint.height)) || entries === undefined) return undefined;
   const { height, timeMs, history } = checkpoint;
-  if (!history.pivots.has(placementMarkOf(height))) return undefined;
+  if (!history.pivots.has(answersMarkOf(height))) return undefined;
   const provisionalDays = PROVISIONAL_DAYS.find((days) => history.pivots.has(markOf(height, days))) ?? 0;
   const hasNoneElsewhere = history.pivots.has(noneElsewhereMarkOf(height));
   return { height, timeMs, entries, provisionalDays, hasNoneElsewhere };

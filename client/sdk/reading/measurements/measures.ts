@@ -3,8 +3,8 @@ import { toHex } from '#crypto';
 import {
   anyValueKeywords,
   BLOOD_PRESSURE_PANEL,
+  currentSinceMs,
   DIASTOLIC,
-  isSettledResult,
   latestValues,
   listedResultSeries,
   MEASURED,
@@ -28,7 +28,7 @@ export interface Measure {
   readonly keywords: readonly string[];
   /** Whether those keywords identify it. A culture, or a test on another specimen, shares its code with others. */
   readonly isIdentified: boolean;
-  /** The time of the newest valid value. */
+  /** The time of the newest valid value, or the start of the days whose other answers stand beside it. */
   readonly newestMs: number;
   /** The time of the previous value. No older record can change what is shown. */
   readonly previousMs: number;
@@ -88,10 +88,10 @@ function testMeasure(series: LabResultSeries, context: RecordContext): Omit<Meas
   const { test, unit, name, results, current, isSelfContained } = series;
   const dated = current.filter(({ fromMs }) => Number.isFinite(fromMs));
   // A preliminary result is shown with the last final one, however old that is.
-  const settled = dated.find((one) => isSettledResult(one, context));
+  const newestMs = currentSinceMs(dated, context);
   const previousMs = dated.reduce(
     (oldest, one) => Math.min(oldest, previousResult(series, one)?.fromMs ?? -Infinity),
-    settled ? Infinity : -Infinity,
+    newestMs,
   );
   const needed = results.filter(({ toMs }) => toMs >= previousMs);
   return {
@@ -99,7 +99,7 @@ function testMeasure(series: LabResultSeries, context: RecordContext): Omit<Meas
     kind: 'test',
     isIdentified:
       !Array.isArray(name) && (isSelfContained || results.every(({ value }) => value !== undefined)),
-    newestMs: settled?.fromMs ?? -Infinity,
+    newestMs,
     previousMs,
     records: [...new Set(needed.map(({ recordId }) => recordId))],
   };

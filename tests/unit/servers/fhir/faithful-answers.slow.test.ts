@@ -126,12 +126,12 @@ describe('searches', () => {
     );
   });
 
-  it('accepts all parameters of an operation, and treats one test under two codes as one', async () => {
+  it('accepts all parameters of an operation, and groups the last results as the chart does', async () => {
     expect(await ward.total(`${ward.a}/$everything?_type=Condition&_type=Observation`)).toBe(5);
     const lastn = `Observation/$lastn?patient=${ward.a}`;
-    expect(ids(await ward.get(lastn))).toBe('r3 r2');
+    expect(ids(await ward.get(lastn))).toBe('r3 r2 r1');
     const body = { resourceType: 'Parameters', parameter: [{ name: 'max', valuePositiveInt: 2 }] };
-    expect(ids(await ward.call('POST', lastn, { body }))).toBe('r3 r2 r1');
+    expect(ids(await ward.call('POST', lastn, { body }))).toBe('r3 r2 r1 r0');
   });
 
   it('names an unreadable bound of $everything, and ignores an empty one', async () => {
@@ -184,7 +184,7 @@ describe('searches', () => {
     const headers = { prefer: 'handling=lenient' };
     expect((await ward.call('GET', `${lastn}&colour=red`, { headers })).status).toBe(200);
     const { body } = await ward.get(`${lastn}&_summary=count`);
-    expect([body.total, body.entry]).toEqual([2, undefined]);
+    expect([body.total, body.entry]).toEqual([3, undefined]);
   });
 
   it('refuses parameters in plain JSON instead of exporting everybody', async () => {

@@ -1,7 +1,7 @@
 /** The newest result is the newest specimen's, and says what it is. */
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { ENGLISH_DISPLAY_MESSAGES, resourceListLines } from '#client/clinical';
+import { ENGLISH_DISPLAY_MESSAGES, patientSummaryLines, resourceListLines } from '#client/clinical';
 import { loincCodesOf } from '../../../../client/clinical/codes/standard-codes.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { openScene } from '../../sdk/withholding/scene.ts';
@@ -45,10 +45,76 @@ describe('a slow report', () => {
   });
 });
 
+describe('a result in words', () => {
+  const CULTURE = { 2: 'ST', 3: '600-7^Bacteria identified in Blood by Culture^LN', 6: '' };
+  const words = (value: string, more: Fields = {}): Fields => ({ 2: 'ST', 5: value, 6: '', ...more });
+  const culture = (value: string, more: Fields = {}): Fields => ({ ...CULTURE, 5: value, ...more });
+  const [AUREUS, STERILE] = [culture('Staphylococcus aureus', { 8: 'A' }), culture('No growth')];
+  const coded = (value: string): Fields => culture(value, { 2: 'CWE' });
+  /** Files one order for each result, this many hours after the one before. */
+  const series = (hours: number, ...results: Fields[]): FiledChart =>
+    filed(...results.map((one, i) => report({ 3: `S${i}`, 4: 'X^Sample', 7: day(2, i * hours) }, obx(one))));
+  const summary = ({ context }: FiledChart): string =>
+    patientSummaryLines(context, ENGLISH_DISPLAY_MESSAGES).join('\n');
+
+  it.each([
+    ['a second set', [AUREUS, STERILE], 'aureus'],
+    ['a third set', [AUREUS, STERILE, STERILE], 'aureus'],
+    ['a set that is not flagged', [culture('VRE'), STERILE], 'VRE'],
+    ['a coded set', [coded('3092008^^SCT'), coded('264868006^^SCT')], '3092008'],
+    ['a final set after a preliminary one', [{ ...AUREUS, 11: 'P' }, STERILE], 'aureus'],
+    [
+      'two preliminary sets',
+      [
+        { ...AUREUS, 11: 'P' },
+        { ...STERILE, 11: 'P' },
+      ],
+      'aureus',
+    ],
+    ['a haemolysed sample', [{ 5: '6.8' }, words('Haemolysed')], '6.8'],
+    ['two failed samples', [{ 5: '6.8' }, words('Clotted'), words('QNS')], '6.8'],
+  ])('hides no other answer of the same days: %s', (_, results, answer) => {
+    const chart = series(1, ...results);
+    for (const shown of [chart.latest.join(), summary(chart)]) expect(shown).toContain(answer);
+  });
+
+  it.each([
+    ['a number by a number', 1, [{ 5: '6.8' }, { 5: '4.4' }], '6.8'],
+    ['a number by one that was sent as a text', 1, [{ 5: '6.8' }, words('4.4 mmol/L')], '6.8'],
+    [
+      'a number by the repeat before a failed sample',
+      1,
+      [{ 5: '6.8' }, { 5: '4.4' }, words('Clotted')],
+      '6.8',
+    ],
+    ['a failed sample by its repeat', 1, [words('Haemolysed'), { 5: '4.4' }], 'Haemolysed'],
+    ['an infection that has cleared', 96, [AUREUS, STERILE], 'aureus'],
+    ['an old number by a denial', 96, [culture('2400000', { 2: 'NM' }), culture('Not detected')], '2400000'],
+  ])('still replaces %s', (_, hours, results, answer) => {
+    const chart = series(hours, ...results);
+    for (const shown of [chart.latest.join(), summary(chart)]) expect(shown).not.toContain(answer);
+  });
+
+  it('is summarised once, after the finding and with the name of its report', () => {
+    const lines = summary(series(1, AUREUS, STERILE, STERILE))
+      .split('\n')
+      .filter((line) => line.includes('Bacteria'));
+    expect(lines).toEqual([
+      expect.stringMatching(/Sample.*aureus/),
+      expect.stringMatching(/Sample.*No growth/),
+    ]);
+  });
+
+  it('leaves no older pregnancy test among the results', () => {
+    const test = (value: string): Fields => words(value, { 3: '2106-3^Pregnancy test^LN' });
+    expect(summary(series(21 * 24, test('Positive'), test('Negative')))).not.toContain('Positive');
+  });
+});
+
 it('names a generic result by its report, and replaces it only by the same test', () => {
   const chart = filed(
     report({ 3: 'A', 4: 'CDT^C. difficile toxin', 7: day(16) }, text('Positive')),
-    report({ 3: 'B', 4: 'NOR^Norovirus PCR', 7: day(17) }, text('Positive')),
+    report({ 3: 'B', 4: 'NOR^Norovirus PCR', 7: day(14) }, text('Positive')),
     report({ 3: 'C', 4: 'NOR^Norovirus PCR', 7: day(18) }, text('Negative')),
     report({ 3: 'D', 4: 'X1^Anti-Xa', 7: day(18) }, text('0.4', { 2: 'NM' })),
     report({ 3: 'E', 4: 'X2^Tacrolimus', 7: day(19) }, text('8', { 2: 'NM' })),

@@ -3,9 +3,11 @@ import {
   isSettledResult,
   joinPhrases,
   labResultTime,
+  listedAtMs,
   listedResultSeries,
   previousResult,
   type LabResult,
+  type LabResultSeries,
   type Phrase,
   type RecordContext,
   type ResultFlag,
@@ -57,22 +59,32 @@ export function labResultViews(
   isGapless: IsGapless,
 ): LabResultView[] {
   const urgency = ({ flags }: LabResultView): number => Number(flags.includes('critical'));
+  const viewOf = (result: LabResult, series: LabResultSeries): LabResultView => {
+    const course = { code: `${series.test} ${series.unit}`, name: series.name };
+    const { range, isConverted } = result;
+    const view: LabResultView = { ...valueView(result), course };
+    // The range is shown without a unit, so it must not stand beside a value in another one.
+    if (range && !isConverted) {
+      view.reading = undefined;
+      view.course = { ...course, range: [range[0] ?? -Infinity, range[1] ?? Infinity] };
+    }
+    const previous = previousResult(series, result);
+    if (previous === undefined || !isGapless(previous.fromMs, series.results)) return view;
+    // An answer that stands beside a result in words has its own row, and is not a thing of the past.
+    if (result.value === undefined && series.current.includes(previous)) return view;
+    const isPlain = isSettledResult(previous, displayContext);
+    return { ...view, previous: { ...valueView(previous), ...(isPlain && { status: '' }) } };
+  };
   return listedResultSeries(records.map(toSeriesRecord), displayContext)
-    .flatMap((series) => {
-      const course = { code: `${series.test} ${series.unit}`, name: series.name };
-      return series.current.map((result): LabResultView => {
-        const { range, isConverted } = result;
-        const view: LabResultView = { ...valueView(result), course };
-        // The range is shown without a unit, so it must not stand beside a value in another one.
-        if (range && !isConverted) {
-          view.reading = undefined;
-          view.course = { ...course, range: [range[0] ?? -Infinity, range[1] ?? Infinity] };
-        }
-        const previous = previousResult(series, result);
-        if (previous === undefined || !isGapless(previous.fromMs, series.results)) return view;
-        const isPlain = isSettledResult(previous, displayContext);
-        return { ...view, previous: { ...valueView(previous), ...(isPlain && { status: '' }) } };
-      });
-    })
-    .toSorted((a, b) => urgency(b) - urgency(a) || b.timeMs - a.timeMs || b.flags.length - a.flags.length);
+    .flatMap((series) =>
+      series.current.map((result) => ({
+        view: viewOf(result, series),
+        atMs: listedAtMs(result, series.current, displayContext),
+      })),
+    )
+    .toSorted(
+      (a, b) =>
+        urgency(b.view) - urgency(a.view) || b.atMs - a.atMs || b.view.flags.length - a.view.flags.length,
+    )
+    .map(({ view }) => view);
 }

@@ -304,6 +304,33 @@ describe('messages', () => {
     expect(await ward.total(`Observation/$lastn?patient=${ward.a}&code=UNK`)).toBe(2);
   });
 
+  it.each([
+    ['withdrawn', { status: 'entered-in-error' }, ['first']],
+    ['cancelled', { status: 'cancelled', valueQuantity: undefined }, ['first']],
+    ['awaited', { status: 'registered', valueQuantity: undefined }, ['first']],
+    ['preliminary', { status: 'preliminary' }, ['second', 'first']],
+    ['urine', { specimen: { display: 'Urine' } }, ['second', 'first']],
+    ['haemolysed', { valueQuantity: undefined, valueString: 'Haemolysed' }, ['second', 'first']],
+    ['fetal', { focus: [{ type: 'Patient', display: 'Fetus' }] }, ['second', 'first']],
+    ['repeated', {}, ['second']],
+  ])('answers $lastn as the chart does after a result that is %s', async (name, more, wanted) => {
+    const common = {
+      code: { coding: [{ code: name }], text: 'Glucose' },
+      valueQuantity: { value: 28, unit: 'mmol/L' },
+    };
+    await ward.transaction(
+      putEntry(result(ward.a, '', { ...common, id: `${name}-first`, effectiveDateTime: '2026-01-01' })),
+      putEntry(
+        result(ward.a, '', { ...common, id: `${name}-second`, effectiveDateTime: '2026-01-02', ...more }),
+      ),
+    );
+    const lastn = `Observation/$lastn?patient=${ward.a}&code=${name}`;
+    expect(responseResources(await ward.get(lastn)).map(({ id }) => id)).toEqual(
+      wanted.map((one) => `${name}-${one}`),
+    );
+    if ('status' in more) expect(await ward.total(`${lastn}&status=${more.status}`)).toBe(1);
+  });
+
   it('returns every result that ties for the last place in $lastn', async () => {
     const code = { coding: [{ code: 'culture' }] };
     await ward.transaction(
