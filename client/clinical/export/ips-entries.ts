@@ -11,7 +11,8 @@ import { withoutFalseClaim } from '../identity/own-statement.ts';
 import { referencesIn } from '../identity/reference.ts';
 import { at, isObject, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { SummaryEntry } from './ips-composition.ts';
-import { isStated } from '../identity/stated-details.ts';
+import { deathOf } from '../datatypes/person.ts';
+import { isStated, withDeathOf } from '../identity/stated-details.ts';
 
 /** Placeholder for an element that a profile requires but the record lacks. */
 export const DATA_ABSENT_UNKNOWN = {
@@ -135,7 +136,11 @@ export function linkSummaryEntries(
   const resource = context.patient ?? unknown;
   const patient = entries.find((entry) => entry.resource === resource) ?? { fullUrl: freshUrl(), resource };
   const urlOfResource = new Map(entries.map(({ fullUrl, resource: one }) => [one, fullUrl]));
-  const completed = isStated(resource) ? { ...patient, resource: context.details ?? resource } : patient;
+  const details = context.details ?? resource;
+  // A disputed death stays with its source, so that the summary can name both.
+  const withDeath = deathOf(details) && !context.deathDispute ? withDeathOf(resource, details) : resource;
+  const whole = isStated(resource) ? details : withDeath;
+  const completed = whole === resource ? patient : { ...patient, resource: whole };
   return {
     patient: completed,
     // Linking changes the data that distinguishes versions from id clashes, so older versions are removed

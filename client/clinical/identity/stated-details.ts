@@ -2,7 +2,9 @@
 import { fhirDateEndMs } from '../datatypes/date.ts';
 import { contactPointsOf, deathOf } from '../datatypes/person.ts';
 import { objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import { authorshipOf } from './authorship.ts';
+import { sourceNameOf } from './origin.ts';
 import { isAccountReference, resourceKeyOf } from './reference.ts';
 import { writtenMs } from './versions.ts';
 
@@ -62,17 +64,47 @@ function furtherContacts(own: Resource, source: Resource): JsonObject[] {
  * @param newestFirst the current Patients of the same person
  */
 export function withKnownDeath(shown: Resource, newestFirst: readonly Resource[]): Resource {
-  const denial = newestFirst.find((one) => one['deceasedBoolean'] === false && deathOf(one) === null);
-  const statedMs = (one: Resource): number =>
-    writtenMs(one) || (fhirDateEndMs(deathOf(one)?.date ?? '') ?? authorshipOf(one)?.timeMs ?? Infinity);
+  const denial = newestFirst.find(deniesDeath);
   const death = newestFirst.find((one) => deathOf(one) && !(denial && writtenMs(denial) > statedMs(one)));
-  const source: JsonObject = death ?? denial ?? {};
+  return withDeathOf(shown, death ?? denial ?? {});
+}
+
+/** A Patient that says the same about a death as `source`. */
+export function withDeathOf(shown: Resource, source: JsonObject): Resource {
   if (DEATH_ELEMENTS.every((element) => source[element] === shown[element])) return shown;
   const result: Record<string, unknown> = { ...shown };
   for (const element of DEATH_ELEMENTS)
     if (source[element] === undefined) delete result[element];
     else result[element] = source[element];
   return result as Resource;
+}
+
+const deniesDeath = (person: Resource): boolean =>
+  person['deceasedBoolean'] === false && deathOf(person) === null;
+
+const statedMs = (person: Resource): number =>
+  writtenMs(person) ||
+  (fhirDateEndMs(deathOf(person)?.date ?? '') ?? authorshipOf(person)?.timeMs ?? Infinity);
+
+/**
+ * Says that one source reports a death and that another may have denied it later; '' if none has. Many systems send
+ * "alive" by default, and a false death does harm too, so only somebody who writes in the chart can settle that.
+ * @param newestFirst the current Patients of the same person
+ */
+export function deathDispute(newestFirst: readonly Resource[]): Phrase {
+  const deniedMs = (one: Resource): number => writtenMs(one) || (authorshipOf(one)?.timeMs ?? Infinity);
+  const nameOf = (one: Resource): Phrase =>
+    authorshipOf(one)?.isImported === false
+      ? keyedPhrase('this-chart')
+      : (sourceNameOf(one) ?? keyedPhrase('unnamed-source'));
+  for (const death of newestFirst.filter(deathOf)) {
+    const denials = newestFirst.filter((one) => deniesDeath(one) && deniedMs(one) > statedMs(death));
+    const isSettled = denials.some((one) => authorshipOf(one)?.isImported === false && writtenMs(one) > 0);
+    const denial = denials.find((one) => authorshipOf(one)?.isImported !== false);
+    if (denial && !isSettled)
+      return keyedPhrase('death-disputed', { death: nameOf(death), denial: nameOf(denial) });
+  }
+  return '';
 }
 
 function union(...lists: unknown[]): JsonObject[] | undefined {

@@ -14,7 +14,14 @@ import {
 import type { ReferenceResolver } from './resolver.ts';
 import { writtenMs } from './versions.ts';
 import { authorshipOf } from './authorship.ts';
-import { isStated, lastSavedPatient, withGapsFilled, withKnownDeath } from './stated-details.ts';
+import type { Phrase } from '../wording/phrase.ts';
+import {
+  deathDispute,
+  isStated,
+  lastSavedPatient,
+  withGapsFilled,
+  withKnownDeath,
+} from './stated-details.ts';
 
 /** An `unsure` resource counts as the patient's, with a warning. */
 type Subject = 'patient' | 'other' | 'unsure';
@@ -57,6 +64,7 @@ export class Subjects {
   readonly patient: Resource | null;
   /** The patient as she is shown; see `withGapsFilled` and `withKnownDeath`. */
   readonly details: Resource | null;
+  readonly deathDispute: Phrase;
   readonly #resolver: ReferenceResolver;
   readonly #known: Resource | undefined;
   readonly #isOneSource: boolean;
@@ -94,6 +102,7 @@ export class Subjects {
     // A feed may have written a death into an imported Patient, of which that source's next version knows nothing.
     const standing = same.filter((one) => current.includes(one) || isOwnLastVersion(one, people));
     this.details = shown && standing.length > 0 ? withKnownDeath(shown, standing) : shown;
+    this.deathDispute = deathDispute(standing);
     for (const one of hers) if (resourceKeyOf(one) !== undefined) this.#knowing.add(this.#sourceOf(one));
     for (const one of all)
       if (isAccountReference(isPatient(one) ? resourceKeyOf(one) : resourceSubject(one)))

@@ -1,4 +1,4 @@
-/** Decides whether a record says that the patient is pregnant. This switches a score off, so only a plain statement counts. */
+/** Decides whether a record says that the patient is pregnant. This hides a low score, so only a plain statement counts. */
 import { DAY_MS } from '#base';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { codingsOf, textOf, type Resource } from '../resource.ts';

@@ -39,6 +39,8 @@ export interface RecordContext extends Clock {
   readonly patient: Resource | null;
   /** The patient as she is shown: the chart's own details, completed from imports. @internal */
   readonly details?: Resource | null;
+  /** Names the sources that disagree about her death; '' if none do. @internal */
+  readonly deathDispute?: Phrase;
   readonly resources: readonly Resource[];
   /** Counts of further entries that are not among `resources`, because the key information only counts them. */
   readonly history?: readonly HistoryCount[] | undefined;
@@ -111,6 +113,7 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
   return {
     patient: subjects.patient,
     details: subjects.details,
+    deathDispute: subjects.deathDispute,
     resources: all,
     history: init.history,
     share: init.share,

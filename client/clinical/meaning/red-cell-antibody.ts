@@ -8,10 +8,13 @@ const BY_GROUP = /^anti[- ](D|C|Cw|E|K|Kell|Duffy|Kidd|(Fy|Jk|Le|Lu|Kp|Js)\s?\(?
 /** The LOINC names of these antibodies: `E Ab [Presence] in Serum`, `little c Ab`, `Fy sup(a) Ab`. */
 const BY_LOINC_NAME = /^(little )?(D|C|E|K|M|N|S|Fy|Jk|Le|Lu|Kp|Js)( sup\(\w\))? Ab\b/i;
 
-export const namesRedCellAntibody = (name: string): boolean =>
-  [NAMED, BY_GROUP, BY_LOINC_NAME].some((pattern) => pattern.test(name));
+/** The other antibodies that a transfusion or an anticoagulant must allow for. */
+const DIRECT_OR_HEPARIN = /\bdirect (anti-?globulin|coombs)|\b(heparin|pf-?4)\b.{0,40}\b(antibod|ab\b)/i;
 
-/** Whether an observation concerns red cell alloantibodies. */
+export const namesRedCellAntibody = (name: string): boolean =>
+  [NAMED, BY_GROUP, BY_LOINC_NAME, DIRECT_OR_HEPARIN].some((pattern) => pattern.test(name));
+
+/** Whether an observation concerns antibodies against red cells, or against heparin. */
 export function isRedCellAntibody({ code, valueCodeableConcept, valueString }: JsonObject): boolean {
   const answer = textOf(valueString)?.trim() ?? '';
   // Only a bare answer counts, as prose must not join a share of results. "Anti-D" is also a medicine.

@@ -3,6 +3,7 @@ import {
   categoryOf,
   compareDetails,
   createRecordContext,
+  deathOf,
   describeEntry,
   detailsAgree,
   elementsOf,
@@ -25,11 +26,13 @@ import {
   subjectReferences,
   textOf,
   toR4,
+  withDeathOf,
   withDescription,
   withoutFalseClaim,
   type EntryDescription,
   type JsonObject,
   type LedgerFacts,
+  type Phrase,
   type RecordContext,
   type Resource,
 } from '#client/clinical';
@@ -87,6 +90,8 @@ export interface ResourceView {
   readonly hasMark?: boolean;
   /** For an imported Patient: the account's own, whose desk numbers it is served with. */
   readonly deskRecord?: StoredResource;
+  /** For the owner: names the sources that disagree about her death, whose Patients are not served. */
+  readonly deathDispute?: Phrase;
 }
 
 /** Stands for the server of an imported file that names none. */
@@ -139,7 +144,14 @@ export function buildResourceViews(
   const isCompleted = person !== undefined && !wasWrittenHere(person);
   const deskRecord =
     isCompleted && !isStated(newestResource(person)) ? findDeskRecord(person, duplicates) : undefined;
-  const complete = (stored: Resource): Resource => {
+  const { details, deathDispute } = context;
+  const complete = (version: Resource): Resource => {
+    // The owner has the death that her banner shows, whichever source has reported it.
+    const lacksDeath =
+      person && version === newestResource(person) && details && deathOf(details) && !deathOf(version);
+    return lacksDeath ? withDeathOf(withDetails(version), details) : withDetails(version);
+  };
+  const withDetails = (stored: Resource): Resource => {
     if (!isCompleted || toR4(stored) !== context.patient) return link(stored);
     return link(isStated(stored) ? (context.details ?? stored) : withDeskNumbers(stored, deskRecord));
   };
@@ -153,6 +165,7 @@ export function buildResourceViews(
         ...buildResourceView({ patient, key, kept, link: served, describe: describerOf(kept, corrects) }),
         hasMark: facts?.restrictions.has(authorshipOf(newestResource(kept))?.record ?? '') ?? false,
         ...(kept === person && deskRecord && hasSource(newestResource(kept)) && { deskRecord }),
+        ...(kept === person && deathDispute && { deathDispute }),
       };
       // A guardian's deletion is stored as a correction, so it stays visible to readers.
       return corrected ? { ...view, isDeleted: false, corrects } : view;

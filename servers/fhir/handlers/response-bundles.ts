@@ -223,6 +223,7 @@ export function patientSummaryBundle(
     author: fullUrl,
     exporter,
     isExported: true,
+    deathDispute: chart.byKey.get(`Patient/${patient}`)?.deathDispute ?? '',
     timeMs: nowMs,
     hasUnreadable: chart.unreadable?.some(({ compartment }) =>
       KEY_INFORMATION_CATEGORIES.includes(compartment.category),

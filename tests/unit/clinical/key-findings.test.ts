@@ -1,6 +1,6 @@
 /** Which results the stored emergency summary holds. */
 import { expect, it } from 'vitest';
-import { encodeSummary } from '#client/clinical';
+import { buildKeyInformation, createRecordContext, encodeSummary } from '#client/clinical';
 
 const urlOf = (i: number) => `urn:uuid:00000000-0000-4000-8000-00000000000${i}`;
 const entryAt = (i: number) => [{ reference: urlOf(i) }];
@@ -51,6 +51,23 @@ it.each([
   ['Unknown location', report('Ultrasound in pregnancy', { conclusion: 'Unknown location' })],
 ])('keeps "%s"', (text, resource) => {
   expect(summaryOf([resource, result('Screen', { valueString: 'Negative' })])).toContain(text);
+});
+
+it.each([
+  ['Group', 'O Rh negative', true],
+  ['Blood grp', 'A POS', true],
+  ['Rh(D) antigen', 'Negative', true],
+  ['Direct antiglobulin test', 'Positive', true],
+  ['Direct Coombs test', 'Negative', false],
+  ['Heparin-induced platelet antibody', 'Positive', true],
+  ['Partner', 'AB Rh positive', false],
+  ['Unit label', 'O Rh negative', false],
+  ['Streptococcus group', 'B', false],
+  ['hCG', 'Positive', false],
+])('decides whether "%s: %s" is listed with the blood group', (name, valueString, isListed) => {
+  const context = createRecordContext([result(name, { valueString })], { nowMs: Date.parse('2026-03-13') });
+  const group = buildKeyInformation(context).find(({ section }) => section === 'blood-group');
+  expect(group?.items.length ?? 0).toBe(Number(isListed));
 });
 
 it.each([

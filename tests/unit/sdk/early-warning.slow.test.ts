@@ -127,19 +127,27 @@ describe('NEWS2', () => {
     expect(await urgent()).toEqual([atLeast(9)]);
   });
 
-  it.each(['a child', 'a pregnancy', 'the patient’s own entry', 'last week’s set'])(
-    'does not score %s',
-    async (what) => {
-      const { maria, alice, set, write } = await practice();
-      if (what === 'a child') await write([{ resourceType: 'Patient', birthDate: '2011-06-01' }], maria);
-      if (what === 'a pregnancy') await write([{ resourceType: 'Condition', code: { text: 'Pregnancy' } }]);
-      const written = await write(
-        set({ agoMs: what === 'last week’s set' ? 8 * DAY_MS : 0 }),
-        what === 'the patient’s own entry' ? maria : alice,
-      );
-      expect(written.flatMap(({ screening }) => screening?.news2 ?? [])).toEqual([]);
-    },
-  );
+  it.each(['a child', 'the patient’s own entry', 'last week’s set'])('does not score %s', async (what) => {
+    const { maria, alice, set, write } = await practice();
+    if (what === 'a child') await write([{ resourceType: 'Patient', birthDate: '2011-06-01' }], maria);
+    const written = await write(
+      set({ agoMs: what === 'last week’s set' ? 8 * DAY_MS : 0 }),
+      what === 'the patient’s own entry' ? maria : alice,
+    );
+    expect(written.flatMap(({ screening }) => screening?.news2 ?? [])).toEqual([]);
+  });
+
+  it('alerts in a pregnancy, which may be over, but gives no low total that could reassure', async () => {
+    const { taken, set, write, urgent } = await practice();
+    await write([{ resourceType: 'Condition', code: { text: 'Pregnancy' } }]);
+    const hypertensive = [
+      measureBloodPressure({ value: 172 }, { value: 104 }, taken(HOUR_MS)),
+      measure(HEART_RATE, { value: 80 }, taken(HOUR_MS)),
+    ];
+    expect((await write(hypertensive)).flatMap(({ screening }) => screening?.news2 ?? [])).toEqual([]);
+    await write(set());
+    expect(await urgent()).toContainEqual(atLeast(9));
+  });
 
   it('does not hide an urgent value behind another set’s higher total', async () => {
     const { alice, set, taken, write } = await practice();
@@ -180,7 +188,8 @@ describe('NEWS2', () => {
     expect(await assessObservations(page, input)).toHaveLength(1);
     expect(await urgent()).toEqual([atLeast(5)]);
     await write([{ resourceType: 'Condition', code: { text: 'Pregnancy' } }]);
-    expect(await addObservations(page, input)).toMatchObject({ news2: undefined });
+    const mild = { ...input, findings: ['alert', 'air'] } as const;
+    expect(await addObservations(page, mild)).toMatchObject({ news2: undefined });
   });
 
   it('adds up values that are sent concurrently', async () => {
@@ -215,23 +224,23 @@ describe('NEWS2', () => {
   });
 
   it.each([
-    ['Z3A.39', [atLeast(9)]],
-    ['Z3A.12', []],
-  ])('scores only past term, ten weeks after the diagnosis %s', async (code, expected) => {
-    const { nowMs, set, write, urgent } = await practice();
+    ['Z3A.39', 4],
+    ['Z3A.12', undefined],
+  ])('gives a low total only past term, ten weeks after the diagnosis %s', async (code, expected) => {
+    const { nowMs, set, write } = await practice();
     const coding = [{ system: 'http://hl7.org/fhir/sid/icd-10-cm', code }];
     const recordedDate = new Date(nowMs - 70 * DAY_MS).toISOString();
     await write([{ resourceType: 'Condition', code: { coding }, recordedDate }]);
-    await write(set());
-    expect(await urgent()).toEqual(expected);
+    const [pulse] = await write(set().slice(0, 2));
+    expect(pulse!.screening?.news2?.total).toBe(expected);
   });
 
   it('scores despite a pregnancy that may be another patient’s', async () => {
-    const { set, write, urgent } = await practice();
+    const { set, write } = await practice();
     const meta = { tag: [{ system: 'urn:phr-mesh:merge', code: 'undone' }] };
     await write([{ resourceType: 'Condition', meta, code: { text: 'Pregnancy' } }]);
-    await write(set());
-    expect(await urgent()).toEqual([atLeast(9)]);
+    const [pulse] = await write(set().slice(0, 2));
+    expect(pulse!.screening?.news2?.total).toBe(4);
   });
 
   it('raises an alert for an unresponsive patient without any other value', async () => {

@@ -93,7 +93,10 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
   return {
     name: patient === null ? '' : currentNameOf(patient, context),
     hasDied: patient !== null && deathOf(patient) !== null,
-    identity: patient === null ? [] : demographicPhrases(patient, context),
+    identity:
+      patient === null
+        ? []
+        : [...demographicPhrases(patient, context), ...(context.deathDispute ? [context.deathDispute] : [])],
     directives: [
       ...stated.map((entry) => {
         const text = joinPhrases([headPhrase(entry.display), valuePhrase(entry.display)], ': ');

@@ -107,6 +107,8 @@ export function patientSummarySections(
       words,
     ),
   );
+  const dispute = context.deathDispute ? renderPhraseInline(context.deathDispute, words) : undefined;
+  const about = { title: 'About the patient', code: '', quotes: [], omitted: [], resources: [], empty: null };
   const bloodGroups = groups.get('blood-group');
   const known = new Set([...groups.values()].flatMap(shownResources));
   // A revoked directive must not be listed among the results.
@@ -128,6 +130,7 @@ export function patientSummarySections(
   ]);
   const rest = groups.get('other');
   return [
+    ...(dispute === undefined ? [] : [{ ...about, lines: [dispute] }]),
     ...held,
     ...findingSection('Diagnostic results', '30954-2', results, withoutRepeats(results, context), words, {
       omitted: totals.results - shown.results,

@@ -36,7 +36,10 @@ export function asShared(
   const list = LIST_OF_SECTION[section];
   const isIncomplete = list !== undefined && share.incomplete.includes(list);
   const isUnknown = share.hasGaps || isIncomplete || (list !== undefined && !share.shared.includes(list));
-  if (absence !== null && (isUnknown || (absence.kind !== 'no-information' && mayBeWithheld(list, share))))
+  // An allergy may be recorded only as a problem.
+  const mayBeElsewhere =
+    mayBeWithheld(list, share) || (list === 'allergy' && !share.shared.includes('condition'));
+  if (absence !== null && (isUnknown || (absence.kind !== 'no-information' && mayBeElsewhere)))
     return {
       ...group,
       absence: { kind: 'no-information', text: keyedPhrase('share-unknown'), resources: [] },

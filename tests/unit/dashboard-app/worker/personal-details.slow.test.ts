@@ -163,6 +163,31 @@ it.each<[string, object[], boolean]>([
   expect(await banner()).toMatchObject({ hasDied });
 });
 
+it.each<[string, object[], boolean, boolean]>([
+  ['denies later', [sentBy('a', died), sentBy('b', alive, '2021-01-01')], false, true],
+  ['denied before', [sentBy('b', alive, '2020-01-01'), sentBy('a', died)], true, false],
+  ['omits', [sentBy('a', died, '2020-07-01'), sentBy('b', {}, '2020-08-01')], true, false],
+])(
+  'every route says the same of a death that another source %s',
+  async (name, files, hasDied, isDisputed) => {
+    const { her, patient, banner } = await newPatient(name);
+    for (const file of files) await importPatient(her, '0100', file);
+    const call = createRouterCaller(createTestRouter(alice));
+    const exported = new TextDecoder().decode((await (await her.chart().export()).summary()).bytes);
+    const served = JSON.stringify((await call('GET', `Patient/${patient}/$summary`)).body);
+    const { body } = await call('GET', `Patient/${patient}`);
+    for (const text of [exported, served, JSON.stringify(body)])
+      expect(text.includes('deceasedDateTime')).toBe(hasDied);
+    for (const text of [exported, served, JSON.stringify(await banner())])
+      expect(/death.disputed/.test(text)).toBe(isDisputed);
+
+    const { deceasedDateTime: _, ...living } = body;
+    await call('PUT', `Patient/${patient}`, { body: { ...living, ...alive, gender: 'female' } });
+    expect(await banner()).toMatchObject({ hasDied: false });
+    expect(JSON.stringify(await banner())).not.toMatch(/death.disputed/);
+  },
+);
+
 it('keeps a death that was written into an imported Patient when its source sends a newer version', async () => {
   const { her, patient, banner } = await newPatient('overtaken');
   await importPatient(her, '0100', sentBy('a', {}, '2020-01-01'));

@@ -209,7 +209,11 @@ describe("a colleague's key information", () => {
       allergy('', { code: { coding: [{ system: 'http://snomed.info/sct', code: '716186003' }] } }),
     );
     await own.create(medicine('zqramipril'));
-    const { shared } = await scene.share('allergy', 'medication');
+    // An allergy may be recorded only as a problem.
+    const { shared: narrow } = await scene.share('allergy', 'medication');
+    expect(await linesOf(narrow, 'allergies')).toBe('unknown: not everything is shared with you');
+    expect(await summaryOf(narrow)).not.toMatch(/nilknown|none known|716186003/);
+    const { shared } = await scene.share('allergy', 'medication', 'condition');
     expect(await linesOf(shared, 'allergies')).toContain('none known');
     expect(await summaryOf(shared)).toContain('nilknown');
 
