@@ -54,6 +54,8 @@ export interface RecordContext extends Clock {
         readonly hasGaps: boolean;
         /** Where entries are withheld: in a list category, in `document`, or in `other` for any of the rest. */
         readonly withheld?: readonly string[];
+        /** For an export that leaves out the conditions: whether its reader could check them for an allergy. @internal */
+        readonly readsConditions?: boolean;
       }
     | undefined;
   /** The patient's own urgent limits. */

@@ -38,7 +38,8 @@ export function asShared(
   const isUnknown = share.hasGaps || isIncomplete || (list !== undefined && !share.shared.includes(list));
   // An allergy may be recorded only as a problem.
   const mayBeElsewhere =
-    mayBeWithheld(list, share) || (list === 'allergy' && !share.shared.includes('condition'));
+    mayBeWithheld(list, share) ||
+    (list === 'allergy' && !(share.readsConditions ?? share.shared.includes('condition')));
   if (absence !== null && (isUnknown || (absence.kind !== 'no-information' && mayBeElsewhere)))
     return {
       ...group,

@@ -80,7 +80,14 @@ export function narrowedLists(
     (name) => categories?.some((one) => one === name) ?? true,
   );
   const incomplete = shared.filter((list) => !isWhole(list));
-  return { ...share, shared, incomplete, hasGaps: months !== undefined || share?.hasGaps === true };
+  const readsConditions = share?.shared.includes('condition') ?? true;
+  return {
+    ...share,
+    shared,
+    incomplete,
+    readsConditions,
+    hasGaps: months !== undefined || share?.hasGaps === true,
+  };
 }
 
 /** The sections for which the key information shows something that an export lacks, such as a letter's directive. */
