@@ -11,7 +11,7 @@ import { ROOT } from './planted-tree.ts';
  */
 const WRITERS: Readonly<Record<string, string>> = {
   'chart/add-document.ts': 'own',
-  'chart/erase/message-markers.ts': 'keyword',
+  'chart/erase/markers.ts': 'keyword',
   'chart/import/run.ts': 'own',
   'chart/set-aside.ts': 'keyword+flagged',
   'chart/studies/consent.ts': 'own',

@@ -19,6 +19,8 @@ import { hasRestrictingLabel, withholdingOf } from '../withholding.ts';
 export interface LedgerFacts {
   /** By hex record id. */
   readonly restrictions: ReadonlyMap<string, Restriction>;
+  /** The hex ids of the records on withheld lines. */
+  readonly lines?: ReadonlySet<string> | undefined;
   /** The names that the reader may see, by hex account id. Undefined for a study, which gets no claimed name either. */
   readonly names: ReadonlyMap<string, string> | undefined;
 }
@@ -34,18 +36,21 @@ interface EntryPlace {
 /** @param resource a resource with its origin and authorship */
 export function describeEntry(
   resource: Resource,
-  { restrictions, names }: LedgerFacts,
+  { restrictions, lines, names }: LedgerFacts,
   { category, corrects, isCorrected }: EntryPlace = {},
 ): EntryDescription {
   const { local, restricted, record: holder } = originOf(resource);
   const record = authorshipOf(resource)?.record ?? holder;
   const restriction = restrictions.get(record ?? '') ?? (restricted && 'other');
-  // A lifted mark matters only if the resource itself would be withheld again.
-  const isSaid = restriction !== 'lifted' || withholdingOf(withOrigin(resource, {})) !== undefined;
+  const isOnLine = lines?.has(record ?? '') === true;
+  // A lifted mark matters only if the entry would be withheld again.
+  const isSaid =
+    restriction !== 'lifted' || isOnLine || withholdingOf(withOrigin(resource, {})) !== undefined;
   const author = authorOf(resource, names);
   const isDerived = category === 'emergency' && objectsOf(resource['entry']).some(readEntryAuthorship);
   return {
     ...(restriction && isSaid && { restriction }),
+    ...(restriction && isOnLine && { isOnLine }),
     ...(author && { author }),
     ...(local && { local }),
     ...(corrects && { correctionOf: corrects }),

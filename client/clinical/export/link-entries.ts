@@ -180,7 +180,10 @@ export class EntryLinker {
       isLimitsResource(resource) ||
       this.#isDisputed.get(keyOf(resource) ?? '') === true;
     if (!isApart && !isByUrl && !names.some((key) => this.#clashes(key))) {
-      const described = withDescription(resource, description);
+      // An import recognises an imported entry by its content, but a typed one only by its record.
+      const isTyped = entry.record !== undefined && description.author && !description.author.isImported;
+      const source = isTyped && { record: `${entry.record} ${exportDigestOf(bytes)}` };
+      const described = withDescription(resource, { ...description, ...source });
       return { bytes: described === resource ? bytes : withMetaOf(bytes, described) };
     }
     return inOwnBundle(linked);

@@ -13,7 +13,7 @@ import { isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { groupOrders, testOf, type OrderGroup } from './order-groups.ts';
 import { decodeStored, type Segment } from './segments.ts';
 import { namesAllergy } from './sources.ts';
-import { storedTest } from './stored-report.ts';
+import { hasNumber, storedTest } from './stored-report.ts';
 
 /** MSH-8 and OBX-13 have no table, and often hold a password or a user's name, so only these values count. */
 const RESTRICTED = /^(?:[RV]|RE|VR|(?:VERY )?RESTRICTED|CONFIDENTIAL)$/i;
@@ -61,10 +61,41 @@ export function findRestricted(original: Resource, chart: Chart): string[] {
   return [...new Set(restricted.map(keyOf))];
 }
 
+/**
+ * Returns, as `Type/id`, what a message adds to an order whose reports and results its sender has all restricted. Many
+ * senders mark only an order's first message.
+ * @param known the restricted entries that have no label
+ */
+export function findContinued(draft: ChartDraft, known: ReadonlySet<string> = new Set()): string[] {
+  const isRestricted = (one: Resource): boolean =>
+    known.has(keyOf(one)) || withholdingOf(one) === 'restricted';
+  const isWhollyRestricted = (report: Resource): boolean => {
+    if (!isRestricted(report)) return false;
+    const results = objectsOf(report['result']).map(({ reference }) => draft.before(String(reference)));
+    // A report without results may be restricted only for a note about the patient in its comment.
+    if (results.length === 0) return report['conclusion'] === undefined;
+    return results.every((one) => one === undefined || isRestricted(one));
+  };
+  return [...draft.changes.values()].flatMap((report) => {
+    if (report.resourceType !== 'DiagnosticReport') return [];
+    const before = draft.before(keyOf(report));
+    // The first identifier is the laboratory's own number, under which it reports a test that it has added.
+    const number = objectsOf(report['identifier']).slice(0, 1);
+    const earlier = before
+      ? [before]
+      : draft.stored('DiagnosticReport').filter((one) => hasNumber(one, number));
+    if (earlier.length === 0 || !earlier.every(isWhollyRestricted)) return [];
+    return [report, ...resolve(report['result'], draft)].map(keyOf).filter((key) => draft.changes.has(key));
+  });
+}
+
 /** Adds a security label to the entries that the draft's message restricts. Later versions keep it. */
 export function labelRestricted(draft: ChartDraft): void {
   const originals = [...draft.changes.values()].filter(isOriginal);
-  for (const key of originals.flatMap((original) => findRestricted(original, draft))) {
+  for (const key of [
+    ...originals.flatMap((original) => findRestricted(original, draft)),
+    ...findContinued(draft),
+  ]) {
     const entry = draft.get(key);
     if (entry === undefined || withholdingOf(entry) === 'restricted') continue;
     const meta = isObject(entry['meta']) ? entry['meta'] : {};

@@ -21,6 +21,10 @@ export interface EntryDescription extends Pick<Origin, 'local'> {
   readonly corrected?: string;
   readonly correctionOf?: string;
   readonly restriction?: Restriction;
+  /** Set if the entry is on a withheld line, which later repeats follow. */
+  readonly isOnLine?: true;
+  /** For a line of NDJSON: the hex id of its record and the digest of its content, separated by a space. */
+  readonly record?: string;
   /** `isClaim`: the ledger does not prove this author, whom an imported file named. */
   readonly author?: NamedAuthor & { readonly isClaim?: true };
   /** Set for the stored emergency summary, which only repeats other entries. */
@@ -36,11 +40,13 @@ const group = (url: string, ...parts: JsonObject[][]): JsonObject[] =>
 
 /** The extension in a list, which is empty if there is nothing to say. */
 export function descriptionExtension(description: EntryDescription): JsonObject[] {
-  const { restriction, author, local, corrected, correctionOf, isDerived } = description;
+  const { restriction, isOnLine, record, author, local, corrected, correctionOf, isDerived } = description;
   return group(
     DESCRIPTION_URL,
     part('security', 'Coding', restricts(restriction) ? RESTRICTED_LABEL : undefined),
     part('restriction', 'Code', restriction),
+    part('line', 'Boolean', isOnLine),
+    part('record', 'String', record),
     group(
       'author',
       part('role', 'Code', author?.kind),
@@ -86,6 +92,7 @@ export function readDescription(holder: unknown): EntryDescription | undefined {
     flag: valueOf(one, 'local', 'String'),
     means: valueOf(one, 'means', 'Code'),
   }));
+  const record = textOf(valueOf(root, 'record', 'String'));
   const restriction =
     RESTRICTIONS.find((one) => one === valueOf(root, 'restriction', 'Code')) ??
     (partsOf(root, 'security').length > 0 ? 'other' : undefined);
@@ -102,6 +109,8 @@ export function readDescription(holder: unknown): EntryDescription | undefined {
       local: codes.length + flags.length > 0 ? { codes, flags } : undefined,
     }),
     ...(restriction && { restriction }),
+    ...(restriction && valueOf(root, 'line', 'Boolean') === true && { isOnLine: true }),
+    ...(record && { record }),
     ...(valueOf(root, 'derived', 'Boolean') === true && { isDerived: true }),
   };
 }

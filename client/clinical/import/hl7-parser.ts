@@ -17,7 +17,7 @@ import { Hl7Error } from '../hl7/hl7-error.ts';
 import { erasureMarkerOf } from '../hl7/message-content.ts';
 import { parseMessage, withoutBlocked, type PatientMessage } from '../hl7/message.ts';
 import { isOriginal } from '../codes/hl7-names.ts';
-import { findRestricted } from '../hl7/restrictions.ts';
+import { findContinued, findRestricted } from '../hl7/restrictions.ts';
 import { stageOf } from '../hl7/revision.ts';
 
 /** Maximum file size. The whole file is held in memory, because its last message may correct its first. */
@@ -149,7 +149,8 @@ class FileCharts {
     const original = draft.get(originalKey(draft, message));
     const isNew = !chart.has(originalKey(draft, message));
     const restricted = original ? findRestricted(original, draft) : [];
-    for (const key of restricted) this.#restricted.add(key);
+    const continued = findContinued(draft, this.#restricted);
+    for (const key of [...restricted, ...continued]) this.#restricted.add(key);
     // A new message may restrict an earlier file's entry without changing it. Its next version carries the mark.
     const marked = isNew ? restricted.filter((key) => !this.#sources.has(key)) : [];
     this.#charts.set(subject, chart);

@@ -9,7 +9,7 @@ export interface ByteLine {
   readonly bytes: Uint8Array | null;
 }
 
-/** Reads lines in bounded memory. Lines end in LF or CRLF, and a byte order mark is removed. */
+/** Reads lines in bounded memory. Lines end in LF or CRLF, and may begin with the byte order mark of a joined file. */
 export async function* readByteLines(
   source: ByteSource,
   counter: ByteCounter,
@@ -19,7 +19,7 @@ export async function* readByteLines(
   let held = 0;
   let line = 1;
   const finish = (): ByteLine => {
-    const done: ByteLine = { line, bytes: held > bytesMax ? null : join(parts, line === 1) };
+    const done: ByteLine = { line, bytes: held > bytesMax ? null : join(parts) };
     parts = [];
     held = 0;
     line += 1;
@@ -42,7 +42,7 @@ export async function* readByteLines(
   if (held > 0) yield finish();
 }
 
-function join(parts: readonly Uint8Array[], isFirst: boolean): Uint8Array {
-  const bytes = isFirst ? withoutBom(joinBytes(parts)) : joinBytes(parts);
+function join(parts: readonly Uint8Array[]): Uint8Array {
+  const bytes = withoutBom(joinBytes(parts));
   return bytes.at(-1) === 0x0d ? bytes.subarray(0, -1) : bytes;
 }

@@ -7,7 +7,7 @@ import {
   SUMMARY_TYPES,
   type KeyInformationSectionId,
 } from '../../meaning/sections.ts';
-import type { Resource } from '../../resource.ts';
+import { at, codingsOf, type Resource } from '../../resource.ts';
 import { isEmptyPhrase, type Phrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import { documentSections } from './document-sections.ts';
@@ -32,6 +32,8 @@ const LINE_TYPES: Partial<Record<KeyInformationSectionId, readonly string[]>> = 
   devices: ['Device', 'DeviceUseStatement'],
 };
 
+const RXNORM = /rxnorm\/?$|113883\.6\.88$/i;
+
 /** The sections that list an entry. */
 export function sectionsOf(resource: Resource): KeyInformationSectionId[] {
   const own = keyInformationSectionFor(resource);
@@ -51,11 +53,31 @@ export function lineKeysOf(resource: Resource, context: RecordContext): string[]
   return sectionsOf(resource).flatMap((section) => {
     const display = displayResource(resource, context);
     const name = nameOf(display);
-    if (NAMED.has(section) && name !== undefined) return `${section} ${name}`;
+    const codes = section === 'drugs' ? drugCodeKeys(resource, context) : [];
+    if (NAMED.has(section) && name !== undefined) return [`${section} ${withoutSpacing(name)}`, ...codes];
     // These lists give each unnamed entry a line of its own.
-    if (section === 'allergies' || section === 'drugs') return [];
+    if (section === 'allergies' || section === 'drugs') return codes;
     return `${section} ${comparable(contentPhrase(display))}`;
   });
+}
+
+/** Drops the spaces and punctuation that senders vary. Those inside a number stay, so that 2.5 mg is not 25 mg. */
+const withoutSpacing = (name: string): string =>
+  name.replaceAll(/(?<!\d)[ ,]|[ ,.](?!\d)|[()]|(?<=[\p{L}\d])-(?=\p{L})/gu, '');
+
+/**
+ * A key for all of a drug's RxNorm codes together, because two combinations can have one ingredient's code in common.
+ * Other systems have codes for whole classes, and for whatever a sender cannot code.
+ */
+function drugCodeKeys(resource: Resource, context: RecordContext): string[] {
+  const concept =
+    resource['medicationCodeableConcept'] ??
+    at(resource, 'medication', 'concept') ??
+    context.resolve(resource['medicationReference'], resource)?.['code'];
+  const codes = codingsOf(concept).flatMap(({ system, code }) =>
+    RXNORM.test(system) && /^[1-9]\d*$/.test(code) ? code : [],
+  );
+  return codes.length === 0 ? [] : [`rxnorm ${[...new Set(codes)].toSorted().join()}`];
 }
 
 /** The references to the entries that a Composition or a List is made of, without its subject, authors and visit. */

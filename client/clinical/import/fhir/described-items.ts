@@ -1,6 +1,7 @@
 /** Reads what one of our exports says about its entries, beyond their resources. */
 import { isAddedLabel, metaList, withMetaOf, withoutDescription } from '../../export/describe-entry.ts';
 import { originFrom, readDescription, type EntryDescription } from '../../identity/entry-description.ts';
+import { exportDigestOf } from '../../identity/entry-origin.ts';
 import { conceptName } from '../../datatypes/codeable-concept.ts';
 import { isLimitsResource } from '../../laboratory/urgent-limits.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
@@ -12,6 +13,7 @@ export const asDescribed = (item: ParsedItem, description: EntryDescription): Pa
         ...item,
         origin: { ...item.origin, ...originFrom(description) },
         ...(description.restriction && { restriction: description.restriction }),
+        ...(description.isOnLine && { isOnLine: true }),
       }
     : item;
 
@@ -35,10 +37,13 @@ function withoutMetaDescription(item: Extract<ParsedItem, { kind: 'record' }>): 
   if (resource === item.resource) return item;
   const isLabelled = metaList(item.resource, 'security').some(isAddedLabel);
   const description = readDescription(item.resource['meta']);
+  const bytes = withMetaOf(item.bytes, resource);
+  const [record, digest] = description?.record?.split(' ') ?? [];
   // An export gives a correction the id of its record.
-  const copyOf = description?.correctionOf && /^[0-9a-f]{64}$/.exec(textOf(resource['id']) ?? '')?.[0];
+  const source = description?.correctionOf ? resource['id'] : digest === exportDigestOf(bytes) && record;
+  const copyOf = /^[0-9a-f]{64}$/.exec(textOf(source) ?? '')?.[0];
   return asDescribed(
-    { ...item, resource, bytes: withMetaOf(item.bytes, resource), ...(copyOf && { copyOf }) },
+    { ...item, resource, bytes, ...(copyOf && { copyOf }) },
     { ...(isLabelled && { restriction: 'other' }), ...description },
   );
 }

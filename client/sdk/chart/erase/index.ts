@@ -8,4 +8,6 @@ export {
   findLeftovers,
   requireSummariesReplaceable,
 } from './erase.ts';
+export { passOnLines } from '../../writing/withholding/withheld-lines.ts';
+export { findNeededParts } from './needed-parts.ts';
 export { planErasure } from './plan.ts';

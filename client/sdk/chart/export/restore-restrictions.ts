@@ -3,8 +3,9 @@
  * doctor could lift. If the patient imports it, her own restriction becomes hers again.
  */
 import { equalBytes, sha256, toHex } from '#crypto';
-import { CATEGORIES, compactJson, PERIOD_ALL, type ImportItem, type Restriction } from '#client/clinical';
+import { CATEGORIES, compactJson, PERIOD_ALL, type ImportItem } from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { setLineMarks } from '../../records/marks/line-marks.ts';
 import { setMarks } from '../../records/marks/marks.ts';
 import type { Hit } from '../../records/search/search.ts';
 import { importedRecord } from '../../records/store/imported-record.ts';
@@ -33,20 +34,32 @@ export async function restoreRestrictions(
   if (!isInForce || !acts.has('share')) return;
   const isPatient = grounds.includes('patient') || grounds.includes('guardian');
   const isOpen = ({ recordId }: Hit): boolean =>
-    !all.has(toHex(recordId)) || (isPatient && restrictions.get(toHex(recordId)) === 'other');
+    (all.get(toHex(recordId)) ?? 'restricted') === 'restricted' ||
+    (isPatient && restrictions.get(toHex(recordId)) === 'other');
   const found = await findStored(client, patient, described, isOpen, options);
   const chart = client.chart({ patient });
   const [hers, lifted]: [Uint8Array[], Uint8Array[]] = [[], []];
-  for (const [{ recordId, amendedBy }, restriction] of found) {
+  const allowed: Uint8Array[] = [];
+  const taken = [...found].filter(([, { isOnLine, restriction }]) => isOnLine && restriction !== 'lifted');
+  await setLineMarks(
+    client,
+    { patient, records: taken.map(([{ recordId }]) => recordId), isTaken: true },
+    options,
+  );
+  for (const [{ recordId, amendedBy }, { restriction, isOnLine }] of found) {
     const mark = all.get(toHex(recordId));
     if (restriction === 'lifted') {
-      if (mark === 'restricted') lifted.push(recordId);
-    } else if (mark === undefined || (restriction === 'patient' && amendedBy !== null))
+      if (mark === 'restricted' && isPatient) lifted.push(recordId);
+      else if (mark === undefined && isOnLine) allowed.push(recordId);
+    } else if (mark === undefined || (isPatient && restriction === 'patient' && amendedBy !== null))
       // The chart already had this entry, so its versions and extracts must follow.
       await chart.withhold(recordId, options);
-    else if (restriction === 'patient') hers.push(recordId);
+    else if (isPatient && restriction === 'patient') hers.push(recordId);
   }
   await setMarks(client, { patient, records: hers, mark: 'chosen' }, options);
+  // The ledger lifts only a mark that exists, and an unmarked repeat would follow the line.
+  for (const mark of ['restricted', 'lifted'] as const)
+    await setMarks(client, { patient, records: allowed, mark }, options);
   for (const id of lifted) {
     const { records } = await chart.stopWithholding(id, { ...options, dryRun: true });
     if (records.every((one) => lifted.some((other) => equalBytes(one, other))))
@@ -61,9 +74,9 @@ async function findStored(
   items: readonly Item[],
   isWanted: (hit: Hit) => boolean,
   options: CallOptions,
-): Promise<Map<Hit, Restriction>> {
-  const wanted = new Map(items.map(({ bytes, restriction }) => [digestOf(bytes), restriction]));
-  const found = new Map<Hit, Restriction>();
+): Promise<Map<Hit, Item>> {
+  const wanted = new Map(items.map((item) => [digestOf(item.bytes), item]));
+  const found = new Map<Hit, Item>();
   for (const [type, same] of Map.groupBy(items, ({ resource }) => resource.resourceType)) {
     const months = [...new Set([PERIOD_ALL, ...same.map((item) => importedRecord(item).month)])];
     const query = { patient, categories: CATEGORIES, keywords: `type:${type}`, isByPeople: true };
@@ -72,8 +85,8 @@ async function findStored(
       hits.filter(isWanted),
       skippingUnreadable(options),
     )) {
-      const restriction = wanted.get(digestOf(resource));
-      if (restriction) found.set(hit, restriction);
+      const item = wanted.get(digestOf(resource));
+      if (item) found.set(hit, item);
     }
   }
   return found;

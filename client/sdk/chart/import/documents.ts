@@ -1,6 +1,13 @@
 /** Recognises imported documents by their contents. */
-import { fromHex, toHex, webBodies } from '#crypto';
-import { at, binaryContents, objectsOf, type ImportDocument } from '#client/clinical';
+import { fromHex, toHex, utf8, webBodies } from '#crypto';
+import {
+  at,
+  binaryContents,
+  objectsOf,
+  PERIOD_ALL,
+  type ImportDocument,
+  type StoredForm,
+} from '#client/clinical';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import type { CopyFinder } from '../../reading/entries/copy-finder.ts';
@@ -9,12 +16,32 @@ import {
   digestParts,
   FILE_PART_BYTES,
   fileIdOf,
+  inlineKeyword,
   manifestKeyword,
   type FileSource,
 } from '../../records/files/manifest.ts';
+import type { RecordsClient } from '../../records/records-client.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 import type { LastImport } from './journal.ts';
+
+/** Names the empty record that the erasure of a file leaves, if the file had come inside a FHIR resource. */
+export const fileMarkerOf = (file: string): StoredForm => ({
+  resource: utf8(inlineKeyword(file)),
+  category: 'document',
+  month: PERIOD_ALL,
+  isMarker: true,
+});
+
+export async function hasFileMarker(
+  { records }: Pick<RecordsClient, 'records'>,
+  { patient, file }: { readonly patient: Uint8Array; readonly file: string },
+  options: CallOptions,
+): Promise<boolean> {
+  const marker = fileMarkerOf(file);
+  const probe = { ...marker, keywords: [], originals: [marker] };
+  return (await records.withoutAnchored({ patient, records: [probe] }, options)).anchored > 0;
+}
 
 /** The hex id under which these contents are stored. */
 export async function identifyFile(source: FileSource, options: CallOptions): Promise<string> {

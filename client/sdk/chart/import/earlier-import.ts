@@ -4,18 +4,24 @@
  */
 import { fromHex, toHex } from '#crypto';
 import { RecordsError, type ImportItem, type OpenedFile } from '#client/clinical';
+import { listCountKey, listItemKey, readCount, readItem, readMarkCounts, stateKeys } from '#consensus/ledger';
 import { chunks } from '../../network/collections.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { ChartRecords } from '../../reading/entries/chart-records.ts';
+import { LINE_SCOPE } from '../../records/marks/line-marks.ts';
+import { hidesEntry } from '../../records/marks/marks.ts';
+import { findLineMembers } from '../../writing/withholding/withheld-lines.ts';
 import { importedRecord } from '../../records/store/imported-record.ts';
 import type { UploadRecord } from '../../records/store/seal-and-upload.ts';
 import type { ChartClient } from '../chart-client.ts';
-import type { Decisions, EarlierImport } from './journal.ts';
+import { byGrant, withGrant, type Decisions, type EarlierImport } from './journal.ts';
 
 const BATCH_RECORDS = 256;
 
 interface Target {
   readonly client: ChartClient;
   readonly patient: Uint8Array;
+  readonly records: ChartRecords;
 }
 
 /** A record that the file gives now. It has a nonce if it would be stored, and `earlier` if it was stored just so before. */
@@ -26,17 +32,51 @@ interface Reading {
 
 /** Which of these records have been erased, and which are kept out of shares by somebody's choice. */
 export async function readDecisions(
-  { client, patient }: Target,
+  target: Target,
   ids: readonly string[],
   options: CallOptions,
 ): Promise<Decisions> {
+  const { client, patient } = target;
   const { all } = await client.records.marks({ patient, withEvidence: false }, options);
   const erased = new Set<string>();
   for (const group of chunks(ids, 16 * BATCH_RECORDS)) {
     const entries = await client.records.anchored(group.map(fromHex), options);
     for (const [i, id] of group.entries()) if (typeof entries[i]?.erasedHeight === 'number') erased.add(id);
   }
-  return { erased, withheld: new Set(ids.filter((id) => all.get(id) === 'chosen')) };
+  const lines = await findLineMembers(target, options);
+  const onLines = ids.filter((id) => lines.withheld.has(id));
+  const withheld = new Set([...ids.filter((id) => all.get(id) === 'chosen'), ...onLines]);
+  for (const id of onLines) withheld.add(withGrant(id, toHex(LINE_SCOPE)));
+  for (const grant of await readMarkedGrants(client, patient, options)) {
+    const { ofShare } = await client.records.marks({ patient, grant, withEvidence: false }, options);
+    for (const id of ids) if (hidesEntry(ofShare.get(id))) withheld.add(withGrant(id, toHex(grant)));
+  }
+  return { erased, withheld };
+}
+
+/** The patient's grants that have marks of their own, other than those of evidence. */
+async function readMarkedGrants(
+  client: ChartClient,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<Uint8Array[]> {
+  const count = readCount(
+    (await client.read([listCountKey('grants-of', patient)], options)).get,
+    'grants-of',
+    patient,
+  );
+  if (count === 0) return [];
+  const positions = Array.from({ length: count }, (_, i) => i);
+  const listed = await client.read(
+    positions.map((i) => listItemKey('grants-of', patient, i)),
+    options,
+  );
+  const grants = positions.flatMap((i) => readItem(listed.get, 'grants-of', patient, i) ?? []);
+  const { get } = await client.read(
+    grants.map((grant) => stateKeys.markCounts(patient, grant)),
+    options,
+  );
+  return grants.filter((grant) => readMarkCounts(get, patient, grant).entries > 0);
 }
 
 /**
@@ -68,7 +108,10 @@ export async function carryDecisions(
     const changed = hasChanged ? changedSuccessors(readings, isDecided, kept) : [];
     return new Set([...same, ...changed].flatMap(({ nonce }) => nonce ?? []));
   };
-  return { erased: successors(decisions.erased), withheld: successors(decisions.withheld) };
+  const withheld = byGrant(decisions.withheld).flatMap(([grant, some]) =>
+    Array.from(successors(some), (nonce) => withGrant(nonce, grant)),
+  );
+  return { erased: successors(decisions.erased), withheld: new Set(withheld) };
 }
 
 /**

@@ -3,7 +3,14 @@
  * them.
  */
 import { toHex } from '#crypto';
-import { HL7_ID_PREFIX, parseResource, textOf, type Checkpoint, type Resource } from '#client/clinical';
+import {
+  HL7_ID_PREFIX,
+  parseResource,
+  textOf,
+  withOrigin,
+  type Checkpoint,
+  type Resource,
+} from '#client/clinical';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -55,5 +62,7 @@ export async function loadEarlierMessages(
   const corrections = findCorrections(earlier);
   return currentRecords(earlier)
     .filter((record) => !corrections.has(record))
-    .map(({ resource }) => parseResource(resource));
+    .map(({ resource, origin }) =>
+      withOrigin(parseResource(resource), origin?.restricted && { restricted: 'true' }),
+    );
 }

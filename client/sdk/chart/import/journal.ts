@@ -11,7 +11,8 @@
  * | `done` | the import has read its whole file |
  * | `undoing`, `undone` | the last import is being undone, or has been |
  * | `erased <id>`, `withheld <id>` | what had been decided about a record before its undo |
- * | `omit <nonce>`, `withhold <nonce>` | the same decision, for a record that takes its place |
+ * | `withheld <id> <grant>` | the same, for one share or for the marks of lines |
+ * | `omit <nonce>`, `withhold <nonce>`, `withhold <nonce> <grant>` | the same decision, for a record that takes its place |
  * | `refused` | cancels the preceding `undoing`, which erased nothing; releases up to 0.6.0 ignore it |
  */
 import { BoundedMap } from '#base';
@@ -28,7 +29,7 @@ export interface ImportJournal {
 export type JournalKind = 'record' | 'part' | 'withdrawn';
 
 const ID_LINE = /^(?:(part|withdrawn) )?([0-9a-f]{64})$/;
-const DECISION_LINE = /^(erased|withheld|omit|withhold) ([0-9a-f]{64})$/;
+const DECISION_LINE = /^(erased|withheld|omit|withhold) ([0-9a-f]{64}(?: [0-9a-f]{64})?)$/;
 const FIRST_LINE = /^import ([0-9a-f]{16})$/;
 
 /** More ids than one batch journals. */
@@ -37,8 +38,18 @@ const LATEST_IDS_MAX = 1024;
 /** The records that somebody has erased or withheld. */
 export interface Decisions {
   readonly erased: ReadonlySet<string>;
+  /** A record that is not withheld from all shares is followed by a space and a hex grant id; see `byGrant`. */
   readonly withheld: ReadonlySet<string>;
 }
+
+/** Groups `Decisions.withheld` by hex grant id, which is '' for all shares. */
+export const byGrant = (withheld: ReadonlySet<string>): [grant: string, ids: Set<string>][] =>
+  Array.from(
+    Map.groupBy(withheld, (one) => one.slice(65)),
+    ([grant, same]) => [grant, new Set(same.map((one) => one.slice(0, 64)))],
+  );
+
+export const withGrant = (id: string, grant: string): string => `${id} ${grant}`.trim();
 
 /** The imports whose records the next import of a file may double or replace. */
 export interface EarlierImport {
@@ -164,6 +175,8 @@ export interface JournalWriter {
   hasBegun(): boolean;
   /** The hex ids of this import's records so far. Undefined if it has not begun. */
   recordIds(): Promise<ReadonlySet<string> | undefined>;
+  /** What had been withheld before an undo, by hex id. */
+  readonly withheld: Decisions['withheld'];
   /** The decisions that were carried over from earlier imports, by hex nonce. */
   readonly carried: Decisions;
   /** The earlier imports that can affect this one. There are none once it has stored a record. */
@@ -193,6 +206,7 @@ export async function openJournal(
   return {
     wasUndone,
     restored: new Set([...restored, ...decisions.erased]),
+    withheld: decisions.withheld,
     carried: { erased: omit, withheld: withhold },
     async earlier() {
       const others = imports.findLastIndex((one) => !one.isDone || one.fingerprint !== fingerprint);
@@ -201,7 +215,8 @@ export async function openJournal(
       const gone = [...(endsWithUndo ? imports.filter((one) => one.undoneAt && !one.isDone) : []), ...undone];
       const storedIds = [...(await idsIn(journal, stored)).record];
       const ids = [...(await idsIn(journal, gone)).record];
-      const isDecided = ids.some((id) => decisions.erased.has(id) || decisions.withheld.has(id));
+      const decided = [decisions.erased, ...byGrant(decisions.withheld).map(([, some]) => some)];
+      const isDecided = ids.some((id) => decided.some((some) => some.has(id)));
       return [
         ...(storedIds.length > 0 ? [{ ids: storedIds, isSameFile: true }] : []),
         ...(isDecided

@@ -23,6 +23,7 @@ import {
   rowKeywordOf,
   textOf,
   userTypesOf,
+  type RecordContext,
   type Resource,
 } from '#client/clinical';
 import { uniqueBy } from '../../network/collections.ts';
@@ -56,6 +57,7 @@ export class CopyFinder {
   /** The Binaries opened so far, without their data. */
   readonly #binaries = new Map<Hit, Resource | undefined>();
   #binaryHits: readonly Hit[] | undefined;
+  #binaryContext: RecordContext | undefined;
 
   constructor(records: ChartRecords, options: CallOptions) {
     this.#records = records;
@@ -224,6 +226,7 @@ export class CopyFinder {
     const binary = opened && parseRecordResource(opened);
     // Keep a hash of the data, so that Binaries that differ only in their data stay distinct.
     this.#binaries.set(hit, binary && { ...binary, data: toHex(hit.recordId) });
+    this.#binaryContext = undefined;
   }
 
   /** The unopened Binaries that may be other versions of an import's files. Earlier releases gave them no link keywords. */
@@ -246,7 +249,7 @@ export class CopyFinder {
     // The FHIR server identifies a resource by its record id.
     const named = this.#binaryHits?.find(({ recordId }) => key === `Binary/${toHex(recordId)}`);
     if (named) return [named];
-    const context = createRecordContext([...this.#binaries.values()], { nowMs: 0 });
+    const context = (this.#binaryContext ??= createRecordContext([...this.#binaries.values()], { nowMs: 0 }));
     const ids = new Set(context.candidatesFor(url, parseRecordResource(record)).map(({ data }) => data));
     return [...this.#binaries.keys()].filter(({ recordId }) => ids.has(toHex(recordId)));
   }

@@ -6,10 +6,10 @@
 import { withholds } from '#consensus/ledger';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { RecordsClient } from '../records-client.ts';
-import { setMarks } from './marks.ts';
+import { hidesEntry, setMarks, type Marks } from './marks.ts';
 
 /** A grant's id is a hash, so none is all zeros. */
-const LINE_SCOPE = new Uint8Array(32);
+export const LINE_SCOPE = new Uint8Array(32);
 
 /** Whether an audit line's grant stands for these marks. */
 export const isLineScope = (grant: Uint8Array | null): boolean => grant?.every((byte) => byte === 0) ?? false;
@@ -22,6 +22,19 @@ export async function readLineMarks(
 ): Promise<Set<string>> {
   const { ofShare } = await records.marks({ patient, grant: LINE_SCOPE, withEvidence: false }, options);
   return new Set([...ofShare].flatMap(([id, mark]) => (withholds(mark) ? [id] : [])));
+}
+
+/** The hex ids of the withheld records that later repeats follow. */
+export async function readLineRoots(
+  client: Pick<RecordsClient, 'records'>,
+  patient: Uint8Array,
+  { all }: Marks,
+  options: CallOptions,
+): Promise<Set<string>> {
+  if (![...all.values()].some(hidesEntry)) return new Set();
+  return new Set(
+    [...(await readLineMarks(client, patient, options))].filter((id) => hidesEntry(all.get(id))),
+  );
 }
 
 export const setLineMarks = (

@@ -13,6 +13,7 @@ import { isOutsideScope } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { findUnavailable } from '../../network/journal/lost-records.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { UnanchoredInit } from './deduplicate.ts';
 import type { Records } from './records.ts';
 import { asHistory, resourceRecord, tryParseResource, type ResourceRecordInit } from './resource-record.ts';
 import type { UploadRecord } from './seal-and-upload.ts';
@@ -49,11 +50,11 @@ export function importedRecord(
 
 type RecordReader = Pick<Records, 'anchored' | 'search' | 'openEach' | 'withoutLost'>;
 
-/** Skips the records whose export refers to a record that this patient still has. */
+/** Skips the records whose export refers to a record that this patient still has, or has erased. */
 export async function withoutNamedCopies(
   connection: Connection,
   reader: RecordReader,
-  { patient, records }: { readonly patient: Uint8Array; readonly records: readonly UploadRecord[] },
+  { patient, records, isRestoring, except }: UnanchoredInit,
   options: CallOptions,
 ): Promise<readonly UploadRecord[]> {
   const ids = records.flatMap(({ copyOf }) => copyOf ?? []);
@@ -63,12 +64,16 @@ export async function withoutNamedCopies(
     if (isOutsideScope(error)) return [];
     throw error;
   });
-  const own = ids.filter(
-    (_, i) => entries[i]?.erasedHeight === null && equalBytes(entries[i].patient, patient),
-  );
-  const lost = await findUnavailable(connection, own, options);
-  const kept = new Set(own.map((id) => toHex(id)).filter((id) => !lost.has(id)));
-  return records.filter(({ copyOf }) => copyOf === undefined || !kept.has(toHex(copyOf)));
+  const { stored = [], erased = [] } = Object.groupBy(ids, (_, i) => {
+    const entry = entries[i];
+    if (!entry || !equalBytes(entry.patient, patient)) return 'foreign';
+    return entry.erasedHeight === null ? 'stored' : 'erased';
+  });
+  const lost = await findUnavailable(connection, stored, options);
+  // An undo brings back only what the import itself had stored.
+  const staying = isRestoring === true && except === undefined ? [] : erased;
+  const skipped = new Set([...stored, ...staying].map((id) => toHex(id)).filter((id) => !lost.has(id)));
+  return records.filter(({ copyOf }) => copyOf === undefined || !skipped.has(toHex(copyOf)));
 }
 
 /**

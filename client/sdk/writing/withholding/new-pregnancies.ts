@@ -6,7 +6,7 @@ import { isSamePregnancy, mayBeCurrentPregnancy, withholdingOf } from '#client/c
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartContext } from '../../reading/entries/context.ts';
 import type { ChartGap } from '../../reading/entries/gaps.ts';
-import { readLineMarks } from '../../records/marks/line-marks.ts';
+import { readLineRoots } from '../../records/marks/line-marks.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { currentRecords } from '../../records/store/versions.ts';
 import { LineFinder } from './line-finder.ts';
@@ -18,11 +18,11 @@ export async function findNewPregnancies(
 ): Promise<{ records: OpenedRecord[]; missing: readonly ChartGap[] }> {
   const patient = await chart.source.patient(options);
   const marks = await client.records.marks({ patient, withEvidence: false }, options);
-  const kinds = new Set(marks.all.values());
-  if (!kinds.has('chosen') || !kinds.has('restricted')) return { records: [], missing: [] };
+  if (![...marks.all.values()].includes('restricted')) return { records: [], missing: [] };
+  const taken = await readLineRoots(client, patient, marks, options);
+  if (taken.size === 0) return { records: [], missing: [] };
   const related = new RelatedRecords(chart, marks, options);
-  const taken = await readLineMarks(client, patient, options);
-  const roots = await related.open((id) => taken.has(id) && marks.all.get(id) === 'chosen');
+  const roots = await related.open((id) => taken.has(id));
   const repeats = await new LineFinder(related).repeats(await related.withVersions(roots));
   const { chosen = [], restricted = [] } = Object.groupBy(
     repeats,

@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { openRecords } from '#client/clinical';
 import { emptyProfile } from '#client/sdk';
+import { releasedClientOf } from '../../../support/released-programs.ts';
 import { byTier } from '../../../tier.ts';
 import { failureCode, openClinic, registerAndApprove, resourceTexts } from '../support/clinic.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
@@ -163,8 +164,10 @@ describe('chart.import', () => {
     const { found: files } = await exported.openFiles();
     const input = await exported.bundle({ files });
     await chart.erase(original);
-    await chart.import(await exported.bundle());
-    await chart.import(input);
+    expect(await chart.import(input)).toMatchObject({ stored: 0, rejected: 0 });
+    expect(await failureCode(chart.openFile(files[0]))).toBe('not-found');
+    await chart.import(await exported.bundle(), { isRestoring: true });
+    await chart.import(input, { isRestoring: true });
     await chart.openFile(files[0]);
     await chart.erase((await chart.search({ type: 'DocumentReference' })).entries[0]);
     const left = watchAnchors(network);
@@ -499,15 +502,27 @@ describe('chart.undoImport', () => {
     ]);
   });
 
-  it('lets a file be imported again, although a corrected title has outlived the undo', async () => {
+  it('leaves a file with the corrected title that outlives the undo', async () => {
     const chart = (await openClinic()).maria.chart();
     const input = folder({ 'scan.bin': new Uint8Array(99) });
     await chart.import(input);
     const [entry] = (await chart.search({ type: 'DocumentReference' })).entries;
     await chart.update(entry, { ...entry.resource, description: 'Knee' });
     await chart.undoImport();
-    expect(await chart.import(input)).toMatchObject({ stored: 1 });
+    expect(await (await chart.export()).openFiles()).toMatchObject({ bytes: 99, missing: 0 });
     expect(await chart.import(input)).toMatchObject({ stored: 0, skipped: [] });
+  });
+
+  it('lets a file be imported again whose contents an undo of 0.10.0 took from a corrected title', async () => {
+    const { network, maria } = await openClinic();
+    const [chart, journal] = [maria.chart(), newJournal()];
+    const input = folder({ 'scan.bin': new Uint8Array(99) });
+    await chart.import(input, { journal });
+    const [entry] = (await chart.search({ type: 'DocumentReference' })).entries;
+    await chart.update(entry, { ...entry.resource, description: 'Knee' });
+    await (await releasedClientOf('0.10.0', network, maria.keys)).chart().undoImport({ journal });
+    expect(await chart.import(input, { journal })).toMatchObject({ stored: 1 });
+    expect(await chart.import(input, { journal })).toMatchObject({ stored: 0, skipped: [] });
     expect(await (await chart.export()).openFiles()).toMatchObject({ bytes: 99, missing: 0 });
   });
 

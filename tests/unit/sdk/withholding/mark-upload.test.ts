@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { SUMMARY_KEYWORD } from '#client/sdk';
-import { findFollowers } from '../../../../client/sdk/writing/withholding/line-followers.ts';
+import { findFollowers } from '../../../../client/sdk/writing/withholding/withheld-lines.ts';
 import { markUpload } from '../../../../client/sdk/writing/withholding/mark-upload.ts';
 import { findNewPregnancies } from '../../../../client/sdk/writing/withholding/new-pregnancies.ts';
 import { markSummaries } from '../../../../client/sdk/writing/withholding/quotes.ts';
@@ -45,9 +45,10 @@ it.each([
 const followers = (chart, options) => findFollowers(chart.client, chart, { patient }, options);
 
 it.each([
-  ['the followers of a line', 'restricted', 0, followers],
+  ['the followers of a line', 'lifted', 0, followers],
+  ['the followers of a line', 'restricted', 1, followers],
   ['the followers of a line', 'chosen', 1, followers],
-  ['new pregnancies', 'restricted', 1, findNewPregnancies],
+  ['new pregnancies', 'restricted', 2, findNewPregnancies],
   ['new pregnancies', 'chosen', 1, findNewPregnancies],
   ['summaries to withhold', 'lifted', 1, markSummaries],
 ])(

@@ -1,14 +1,24 @@
-/** Leaves an empty record for each HL7 message or FHIR write that is erased, by whose id a resend is recognised. */
+/** Leaves an empty record for each erased HL7 message, FHIR write or file in a resource, by which a resend is recognised. */
 import { equalBytes, utf8 } from '#crypto';
-import { erasureMarkerOf, writeMarkerOf, type Resource } from '#client/clinical';
+import {
+  attachmentsIn,
+  binaryContents,
+  erasureMarkerOf,
+  isHl7Original,
+  writeMarkerOf,
+  type Resource,
+} from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { EntryCopy } from '../../reading/entries/entry-copies.ts';
+import { inlineKeyword } from '../../records/files/manifest.ts';
 import { ERASED_KEYWORD, FILE_PART_KEYWORD } from '../../records/search/tag-match.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { UploadRecord } from '../../records/store/seal-and-upload.ts';
 import { parseRecordResource } from '../../records/store/versions.ts';
+import { fileMarkerOf, identifyFile } from '../import/documents.ts';
 import type { ErasureContext, ErasurePlan } from './plan.ts';
 
-export async function markErasedMessages(
+export async function markErasures(
   { client, records: chart, patient }: ErasureContext,
   copies: readonly EntryCopy[],
   { opened = [], kept }: ErasurePlan,
@@ -36,6 +46,7 @@ export async function markErasedMessages(
     }),
     ...originals.flatMap((resource) => erasureMarkerOf(resource) ?? []),
   ];
+  markers.push(...(await findEmbeddedFiles(chart, copies, versions, options)).map(fileMarkerOf));
   const named = markers.map((marker): UploadRecord => ({
     ...marker,
     keywords: [ERASED_KEYWORD, FILE_PART_KEYWORD],
@@ -47,4 +58,27 @@ export async function markErasedMessages(
   const { fresh } = await client.records.withoutAnchored({ patient, records: named }, options);
   const records = fresh.map((one) => ({ ...one, resource: utf8('{"resourceType":"Basic"}') }));
   if (records.length > 0) await client.records.upload({ patient, records }, { ...options, summary: 'later' });
+}
+
+/** The hex ids of the files whose contents these records hold. An upload's Binary already has its id as a keyword. */
+async function findEmbeddedFiles(
+  chart: ErasureContext['records'],
+  copies: readonly EntryCopy[],
+  versions: readonly OpenedRecord[],
+  options: CallOptions,
+): Promise<string[]> {
+  const ids = copies.filter(({ kind }) => kind === 'file');
+  const { hits } = ids.length === 0 ? { hits: [] } : await chart.find({ keywords: ['type:Binary'] }, options);
+  const binaries = hits.filter(({ recordId }) => ids.some(({ id }) => equalBytes(id, recordId)));
+  const files = new Set<string>();
+  for (const record of [...versions, ...(await chart.openReadable(binaries, options))]) {
+    const resource = parseRecordResource(record);
+    if (resource === undefined || isHl7Original(resource)) continue;
+    for (const holder of resource.resourceType === 'Binary' ? [resource] : attachmentsIn(resource)) {
+      const contents = binaryContents(holder);
+      const file = contents?.size ? await identifyFile(contents, options) : undefined;
+      if (file && !record.keywords.some(({ keyword }) => keyword === inlineKeyword(file))) files.add(file);
+    }
+  }
+  return [...files];
 }
