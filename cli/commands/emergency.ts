@@ -210,7 +210,7 @@ function asStandalone(records: readonly RecordContent[]): RecordContent[] {
 const renew: Subcommand = async (client, args) => {
   const patient = args.options.id('patient') ?? client.keys.id;
   if ((await client.emergencies.summaryStatus(patient, { signal: args.io.signal })) === 'off')
-    throw new UsageError('nothing was changed: emergency access is off, and renewing would turn it on');
+    throw new UsageError('nothing was changed: emergency access is off');
   const { moved, deposit } = await client.emergencies.renew({ patient }, { signal: args.io.signal });
   const text = `keys renewed, ${moved} records re-encrypted\n`;
   return printResult(args, { moved, height: deposit.height }, text);

@@ -26,7 +26,7 @@ export interface IdentitySearch {
   /**
    * Institutions whose patients could not all be searched, with the reason: a refusal, a network error,
    * `no-key`, `key-lost`, `evaluation-invalid`, or `witnesses-away` if so many others are unavailable that a
-   * patient may be missed.
+   * patient may be missed. An emergency search also names each former member, with `left`.
    */
   readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
   /** The limit that made institutions refuse. If it is present, an empty `matches` does not mean that nobody is registered. */

@@ -1,5 +1,5 @@
 /**
- * Keeps a summary from before 0.10.0, or from a program that was not updated, from showing results that are no key
+ * Keeps a summary of 0.10.0 or earlier, or from a program that was not updated, from showing results that are no key
  * information. It covers the time until a key holder rewrites that summary. Loaded on demand.
  */
 import { utf8 } from '#crypto';
@@ -9,6 +9,7 @@ import {
   objectsOf,
   textOf,
   withoutReportAround,
+  withQuotedFields,
   type JsonObject,
   type Resource,
   type SummaryEntry,
@@ -26,27 +27,33 @@ export function withoutOtherResults(summary: OpenedRecord): OpenedRecord {
   const [composition] = objectsOf(head?.['resource']);
   if (composition === undefined || patient === undefined) return summary;
   const owner = toSummaryEntry(patient);
+  const { timeMs } = summary.hit;
+  const parts = entries.map((entry) => withoutReportAround(toSummaryEntry(entry)));
+  const quoted = withQuotedFields(parts.flat(), timeMs);
   const { entries: listed } = composeSummary({
     documentId: owner.fullUrl,
     compositionId: owner.fullUrl,
     patient: owner,
     author: owner.fullUrl,
-    timeMs: summary.hit.timeMs,
+    timeMs,
     isStored: true,
-    entries: entries.map(toSummaryEntry).flatMap(withoutReportAround),
+    entries: quoted,
   });
   const listedUrls = new Set(listed.map(({ fullUrl }) => fullUrl));
-  const kept = entries.flatMap((entry): JsonObject[] => {
-    const whole = toSummaryEntry(entry);
-    if (!RESULT_TYPES.has(whole.resource.resourceType) || listedUrls.has(whole.fullUrl)) return [entry];
-    return withoutReportAround(whole)
-      .filter(({ fullUrl }) => listedUrls.has(fullUrl))
-      .map((result) => ({ ...entry, ...result }));
-  });
-  if (entries.every((entry) => kept.includes(entry))) return summary;
+  const resources = new Map(quoted.map(({ fullUrl, resource }) => [fullUrl, resource]));
+  const kept = entries.flatMap((entry, index) =>
+    (parts[index] ?? [])
+      .filter(({ fullUrl, resource }) => !RESULT_TYPES.has(resource.resourceType) || listedUrls.has(fullUrl))
+      .map(({ fullUrl }): JsonObject => ({ ...entry, fullUrl, resource: resources.get(fullUrl) })),
+  );
+  const texts = new Set(kept.map((entry) => JSON.stringify(entry)));
+  const unchanged = new Set(
+    entries.filter((entry) => texts.has(JSON.stringify(entry))).map(({ fullUrl }) => fullUrl),
+  );
+  if (entries.every(({ fullUrl }) => unchanged.has(fullUrl))) return summary;
   const urls = new Set(kept.map(({ fullUrl }) => fullUrl));
   const hasAll = (section: JsonObject): boolean =>
-    objectsOf(section['entry']).every(({ reference }) => urls.has(reference));
+    objectsOf(section['entry']).every(({ reference }) => unchanged.has(reference));
   const section = objectsOf(composition['section']).map((one) =>
     // A panel's line repeats its members, which the section does not name as entries.
     at(one, 'code', 'coding', 'code') === RESULTS_SECTION || !hasAll(one) ? withoutList(urls, one) : one,

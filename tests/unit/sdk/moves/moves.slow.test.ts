@@ -7,7 +7,7 @@ import { getMove } from '../../../../dashboard/app/worker/administrator/moves.ts
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { refusalResponse } from '../support/fake-responses.ts';
-import { DEATH, refused, Scene } from './scene.ts';
+import { DEATH, identityOf, refused, Scene } from './scene.ts';
 
 const ask = (by, { patient }, to) => by.admin.people.move({ patient, home: to.id });
 const obstacle = async (by, { patient }) => (await by.admin.people.moveOptions(patient)).obstacle;
@@ -60,6 +60,8 @@ it('moves her only to the institution of her home team, at the request of her ow
 
   await scene.northLeaves();
   expect(await scene.findByName(rut)).toEqual([rut.patient]);
+  const { unchecked } = await west.doctor.identities.find(identityOf(stay.profile), { emergency: true });
+  expect(unchecked).toEqual([{ institution: north.id, code: 'left' }]);
   await west.doctor.carePeriods.admit({ card: rut.card, team: west.team });
   expect(await scene.read(west.doctor, rut.patient)).toEqual(['Penicillin']);
   await refused('other-institution', ask(west, rut, south));
