@@ -21,6 +21,9 @@ export const DATABASE_PART = 'database';
 /** The server's offline store inside its state directory, unless `--offline-dir` names another. */
 export const OFFLINE_DIRECTORY = 'offline';
 
+/** A FHIR server's subscriptions inside its state directory, unless `--subscriptions` names another file. */
+export const SUBSCRIPTIONS_FILE = 'subscriptions.json';
+
 const UNLOCKING_OPTIONS = ['passphrase-file', 'registrar-passphrase-file', 'recovery-code-file'];
 const SETTINGS_FILE_OPTIONS = [
   'genesis',
@@ -93,7 +96,9 @@ export function dataParts(server: Server): ReadonlyMap<string, string> {
     [DATABASE_PART]: databaseFile(server),
     shared,
     enrolments: data && join(data, 'enrolments'),
-    subscriptions: options.path('subscriptions'),
+    subscriptions:
+      options.path('subscriptions') ??
+      (kind === 'fhir' ? join(stateDirectory(server), SUBSCRIPTIONS_FILE) : undefined),
     'audit-queue': options.path('audit-queue'),
     offline: options.path('offline-dir'),
     'default-offline': join(stateDirectory(server), OFFLINE_DIRECTORY),

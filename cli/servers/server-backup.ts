@@ -1,7 +1,7 @@
 /** The continuous backup of a FHIR server or a gateway. It runs inside the server, whose user alone can read the data. */
 import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { DAY_MS, HOUR_MS, MINUTE_MS, sleep } from '#base';
 import type { SqliteFile } from '#servers/hl7';
 import { errorCode } from '#node/runtime/logger.ts';
@@ -91,11 +91,6 @@ export class ServerBackup {
     if (server.options.text('backup') === undefined) return undefined;
     if (server.options.text('options') === undefined) throw new UsageError('--backup needs --options');
     const backup = new ServerBackup(server, io);
-    const state = stateDirectory(server);
-    if (server.kind === 'fhir' && io.stateDir !== undefined && resolve(io.stateDir) !== state) {
-      const message = `the journal of writes is not backed up. Copy ${join(io.stateDir, 'journal')}, if it exists, into ${state}, and restart with that directory as PHR_STATE_DIR`;
-      io.err(jsonLine({ event: 'backup-incomplete', message }));
-    }
     try {
       await withTimeout(backup.#onDisk(backup.#checkAtStart()), DISK_TIMEOUT_MS);
     } catch (error) {

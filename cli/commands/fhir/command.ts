@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { CryptoError, toHex } from '#crypto';
 import { directoryStore } from '#client/node';
 import type { SharedStore } from '#servers/fhir';
@@ -36,6 +36,8 @@ import {
   readMetricsAddress,
 } from '../../servers/monitoring.ts';
 import { asServer } from '../../servers/node-wait.ts';
+import { stateDirectory, SUBSCRIPTIONS_FILE } from '../../servers/layout.ts';
+import { withServerState } from '../../servers/server-state.ts';
 import { serverOfflineStore } from '../../servers/offline-store.ts';
 import { SERVER_BACKUP_OPTION, ServerBackup } from '../../servers/server-backup.ts';
 
@@ -58,7 +60,8 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
     '--openid <file>':
       "JSON file with the hospital's OpenID provider and the staff who may sign in (docs/SMART.md)",
     '--notify <origins>': 'origins besides this machine that may receive notifications, separated by commas',
-    '--subscriptions <file>': 'where to store subscriptions and their headers across restarts',
+    '--subscriptions <file>':
+      'where to store subscriptions and their headers across restarts (default: in the state directory)',
     '--audit-queue <directory>':
       'where to queue encrypted audit entries while the network has no quorum (default: --offline-dir, or else inside PHR_STATE_DIR)',
     '--index <directory>':
@@ -111,6 +114,7 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
   const { options, io } = args;
   const { port, url, numberSystems, index, hl7Options, metricsAddress } = readFhirOptions(args);
   using backup = await ServerBackup.open({ kind: 'fhir', options }, io);
+  const stateful = { ...args, io: withServerState({ kind: 'fhir', options }, io) };
   const { token, isNew } = tokenOf(args);
   const { FhirServer, PersonAccount, FhirRouter, MetricsServer, isReceptionistLogin } =
     await import('#servers/fhir');
@@ -121,7 +125,7 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
     const queue = options.path('audit-queue');
     const offlineStore = serverOfflineStore({ kind: 'fhir', options }, io);
     const reportStore = queue === undefined ? undefined : directoryStore(queue);
-    const client = await connectPerson(args, { offlineStore, reportStore }, whenNodeAnswers);
+    const client = await connectPerson(stateful, { offlineStore, reportStore }, whenNodeAnswers);
     void logRestarts([client], args.io);
     const shared = await openSharedStore(client, args);
     const account =
@@ -139,7 +143,7 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
   const router = new FhirRouter({
     ...served,
     version: nodeVersion,
-    notify: subscriptionOptions(args),
+    notify: subscriptionOptions(args, subscriptionsFile(args, served.account, port)),
     onFailure,
   });
   const hl7 = hl7Options && (await openHl7Listener(hl7Options, { router, repository: served }, io));
@@ -219,13 +223,27 @@ async function openSharedStore(
   }
 }
 
-/** The allowed notification origins, and the file in which subscriptions are stored. */
-function subscriptionOptions({ options, io }: CommandArgs) {
+/** A server that only writes has no subscriptions. */
+function subscriptionsFile(
+  { options, io }: CommandArgs,
+  account: { clientFor(patient: string): PhrClient },
+  port: number,
+): string | undefined {
+  const named = options.path('subscriptions');
+  if (named !== undefined || options.text('data') !== undefined) return named;
+  if (options.text('backup') !== undefined)
+    return join(stateDirectory({ kind: 'fhir', options }), SUBSCRIPTIONS_FILE);
+  const { chainId, keys } = account.clientFor('');
+  const name = `${toHex(chainId).slice(0, 16)}-${toHex(keys.id)}-${port}.json`;
+  return io.stateDir && join(io.stateDir, 'subscriptions', name);
+}
+
+/** The allowed notification origins, and the store of subscriptions. */
+function subscriptionOptions({ options, io }: CommandArgs, file: string | undefined) {
   const origins = (options.text('notify') ?? '').split(',').filter((one) => one !== '');
   for (const origin of origins)
     if (URL.parse(origin)?.origin !== origin)
       throw new UsageError('--notify takes origins such as https://lab.hospital.example');
-  const file = options.path('subscriptions');
   const onOff = (subscription: string, reason: string): void =>
     io.err(jsonLine({ event: 'subscription-off', subscription, reason }));
   const onGap = (subscription: string, patients: number): void =>
@@ -233,7 +251,10 @@ function subscriptionOptions({ options, io }: CommandArgs) {
   if (file === undefined) return { origins, onOff, onGap };
   const store = {
     read: (): unknown => (existsSync(file) ? readSmallJsonFile(file, Infinity, '--subscriptions') : []),
-    write: (value: unknown) => replaceFileNow(file, jsonLine(value)),
+    write(value: unknown): void {
+      mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+      replaceFileNow(file, jsonLine(value));
+    },
   };
   return { origins, store, onOff, onGap };
 }

@@ -12,6 +12,7 @@ import type { FhirAccount, OnChartFailure, PatientDirectory, TeamPatients } from
 import {
   EMPTY_CHART,
   filterChartView,
+  indexResources,
   withinCategories,
   type ChartScope,
   type ChartView,
@@ -77,7 +78,7 @@ interface Lookups {
  */
 export class RecordSet {
   readonly repository: FhirRepository;
-  readonly caller: FhirCaller & Pick<FhirRequest, 'base' | 'publicBase'>;
+  readonly caller: FhirCaller & Pick<FhirRequest, 'base' | 'publicBase'> & { readonly method?: string };
   /** Present for a write that may overlap others. It is told of every lookup. */
   readonly turn: WriteTurn | undefined;
   readonly #loaded = { person: new Map<string, ChartView>(), all: new Map<string, ChartView>() };
@@ -221,7 +222,7 @@ export class RecordSet {
       [...charts].map(([patient, chart]) => [
         patient,
         filterChartView(
-          chart,
+          patient === NO_PATIENT ? this.#withOwnFilesOnly(chart) : chart,
           (type) => isSeen(type) && (patient !== NO_PATIENT || this.#listsFromStore(type)),
         ),
       ]),
@@ -236,20 +237,19 @@ export class RecordSet {
     return isSharedType(type) || (type === 'Binary' && this.caller.access.principal.teams === undefined);
   }
 
-  /**
-   * A caller who may not read a waiting Binary can attach it only to a patient of its sender's teams.
-   * @throws FhirError 403
-   */
-  async requireAttachable(key: string, patient: string): Promise<void> {
-    const { shared, account } = this.repository;
-    if (this.#listsFromStore('Binary') || !shared?.wasSentByAnother(key, this.caller.access.principal))
-      return;
-    const allowed = shared.senderTeamsOf(key);
-    if (allowed === undefined) return;
-    const teams = (await account.directory?.teams({ ...this.caller, access: AccessScopes.whole })) ?? [];
-    const stays = teams.flatMap(({ id, patients }) => (allowed.includes(id) ? patients : []));
-    if (!stays.some((stay) => stay.patient === patient))
-      throw fhirError(403, 'forbidden', `${key} is from a sender whose teams do not care for this patient`);
+  /** Only its sender may read, change or attach a Binary that waits for its document. @throws FhirError 403 */
+  requireOwnFile(key: string): void {
+    if (this.#isAnothersFile(key))
+      throw fhirError(403, 'forbidden', `${key} is from another sender, and is in no patient's record yet`);
+  }
+
+  #withOwnFilesOnly(store: ChartView): ChartView {
+    const seen = [...store.byKey.values()].filter(({ key }) => !this.#isAnothersFile(key));
+    return seen.length === store.byKey.size ? store : { ...store, ...indexResources(seen) };
+  }
+
+  #isAnothersFile(key: string): boolean {
+    return this.repository.shared?.isAnothersFile(key, this.caller.access.principal) === true;
   }
 
   /** Discards the loaded copy of a patient's record. Call it after writing to the record. */
@@ -297,11 +297,7 @@ export class RecordSet {
     const [original] =
       this.isInstitution && this.isVisible(NO_PATIENT) ? await this.copies(key, [NO_PATIENT]) : [];
     if (original !== undefined) {
-      if (
-        !this.#listsFromStore(type) &&
-        this.repository.shared?.wasSentByAnother(key, this.caller.access.principal)
-      )
-        throw fhirError(403, 'forbidden', `${key} is from another sender, and is in no patient's record yet`);
+      this.#requireStoredAccess(original);
       return original;
     }
     // Most ids are the id of a resource's first record, and the ledger gives that record's patient.
@@ -330,7 +326,14 @@ export class RecordSet {
         'multiple-matches',
         `several patients have a ${key}: use ${type}?_id=${id}&patient=<id>`,
       );
-    return current[0] ?? found[0];
+    const view = current[0] ?? found[0];
+    if (view?.patient === NO_PATIENT) this.#requireStoredAccess(view);
+    return view;
+  }
+
+  /** A token for the whole server may delete anybody's waiting file, or abandoned files would fill the store. */
+  #requireStoredAccess({ key }: ResourceView): void {
+    if (this.caller.method !== 'DELETE' || !this.#listsFromStore('Binary')) this.requireOwnFile(key);
   }
 
   /** Like `find`, for a read. An unavailable record fails it only if that may be the resource, or a newer version of it. */

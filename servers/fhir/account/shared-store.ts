@@ -27,8 +27,6 @@ const STORE_BYTES_MAX = 256 * 1024 * 1024;
 interface Content extends Pick<ResourceView, 'key' | 'kept'> {
   /** The program and user that sent the newest version; absent in the files of 0.6.0 and earlier. */
   readonly sender?: string;
-  /** The care teams to which that sender was limited. */
-  readonly teams?: Principal['teams'];
 }
 
 const senderOf = ({ id, client = id, user }: Principal): string => `${client} ${user?.id ?? ''}`;
@@ -42,7 +40,7 @@ export class SharedStore {
   readonly #keys: DraftKeys;
   readonly #entries = new Map<
     string,
-    { name: string; bytes: number; view: ResourceView; sender: string | undefined; teams: Principal['teams'] }
+    { name: string; bytes: number; view: ResourceView; sender: string | undefined }
   >();
   #chart: ChartView | undefined;
 
@@ -81,13 +79,10 @@ export class SharedStore {
       );
   }
 
-  wasSentByAnother(key: string, principal: Principal): boolean {
-    const sender = this.#entries.get(key)?.sender;
+  /** Whether this is a file that waits for its document, and that another program or user sent. */
+  isAnothersFile(key: string, principal: Principal): boolean {
+    const sender = key.startsWith('Binary/') ? this.#entries.get(key)?.sender : undefined;
     return sender !== undefined && sender !== senderOf(principal);
-  }
-
-  senderTeamsOf(key: string): Principal['teams'] {
-    return this.#entries.get(key)?.teams;
   }
 
   /** Adds a version, and resolves when it is on disk. */
@@ -97,7 +92,7 @@ export class SharedStore {
     const before = this.#entries.get(key);
     const name = before?.name ?? toHex(draftSlot(this.#keys, `shared resource/${key}`));
     const versions = [...(before?.view.kept.versions ?? []), { resource, timeMs: Date.now() }];
-    const content = { key, kept: { id, versions }, sender: senderOf(sender), teams: sender.teams };
+    const content = { key, kept: { id, versions }, sender: senderOf(sender) };
     const file = seal(this.#keys, name, utf8(JSON.stringify(content)));
     await this.#files.put(name, file);
     this.#index(name, file, content);
@@ -118,7 +113,6 @@ export class SharedStore {
       bytes: file.length,
       view,
       sender: content.sender,
-      teams: content.teams,
     });
     this.#chart = undefined;
   }

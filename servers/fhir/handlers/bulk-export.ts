@@ -20,7 +20,7 @@ import { requireTeam } from './group.ts';
 import { operationParameters } from './operations.ts';
 import { subsetResource } from '../search/search.ts';
 import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
-import { sourceOf, withoutErased } from './export-erasures.ts';
+import { hasErasures, sourceOf, withoutErased } from './export-erasures.ts';
 import { ExportFiles, type ExportFile } from './export-files.ts';
 import { withUploadedFiles } from './uploaded-files.ts';
 import { isWhole } from '../account/chart-cache.ts';
@@ -72,6 +72,7 @@ export class BulkExports {
   /** Whether the caller who started an export is still authorized. */
   isAllowed: (access: AccessScopes) => boolean = () => true;
   readonly #repository: FhirRepository;
+  readonly #startedMs = Date.now();
   readonly #jobs = new Map<string, ExportJob>();
   readonly #running = new Set<ExportJob>();
 
@@ -142,6 +143,7 @@ export class BulkExports {
     caller: FhirRequest,
     files: ExportFiles,
   ): Promise<void> {
+    const { account } = this.#repository;
     const { patients, admitted, departed, sinceMs, types, elements, warnings } = asked;
     const warn = (code: OutcomeIssue['code'], diagnostics: string): Promise<void> =>
       files.add('error', operationOutcome([{ severity: 'warning', code, diagnostics }]));
@@ -154,7 +156,7 @@ export class BulkExports {
       );
     // A patient whose keys have not arrived yet is not listed, and a later `_since` would skip that patient's
     // record.
-    if (this.#repository.account.directory?.coverage('person').isComplete === false)
+    if (account.directory?.coverage('person').isComplete === false)
       await warn('incomplete', 'some patients could not be read: ask for this period again later');
     const isAsked = ({ resource: { resourceType }, patient, updatedMs, isDeleted }: ResourceView): boolean =>
       (updatedMs >= sinceMs || admitted.has(patient)) &&
@@ -172,6 +174,13 @@ export class BulkExports {
       job.progress = `${i} of ${patients.length} patients`;
       const { views, isComplete } = await this.#disclose(patient, isAsked, caller);
       if (!isComplete) await warn('incomplete', `some records of Patient/${patient} could not be read`);
+      // Without an index, the server knows only of the erasures since its start.
+      const mayMissErasures = account.directory === undefined && sinceMs > 0 && sinceMs < this.#startedMs;
+      if (isComplete && mayMissErasures && (await hasErasures(account, patient, { signal: caller.signal })))
+        await warn(
+          'incomplete',
+          `erasures of Patient/${patient} from before the server started may be missing: compare with a full export`,
+        );
       const records = new RecordSet(this.#repository, caller);
       for (const view of views) {
         const { key, resource, updatedMs, isDeleted } = view;

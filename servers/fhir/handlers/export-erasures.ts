@@ -1,13 +1,25 @@
 /** Stops a finished export from serving data that a patient erased after it was created. */
 import { fromHex } from '#crypto';
-import { findErased, type CallOptions } from '#client/sdk';
+import { findErased, hasErasedRecords, type CallOptions } from '#client/sdk';
 import type { FhirAccount } from '../account/account.ts';
+import { LEDGER_ID } from '../account/record-set.ts';
 import { newestVersion, type ResourceView } from '../account/resource-view.ts';
 import type { ExportLine } from './export-files.ts';
 
 /** The `source` of a resource's line: its patient, and its record if it has one. */
 export const sourceOf = ({ patient, kept }: ResourceView): string =>
   `${patient} ${newestVersion(kept).recordId ?? ''}`;
+
+/** Whether any record of this patient was ever erased. */
+export async function hasErasures(
+  account: FhirAccount,
+  patient: string,
+  options: CallOptions,
+): Promise<boolean> {
+  return (
+    LEDGER_ID.test(patient) && (await hasErasedRecords(account.clientFor(patient), fromHex(patient), options))
+  );
+}
 
 /** Leaves out the lines of erased records and erased patients. @throws ClientError if the ledger cannot be read */
 export async function withoutErased(

@@ -224,7 +224,7 @@ export class WritePlanner {
         target.resource.resourceType === 'Binary' && target.patient === undefined && !isShared(node.resource);
       const isGone =
         target.draft === undefined ? target.stored?.isDeleted === true : target.draft.method === 'DELETE';
-      if (isLooseFile && target.stored) await this.#records.requireAttachable(target.stored.key, patient);
+      if (isLooseFile && target.stored) this.#records.requireOwnFile(target.stored.key);
       if ((isShared(target.resource) || isLooseFile) && !isGone) await this.#file(target, patient);
     }
   }

@@ -20,6 +20,7 @@ import { refusalResponse } from '#testing/fake-responses.ts';
 import type { CliIo } from '../../../cli/command.ts';
 import { Options } from '../../../cli/options.ts';
 import { ServerBackup } from '../../../cli/servers/server-backup.ts';
+import { withServerState } from '../../../cli/servers/server-state.ts';
 import { healthConnectBody, sendAsApp } from '../../support/phone-apps.ts';
 import {
   HL7_SERVER_OPTIONS,
@@ -118,6 +119,24 @@ describe('the backup of a FHIR server', () => {
       err: expect.stringContaining('Stop it first'),
     });
     await server.stop();
+  });
+
+  it('keeps a subscription without --subscriptions, also after a lost disk', async () => {
+    const first = await start();
+    const channel = { type: 'rest-hook', endpoint: `${first.url}/hook` };
+    const subscription = {
+      resourceType: 'Subscription',
+      criteria: 'urn:phr-mesh:topic:record-changed',
+      channel,
+    };
+    const body = Buffer.from(JSON.stringify(subscription));
+    const { id } = await (await ask(`${first.url}/Subscription`, { method: 'POST', body })).json();
+    await first.stop();
+    await loseDisk(region.gp);
+    expect(await backup('restore', '--yes')).toMatchObject({ code: 0 });
+    const second = await start();
+    expect((await ask(`${second.url}/Subscription/${id}`)).status).toBe(200);
+    await second.stop();
   });
 
   it('leaves the known-device entry out of a named offline directory, but not its queued lines', async () => {
@@ -292,8 +311,18 @@ describe('the start of a backup', () => {
     expect(outcome).toContain('phr backup restore');
   });
 
-  it('reports a journal that it will not copy', async () => {
-    expect(await open(scratchDirectory(), 'home')).toContain('PHR_STATE_DIR');
-    expect(await open(scratchDirectory(), 'my fhir.state')).toBe('');
+  it('takes an earlier journal into the state directory, once', () => {
+    const cwd = scratchDirectory();
+    const former = join(cwd, 'home', 'journal');
+    mkdirSync(former, { recursive: true });
+    const options = new Options({ options: 'my fhir.json', backup: 'disk' }, cwd);
+    for (const name of ['earlier', 'later']) {
+      writeFileSync(join(former, name), name);
+      const { stateDir } = withServerState({ kind: 'fhir', options }, {
+        stateDir: join(cwd, 'home'),
+      } as CliIo);
+      expect(stateDir).toBe(join(cwd, 'my fhir.state'));
+      expect(readdirSync(join(stateDir!, 'journal'))).toEqual(['earlier']);
+    }
   });
 });

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { readPerson, readRecord, stateKeys, type Get } from '#consensus/ledger';
+import { readChartHead, readPerson, readRecord, stateKeys, type Get } from '#consensus/ledger';
 import { uniqueIds } from '../../network/collections.ts';
 import type { StateReader } from '../../network/ledger/follow-state.ts';
 import type { Hit } from '../search/search.ts';
@@ -32,6 +32,16 @@ export async function findErased<T extends Pick<Hit, 'recordId' | 'patient'>>(
   return records.filter(
     ({ recordId, patient }) => gone.has(toHex(patient)) || readRecord(get, recordId)?.erasedHeight,
   );
+}
+
+/** Whether any record of this patient was erased. Rules before version 5 do not count erasures. */
+export async function hasErasedRecords(
+  state: StateReader,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<boolean> {
+  const { get } = await state.read([stateKeys.chartHead(patient)], options);
+  return readChartHead(get, patient).erasures > 0;
 }
 
 const erasedAmong = (get: Get, patients: readonly Uint8Array[]): Set<string> =>

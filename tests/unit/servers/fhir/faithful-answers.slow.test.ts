@@ -164,13 +164,19 @@ describe('searches', () => {
   });
 
   it('serves a Binary whose media type is not ASCII', async () => {
-    await ward.put({
+    const headers = { authorization: `Bearer ${TOKEN}` };
+    const binary = {
       resourceType: 'Binary',
       id: 'named',
       contentType: 'text/plain; name="تقرير"',
       data: 'aGk=',
+    };
+    await fetch(`${base}/Binary/named`, {
+      method: 'PUT',
+      headers,
+      body: Buffer.from(JSON.stringify(binary)),
     });
-    const response = await fetch(`${base}/Binary/named`, { headers: { authorization: `Bearer ${TOKEN}` } });
+    const response = await fetch(`${base}/Binary/named`, { headers });
     expect(await response.text()).toBe('hi');
   });
 
@@ -351,6 +357,16 @@ it('reports deletions, corrections and erasures to subscribers and incremental e
     'Observation/deleted',
     'Observation/erased',
   ]);
+
+  const restarted = await ward.start();
+  const headers = { prefer: 'respond-async' };
+  const job = (await restarted.call('GET', `$export?_since=${transactionTime}`, { headers })).headers[
+    'content-location'
+  ]!;
+  await until(async () => expect((await restarted.get(job)).status).toBe(200));
+  const { error } = JSON.parse((await restarted.get(job)).text) as { error: { url: string }[] };
+  expect((await restarted.get(error[0]!.url)).text).toMatch(/incomplete.*erasures of Patient/);
+  await restarted.router.close();
 });
 
 it('writes audit lines for the data returned to each client, and none for other patients', async () => {

@@ -312,9 +312,8 @@ describe("an institution's FHIR server", () => {
     expect((await server.call('DELETE', 'Binary/1001')).status).toBe(204);
   });
 
-  it("attaches another program's file only to a patient of that program's teams", async () => {
-    const ward = toHex(hospital.ward);
-    const scan = { resourceType: 'Binary', id: '1002', contentType: 'text/plain' };
+  it('lets only its sender read, list or attach a waiting file, whatever the teams', async () => {
+    const scan = { resourceType: 'Binary', id: '1002', contentType: 'text/plain', data: 'YQ==' };
     const content = [{ attachment: { url: 'Binary/1002' } }];
     const body = {
       resourceType: 'DocumentReference',
@@ -322,22 +321,15 @@ describe("an institution's FHIR server", () => {
       subject: to(ben.reference),
       content,
     };
-    for (const [team, status] of [
-      ['0'.repeat(64), 403],
-      [ward, 201],
-    ] as const) {
-      await server.call('PUT', 'Binary/1002', {
-        body: { ...scan, data: btoa(team) },
-        client: 'scanner',
-        principal: { teams: [team] },
-      });
-      const answer = await server.call('POST', 'DocumentReference', {
-        body,
-        client: 'viewer',
-        principal: { teams: [ward] },
-      });
-      expect(answer.status).toBe(status);
+    await server.call('PUT', 'Binary/1002', { body: scan, client: 'scanner' });
+    for (const principal of [{ teams: [toHex(hospital.ward)] }, {}]) {
+      const viewer = { client: 'viewer', principal };
+      expect((await server.call('POST', 'DocumentReference', { body, ...viewer })).status).toBe(403);
+      for (const address of ['Binary/1002', 'Binary/1002/_history', 'Binary?_id=1002', 'Binary/_history'])
+        expect(JSON.stringify(await server.call('GET', address, viewer)), address).not.toContain(scan.data);
     }
+    expect((await server.call('POST', 'DocumentReference', { body, client: 'scanner' })).status).toBe(201);
+    expect((await server.call('GET', 'Binary/1002', { client: 'viewer' })).status).toBe(200);
   });
 
   it("confines a user to her teams' patients and to their scope", async () => {

@@ -167,9 +167,9 @@ it.each([
     ['GET Binary/waiting', undefined, { ...viewer, client: 'scanner' }],
   ],
   [
-    '403 Binary/waiting is from a sender whose teams do not care',
-    post(letter(ben, 'waiting'), viewer),
+    '403 Binary/waiting is from another sender, and',
     post(letter(ann, 'waiting'), viewer),
+    post(letter(ann, 'waiting'), { ...viewer, client: 'scanner' }),
   ],
   [
     '400 Bundle.entry[2].resource refers to Specimen/1, which matches more than one entry',
