@@ -183,15 +183,15 @@ const memberName = z.string().min(1).max(128);
 const staffSchema = z.strictObject({
   secondFactor: z
     .literal([false, 'announce', true], 'expected true, false or "announce"')
-    .default(false)
+    .optional()
     .describe(
-      'With `true`, everybody but patients needs [more than a passphrase](SECOND-FACTOR.md). With `"announce"`, the pages only ask them to prepare',
+      'With `true`, everybody but patients needs [more than a passphrase](SECOND-FACTOR.md). With `"announce"`, the default outside a devnet, the pages only ask them to prepare',
     ),
   logSignIns: z
     .boolean()
-    .default(false)
+    .optional()
     .describe(
-      'Whether the log has the account number and IP address of [each professional who signs in](SECOND-FACTOR.md#log-who-signs-in)',
+      'Whether the log has the account number and IP address of [each professional who signs in](SECOND-FACTOR.md#log-who-signs-in); by default it does, outside a devnet',
     ),
   outageNetworks: ownNetworks.describe(
     'Addresses or CIDR ranges, as this node sees them, from which a linked passphrase needs [no second factor while the provider is down](STAND-IN.md#with-the-second-factor)',
@@ -575,4 +575,18 @@ function checkCrossFieldRules(config: ParsedConfig): { path: string[]; message: 
     });
   }
   return issues;
+}
+
+/** The `staff` settings with their defaults. A devnet's sample accounts need neither a second factor nor a log. */
+export function staffSettings({
+  staff,
+  devnet,
+  logLevel,
+}: Pick<Config, 'staff'> & Partial<Pick<Config, 'devnet' | 'logLevel'>>) {
+  const isLogged = devnet !== true && ['debug', 'info'].includes(logLevel ?? 'info');
+  return {
+    ...staff,
+    secondFactor: staff?.secondFactor ?? (devnet === true ? false : ('announce' as const)),
+    logSignIns: staff?.logSignIns ?? isLogged,
+  };
 }

@@ -21,6 +21,7 @@ import {
 import { describeFailure } from '../api/errors.ts';
 import { isStaff } from '../security/authorize.ts';
 import type { Sessions } from '../security/sessions.ts';
+import { adoptCredentials, forgetCredential } from './replaced-credentials.ts';
 import type { StoredWrap, WrapStore } from './wrap-store.ts';
 
 /** The sweep after an announcement comes at once. This one makes up for an announcement that was missed. */
@@ -101,28 +102,29 @@ export class GuestCredentials {
     const renewed = earlier.find((wrap) => !others.some((other) => equalBytes(other.lookup, wrap.lookup)));
     const firstSetAtMs = renewed && this.#setAtMs(renewed);
     if (renewed !== undefined) this.#deleteNotes(renewed.lookup);
-    wraps.noteTime(firstSetOf(lookup), firstSetAtMs);
-    wraps.noteTime(temporaryOf(lookup), isTemporary ? clock.now() : undefined);
+    wraps.noteNumber(firstSetOf(lookup), firstSetAtMs);
+    wraps.noteNumber(temporaryOf(lookup), isTemporary ? clock.now() : undefined);
   }
 
   /** @param kind undefined if the removal is no change, as when a sign-in has stored the same passphrase anew */
   removed(owner: LedgerAccount, lookup: Uint8Array, kind: WrapKind | undefined): void {
     const { services, wraps, clock } = this.#init;
     this.#deleteNotes(lookup);
+    forgetCredential(wraps, lookup);
     if (this.#isGuest(owner) || kind === undefined || kind === 'recovery-code') return;
     // A patient who has moved here may still have her only passphrase at her former institution.
     const endsPassphrases =
       kind === 'passphrase' ||
       isStaff(owner) ||
       wraps.list(owner.id).some((wrap) => wrap.kind === 'passphrase');
-    if (endsPassphrases) wraps.noteTime(changeOf('passphrase', owner.id), clock.now());
-    wraps.noteTime(changeOf('passkey', owner.id), clock.now());
+    if (endsPassphrases) wraps.noteNumber(changeOf('passphrase', owner.id), clock.now());
+    wraps.noteNumber(changeOf('passkey', owner.id), clock.now());
     services.credentialChanges.announce();
   }
 
   /** Whether this passphrase is deleted when its owner's node is back. */
   isTemporary(lookup: Uint8Array): boolean {
-    return this.#init.wraps.notedTime(temporaryOf(lookup)) !== undefined;
+    return this.#init.wraps.notedNumber(temporaryOf(lookup)) !== undefined;
   }
 
   /** Deletes the credential with this id if it has ended. Call it before the credential is used. */
@@ -164,11 +166,14 @@ export class GuestCredentials {
     let after: Uint8Array | undefined = new Uint8Array(0);
     while (after !== undefined && !this.#isStopped) {
       const owners: Uint8Array[] = wraps.listOwners(after, OWNERS_AT_ONCE);
-      for (const id of owners) {
-        const owner = services.account(id);
-        if (owner && this.#isGuest(owner)) this.#guests.add(toHex(id));
-        else this.#guests.delete(toHex(id));
-      }
+      wraps.together(() => {
+        for (const id of owners) {
+          const owner = services.account(id);
+          if (owner) adoptCredentials(wraps, owner, wraps.list(id));
+          if (owner && this.#isGuest(owner)) this.#guests.add(toHex(id));
+          else this.#guests.delete(toHex(id));
+        }
+      });
       after = owners[OWNERS_AT_ONCE - 1];
       if (after !== undefined) await setImmediate();
     }
@@ -192,6 +197,7 @@ export class GuestCredentials {
         if (!isChanged && !(isBack && this.isTemporary(lookup))) continue;
         wraps.remove(person, lookup);
         this.#deleteNotes(lookup);
+        forgetCredential(wraps, lookup);
         // She may have made the change because somebody else knew the credential.
         if (isChanged) sessions.endOthers(toHex(person), '');
         logger.info({ kind, isChangedAtHome: isChanged }, 'guest-credential-deleted');
@@ -200,16 +206,16 @@ export class GuestCredentials {
   }
 
   #setAtMs({ lookup, createdAtMs }: StoredWrap): number {
-    return this.#init.wraps.notedTime(firstSetOf(lookup)) ?? createdAtMs;
+    return this.#init.wraps.notedNumber(firstSetOf(lookup)) ?? createdAtMs;
   }
 
   #ageOf(note: string): number | null {
     const { wraps, clock } = this.#init;
-    const atMs = wraps.notedTime(note);
+    const atMs = wraps.notedNumber(note);
     if (atMs === undefined) return null;
     const nowMs = Math.floor(clock.now());
     // The clock was ahead. Left in the future, the change would also end every later credential.
-    if (atMs > nowMs) wraps.noteTime(note, nowMs);
+    if (atMs > nowMs) wraps.noteNumber(note, nowMs);
     return Math.max(0, nowMs - atMs);
   }
 
@@ -225,7 +231,8 @@ export class GuestCredentials {
   }
 
   #deleteNotes(lookup: Uint8Array): void {
-    for (const name of [firstSetOf(lookup), temporaryOf(lookup)]) this.#init.wraps.noteTime(name, undefined);
+    for (const name of [firstSetOf(lookup), temporaryOf(lookup)])
+      this.#init.wraps.noteNumber(name, undefined);
   }
 
   #isGuest({ home }: LedgerAccount): boolean {

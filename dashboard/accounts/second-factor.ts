@@ -7,9 +7,9 @@
  * There is one waiver. The institution's own network can replace the staff sign-in while that cannot be reached, for an
  * active, linked account that the provider admitted within `outageHours`.
  */
-import { fromHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
 import type { StaffReport, WrapKind } from '#node/api';
-import type { GuestWrap, LedgerAccount, NodeServices } from '#node/services';
+import type { GuestWrap, LedgerAccount, NodeServices, StaffNews } from '#node/services';
 import { catchingUp } from '../api/catching-up.ts';
 import { HttpError } from '../api/errors.ts';
 import type { StaffOptions } from '../options.ts';
@@ -60,13 +60,15 @@ interface Attempt {
   readonly login: string | undefined;
   /** The login under which `admit` has let her in. Without this browser's sign-in, it does so only in an outage. */
   readonly admitted: string | undefined;
+  /** For a professional of another institution: what the members know of its policy. */
+  readonly news?: StaffNews | undefined;
   readonly provenIp: ProvenIp;
 }
 
-/** @throws HttpError `second-factor-required`; ServiceError `unavailable` while the owner's role is unknown */
+/** @throws HttpError `second-factor-required`; ServiceError `unavailable` while the owner's role or her institution's policy is unknown */
 export function requireSecondFactor(
   deps: SecondFactorDeps,
-  { kind, owner, login, admitted, provenIp }: Attempt,
+  { kind, owner, login, admitted, news, provenIp }: Attempt,
 ): 'met' | 'waived' {
   // A kind that a later release stored has no row, and is withheld too.
   if (Object.hasOwn(IS_SINGLE_FACTOR, kind) && !IS_SINGLE_FACTOR[kind]) return 'met';
@@ -74,7 +76,14 @@ export function requireSecondFactor(
     if (isRequiredAnywhere(deps)) throw catchingUp();
     return 'met';
   }
-  if (stageFor(deps, owner) !== 'required' || (login !== undefined && login === owner.login)) return 'met';
+  if (login !== undefined && login === owner.login) return 'met';
+  if (stageFor(deps, owner) !== 'required' && news?.secondFactor !== true) {
+    // A member that has left states no policy any more.
+    const isMember = (): boolean =>
+      deps.services.status().validators.some(({ id }) => id === toHex(owner.home));
+    if (news !== undefined && news.secondFactor === undefined && isMember()) throw catchingUp();
+    return 'met';
+  }
   return requireWaiver(owner, admitted, deps.staff?.outageNetworks, provenIp);
 }
 
@@ -84,13 +93,13 @@ export function requireSecondFactor(
  * @throws HttpError `second-factor-required`
  */
 export function requireGuestFactor(
-  { services }: SecondFactorDeps,
   owner: LedgerAccount,
   { list, guest }: GuestWrap,
+  news: StaffNews,
   provenIp: ProvenIp,
 ): 'met' | 'waived' {
   // The policy arrives before the list that was made under it.
-  if (list.secondFactor || services.staffPolicies.of(owner.home)?.secondFactor === true)
+  if (list.secondFactor || news.secondFactor === true)
     return requireWaiver(owner, guest.login ?? undefined, list.networks ?? undefined, provenIp);
   if (list.networks === null || isInside(list.networks, provenIp)) return 'met';
   throw new HttpError('second-factor-required', { why: 'network' });

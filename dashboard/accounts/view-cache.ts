@@ -68,6 +68,10 @@ export class EncryptedViewCache {
     });
   }
 
+  forget(person: Uint8Array): void {
+    this.#run('DELETE FROM views WHERE person = ?', person);
+  }
+
   /** Deletes the expired views, at most once an hour. Never throws. */
   expire(nowMs: number): void {
     if (Math.abs(nowMs - this.#expiredAtMs) < HOUR_MS) return;

@@ -238,10 +238,16 @@ export class WrapStore {
     return { box: encode({ version: 1, nonce, commitment, box: sealed }), isKnown: false };
   }
 
-  /** The owner and kind of the credential that this id belongs to. */
-  describe(lookup: Uint8Array): { person: Uint8Array; kind: WrapKind } | undefined {
+  /** The owner, kind and own id of the credential that this id belongs to. */
+  describe(lookup: Uint8Array): { person: Uint8Array; kind: WrapKind; lookup: Uint8Array } | undefined {
     const [row] = this.#select('wraps', 'lookup = ?', this.#wrapOf(lookup));
-    return row && { person: blob(row['person']), kind: String(row['kind']) as WrapKind };
+    return (
+      row && {
+        person: blob(row['person']),
+        kind: String(row['kind']) as WrapKind,
+        lookup: blob(row['lookup']),
+      }
+    );
   }
 
   /** Up to `limit` people who have a passphrase but no passkey, in the order of their ids, beginning after this one. */
@@ -263,16 +269,21 @@ export class WrapStore {
       .map((row) => blob(row['person']));
   }
 
-  /** Stores a time under a name, or deletes it. The other members do not back it up. */
-  noteTime(name: string, timeMs: number | undefined): void {
-    if (timeMs === undefined) this.#database.prepare('DELETE FROM meta WHERE name = ?').run(name);
+  /** Runs several changes with one write to disk. */
+  together(changes: () => void): void {
+    inTransaction(this.#database, changes);
+  }
+
+  /** Stores a time or a count under a name, or deletes it. The other members do not back it up. */
+  noteNumber(name: string, value: number | undefined): void {
+    if (value === undefined) this.#database.prepare('DELETE FROM meta WHERE name = ?').run(name);
     else
       this.#database
         .prepare('INSERT OR REPLACE INTO meta VALUES (?, ?)')
-        .run(name, uint64(Math.floor(timeMs)));
+        .run(name, uint64(Math.floor(value)));
   }
 
-  notedTime(name: string): number | undefined {
+  notedNumber(name: string): number | undefined {
     const row = this.#database.prepare('SELECT value FROM meta WHERE name = ?').get(name);
     return row && Number(Buffer.from(blob(row['value'])).readBigUInt64BE());
   }

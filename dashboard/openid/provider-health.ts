@@ -3,6 +3,7 @@
  * outage waives `required`, so nothing that a browser can cause counts as one: neither a callback nor throttling.
  */
 import { MINUTE_MS } from '#base';
+import { EVERYBODY_REFUSED } from '#node/api/openid-refusals.ts';
 import { failureOf, type OpenIdError, type RelyingParty } from '#node/api/openid.ts';
 import { monotonicTime, type Clock, type Logger } from '#node/services';
 import { ANSWER_REUSE_MS, reuseCheck, type Check } from './shared-check.ts';
@@ -35,6 +36,11 @@ export class ProviderHealth {
 
   get isDown(): boolean {
     return this.#outage !== undefined;
+  }
+
+  /** Whether the outage is only inferred from refused tokens, which may all have expired. That waives no second factor. */
+  get isRefusingEverybody(): boolean {
+    return this.#outage?.reason === EVERYBODY_REFUSED.reason;
   }
 
   /** The code of an outage, or of any other failure of the provider. */

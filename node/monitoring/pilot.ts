@@ -36,7 +36,7 @@ export function pendingGrowth({ get, height, copies, resharer, identityLog }: Gr
 /** The price of having two or three members, as sentences. */
 export function pilotLimits(members: number): string[] {
   return [
-    `This is a pilot of ${members} members. It tolerates no dishonest member, and one copy of a record counts as saved.`,
+    `This is a pilot of ${members} members. It tolerates no dishonest member.`,
     'Two members together can open what otherwise takes three.',
     ...(members === 2
       ? ['It stops while either member is down, and a lost node key cannot be replaced.']

@@ -24,6 +24,7 @@ import {
   type Visit,
 } from './stand-in-messages.ts';
 import { isAway } from './stand-in.ts';
+import { Withdrawals, type WithdrawalsInit } from './withdrawals.ts';
 
 const ROUND_MS = MINUTE_MS;
 const RETRY_MS = 5_000;
@@ -54,8 +55,7 @@ export interface GuestListSource {
   isOwnStaff(person: Uint8Array): boolean;
 }
 
-interface StandInFeedInit {
-  readonly self: Uint8Array;
+interface StandInFeedInit extends WithdrawalsInit {
   /** The setting `standIn`. */
   readonly name: string | undefined;
   readonly logSignIns: boolean;
@@ -68,6 +68,7 @@ interface StandInFeedInit {
 
 export class StandInFeed {
   readonly #init: StandInFeedInit;
+  readonly #withdrawals: Withdrawals;
   #source: GuestListSource | undefined;
   #fault: StandInFault | undefined = 'starting';
   #pages: StandInReply['pages'];
@@ -79,6 +80,7 @@ export class StandInFeed {
 
   constructor(init: StandInFeedInit) {
     this.#init = init;
+    this.#withdrawals = new Withdrawals(init);
     init.network.onPeer((node, state) => {
       const standIn = this.#standIn();
       if (state === 'up' && typeof standIn === 'object' && equalBytes(standIn.id, node)) this.changed();
@@ -96,6 +98,11 @@ export class StandInFeed {
   /** Sends the list soon, because a credential or a login has changed. */
   changed(): void {
     this.#schedule(SETTLE_MS + SETTLE_MS_PER_PERSON * this.#counts.staff);
+  }
+
+  /** Resolves when the members in reach know of these removed wraps, so that a stand-in which is down can ask them later. */
+  async withdraw(boxes: readonly Uint8Array[]): Promise<void> {
+    if (boxes.length > 0) await this.#withdrawals.remove(boxes);
   }
 
   /**
@@ -166,7 +173,8 @@ export class StandInFeed {
       this.#queued = undefined;
       const fault = await this.#round().catch((error: unknown) => this.#faultOf(error));
       this.#fault = fault;
-      this.#schedule(fault === 'starting' || fault === 'silent' ? RETRY_MS : ROUND_MS);
+      const retryMs = RETRY_MS + SETTLE_MS_PER_PERSON * this.#counts.staff;
+      this.#schedule(fault === 'starting' || fault === 'silent' ? retryMs : ROUND_MS);
     });
     return this.#queued;
   }
@@ -176,8 +184,9 @@ export class StandInFeed {
     if (typeof standIn !== 'object') return standIn;
     // The stand-in takes a list only from a member whose policy names it.
     const answer = await this.#init.policies.exchangeWith(standIn.id);
-    if (answer !== 'applies') return 'silent';
     const prepared = await this.#source?.prepare();
+    if (prepared !== undefined) await this.#withdrawals.prepared(prepared.list);
+    if (answer !== 'applies') return 'silent';
     if (prepared === undefined) return 'starting';
     const { list, ...counts } = prepared;
     this.#counts = counts;
@@ -196,6 +205,7 @@ export class StandInFeed {
     this.#pages = reply.pages;
     if (!reply.consents) return 'no-consent';
     if (!hasList(reply)) return 'not-stored';
+    await this.#withdrawals.confirmed();
     if (reply.pages === undefined) return 'pages-down';
     // Any other origin is under `localhost`, which is of use only if this node's own staff work that way too.
     if (list.url.startsWith('https:') && !reply.pages.url.startsWith('https:')) return 'no-public-address';

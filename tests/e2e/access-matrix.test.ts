@@ -115,7 +115,8 @@ const MATRIX: Record<string, readonly string[] | Record<string, Variant>> = {
     },
   },
   'GET /views/:view': UNSUSPENDED,
-  'POST /views': ACTIVE,
+  // An applicant may keep one small view.
+  'POST /views': UNSUSPENDED,
   'GET /advice': ACTIVE,
   // Only the two parties of a share write notes, and only a team's people write arrivals.
   'POST /advice': [],

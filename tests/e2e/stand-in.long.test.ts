@@ -5,13 +5,13 @@
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DAY_MS, HOUR_MS } from '#base';
 import { fromHex, sha256, toHex, utf8 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { readPerson, stateKeys } from '#consensus/ledger';
 import { newRecoveryCode, type PhrClient } from '#client';
-import { foundTeam } from '../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../support/jobless-staff.ts';
 import { LocalOpenIdProvider } from '../../scripts/devnet/openid-provider.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { needsLinux } from '../linux-only.ts';
@@ -443,24 +443,62 @@ describe('while a node without the second factor hangs', { timeout: STEP }, () =
   });
 });
 
-describe('when the stand-in was down during a change of passphrase', { timeout: STEP }, () => {
-  it('it accepts the former passphrase, as KNOWN-ISSUES.md says, until a suspension', async () => {
-    await network.signal('east', 'SIGKILL');
-    const sam = network.client('sam', 'south');
-    await sam.account.changePassphrase({ name: 'sam', passphrase: `${PASSPHRASE} and more` }, LONG_RETRY);
+describe('after overlapping outages', { timeout: STEP }, () => {
+  const others = ['north', 'east', 'west'] as const;
+  async function eastReplacesSouth(starting: readonly NodeName[]): Promise<void> {
     await network.signal('south', 'SIGKILL');
-    network.start('east');
-    await network.untilWorking(['north', 'east', 'west']);
+    for (const name of starting) network.start(name);
+    await network.untilWorking(others);
     await untilEastStandsInFor(['south']);
-    const thief = await typed('sam', 'east');
-    await network.administrators('south', 'east')[0].people.suspend(sam.keys.id, LONG_RETRY);
-    expect(await outcomeOf(textsOf(thief.chart({ patient: south.patient })))).toBe('forbidden');
-    expect(await outcomeOf(typed('sam', 'east'))).toBe('forbidden');
+  }
+  afterEach(async () => {
     network.start('south');
     await network.untilWorking();
     await untilEastStandsInFor([]);
+  }, STEP);
+
+  it('a power cut at every member locks nobody out', async () => {
+    await network.client('sam', 'west').account.addPassphrase(passphraseOf('sam at west'), LONG_RETRY);
+    await Promise.all(others.map((name) => network.signal(name, 'SIGKILL')));
+    await eastReplacesSouth(others);
+    expect(await outcomeOf(typed('sam', 'east'))).toBe(OPENS);
+    expect(await outcomeOf(typed('sam at west', 'west'))).toBe(OPENS);
+  });
+
+  it('the stand-in refuses a passphrase that was changed while it was down, and no other', async () => {
+    await network.signal('east', 'SIGKILL');
+    const sam = network.client('sam', 'south');
+    await sam.account.changePassphrase({ name: 'sam', passphrase: `${PASSPHRASE} and more` }, LONG_RETRY);
+    await eastReplacesSouth(['east']);
+    expect(await outcomeOf(typed('sam', 'east'))).toBe(UNKNOWN);
+    expect(await outcomeOf(typed('sara', 'east'))).toBe(OPENS);
+  });
+
+  it('a member that was down when the second factor was turned on accepts no passphrase alone', async () => {
+    await network.client('sam', 'east').account.addPassphrase(passphraseOf('sam at east'), LONG_RETRY);
+    expect(await outcomeOf(typed('sam at east', 'east'))).toBe(OPENS);
+    await Promise.all([network.signal('east', 'SIGKILL'), network.signal('south', 'SIGKILL')]);
+    network.configure('south', { staff: { secondFactor: true } });
+    network.start('south');
+    await network.untilWorking(['north', 'south', 'west']);
+    await eastReplacesSouth(['east']);
+    expect(await outcomeOf(typed('sam at east', 'east'))).toBe(REFUSED);
+    expect(await outcomeOf(typed('sara', 'east'))).not.toBe(OPENS);
+    network.configure('south', { staff: { secondFactor: false } });
   });
 });
+
+it(
+  'a passphrase at home releases no keys that a patient has replaced elsewhere',
+  { timeout: STEP },
+  async () => {
+    expect(await outcomeOf(typed('pat', 'south'))).toBe(OPENS);
+    const replacement = { recoveryCode: newRecoveryCode(), credential: passphraseOf('pat again') };
+    await network.client('pat', 'west').rotation.replaceKeys(replacement, LONG_RETRY);
+    await expect.poll(() => outcomeOf(typed('pat', 'south')), { ...WAIT, interval: 3_000 }).toBe(UNKNOWN);
+    expect(await outcomeOf(typed('pat again', 'west'))).toBe(OPENS);
+  },
+);
 
 describe('while a healthy node is cut off from its stand-in', { timeout: STEP }, () => {
   it('the stand-in opens to the same people, inside only, and the other members answer no search', async () => {

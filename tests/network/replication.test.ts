@@ -147,7 +147,7 @@ describe('replication', () => {
 
   it('computes the number of copies and receipts for each network size', () => {
     expect([1, 2, 3, 4, 7, 10, 13, 31].map(replicaCount)).toEqual([1, 2, 3, 3, 3, 4, 5, 11]);
-    expect([1, 2, 3, 4, 7, 10, 13, 31].map(receiptsNeeded)).toEqual([1, 1, 1, 2, 3, 4, 5, 11]);
+    expect([1, 2, 3, 4, 7, 10, 13, 31].map(receiptsNeeded)).toEqual([1, 2, 2, 2, 3, 4, 5, 11]);
     mesh = new Mesh();
   });
 

@@ -19,6 +19,8 @@ export const staffReportSchema = z.object({
   accounts: z.array(z.object({ id: hex32, role: z.string() })),
   /** The number of linked accounts without a passkey, which need the recovery code while the provider is down. */
   linkedOnly: integer,
+  /** The active doctors who get no email about urgent values, and the first 200 of them. Absent without a mail server. */
+  unmailed: z.optional(z.object({ count: integer, accounts: z.array(hex32) })),
   /** Whether each other member applies this institution's policy, runs a release that ignores it, or did not answer. */
   members: z.array(z.object({ name: z.string(), answer: z.enum(['applies', 'silent']) })),
   /**

@@ -13,6 +13,7 @@ import { parseConfig } from '#node/config';
 import { diagnoseSecondFactor } from '../../../../cli/commands/doctor/second-factor.ts';
 import { openPersonClient } from '../../../../cli/connect.ts';
 import { Options } from '../../../../cli/options.ts';
+import { ProviderHealth } from '../../../../dashboard/openid/provider-health.ts';
 import { ANSWER_REUSE_MS } from '../../../../dashboard/openid/shared-check.ts';
 import { LINES_PER_MINUTE_MAX } from '../../../../dashboard/security/security-log.ts';
 import { createSelfSealer } from '../../../../node/backup/self-sealed-box.ts';
@@ -413,6 +414,13 @@ describe('while the provider is down', () => {
     expect(waiversIn(node.logger)).toEqual(
       place === 'inside' ? ['linked second-factor-waived 127.0.0.1'] : [],
     );
+  });
+
+  it('nothing is waived if it answers, and only refuses every token', async () => {
+    await start({ here: true, networks: HERE });
+    await stopProvider();
+    using _refusing = vi.spyOn(ProviderHealth.prototype, 'isRefusingEverybody', 'get').mockReturnValue(true);
+    expect(await outcomeOf('linked', connect('linked', 'passphrase'))).toBe(REFUSED);
   });
 
   it('nothing is waived before the outage, after outageHours, for a suspended account or through an unknown proxy', async () => {

@@ -183,7 +183,7 @@ describe('at the stand-in', () => {
       services: { standIn, chainId: services.chainId, nodeId: services.nodeId },
       backend,
       challenges: { redeem: () => 'redeemed' },
-      wraps: { put: () => 'kept' },
+      wraps: { list: () => [], put: () => 'kept', noteNumber() {} },
       guests: { passphrasesOf: () => [], added() {} },
       guestLists: { isOwnStaff: () => false },
       clock,

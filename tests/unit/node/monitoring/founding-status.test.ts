@@ -77,7 +77,7 @@ it('a founder that starts again before the first block is told to wait for the o
 it('a working pilot states its price as a warning', async () => {
   const status = await northAmong([OURS])(5, { pilot: { pending: ['members'] } });
   expect(findProblems(status)).toMatchObject([
-    { part: 'pilot', text: expect.stringMatching(/no dishonest member.*one copy.*lost node key/) },
+    { part: 'pilot', text: expect.stringMatching(/no dishonest member.*lost node key/) },
   ]);
   expect(exitCodeForStatus(status)).toBe(0);
 });

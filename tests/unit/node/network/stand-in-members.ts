@@ -3,8 +3,9 @@ import { toHex } from '#crypto';
 import { StorageError } from '#storage';
 import { NetworkError } from '../../../../node/network/network-error.ts';
 import { StaffPolicies } from '../../../../node/network/staff-policies.ts';
+import { StaffRelay } from '../../../../node/network/staff-relay.ts';
 import { StandInFeed } from '../../../../node/network/stand-in-feed.ts';
-import { StandIn } from '../../../../node/network/stand-in.ts';
+import { isAway, StandIn } from '../../../../node/network/stand-in.ts';
 import { ManualClock, recordingLogger } from '../../dashboard/harness.ts';
 
 const NAMES = ['north', 'east', 'south', 'west'];
@@ -79,11 +80,13 @@ export class StandInMembers {
       logger,
     };
     const policies = new StaffPolicies({ ...member, own: { secondFactor, ...(standIn && { standIn }) } });
+    const relay = new StaffRelay({ ...member, policies, isAway: (id) => isAway(this.statusAt(name), id) });
     return {
       logger,
       staffPolicies: policies,
+      staffRelay: relay,
       standIn: new StandIn({ ...member, policies, consents: standsInFor, status: () => this.statusAt(name) }),
-      standInFeed: new StandInFeed({ ...member, policies, name: standIn, logSignIns }),
+      standInFeed: new StandInFeed({ ...member, policies, relay, name: standIn, logSignIns }),
     };
   }
 

@@ -351,3 +351,47 @@ describe('a configuration', () => {
     expect(parse({ openid, staff, standIn: 'east', standsInFor: ['east'] })).not.toThrow();
   });
 });
+
+describe('a member that was down', () => {
+  const newsAtEast = () => east.staffRelay.about(idOf('north'));
+  beforeEach(async () => {
+    members.start('south');
+    await north.staffPolicies.exchange();
+    await north.standInFeed.check();
+    members.away.add('east');
+  });
+  const swapOutages = (): void => {
+    members.away.clear();
+    members.away.add('north');
+    members.start('south');
+    startEast();
+  };
+
+  it.each([
+    ['nothing has changed', () => north.standInFeed.check(), false],
+    ['it was removed just before the failure', () => north.standInFeed.withdraw([WRAP.box]), true],
+    [
+      'it left the list after a restart',
+      () => (startNorth('east', { guests: [] }), north.standInFeed.check()),
+      true,
+    ],
+  ])('learns from the others whether a passphrase is withdrawn, if %s', async (_, change, isWithdrawn) => {
+    await change();
+    swapOutages();
+    const news = await newsAtEast();
+    expect([news.secondFactor, news.isWithdrawn(WRAP.box)]).toEqual([false, isWithdrawn]);
+  });
+
+  it('learns of a second factor from the others', async () => {
+    await members.start('north', { standIn: 'east', secondFactor: true }).staffPolicies.exchange();
+    swapOutages();
+    expect(await newsAtEast()).toMatchObject({ secondFactor: true });
+  });
+
+  it('knows no policy if nobody in reach has heard one', async () => {
+    for (const name of ['north', 'south']) members.away.add(name);
+    expect(await members.start('west').staffRelay.about(idOf('north'))).toMatchObject({
+      secondFactor: undefined,
+    });
+  });
+});
