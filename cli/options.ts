@@ -31,6 +31,12 @@ export class Options {
     return this.values[name] === true;
   }
 
+  /** A flag that also has a `--no-` form. Undefined if neither is given. */
+  toggle(name: string): boolean | undefined {
+    const value = this.values[name];
+    return typeof value === 'boolean' ? value : undefined;
+  }
+
   /** Every value of a repeatable option. */
   list(name: string): string[] {
     const value = this.values[name];

@@ -35,8 +35,8 @@ Builds the genesis file of a new network. The same entries, network name and tim
 order of the entries, so each institution can run this and compare the chain id. The file is not secret. Each node's
 configuration names it as genesisFile.
 
-With --pilot, two or three institutions found a network that can grow later. A pilot tolerates no dishonest member, and one
-copy of a record counts as saved. See docs/PILOT.md.`,
+With --pilot, two or three institutions found a network that can grow later. A pilot tolerates no dishonest member. See
+docs/PILOT.md.`,
   arguments: {
     '<entries...>': `the institution.json of each founder; at least ${MEMBERS_MIN}, or ${PILOT_MIN} with --pilot`,
   },

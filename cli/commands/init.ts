@@ -37,7 +37,9 @@ export const TRUSTED_NETWORK_OPTION = {
 
 export const STAFF_OPTIONS = {
   '--second-factor': 'require more than a passphrase of everybody but patients (recommended)',
-  '--log-sign-ins': "log the account number and IP address of each professional's sign-ins (recommended)",
+  '--no-second-factor': 'let a passphrase alone open a staff account, and do not ask staff for more',
+  '--log-sign-ins': "log the account number and IP address of each professional's sign-ins (default)",
+  '--no-log-sign-ins': 'keep no such log',
 } as const;
 
 export const initCommand: Command = {
@@ -97,7 +99,12 @@ export function readNodeSettings({ options, io }: CommandContext) {
   const apiPort = options.integer('api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT;
   const monitorPort = options.integer('monitor-port', { min: 0, max: 65_535 }) ?? apiPort + 1;
   const trustedNetworks = options.list('trusted-network');
-  const staff = { secondFactor: options.flag('second-factor'), logSignIns: options.flag('log-sign-ins') };
+  const secondFactor = options.toggle('second-factor');
+  const logSignIns = options.toggle('log-sign-ins');
+  const staff = {
+    ...(secondFactor !== undefined && { secondFactor }),
+    ...(logSignIns !== undefined && { logSignIns }),
+  };
   const input: ConfigInput = {
     name: options.requiredText('name'),
     listen,
@@ -107,7 +114,7 @@ export function readNodeSettings({ options, io }: CommandContext) {
       ...(trustedNetworks.length > 0 && { trustedNetworks }),
     },
     ...(monitorPort === 0 ? {} : { monitor: { port: monitorPort } }),
-    ...((staff.secondFactor || staff.logSignIns) && { staff }),
+    ...(Object.keys(staff).length > 0 && { staff }),
     ...(devnet ? { devnet } : {}),
   };
   parseConfig(input, directory);

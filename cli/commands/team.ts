@@ -39,7 +39,10 @@ receptionist enrols, finds and admits patients, and opens no record. Jobs and th
       summary: 'add somebody to a team that you lead, or change their job',
       arguments: { '<person>': 'their account number' },
       options: {
-        '--job <job>': { description: 'their job; a doctor is always a clinician', choices: TEAM_JOBS },
+        '--job <job>': {
+          description: 'their job, which new staff need; a doctor is always a clinician',
+          choices: TEAM_JOBS,
+        },
         ...TEAM_OPTION,
         ...OPTIONS,
       },

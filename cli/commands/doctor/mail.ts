@@ -1,3 +1,4 @@
+import type { StaffReport } from '#node/api';
 import type { Config } from '#node/config';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
@@ -14,9 +15,15 @@ const TEST_MAIL_MS_MAX = 60_000;
  */
 export async function diagnoseMail({ mail }: Config, recipient: string | undefined): Promise<Diagnostic[]> {
   if (mail === undefined)
-    return recipient === undefined
-      ? []
-      : [{ part: 'mail', state: 'failed', text: 'no mail server is configured' }];
+    return [
+      {
+        part: 'mail',
+        state: recipient === undefined ? 'warning' : 'failed',
+        text: 'no mail server is configured',
+        safe: 'Your doctors see an urgent value only while they are signed in, even if the patient has chosen alert emails.',
+        mend: 'Set "mail" in the configuration (INSTALL.md, "E-mail"), and restart the node.',
+      },
+    ];
   const { MailError, sendMail, verifyMailServer } = await import('#dashboard');
   const server = `${mail.host}:${mail.port}`;
   try {
@@ -43,6 +50,22 @@ export async function diagnoseMail({ mail }: Config, recipient: string | undefin
       },
     ];
   }
+}
+
+/** Names the doctors whom no email would tell of an urgent value. */
+export function diagnoseUnmailed(report: StaffReport | undefined): Diagnostic[] {
+  const { count, accounts } = report?.unmailed ?? { count: undefined, accounts: [] };
+  if (count === undefined) return [];
+  if (count === 0) return [okDiagnostic('mail', 'every doctor gets emails about urgent values')];
+  const others = count > accounts.length ? `, and ${count - accounts.length} more` : '';
+  return [
+    {
+      part: 'mail',
+      state: 'warning',
+      text: `these doctors have no address for urgent values: ${accounts.join(', ')}${others}`,
+      mend: 'Ask each of them to add one under Account. An administrator finds their names by these numbers.',
+    },
+  ];
 }
 
 function remedyFor(code: string): string {

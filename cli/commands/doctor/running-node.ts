@@ -143,14 +143,25 @@ function runtimeDiagnostics({ nodejs }: NodeStatus): Diagnostic[] {
   return [{ part: 'nodejs', state: 'warning', text: `${text}, but ${own} is installed`, mend }];
 }
 
-function rulesDiagnostic({ rules }: NodeStatus): Diagnostic {
+function rulesDiagnostic({ rules, condition }: NodeStatus): Diagnostic {
   if (rules === undefined)
     return { part: 'rules', state: 'skipped', text: 'this release does not report it' };
   const { inForce, known, next } = rules;
   const text = `version ${inForce} in force, up to ${known} known`;
   // A version that other members merely know is not needed until they have voted for it.
   const needed = Math.max(inForce, next?.version ?? 0);
-  if (known >= needed) return okDiagnostic('rules', text);
+  if (known === needed) return okDiagnostic('rules', text);
+  if (known > needed)
+    return {
+      part: 'rules',
+      state: 'failed',
+      text: `${text}, and the members have not voted for version ${known}`,
+      safe: 'The data is intact, but the faults that newer rules cure remain (upgrading/older-networks.md).',
+      mend:
+        condition === 'stopped'
+          ? 'Vote once the network works again.'
+          : 'Update every node, and then have an administrator run "phr member adopt".',
+    };
   return {
     part: 'rules',
     state: 'failed',

@@ -1,10 +1,11 @@
 import { toBase64Url, utf8, type Backend } from '#crypto';
 import { API_PREFIX, STAFF_REPORT_CONTEXT, staffReportSchema, type StaffReport } from '#node/api';
 import { createSelfSealer } from '#node/backup/self-sealed-box.ts';
-import type { Config } from '#node/config';
+import { staffSettings, type Config } from '#node/config';
 import { nodeKeysOf, readNodeKeyFile } from '#node/node-key.ts';
 import { localApiUrl } from '../../fetch-status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
+import { diagnoseUnmailed } from './mail.ts';
 import { diagnoseOwnStandIn } from './stand-in.ts';
 
 const TIMEOUT_MS = 30_000;
@@ -21,17 +22,21 @@ export async function diagnoseSecondFactor(
   isRunning: boolean,
 ): Promise<Diagnostic[]> {
   const isExempt = config.devnet && config.staff === undefined;
-  if (isExempt && config.standIn === undefined) return [];
+  if (isExempt && config.standIn === undefined && config.mail === undefined) return [];
   const report = isRunning ? await fetchStaffReport(config, backend) : undefined;
-  return [...(isExempt ? [] : describeSecondFactor(config, report)), ...diagnoseOwnStandIn(config, report)];
+  return [
+    ...(isExempt ? [] : describeSecondFactor(config, report)),
+    ...diagnoseOwnStandIn(config, report),
+    ...diagnoseUnmailed(report),
+  ];
 }
 
 /** @param report undefined if the node gave none */
 export function describeSecondFactor(
-  { staff }: Pick<Config, 'staff'>,
+  config: Parameters<typeof staffSettings>[0],
   report: StaffReport | undefined,
 ): Diagnostic[] {
-  const { secondFactor = false, logSignIns = false } = staff ?? {};
+  const { secondFactor, logSignIns, outageNetworks } = staffSettings(config);
   const unlogged = warning(
     'the log cannot say when or from where a professional’s account was used',
     'Set staff.logSignIns to true, and restart the node.',
@@ -40,7 +45,7 @@ export function describeSecondFactor(
     settingDiagnostic(secondFactor, report),
     ...(report === undefined
       ? []
-      : [...accountDiagnostics(report, staff?.outageNetworks !== undefined), ...memberDiagnostics(report)]),
+      : [...accountDiagnostics(report, outageNetworks !== undefined), ...memberDiagnostics(report)]),
     ...(logSignIns ? [] : [unlogged]),
   ];
 }

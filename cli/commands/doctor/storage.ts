@@ -68,17 +68,18 @@ function backupDiagnostics(config: Config): Diagnostic[] {
     : [...failed, backupDiagnostic(config)];
 }
 
-function backupDiagnostic({ dataDir }: Config): Diagnostic {
+function backupDiagnostic({ dataDir, devnet }: Config): Diagnostic {
   const backup = readBackupStatus(dataDir, Date.now());
   const error = readContinuousBackup(dataDir)?.error ?? undefined;
   const text = `${describeBackup(backup)}${error === undefined ? '' : `; the last attempt failed: ${error}`}`;
   if (backup?.isLate === false && !backup.isDamaged && backup.missing === 0 && error === undefined)
     return okDiagnostic('backup', text);
+  const hasFailed = backup ? backup.isDamaged || (backup.isLate && backup.isContinuous) : !devnet;
   return {
     part: 'backup',
-    state: backup?.isDamaged || (backup?.isLate && backup.isContinuous) ? 'failed' : 'warning',
+    state: hasFailed ? 'failed' : 'warning',
     text,
-    safe: 'The node works without a backup, but a disaster at several members would lose records.',
+    safe: 'The node works without a backup, but its disk has the only copy of its consultation notes, and a disaster at several members would lose records.',
     mend: 'Keep "phr backup run --backup <directory>" running beside the node.',
   };
 }

@@ -85,9 +85,7 @@ export function describeLeftBehind({
     closedRecords > 0 &&
       `${plural(closedRecords, 'closed record')} would lose the team that has their keys, and may never be opened again.`,
   ].filter(Boolean);
-  return sentences.length > 0
-    ? `Warning: ${sentences.join(' ')} See "phr team hand-over" and docs/MOVING.md.\n`
-    : '';
+  return sentences.length > 0 ? `${sentences.join(' ')} See "phr team hand-over" and docs/MOVING.md.` : '';
 }
 
 const itemsOf = (get: Get, list: 'teams-at' | 'team-patients', owner: Uint8Array): Uint8Array[] =>

@@ -79,6 +79,8 @@ Founding a network takes four institutions, or two for a pilot, each with two ad
     '--tls': 'serve the dashboard over HTTPS without a proxy (recommended)',
     ...TRUSTED_NETWORK_OPTION,
     ...STAFF_OPTIONS,
+    '--second-factor':
+      'require more than a passphrase of everybody but patients (default, if the pages have a host name)',
     '--certificate <file>': 'certificate for nginx or --tls (default: /etc/ssl/phr/fullchain.pem)',
     '--certificate-key <file>': 'its key (default: /etc/ssl/private/phr.pem)',
     '--backup <directory>': `where the backup disk is mounted (default: the one in use, or ${BACKUP_DIRECTORY_RECOMMENDED})`,
@@ -203,7 +205,7 @@ function initArguments(answers: SetupAnswers, plan: Plan, administrator: string[
     'api-port': String(apiPort),
     administrator,
     'trusted-network': answers.trustedNetworks,
-    'second-factor': answers.needsSecondFactor,
+    ...(answers.needsSecondFactor !== undefined && { 'second-factor': answers.needsSecondFactor }),
     'log-sign-ins': answers.logsSignIns,
     ...(publicOrigin !== undefined && { 'public-origin': publicOrigin }),
     ...(isTls && { certificate, 'certificate-key': plan.certificateKey }),
@@ -216,7 +218,8 @@ async function completeExistingNode(
   known: Omit<ServiceOptions, 'backupDirectory'>,
 ): Promise<ExitCode> {
   const given = NEW_NODE_OPTIONS.find(
-    (name) => options.text(name) !== undefined || options.list(name).length > 0 || options.flag(name),
+    (name) =>
+      options.text(name) !== undefined || options.list(name).length > 0 || options.toggle(name) !== undefined,
   );
   if (given !== undefined)
     throw new UsageError(`--${given} is for a new node, and cannot be used with --config`);
@@ -281,7 +284,7 @@ function serviceSteps(
         ]
       : []),
     `Mount another machine's disk at ${backupDirectory}, list it in /etc/fstab with the option nofail, and let ${user} write to it.`,
-    `Check the setup: "phr doctor --config ${shellWord(configFile)}".`,
+    `Check the setup: "phr doctor --config ${shellWord(configFile)}". It fails until the node runs and has made a backup.`,
     renewalStep(directory, [NODE_UNIT, BACKUP_UNIT]) ??
       `As root, run "install -m 644 ${shellWord(directory)}/phr-*.service ${UNITS_DIRECTORY}/", then "systemctl enable --now phr-node phr-backup". If "phr status" gets no answer, read "journalctl -u phr-node".`,
     ...(FORMER_TIMERS.some((name) => existsSync(join(directory, name)))

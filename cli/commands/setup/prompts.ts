@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { resolve, sep } from 'node:path';
 import { ConfigError, parseConfig } from '#node/config';
 import { CertificateError, readCertificate, type CertificateFiles } from '#node/services/tls-certificate.ts';
@@ -28,7 +29,8 @@ export interface SetupAnswers {
   administrators: string[];
   /** The passphrases of the administrators whose keys are made here. */
   passphrases: string[];
-  needsSecondFactor: boolean;
+  /** Undefined leaves the default, which only announces it. */
+  needsSecondFactor: boolean | undefined;
   logsSignIns: boolean;
 }
 
@@ -88,10 +90,13 @@ export async function promptForSetup(
     trustedNetworks: await promptForNetworks(io, options.list('trusted-network'), isGuided),
     backupDirectory: await promptForBackupDirectory(io, options, resolve(io.cwd, directory)),
     ...(await administratorsOf(io, options)),
-    needsSecondFactor: await offer(io, options, {
-      option: 'second-factor',
-      text: 'Require a passkey, a keystore or your staff sign-in of everybody but patients? We recommend yes',
-    }),
+    // Passkeys need a host name.
+    needsSecondFactor: !hasHostName(publicOrigin)
+      ? options.toggle('second-factor')
+      : await offer(io, options, {
+          option: 'second-factor',
+          text: 'Require a passkey, a keystore or your staff sign-in of everybody but patients? We recommend yes',
+        }),
     logsSignIns: await offer(io, options, {
       option: 'log-sign-ins',
       text: "Log the account number and IP address of each professional's sign-ins? We recommend yes",
@@ -99,17 +104,20 @@ export async function promptForSetup(
   };
 }
 
-/** Offers a setting that is off by default. A script that gives the pages' address is not asked, even if it has a terminal. */
+const hasHostName = (origin: string): boolean =>
+  origin !== '' && isIP(new URL(origin).hostname.replaceAll(/[[\]]/g, '')) === 0;
+
+/** Offers a setting that is on by default. A script that gives the pages' address is not asked, even if it has a terminal. */
 async function offer(
   io: CliIo,
   options: Options,
   question: Pick<Question, 'option' | 'text'>,
 ): Promise<boolean> {
-  if (options.flag(question.option)) return true;
-  if (options.text('public-origin') !== undefined) return false;
+  const given = options.toggle(question.option);
+  if (given !== undefined || options.text('public-origin') !== undefined) return given ?? true;
   const faultOf = (text: string): string | undefined =>
     /^(?:y|yes|n|no)$/i.test(text) ? undefined : 'answer yes or no';
-  return /^y/i.test(await answerTo(io, { ...question, otherwise: 'no', faultOf }));
+  return /^y/i.test(await answerTo(io, { ...question, otherwise: 'yes', faultOf }));
 }
 
 async function promptForTls(io: CliIo, files: CertificateFiles): Promise<boolean> {

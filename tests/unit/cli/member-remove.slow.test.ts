@@ -46,10 +46,14 @@ it('counts the patients whom a removal would leave behind, and still proposes it
   writeFileSync(join(cwd, 'genesis'), network.genesisBytes);
   writeFileSync(join(cwd, 'code'), recoveryCodeOf(own.keys.root));
   const signIn = `--node ${url} --genesis genesis --recovery-code-file code --members trust-node`;
-  const { code, out, err } = await phr(
-    `member remove --institution ${toHex(network.nodes[0].id)} --json ${signIn}`.split(' '),
-    { cwd },
-  );
+  const words = `member remove --institution ${toHex(network.nodes[0].id)} --json ${signIn}`.split(' ');
+  const { height } = network;
+  expect(await phr(words, { cwd })).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/left behind.*--anyway/s),
+  });
+  expect(network.height).toBe(height);
+  const { code, out, err } = await phr([...words, '--anyway'], { cwd });
   expect([code, err]).toEqual([
     0,
     expect.stringMatching(/3 patients would be left behind.* 2 of them.* 1 closed record /),

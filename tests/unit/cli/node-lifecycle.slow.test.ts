@@ -372,7 +372,7 @@ describe('founding a pilot', () => {
         err: expect.stringContaining('refuses --threshold 1'),
       });
       const { out } = await found('--pilot');
-      expect(out).toContain('no dishonest member, and one copy of a record counts as saved');
+      expect(out).toContain('It tolerates no dishonest member.');
       expect(out.includes('a lost node key cannot be replaced')).toBe(size === 2);
       expect(decodeGenesis(readFileSync(join(cwd, 'genesis.cbor'))).parameters.grantThresholdMin).toBe(2);
     },

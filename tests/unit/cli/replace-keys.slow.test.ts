@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { newRecoveryCode } from '#client/sdk';
 import { IS_LONG } from '../../tier.ts';
 import { FakeAccountNode } from '../sdk/support/account-node.ts';
 import { openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
@@ -100,6 +101,13 @@ describe('phr replace-keys', () => {
       code: 0,
       err: expect.stringContaining("not your own institution's node"),
     });
+  });
+
+  it('refuses an unused code that it did not write', async () => {
+    writeFileSync(join(cwd, 'found'), newRecoveryCode());
+    const { code, err } = await replace('--recovery-code-file code --new-account maria --code-out found');
+    expect([code, err]).toEqual([2, expect.stringContaining('did not write')]);
+    expect(await opens('code')).toBe(true);
   });
 
   // The file "third" is left over from the administrator's replacement above.

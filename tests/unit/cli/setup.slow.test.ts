@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { loadConfig } from '#node/config';
+import { loadConfig, staffSettings } from '#node/config';
 import { readNodeKeyFile } from '../../../node/node-key.ts';
 import { nginxSite } from '../../../cli/commands/setup/nginx-site.ts';
 import { systemdUnits } from '../../../cli/commands/setup/systemd-units.ts';
@@ -51,8 +51,8 @@ describe('phr setup', () => {
       behindProxy: true,
       publicOrigin: origin,
     });
-    expect(loadConfig(join(node, 'config.json')).staff).toBeUndefined();
-    expect(out).toContain('A passphrase alone will open a staff account');
+    expect(loadConfig(join(node, 'config.json')).staff).toEqual({ secondFactor: true, logSignIns: true });
+    expect(out).toContain('Tell staff to add a passkey');
     expect(readNodeKeyFile(join(node, 'node.key')).root).toHaveLength(32);
     const entry = JSON.parse(readFileSync(join(node, 'institution.json'), 'utf8')) as Record<string, unknown>;
     expect(entry).toMatchObject({ name: 'north', addresses: ['/dns4/phr.north.example/tcp/7400'] });
@@ -102,8 +102,7 @@ describe('phr setup', () => {
       PASSPHRASE,
       PASSPHRASE,
       'perhaps',
-      'Yes',
-      '',
+      'No',
     ];
     const asked: string[] = [];
     const ask = (question: string): Promise<string> => {
@@ -124,10 +123,21 @@ describe('phr setup', () => {
       '/ip4/203.0.113.7/tcp/7400',
     );
     expect(existsSync(join(cwd, 'node', 'phr-nginx.conf'))).toBe(false);
-    expect(loadConfig(join(cwd, 'node', 'config.json')).staff).toEqual({
-      secondFactor: true,
+    // Without a host name, the second factor is only announced.
+    expect(staffSettings(loadConfig(join(cwd, 'node', 'config.json')))).toEqual({
+      secondFactor: 'announce',
       logSignIns: false,
     });
+    expect(out).toContain('A passphrase alone will open a staff account');
+  });
+
+  it.each([
+    [['--public-origin', 'https://phr.example', '--no-second-factor', '--no-log-sign-ins'], false, false],
+    [['--public-origin', 'https://192.0.2.7'], 'announce', true],
+    [['--second-factor', '--log-sign-ins'], true, true],
+  ])('with %j, sets the second factor to %s', async (words, secondFactor, logSignIns) => {
+    expect(await phr([...FLAGS, ...words], { cwd })).toMatchObject({ code: 0 });
+    expect(staffSettings(loadConfig(join(cwd, 'node', 'config.json')))).toEqual({ secondFactor, logSignIns });
   });
 
   it("recommends the node's own TLS, and asks for the institution's addresses", async () => {
