@@ -19,6 +19,7 @@ import { World } from '../lifetimes/world.ts';
 import { PATIENTS, type Person } from './people.ts';
 import { isMeasured, TOPICS } from './topics.ts';
 import { DAY_MS, LOCAL_SYSTEM, localCode, type Wording } from './wording.ts';
+import { addWithoutJobs } from '../../support/jobless-staff.ts';
 
 export type Reader = Wording['author'];
 /** Their names in the lifetimes' cast. The servers sign as a doctor, as MOVING.md asks. */
@@ -103,7 +104,7 @@ export class Scene {
     world.wait((START_MS - world.now) / DAY_MS);
     const [team, doctor] = [await world.team('practice'), await world.as('gp')];
     await doctor.teams.addMembers(team, [await world.id(ACTORS.nurse)], { job: 'clinician' });
-    await doctor.teams.addMembers(team, [await world.id(ACTORS.server)]);
+    await addWithoutJobs(doctor, team, [await world.id(ACTORS.server)]);
     await nameArchive(world.network, team, team, doctor);
 
     const keys = world.network.person('pat');

@@ -33,6 +33,7 @@ import { createNetworkKey } from '../../unit/sdk/support/network-key.ts';
 import { CAST, TEAMS } from './cast.ts';
 import { monthOf, resourceOf, tokensIn, type EntryKind } from './entries.ts';
 import { Wire } from './wire.ts';
+import { addWithoutJobs } from '../../support/jobless-staff.ts';
 
 export const DAY_MS = 86_400_000;
 
@@ -331,7 +332,7 @@ export class World {
 
   async hire(lead: string, team: string, ...names: string[]): Promise<void> {
     const ids = await this.#ids(names);
-    await (await this.as(lead)).teams.addMembers(await this.team(team), ids);
+    await addWithoutJobs(await this.as(lead), await this.team(team), ids);
   }
 
   async dismiss(by: string, team: string, name: string): Promise<void> {

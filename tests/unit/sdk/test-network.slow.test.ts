@@ -58,7 +58,7 @@ it('lets an added nurse read a card patient through a care team', async () => {
   const [first, second] = administrators;
   const { team } = await first.teams.propose({ name: 'Ward 4', leads: [doctor.keys.id] });
   await second.teams.approve((await second.teams.pending(second.nodeId))[0]);
-  await doctor.teams.addMembers(team, [nurse.keys.id]);
+  await doctor.teams.addMembers(team, [nurse.keys.id], { job: 'clinician' });
   const profile = { given: 'Erna', family: 'Berg', birthDate: '1941-03-02' };
   const enrolled = await doctor.cards.enrol({ profile, team, emergency: true });
   expect(

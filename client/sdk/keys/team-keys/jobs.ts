@@ -121,6 +121,26 @@ export class TeamJobs {
       throw errorFor('lead-is-member');
   }
 
+  /** Refuses new staff without a job, who would get a clinician's keys. @throws ClientError `input-invalid` */
+  async requireNoneNeeded(
+    team: Uint8Array,
+    people: readonly Uint8Array[],
+    options: CallOptions,
+  ): Promise<void> {
+    if (people.length === 0) return;
+    const isMissing = await followState(
+      this.#connection.state,
+      (get, { height }) => {
+        const needing = people.filter(
+          (id) => readPerson(get, id)?.role === 'staff' && findMember(get, team, id) === undefined,
+        );
+        return rulesAt(get, height + 1) >= RULES.teamJobs && needing.length > 0;
+      },
+      options,
+    );
+    if (isMissing) throw errorFor('job-missing');
+  }
+
   /** Records the job of those staff who do not have it yet. */
   async assign(
     id: Uint8Array,

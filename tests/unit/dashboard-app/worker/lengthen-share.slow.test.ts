@@ -214,3 +214,22 @@ it('a longer share that opens less keeps a row of its own, and one for research 
   const expiresAtMs = network.timeMs + 30 * DAY_MS;
   expect(await failureCode(maria.chart().lengthenShare({ grant, expiresAtMs }))).toBe('input-invalid');
 });
+
+it('the low-level revoke ends a share together with its extension', async () => {
+  const { network, maria, bob } = await openClinic();
+  const chart = maria.chart();
+  await chart.create(allergyFixture('Latex'));
+  const terms = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: network.timeMs + 7 * DAY_MS };
+  const { grant } = await chart.share(terms);
+  await chart.lengthenShare({ grant, expiresAtMs: network.timeMs + 90 * DAY_MS });
+  const other = await chart.share({
+    ...terms,
+    categories: ['condition'],
+    expiresAtMs: network.timeMs + DAY_MS,
+  });
+  await maria.sharing.revoke(grant);
+  const left = (await maria.sharing.grantsOf(maria.keys.id)).filter(
+    ({ revokedHeight }) => revokedHeight === null,
+  );
+  expect(left.map(({ id }) => id)).toEqual([other.grant]);
+});

@@ -5,6 +5,7 @@ import { keysUnderId } from '../../../../client/sdk/network/vault/former-keys.ts
 import { registerAndApprove } from './clinic.ts';
 import { FakeNetwork } from './fake-network.ts';
 import { createNetworkKey } from './network-key.ts';
+import { addWithoutJobs } from '../../../support/jobless-staff.ts';
 
 export const DAY_MS = 86_400_000;
 export const ERNA = { family: 'Berg', given: 'Erna', birthDate: '1941-03-02' };
@@ -21,7 +22,8 @@ export async function createTeam(network, name, node, [lead, ...members], more =
   const [one, two] = administratorsAt(network, node);
   const { team } = await one.teams.propose({ name, leads: [lead.keys.id], ...more });
   await approvePending(two);
-  await lead.teams.addMembers(
+  await addWithoutJobs(
+    lead,
     team,
     members.map(({ keys }) => keys.id),
   );

@@ -142,6 +142,15 @@ describe('team jobs', () => {
     await lead.teams.addMembers(ward, [nurse.keys.id]);
   });
 
+  it('new staff need a job, but doctors and members do not', async () => {
+    using world = await World.open();
+    const [{ teams }, ward] = [await world.as('chief'), await world.team('ward')];
+    const trainee = await world.id('trainee');
+    await expect(teams.addMembers(ward, [trainee])).rejects.toMatchObject({ reason: 'job-missing' });
+    await teams.addMembers(ward, [trainee], { job: 'clinician' });
+    await teams.addMembers(ward, [trainee], { isLead: true });
+  });
+
   it('a job is refused without any change if it conflicts with being a doctor or a lead, or if the caller is not a lead', async () => {
     const { consultant, dayNurse, nightNurse, ward } = await openRegion();
     const choose = (by: PhrClient, { keys }: PhrClient, more: object) =>

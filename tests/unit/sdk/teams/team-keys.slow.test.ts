@@ -33,7 +33,7 @@ beforeEach(async () => {
   network = region.network;
   administrators = administratorsAt(network, 0);
   await region.write(region.gp, 'biopsy');
-  await region.gp.teams.addMembers(region.practice, [region.desk.keys.id]);
+  await region.gp.teams.addMembers(region.practice, [region.desk.keys.id], { job: 'clinician' });
 });
 
 describe('a lead who was suspended while the team key changed', () => {

@@ -8,6 +8,7 @@ import { failureCode } from '../support/clinic.ts';
 import { textsOpenedBy } from '../support/coalition.ts';
 import { newestSerial, startByHand } from '../support/generations.ts';
 import { administratorsAt, createTeam, DAY_MS, keyHolders, openRegion, wait } from '../support/region.ts';
+import { addWithoutJobs } from '../../../support/jobless-staff.ts';
 
 const TEXTS = [
   '1 allergy',
@@ -26,7 +27,7 @@ describe('who can read a record with a stay on a ward', () => {
     const student = await join('student', 'staff', 1);
     const strangers = [await join('stranger', 'doctor', 2), await join('other stranger', 'staff', 2)];
     await createTeam(network, 'Another ward', 2, strangers);
-    await consultant.teams.addMembers(ward, [student.keys.id]);
+    await addWithoutJobs(consultant, ward, [student.keys.id]);
     await write(gp, TEXTS[0], 'AllergyIntolerance');
     await write(gp, TEXTS[1]);
     await dayNurse.carePeriods.admit({ card, team: ward });
@@ -117,7 +118,7 @@ it('a dishonest lead can read through an accomplice whom he adds to the team, wi
   const region = await openRegion();
   const { network, join, gp, consultant, ward, patient, write, read } = region;
   const friend = await join('friend', 'staff', 1);
-  await consultant.teams.addMembers(ward, [friend.keys.id]);
+  await addWithoutJobs(consultant, ward, [friend.keys.id]);
   await write(gp, 'before');
   expect(await failureCode(read(friend))).toBe('no-access');
   await gp.carePeriods.open({ patient, team: ward });

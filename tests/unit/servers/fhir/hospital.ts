@@ -4,12 +4,13 @@ import { FhirRouter, SharedStore, TeamAccount, type FhirRouterInit } from '#serv
 import { DESK_SYSTEM, deskSystemOf, type OfflineStore } from '#client/sdk';
 import { openRegion } from '../../sdk/support/region.ts';
 import { createFhirClient } from './ward.ts';
+import { addWithoutJobs } from '../../../support/jobless-staff.ts';
 
 export async function openHospital() {
   const region = await openRegion();
   const { network, consultant, dayNurse, gp, practice, ward } = region;
   const program = await region.join('server', 'staff', 1);
-  await consultant.teams.addMembers(ward, [program.keys.id]);
+  await addWithoutJobs(consultant, ward, [program.keys.id]);
   /** The identifier system of the patient numbers that the practice's desk issues. */
   const practiceSystem = deskSystemOf(gp.nodeId);
   const disk = new Map<string, Uint8Array>();

@@ -6,6 +6,7 @@ import { administratorsAt, createTeam, DAY_MS } from '../../sdk/support/region.t
 import { openHospital, type Hospital } from './hospital.ts';
 import { createTestRouter } from './router-fixture.ts';
 import { createFhirClient } from './ward.ts';
+import { addWithoutJobs } from '../../../support/jobless-staff.ts';
 
 let hospital: Hospital;
 let server: Awaited<ReturnType<Hospital['start']>>;
@@ -109,7 +110,7 @@ it('does not call a history complete that lacks the entries of a team that the s
   await consultant.teams.removeMember(ward, program.keys.id);
   onTestFinished(async () => {
     await discharge(id);
-    await consultant.teams.addMembers(ward, [program.keys.id]);
+    await addWithoutJobs(consultant, ward, [program.keys.id]);
   });
   await until(async () => expect(await tagsOf(since)).toEqual(['suppressed']));
   const afterwards = await now();
