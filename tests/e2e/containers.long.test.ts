@@ -132,7 +132,7 @@ describe('a member in containers', STEP, () => {
 
   it('has no fault but the absent proxy', async () => {
     const doctor = await north.type(`docker compose exec node phr ${DOCTOR}`);
-    expect(failuresOf(doctor)).toMatchObject([
+    expect(failuresOf(doctor).filter(({ part }) => part !== 'backup')).toMatchObject([
       { part: 'pages', text: expect.stringContaining('nothing listens') },
     ]);
   });

@@ -16,7 +16,7 @@ import { parseArgs } from 'node:util';
 import { derivePersonKeys, toHex } from '#crypto';
 import { readNewestNetworkKey } from '#consensus/ledger';
 import { createClient, emptyProfile, followState, mapConcurrently, type PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../support/jobless-staff.ts';
 import { seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 import { pollUntilDefined } from '../../e2e/support/four-nodes.ts';
 import { backend, plannedNodeId } from '../../e2e/support/transaction-sender.ts';

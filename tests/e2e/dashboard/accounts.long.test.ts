@@ -60,6 +60,8 @@ async function register(page: Page): Promise<void> {
   await next();
   await next();
   await next();
+  await page.locator('#alert-emails-no').check();
+  await next();
   await page.getByLabel(uiText('account.name.label')).fill(NAME);
   await page.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }).fill(FIRST);
   await page.getByLabel(uiText('public.passphrase.again')).fill(FIRST);

@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { emptyProfile, type PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../support/jobless-staff.ts';
 import { DashboardFixture } from './support/dashboard-fixture.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, signInToHome } from './support/journey-steps.ts';
 import { axeViolations } from './support/page-checks.ts';

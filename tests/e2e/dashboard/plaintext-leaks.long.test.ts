@@ -88,6 +88,8 @@ describe('entering secret text in the browser', () => {
     await page.locator('#contact').fill(typed.word('contact'));
     await page.locator('#message').fill(`${typed.word('message')} to whom it may concern`);
     await next(page);
+    await page.locator('#alert-emails-no').check();
+    await next(page);
     await page.getByLabel(uiText('public.sign-in.name')).fill(ACCOUNT);
     await page.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }).fill(PASSPHRASE);
     await page.getByLabel(uiText('public.passphrase.again')).fill(PASSPHRASE);

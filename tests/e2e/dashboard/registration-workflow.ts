@@ -101,6 +101,8 @@ async function apply(fixture: ClinicFixture, account: string): Promise<string> {
   await enter();
   await hear(uiText('public.register.contact'));
   await press(uiText('design.continue'));
+  await choose(uiText('public.emails.yes'));
+  await press(uiText('design.continue'));
   await type(uiText('public.sign-in.name'), account);
   await type(uiText('public.sign-in.passphrase'), JOURNEY_PASSPHRASE);
   await type(uiText('public.passphrase.again'), JOURNEY_PASSPHRASE);

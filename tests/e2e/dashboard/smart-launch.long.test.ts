@@ -11,7 +11,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { ROOT } from '../../../scripts/devnet/entry-points.ts';
-import { foundTeam } from '../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../support/jobless-staff.ts';
 import { LocalOpenIdProvider } from '../../../scripts/devnet/openid-provider.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../../scripts/devnet/prepare.ts';

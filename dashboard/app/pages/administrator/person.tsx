@@ -251,6 +251,9 @@ function SuspensionDialog(props: {
     >
       <p>{t(`administrator.standing.${asked}.text`)}</p>
       {isSuspending ? <Dependants detail={detail} /> : null}
+      {isSuspending && detail.leavesOneAdministrator ? (
+        <Notice tone="halt" {...titleAndText('administrator.standing.suspend.last')} />
+      ) : null}
       {isSuspending && detail.role === 'patient' ? (
         detail.suspensionStopsCare ? (
           <Notice tone="halt" text={t('administrator.standing.suspend.care-stops')} />

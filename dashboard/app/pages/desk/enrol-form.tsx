@@ -21,6 +21,7 @@ import { useCall } from '../../state/use-call.ts';
 import { useWhileMounted } from '../../state/use-while-mounted.ts';
 import type { DuplicateFindings, Enrolment } from '../../worker/desk/enrolment.ts';
 import type { TeamRow } from '../../worker/team/teams.ts';
+import { AlertEmailsField } from '../alerts/alert-emails-field.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 import { IdentityFields } from '../common/identity-fields.tsx';
 import { LimitText } from '../common/identity-limit.tsx';
@@ -55,16 +56,16 @@ export function EnrolForm({
     (initial?.team ?? (likely.length === 1 ? likely[0] : undefined))?.id ?? '',
   );
   const [emergency, setEmergency] = useState(initial?.emergency);
+  const [alertEmails, setAlertEmails] = useState(initial?.alertEmails);
   const [stay, setStay] = useState(initial && initial.stay === true);
   const [problems, setProblems] = useState<FieldError[]>([]);
   const [warning, setWarning] = useState<DuplicateFindings>();
   const check = useAction('desk.findDuplicates');
   const answers = JSON.stringify([profile, teamId, stay, emergency]);
   const [initialAnswers] = useState(answers);
-  const isUnchanged = useIsUnchanged(answers);
+  const isUnchanged = useIsUnchanged(`${answers} ${alertEmails}`);
   const proceed = useWhileMounted(onSubmit);
   const change = (part: Partial<Details>): void => setProfile((before) => ({ ...before, ...part }));
-  const bind = bindFields(profile, change);
   const submit = async (accepted?: DuplicateFindings): Promise<void> => {
     const team = teams.find(({ id }) => id === teamId);
     const errors = [
@@ -72,9 +73,17 @@ export function EnrolForm({
       ...fieldErrorIf(stay === undefined, 'purpose', t('desk.enrol.purpose.missing')),
       ...fieldErrorIf(!team, 'team', t('team.refer.missing')),
       ...fieldErrorIf(emergency === undefined, 'emergency', t('desk.emergency.missing')),
+      ...fieldErrorIf(alertEmails === undefined, 'alert-emails', t('desk.emails.missing')),
     ];
     setProblems(errors);
-    if (!team || stay === undefined || emergency === undefined || errors.length > 0) return;
+    if (
+      !team ||
+      stay === undefined ||
+      emergency === undefined ||
+      alertEmails === undefined ||
+      errors.length > 0
+    )
+      return;
     const found = accepted ?? (await check.run(profile));
     // Stop if the user edited the form during the check, so that the edit is not lost.
     if (found === undefined || !isUnchanged()) return;
@@ -90,6 +99,7 @@ export function EnrolForm({
         team,
         stay,
         emergency,
+        alertEmails,
         identifiers,
         startedAtMs: Date.now(),
       });
@@ -106,15 +116,7 @@ export function EnrolForm({
         }}
       />
       <p class="soft small">{t('doctor.find.year.try')}</p>
-      <SelectField
-        name="sex"
-        label={t('administrator.profile.sex')}
-        value={profile.sex}
-        onChange={(sex) => change({ sex })}
-        options={SEXES.map((value) => ({ value, label: t(`administrator.sex.${value}`) }))}
-      />
-      <TextField {...bind('number')} label={t('administrator.profile.number')} isOptional lengthMax={60} />
-      <TextField {...bind('contact')} label={t('administrator.profile.contact')} isOptional lengthMax={120} />
+      <FurtherDetails profile={profile} change={change} />
       <PurposeField isStay={stay} onChange={setStay} />
       <SelectField
         name="team"
@@ -126,21 +128,51 @@ export function EnrolForm({
           ...teams.map(({ id, name }) => ({ value: id, label: name, isLiteral: true })),
         ]}
       />
-      <RadiosField
-        name="emergency"
-        label={t('desk.emergency')}
-        hint={t('desk.emergency.hint')}
-        value={emergency === undefined ? undefined : emergency ? 'yes' : 'no'}
-        onChange={(answer) => setEmergency(answer === 'yes')}
-        choices={[
-          { value: 'yes', label: t('desk.emergency.yes'), hint: t('desk.emergency-on.text') },
-          { value: 'no', label: t('desk.emergency.no'), hint: t('desk.emergency-off.text') },
-        ]}
-      />
+      <EmergencyField value={emergency} onChange={setEmergency} />
+      <AlertEmailsField isForOther value={alertEmails} onChange={setAlertEmails} />
       {warning && <DuplicateWarning found={warning} onAccept={() => void submit(warning)} />}
       <ActionStatus of={check} working={t('doctor.find.looking')} />
       <SubmitRow label={t(warning ? 'desk.enrol.again' : 'desk.enrol.action')} isBusy={check.isRunning} />
     </Form>
+  );
+}
+
+function FurtherDetails({ profile, change }: { profile: Details; change: (part: Partial<Details>) => void }) {
+  const bind = bindFields(profile, change);
+  return (
+    <>
+      <SelectField
+        name="sex"
+        label={t('administrator.profile.sex')}
+        value={profile.sex}
+        onChange={(sex) => change({ sex })}
+        options={SEXES.map((value) => ({ value, label: t(`administrator.sex.${value}`) }))}
+      />
+      <TextField {...bind('number')} label={t('administrator.profile.number')} isOptional lengthMax={60} />
+      <TextField {...bind('contact')} label={t('administrator.profile.contact')} isOptional lengthMax={120} />
+    </>
+  );
+}
+
+function EmergencyField({
+  value,
+  onChange,
+}: {
+  value: boolean | undefined;
+  onChange: (isOn: boolean) => void;
+}) {
+  return (
+    <RadiosField
+      name="emergency"
+      label={t('desk.emergency')}
+      hint={t('desk.emergency.hint')}
+      value={value === undefined ? undefined : value ? 'yes' : 'no'}
+      onChange={(answer) => onChange(answer === 'yes')}
+      choices={[
+        { value: 'yes', label: t('desk.emergency.yes'), hint: t('desk.emergency-on.text') },
+        { value: 'no', label: t('desk.emergency.no'), hint: t('desk.emergency-off.text') },
+      ]}
+    />
   );
 }
 

@@ -107,6 +107,7 @@ export function HandOver({
       />
       {stay ? <Notice tone="wait" {...titleAndText('desk.enrol.stay')} /> : null}
       {done.isNamed ? null : <Notice tone="halt" {...titleAndText('desk.enrol.unnamed')} />}
+      {done.isAnswerRecorded ? null : <Notice tone="wait" {...titleAndText('desk.emails.unrecorded')} />}
       <PrintableCard card={done.card} name={name} home={contact} isForStay={stay} isUnclaimed />
       <ErrorMessage error={forget.error} />
       <div class="actions">

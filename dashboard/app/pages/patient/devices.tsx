@@ -26,6 +26,7 @@ import { dateText, minuteText, numberText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { ConnectApp, lastReadingText } from './connect-app.tsx';
+import { DeviceEmails } from './device-emails.tsx';
 import { EnrolDevice } from './enrol-device.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { monthRangeText } from '../sharing/share-period.ts';
@@ -102,6 +103,7 @@ export function Page({ parameters }: PageProps) {
           )}
         </CallResult>
       )}
+      {state.kind === 'ready' ? <DeviceEmails key={`emails ${patient}`} patient={patient} /> : null}
       {isOffered.current ? (
         <ConnectApp
           key={`app ${patient}`}

@@ -12,6 +12,7 @@ import {
 } from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
+import { AlertEmailsField } from '../alerts/alert-emails-field.tsx';
 import { newAccountProblems, PassphraseFields, type NewAccountValues } from './passphrase-fields.tsx';
 import type { RegistrationKind } from './register.tsx';
 
@@ -21,6 +22,8 @@ const ROLES = ['doctor', 'staff', 'researcher', 'auditor'] as const;
 /** Everything that the form asks for. */
 export interface RegistrationValues extends Profile, NewAccountValues {
   role: '' | (typeof ROLES)[number];
+  /** A patient's answer, once she has given it. */
+  alertEmails?: boolean;
 }
 
 export const emptyRegistration: RegistrationValues = {
@@ -46,7 +49,7 @@ export const patientSteps = (): WizardStep<RegistrationValues>[] => [nameStep(),
 
 export const registrationSteps = (kind: RegistrationKind): WizardStep<RegistrationValues>[] =>
   kind === 'patient'
-    ? [...patientSteps(), accountStep()]
+    ? [...patientSteps(), emailsStep(), accountStep()]
     : [roleStep(), nameStep(), workStep(), contactStep(), accountStep()];
 
 const given = (text: string) => (text === '' ? t('public.register.not-given') : <Literal>{text}</Literal>);
@@ -190,6 +193,18 @@ const contactStep = (): WizardStep<RegistrationValues> => ({
   answers: ({ contact, message }) => [
     { label: t('public.register.reach'), value: given(contact) },
     { label: t('public.register.message'), value: given(message) },
+  ],
+});
+
+const emailsStep = (): WizardStep<RegistrationValues> => ({
+  title: t('urgent.emails.title'),
+  fields: ({ values, set }) => (
+    <AlertEmailsField value={values.alertEmails} onChange={(alertEmails) => set({ alertEmails })} />
+  ),
+  check: ({ alertEmails }) =>
+    fieldErrorIf(alertEmails === undefined, 'alert-emails', t('public.emails.missing')),
+  answers: ({ alertEmails }) => [
+    { label: t('urgent.emails.title'), value: t(alertEmails ? 'public.emails.on' : 'public.emails.off') },
   ],
 });
 

@@ -82,7 +82,7 @@ function Questions({
   const register = useAction('account.submitRegistration');
   const [done, setDone] = useState<ComponentChild>();
   const submit = async (values: RegistrationValues): Promise<void> => {
-    const { name, passphrase } = values;
+    const { name, passphrase, alertEmails } = values;
     const profile = registrationProfile(values);
     const made = await register.run({
       role: registrationRole(kind, values),
@@ -90,6 +90,7 @@ function Questions({
       profile,
       name,
       passphrase,
+      ...(alertEmails !== undefined && { alertEmails }),
     });
     if (made === undefined) return;
     clearRegistrationDraft();

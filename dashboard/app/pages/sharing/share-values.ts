@@ -94,7 +94,8 @@ export function presetScope(name: PresetName | 'research', nowMs: number): Share
     from: months === undefined ? FIRST_RECORD : (recentMonthOptions(nowMs, months).at(-1) ?? monthOf(nowMs)),
     to: monthOf(nowMs),
     withUndated: true,
-    includeCurrent: true,
+    // Current entries open months outside the chosen ones.
+    includeCurrent: name !== 'research',
     until: calendarDay(nowMs, days),
     mayTreat: name === 'cover',
     ...withPurpose(name === 'research' ? 'HRESCH' : 'TREAT'),

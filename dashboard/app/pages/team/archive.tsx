@@ -51,23 +51,30 @@ export function TeamArchive({ team }: { team: string }) {
   );
 }
 
-/** @param props.value undefined while the team's present archive is unchanged */
+const UNANSWERED = 'unanswered';
+
+/** @param props.value undefined while the team's present archive is unchanged, or a new team's is not chosen yet */
 export function ArchiveField(props: {
+  /** Empty for a new team. */
   team: string;
   value: string | undefined;
-  onChange: (archive: string) => void;
+  onChange: (archive: string | undefined) => void;
 }) {
   const state = useCall('team.listArchives', undefined);
+  const isNew = props.team === '';
   return (
     <CallResult state={state}>
       {({ teams }) => (
         <SelectField
           name="archive"
           label={t('archive.title')}
-          hint={t('archive.field.hint')}
-          value={props.value ?? teams.find(({ id }) => id === props.team)?.archive ?? ''}
-          onChange={props.onChange}
+          hint={`${t('archive.field.loss')} ${t('archive.field.hint')}`}
+          value={
+            props.value ?? (isNew ? UNANSWERED : (teams.find(({ id }) => id === props.team)?.archive ?? ''))
+          }
+          onChange={(archive) => props.onChange(archive === UNANSWERED ? undefined : archive)}
           options={[
+            ...(isNew ? [{ value: UNANSWERED, label: t('archive.field.choose') }] : []),
             { value: '', label: t('archive.none') },
             ...teams
               .filter(({ hasKey }) => hasKey)

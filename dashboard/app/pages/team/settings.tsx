@@ -90,6 +90,11 @@ function SettingsForm({
         'leads',
         t('team.form.leads.missing', { max: LEADS_MAX }),
       ),
+      ...fieldErrorIf(
+        settings.team === '' && values.archive === undefined,
+        'archive',
+        t('archive.field.missing'),
+      ),
     ];
     setProblems(found);
     const done = found.length === 0 ? await propose.run({ ...values, leads }) : undefined;
@@ -146,9 +151,7 @@ function SettingsForm({
       {settings.team === '' ? null : (
         <Successor {...view} values={values} onChange={(successor) => set({ successor })} />
       )}
-      {settings.team === '' ? null : (
-        <ArchiveField team={settings.team} value={values.archive} onChange={(archive) => set({ archive })} />
-      )}
+      <ArchiveField team={settings.team} value={values.archive} onChange={(archive) => set({ archive })} />
       <ActionStatus of={propose} working={t('design.commit.waiting')} />
       <SubmitRow label={t('team.form.action')} isBusy={propose.isRunning} />
     </Form>

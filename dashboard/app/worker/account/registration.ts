@@ -4,6 +4,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { activateAccount, createWorkerClient, type UnlockResult } from './sign-in.ts';
 import { getServingNode } from './serving-node.ts';
 import { approvalsNeeded, type PersonRole } from '#consensus/ledger';
+import { keepApplicantAnswer } from '../alerts/email-choice.ts';
 import { allInstitutions } from '../institutions.ts';
 import type { SessionPerson } from '../rpc/protocol.ts';
 import { fullName } from '../directory.ts';
@@ -16,6 +17,8 @@ export interface RegistrationInput {
   /** Account name and passphrase. */
   name: string;
   passphrase: string;
+  /** A patient's answer about alert emails. */
+  alertEmails?: boolean;
 }
 
 export interface RegistrationResult {
@@ -67,6 +70,7 @@ export async function submitRegistration(
   await client.account.addPassphrase(input, { signal });
   step(2);
   await client.account.addRecoveryCode({ signal });
+  if (input.alertEmails !== undefined) await keepApplicantAnswer(client, input.alertEmails, { signal });
   const recoveryCode = client.account.recoveryCode();
   const result = await activateAccount(context, draft.keys, {
     name: fullName(input.profile),

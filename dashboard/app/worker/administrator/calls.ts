@@ -77,8 +77,11 @@ export const administratorCalls = {
       ...client.genesis.parameters,
       grantThresholdMin: grantThresholdLeast(client.genesis, institutions.length),
       // The number of institutions that must sign a storage receipt for a record: f + 1, so that at least one
-      // is honest.
-      receiptsNeeded: Math.floor((institutions.length - 1) / 3) + 1,
+      // is honest, and two in a pilot.
+      receiptsNeeded: Math.min(
+        institutions.length,
+        Math.max(2, Math.floor((institutions.length - 1) / 3) + 1),
+      ),
       institutions: institutions.map(({ id, name, administrators }) => ({
         id: toHex(id),
         name,

@@ -97,6 +97,8 @@ export interface PersonDetail extends ApplicantRow {
   isInCare: boolean;
   /** Under rules before version 5, nobody can write to a suspended patient's record or open it in an emergency. */
   suspensionStopsCare: boolean;
+  /** Set if suspending this administrator would leave only one, who could not undo it alone. */
+  leavesOneAdministrator?: true;
   care: AssignmentRow[];
   /** The number of assignments beyond the limit. */
   olderCare: number;
@@ -280,6 +282,7 @@ export async function getPerson(
       : isInCare && equalBytes(found.home, home.id),
     isInCare,
     suspensionStopsCare: rules < RULES.suspendedPatients,
+    ...((await isOneOfTwo(client, found, options)) && { leavesOneAdministrator: true }),
     care: care.rows,
     olderCare: care.older,
     teams,
@@ -311,6 +314,16 @@ export async function getPerson(
             isStartedByMe: equalBytes(recovery.startedBy, client.keys.id),
           },
   };
+}
+
+async function isOneOfTwo(
+  client: PhrClient,
+  { role, status, home }: Person,
+  options: CallOptions,
+): Promise<boolean> {
+  if (role !== 'administrator' || status !== 'active') return false;
+  const member = (await client.consortium.roster(options)).find(({ id }) => equalBytes(id, home));
+  return member !== undefined && member.activeAdministrators.length <= 2;
 }
 
 /** Assignments of a patient, or of a doctor; newest first. */

@@ -80,6 +80,7 @@ async function getPatientAlerts(context: WorkerContext, input: { patient: string
 }
 
 const limits = () => import('./limits.ts');
+const emailChoice = () => import('./email-choice.ts');
 
 /**
  * The worker calls for urgent values: the doctor's worklist, the patient's view of alerts, and the patient's
@@ -111,6 +112,9 @@ export const alertCalls = {
     await client.alerts.setNotices(patient, input.isOn, options);
     return true;
   },
+  'alerts.mayChooseEmails': lazyCall(emailChoice, (module) => module.mayChoose),
+  'alerts.recordApplicantAnswer': lazyCall(emailChoice, (module) => module.recordApplicantAnswer),
+  'alerts.listUnasked': lazyCall(emailChoice, (module) => module.listUnasked),
   'alerts.getLimits': lazyCall(limits, (module) => module.getLimits),
   'alerts.areLimitsMissing': async (context: WorkerContext, chartRef: ChartRef) =>
     (await loadOwnLimits(await requireReadAccess(context, chartRef))) === undefined,

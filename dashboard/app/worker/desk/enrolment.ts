@@ -4,6 +4,7 @@
  */
 import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
 import { ClientError, hasReason, type IdentityLimit, type Profile } from '#client/sdk';
+import { recordDeskAnswer } from '../alerts/email-choice.ts';
 import { keysOf } from '../browser-store/drafts.ts';
 import { updateKeptCards } from '../browser-store/kept-cards.ts';
 import { institutionNames, ownPerson, parseHexId } from '../directory.ts';
@@ -20,6 +21,8 @@ export interface Enrolment {
   /** Whether the enrolment is for a single stay rather than with a home team. */
   stay?: boolean;
   emergency: boolean;
+  /** Absent in an enrolment that an earlier release kept. */
+  alertEmails?: boolean;
   identifiers: string[];
   startedAtMs: number;
 }
@@ -87,9 +90,9 @@ export async function findDuplicates(
 export async function enrol(
   context: WorkerContext,
   enrolment: Enrolment,
-): Promise<{ card: string; isKept: boolean; isNamed: boolean }> {
+): Promise<{ card: string; isKept: boolean; isNamed: boolean; isAnswerRecorded: boolean }> {
   const { client, options } = callerOf(context);
-  const { cardRoot, profile, team, stay = false, emergency, identifiers } = enrolment;
+  const { cardRoot, profile, team, stay = false, emergency, alertEmails, identifiers } = enrolment;
   const { isKept } = await updateKeptCards(keysOf(context), (kept) => [
     ...kept.filter((one) => one.cardRoot !== cardRoot),
     enrolment,
@@ -113,8 +116,10 @@ export async function enrol(
   }
   const card = encodeCard(client.chainId, deriveCardKeys(client.backend, root).id, root);
   // This throws if the card was blocked or replaced since the first attempt.
-  await client.cards.patientOf(card, options);
-  return { card, isKept, isNamed };
+  const patient = await client.cards.patientOf(card, options);
+  const isAnswerRecorded =
+    alertEmails === undefined || (await recordDeskAnswer(client, patient, alertEmails, options));
+  return { card, isKept, isNamed, isAnswerRecorded };
 }
 
 export const listKeptEnrolments = async (context: WorkerContext): Promise<Enrolment[]> =>

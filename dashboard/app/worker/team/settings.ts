@@ -16,7 +16,7 @@ export interface TeamSettings {
   leads: string[];
   successor: string;
   /** Empty for none. Without it, the team keeps its archive. */
-  archive?: string;
+  archive?: string | undefined;
 }
 
 export async function listInstitutionTeams(context: WorkerContext) {

@@ -12,7 +12,7 @@ import { decodeAnyTransaction } from '#consensus/ledger';
 import { newRecoveryCode, writeOwnerOnce } from '#client/sdk';
 import { loadConfig } from '#node/config';
 import { NODE_ENTRY } from '../../../../scripts/devnet/entry-points.ts';
-import { addStaff, foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { addStaff, foundTeam } from '../../../support/jobless-staff.ts';
 import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
 import { nodeFiles } from '../../../../scripts/devnet/processes/spawn.ts';
 import { releasedSdk } from '../../../support/released-programs.ts';

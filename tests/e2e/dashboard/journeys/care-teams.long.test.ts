@@ -13,7 +13,7 @@ import {
   RESPIRATION,
   TEMPERATURE,
 } from '../../../../client/clinical/codes/vital-sign-codes.ts';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
 import { navigateAndWait, signInToHome } from '../support/journey-steps.ts';
@@ -90,6 +90,7 @@ it('lets the receptionist enrol the patient in one form, and print the card afte
   await fillIdentity(first);
   await first.locator('#purpose').check();
   await first.locator('#emergency').check();
+  await first.locator('#alert-emails-no').check();
   await click(first, uiText('desk.enrol.action'));
   card = await shownCard(first);
   await first.close();

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { writeOwnerOnce, type PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { click, confirm, inspect, see } from '../support/desk-steps.ts';
 import { navigateAndWait, signInToHome } from '../support/journey-steps.ts';

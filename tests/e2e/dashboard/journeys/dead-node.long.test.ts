@@ -207,6 +207,7 @@ describe('while north is dead', () => {
     await fillIdentity(guest, 'Holm');
     await guest.locator('#purpose').check();
     await guest.locator('#emergency-no').check();
+    await guest.locator('#alert-emails-no').check();
     await click(guest, uiText('desk.enrol.action'));
     await shown(guest, 'stand-in.desk');
     await inspect(guest, 'guest-desk');

@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import {
@@ -71,6 +71,7 @@ it('warns about a duplicate record, and copies its entries after two people have
     await desk.locator('#purpose').check();
     await desk.locator('#team').selectOption({ label: 'Elm Street' });
     await desk.locator('#emergency-no').check();
+    await desk.locator('#alert-emails-no').check();
     await click(desk, uiText('desk.enrol.action'));
     await see(desk, uiText(warning));
     await inspect(desk, warning);

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { FhirRouter, TeamAccount } from '#servers/fhir';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import { createRouterCaller } from '../../../unit/servers/fhir/router-fixture.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { navigateInApp } from '../support/dashboard-fixture.ts';

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { recoveryCodeOf } from '#crypto';
 import { DESK_SYSTEM, type PhrClient } from '#client/sdk';
 import { NODE_ENTRY } from '../../../../scripts/devnet/entry-points.ts';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
 import { WAIT_MS } from '../../../tier.ts';
 import { phr } from '../../../unit/cli/run-phr.ts';

@@ -14,7 +14,7 @@ import { at, parseResource } from '#client/clinical';
 import type { HeldList } from '#servers/hl7';
 import type { PhrClient } from '#client/sdk';
 import { NODE_ENTRY } from '../../../../scripts/devnet/entry-points.ts';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
 import { byTier, WAIT_MS } from '../../../tier.ts';
 import { phr } from '../../../unit/cli/run-phr.ts';
@@ -287,6 +287,7 @@ it(
 
     await click(page, `${uiText('desk.arrivals.enrol')}: Lind, Fay`);
     await page.getByRole('radio', { name: uiText('desk.emergency.yes') }).check();
+    await page.locator('#alert-emails-no').check();
     await inspect(page, 'arrival-enrol');
     await click(page, uiText('desk.enrol.action'));
     await click(page, uiText('desk.enrol.handed'));

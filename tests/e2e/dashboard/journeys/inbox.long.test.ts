@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import { hl7Time } from '../../../unit/sdk/support/hospital.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { inspect } from '../support/desk-steps.ts';

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { emptyProfile, type PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import { potassium } from '../../../unit/sdk/worklist/support.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { click, confirm, inspect, see } from '../support/desk-steps.ts';

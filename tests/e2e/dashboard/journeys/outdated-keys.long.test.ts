@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { recoveryCodeOf } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { inspect } from '../support/desk-steps.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { deviceAnswer, deviceMonths, writeOwnerOnce, type PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { click, confirm, fillIdentity, inspect, scan, see, shownCard } from '../support/desk-steps.ts';
@@ -85,7 +85,7 @@ it('lets the receptionist enrol, admit and find patients', async () => {
 
   await navigateAndWait(desk, '/doctor/enrol');
   await fillIdentity(desk);
-  for (const choice of ['#purpose', '#emergency']) await desk.locator(choice).check();
+  for (const choice of ['#purpose', '#emergency', '#alert-emails']) await desk.locator(choice).check();
   await click(desk, uiText('desk.enrol.action'));
   await shownCard(desk);
   await click(desk, uiText('desk.enrol.handed'));

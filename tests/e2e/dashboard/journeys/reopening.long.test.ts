@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import { NODE_NAMES, pollUntilDefined, type NodeName } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import {

@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { admit, click, confirm, fillIdentity, inspect, scan, see, shownCard } from '../support/desk-steps.ts';
@@ -60,6 +60,7 @@ it('asks for the type of enrolment and for consent to emergency access, with no 
   await inspect(hospital, 'stay-form');
   await hospital.locator('#purpose-stay').check();
   await hospital.locator('#emergency').check();
+  await hospital.locator('#alert-emails-no').check();
   await click(hospital, uiText('desk.enrol.action'));
   card = await shownCard(hospital);
   await see(hospital, uiText('card.stay'));

@@ -4,7 +4,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
 import {
@@ -117,6 +117,8 @@ describe('an institution', () => {
     await follow(office, uiText('team.create'));
     await click(office, uiText('team.form.action'));
     await see(office, uiText('team.form.name.missing'));
+    await see(office, uiText('archive.field.missing'));
+    await office.locator('#archive').selectOption('');
     await office.locator('#team-name').fill('Day Clinic');
     await office.getByRole('checkbox', { name: /Greta Lind/ }).check();
     await inspect(office, 'create');

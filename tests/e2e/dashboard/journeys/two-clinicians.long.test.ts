@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { foundTeam } from '../../../support/jobless-staff.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { click, inspect, see } from '../support/desk-steps.ts';

@@ -55,6 +55,8 @@ export async function applyAsPatient(
   await tickCheckbox(page.getByLabel(uiText('public.register.sex.female')));
   await press(page, uiText('design.continue'));
   await press(page, uiText('design.continue'));
+  await tickCheckbox(page.getByLabel(uiText('public.emails.no')));
+  await press(page, uiText('design.continue'));
   return finish(page, who);
 }
 

@@ -214,7 +214,7 @@ it('the worklist says when its corrections fail to load', async () => {
 });
 
 const team = { id: 't', name: 'Ward' };
-const enrolment = { cardRoot: 'first', profile, team, stay: true, emergency: true };
+const enrolment = { cardRoot: 'first', profile, team, stay: true, emergency: true, alertEmails: true };
 const noDuplicates = { matches: [], unchecked: [], failure: null, identifiers: [] };
 
 it('nobody is enrolled if the form is left during the check for duplicates', async () => {

@@ -7,6 +7,7 @@ import { listPatients } from '../../../../dashboard/app/worker/doctor/patients.t
 import { openClinic, registerAndApprove } from '../../sdk/support/clinic.ts';
 import { DAY_MS, ERNA, keyHolders, openRegion, wait } from '../../sdk/support/region.ts';
 import { fakeWorkerContext } from './helpers.ts';
+import { addWithoutJobs } from '../../../support/jobless-staff.ts';
 
 afterEach(() => vi.useRealTimers());
 
@@ -31,10 +32,10 @@ it('an open page updates when the team enrols a patient or removes the user, and
 
   await consultant.createResource(urgentPulse(), { patient });
   expect(await listedPatients(page)).toEqual([toHex(patient)]);
-  await consultant.teams.addMembers(ward, [(await join('day nurse', 'staff', 1)).keys.id]);
+  await addWithoutJobs(consultant, ward, [(await join('day nurse', 'staff', 1)).keys.id]);
   await consultant.teams.removeMember(ward, nightNurse.keys.id);
   expect([await names(), await listedPatients(page)]).toEqual([[], []]);
-  await consultant.teams.addMembers(ward, [nightNurse.keys.id]);
+  await addWithoutJobs(consultant, ward, [nightNurse.keys.id]);
   expect(await listedPatients(page)).toEqual([toHex(patient)]);
 });
 

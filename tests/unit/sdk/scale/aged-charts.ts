@@ -13,6 +13,7 @@ import { DirectWriter } from './direct-writer.ts';
 import { useNetworkDate } from './network-date.ts';
 import { clientOf, type RealisticWorld } from './realistic-world.ts';
 import { stayRecord } from './stay-records.ts';
+import { addWithoutJobs } from '../../../support/jobless-staff.ts';
 
 const YEAR_MS = 365 * DAY_MS;
 /** The openings whose audit lines share a block, which saves building time. */
@@ -158,7 +159,8 @@ async function addWriters({ network, ward, patient, owner }: Ageing, count: numb
   const staff = [];
   for (let i = 0; i < count; i += 1)
     staff.push((await registerAndApprove(network, `staff ${i}`, 'staff', 1)).keys);
-  await lead.teams.addMembers(
+  await addWithoutJobs(
+    lead,
     ward,
     staff.map(({ id }) => id),
   );

@@ -14,6 +14,7 @@ import { administratorsAt, createTeam, DAY_MS, wait } from '../support/region.ts
 import { DirectWriter } from './direct-writer.ts';
 import { useNetworkDate } from './network-date.ts';
 import { stayRecord } from './stay-records.ts';
+import { addWithoutJobs } from '../../../support/jobless-staff.ts';
 
 export const STAYS_A_YEAR = 2;
 export const STAY_INTERVAL_MS = 182 * DAY_MS;
@@ -72,7 +73,8 @@ export async function buildWard(
     staff = [];
     for (let i = 0; i < WRITERS_A_STAY; i += 1)
       staff.push(await registerAndApprove(network, `staff ${stay} ${i}`, 'staff', 1));
-    await lead.teams.addMembers(
+    await addWithoutJobs(
+      lead,
       ward,
       staff.map(({ keys }) => keys.id),
     );
