@@ -14,7 +14,9 @@ import {
   escapeMarkup,
   extensionOf,
   findVersions,
+  drugKeyOf,
   haveOneSource,
+  namesOtherDrug,
   headPhrase,
   isObject,
   mayCollide,
@@ -153,7 +155,7 @@ function targetsOf(directory: PatientDirectory, row: VersionRow, resource: Resou
     const mayBeOtherDrug =
       target?.resourceType === 'Medication' &&
       (isOutdated(directory, one, row.timeMs) ||
-        (isNamesake(resource, target) && !hasFirstVersion(directory, row)));
+        (isNamesake(resource, target) && !isNamedDrug(directory, row, resource, target)));
     return target === undefined || mayBeOtherDrug ? [] : target;
   });
 }
@@ -175,6 +177,20 @@ function isNamesake(entry: Resource, target: Resource): boolean {
   if (reference === undefined || !mayCollide(key) || haveOneSource(entry, target)) return false;
   const [own, other] = [originOf(entry), originOf(target)];
   return (reference.server ?? own.server ?? own.fileId) !== (other.server ?? other.fileId);
+}
+
+/** Whether an entry's own file had this drug, or the entry was written here and so may refer to any in the chart. */
+function isNamedDrug(
+  directory: PatientDirectory,
+  row: VersionRow,
+  entry: Resource,
+  target: Resource,
+): boolean {
+  const origin = originOf(entry);
+  if (origin.drug === undefined)
+    return (origin.file ?? origin.fileId) === undefined && hasFirstVersion(directory, row);
+  const drug = drugKeyOf(target);
+  return drug !== undefined && !namesOtherDrug(origin, { drug });
 }
 
 function hasFirstVersion({ catalogue }: PatientDirectory, { record }: VersionRow): boolean {

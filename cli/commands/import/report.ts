@@ -55,7 +55,8 @@ export type ImportReportJson = ReturnType<typeof reportJson>;
 const withoutRemarks = (counts: ImportReport['rejectedByCode']) =>
   Object.fromEntries(
     Object.entries(counts).filter(
-      ([code]) => code !== 'document-alone' && !TABLE_DOUBTS.some((one) => one === code),
+      ([code]) =>
+        code !== 'document-alone' && code !== 'earlier-state' && !TABLE_DOUBTS.some((one) => one === code),
     ),
   );
 

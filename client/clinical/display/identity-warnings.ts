@@ -1,4 +1,5 @@
 import type { JsonObject, Resource } from '../resource.ts';
+import { isReinstated } from '../identity/reinstated.ts';
 import { referenceText, resourceName } from '../meaning/element.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 import { resourceSubject, type RecordContext } from '../meaning/record-context.ts';
@@ -10,7 +11,7 @@ import { resourceSubject, type RecordContext } from '../meaning/record-context.t
 const BACKGROUND = /^(?:Patient|Practitioner|PractitionerRole|Organization|Location|Encounter)$/;
 const CANDIDATES_SHOWN_MAX = 4;
 
-/** Builds warnings for an uncertain subject, id or reference. */
+/** Builds warnings for an uncertain subject, version, id or reference. */
 export function identityWarnings(resource: JsonObject, context: RecordContext): Phrase[] {
   const { isSubjectUnsure, hasIdClash, unsureTargets } = context.doubtsAbout(resource);
   const name = isSubjectUnsure ? referenceText(resourceSubject(resource), resource, context) : '';
@@ -20,7 +21,8 @@ export function identityWarnings(resource: JsonObject, context: RecordContext): 
     ...unsureTargets
       .filter((targets) => !targets.every(isBackground))
       .map((targets) => targetWarning(targets, context)),
-    ...(hasIdClash && !isBackground(resource) ? [keyedPhrase('id-clash')] : []),
+    ...(isReinstated(resource) ? [keyedPhrase('reinstated')] : []),
+    ...(hasIdClash && !isBackground(resource) && !isReinstated(resource) ? [keyedPhrase('id-clash')] : []),
   ];
 }
 

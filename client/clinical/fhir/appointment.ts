@@ -21,7 +21,11 @@ export interface AppointmentContext {
   readonly subject: string;
   /** Date and time with zone. */
   readonly now: string;
+  /** Finds the resource behind a participant's reference. @internal */
+  readonly resolve?: ActorResolver;
 }
+
+type ActorResolver = (actor: unknown) => JsonObject | undefined;
 
 const MINUTES_USUAL = 30;
 const PEOPLE = ['', 'Practitioner', 'PractitionerRole', 'HealthcareService', 'Organization', 'RelatedPerson'];
@@ -33,10 +37,11 @@ const PLACES = ['Location'];
  */
 export function appointmentResource(
   entry: AppointmentEntry,
-  { id, subject, now }: AppointmentContext,
+  { id, subject, now, resolve }: AppointmentContext,
   before?: Resource,
 ): Resource {
-  const was = before && toAppointmentEntry(before);
+  const was = before && toAppointmentEntry(before, resolve);
+  const typeOf = (one: JsonObject): string => actorTypeOf(one, before && targetOf(one, before, resolve));
   const isChanged = (...fields: (keyof AppointmentEntry)[]): boolean =>
     fields.some((field) => was?.[field] !== entry[field]);
   const kept: JsonObject =
@@ -49,9 +54,9 @@ export function appointmentResource(
   const isBooked = before !== undefined && !isRebooked;
   let participant = objectsOf(kept['participant']);
   if (isRebooked || Date.parse(entry.start) !== Date.parse(was?.start ?? ''))
-    participant = participant.map(withoutRefusal);
-  if (isChanged('who')) participant = withActor(participant, PEOPLE, entry.who.trim());
-  if (isChanged('place')) participant = withActor(participant, PLACES, entry.place.trim());
+    participant = participant.map((one) => withoutRefusal(one, typeOf(one)));
+  if (isChanged('who')) participant = withActor(participant, PEOPLE, entry.who.trim(), typeOf);
+  if (isChanged('place')) participant = withActor(participant, PLACES, entry.place.trim(), typeOf);
   const unsaid = before && unsaidNarrative(before);
   const all = Object.entries({
     ...kept,
@@ -85,17 +90,24 @@ const timed = ({ start, minutes }: AppointmentEntry): JsonObject => ({
   minutesDuration: undefined,
 });
 
-const actorTypeOf = ({ actor }: JsonObject): string => {
+const targetOf = (
+  { actor }: JsonObject,
+  { contained }: Resource,
+  resolve?: ActorResolver,
+): JsonObject | undefined =>
+  objectsOf(contained).find(({ id }) => `#${textOf(id)}` === at(actor, 'reference')) ?? resolve?.(actor);
+
+const actorTypeOf = ({ actor }: JsonObject, target: JsonObject | undefined): string => {
   const reference = textOf(at(actor, 'reference'));
   const named =
-    textOf(at(actor, 'type')) ??
+    textOf(target?.['resourceType'] ?? at(actor, 'type')) ??
     /(?:^|\/)([A-Z][A-Za-z]+)\/[^/]+(?:\/_history\/[^/]+)?$/.exec(reference ?? '')?.[1];
   return named ?? (reference === undefined ? '' : 'unknown');
 };
 
 /** The patient's refusal answered the earlier booking. Left in place, it would keep the new one off her list. */
-const withoutRefusal = (one: JsonObject): JsonObject =>
-  one['status'] === 'declined' && ['Patient', 'unknown'].includes(actorTypeOf(one))
+const withoutRefusal = (one: JsonObject, type: string): JsonObject =>
+  one['status'] === 'declined' && ['Patient', 'unknown'].includes(type)
     ? { ...one, status: 'needs-action' }
     : one;
 
@@ -104,21 +116,29 @@ function withActor(
   participants: readonly JsonObject[],
   types: readonly string[],
   display: string,
+  typeOf: (participant: JsonObject) => string,
 ): JsonObject[] {
-  const index = participants.findIndex((one) => types.includes(actorTypeOf(one)));
+  const index = participants.findIndex((one) => types.includes(typeOf(one)));
   const actor = types === PLACES ? { type: 'Location', display } : { display };
   const made = display === '' ? [] : [{ actor, status: 'accepted' }];
   return index === -1 ? [...participants, ...made] : participants.toSpliced(index, 1, ...made);
 }
 
 /** Converts a stored Appointment to form values; undefined for any other resource. */
-export function toAppointmentEntry(resource: Resource): AppointmentEntry | undefined {
+export function toAppointmentEntry(
+  resource: Resource,
+  resolve?: ActorResolver,
+): AppointmentEntry | undefined {
   if (resource.resourceType !== 'Appointment') return undefined;
   const [start, end] = [textOf(resource['start']) ?? '', textOf(resource['end']) ?? ''];
   const minutes = Math.round((Date.parse(end) - Date.parse(start)) / MINUTE_MS);
   const participants = objectsOf(resource['participant']);
-  const nameOf = (types: readonly string[]): string =>
-    textOf(at(participants.find((one) => types.includes(actorTypeOf(one)))?.['actor'], 'display')) ?? '';
+  const nameOf = (types: readonly string[]): string => {
+    const one = participants.find((each) =>
+      types.includes(actorTypeOf(each, targetOf(each, resource, resolve))),
+    );
+    return textOf(at(one?.['actor'], 'display')) ?? (one && nameIn(targetOf(one, resource, resolve))) ?? '';
+  };
   const [service] = conceptsOf(resource['serviceType'] ?? resource['type']);
   const instructions = conceptsOf(resource['patientInstruction']).flatMap((one) => labelOf(one) ?? []);
   return {
@@ -133,4 +153,11 @@ export function toAppointmentEntry(resource: Resource): AppointmentEntry | undef
     place: nameOf(PLACES),
     note: textOf(resource['patientInstruction']) ?? instructions.join('; '),
   };
+}
+
+/** The name of a place or an organisation, or of a person. */
+function nameIn(target: JsonObject | undefined): string | undefined {
+  const [{ text, prefix, given, family } = {}] = objectsOf(target?.['name']);
+  const parts = [prefix, given, family].flat().flatMap((part) => textOf(part) ?? []);
+  return textOf(target?.['name']) ?? textOf(text) ?? (parts.join(' ') || undefined);
 }

@@ -13,6 +13,7 @@ import {
   isRenderedDosage,
   type ClinicalChange,
 } from '../identity/clinical-change.ts';
+import { withoutReinstatedTag } from '../identity/reinstated.ts';
 import { CERTAINTY_URL } from '../meaning/standing.ts';
 import { lastingInstructions } from './dose-change.ts';
 import { BEFORE_CHANGE, withoutNarrative } from './outdated-narrative.ts';
@@ -38,7 +39,7 @@ export function changedResource(
   const members = Object.entries({
     ...withoutNarrative(before, BEFORE_CHANGE),
     // The entry is now the clinician's own, whether or not its source still has it.
-    meta: { ...metaWithSourceMark(before, false), lastUpdated: now },
+    meta: { ...metaWithSourceMark(withoutReinstatedTag(before), false), lastUpdated: now },
     extension: [
       ...objectsOf(before['extension']).filter((one) => !isOutdated(one)),
       { url: CHANGE_URL, extension: parts },

@@ -88,10 +88,11 @@ const wordsOf = (value: unknown): string[] =>
 
 export const withoutTitle = (name: string): string => name.replace(/^(?:mrs?|ms|miss|dr)\.? /i, '');
 
-/** A name that is only text is read as given names followed by a family name. */
+/** A name that is only text is read as given names followed by a family name, and in reverse if it has a comma. */
 export const namesOf = (person: JsonObject): { given: string; family: string }[] =>
   objectsOf(person['name'])
     .slice(0, VALUES_MAX)
+    .flatMap(withCommaReading)
     .map(({ given, family, text: whole }) => {
       const text = withoutTitle(textOf(whole) ?? '');
       const last = family === undefined ? wordsOf(text).slice(-1) : wordsOf(family);
@@ -99,6 +100,13 @@ export const namesOf = (person: JsonObject): { given: string; family: string }[]
         given === undefined ? wordsOf(text).filter((word) => !last.includes(word)) : wordsOf(given);
       return { given: first.join(' '), family: last.join(' ') };
     });
+
+/** The first reading stays, because a comma may also set off a suffix, as in "Pat Example, Jr". */
+function withCommaReading(name: JsonObject): JsonObject[] {
+  const [family = '', given = ''] = withoutTitle(textOf(name['text']) ?? '').split(',');
+  const isOnlyText = name['family'] === undefined && name['given'] === undefined;
+  return isOnlyText && given.trim() !== '' ? [name, { family, given: withoutTitle(given.trim()) }] : [name];
+}
 
 const compareExactly = (a: string, b: string): Agreement => (a === b ? 'same' : 'different');
 

@@ -22,6 +22,8 @@ import {
   resourceKeyOf,
   resourceSubject,
 } from './reference.ts';
+import { namesOtherDrug } from './drug-key.ts';
+import { isReinstated } from './reinstated.ts';
 import { contentDigest, differingElements, judgeArrival, type ClinicianEdit } from './source-version.ts';
 import { isForeignTo } from './undone-merge.ts';
 
@@ -59,6 +61,7 @@ export function findVersions(all: readonly Resource[]): Versions {
     if (isForeignTo(newer, older)) return;
     if (speakerOf(newer) !== 'patient' && rewordsOwnWishes(older, newer)) return;
     related.add(older).add(newer);
+    if (isReinstated(newer) && contentOf(newer) !== contentOf(older)) return;
     if (standsBeside(newer, older)) return void links.push([newer, older]);
     if (isLinked(older, newer)) return;
     const arrival =
@@ -277,8 +280,10 @@ export function areDistinct(a: Resource, b: Resource): boolean {
   if (isSameServer(a, b)) return false;
   const differInSubject = differ(subjectOf(a), subjectOf(b));
   if (isGloballyUnique(sourceIdOf(a))) return differInSubject && !mayRenameSubject([a, b]);
+  // Only the subject tells two sources' short ids apart, so the event must be the same too.
+  const isRenamed = mayRenameSubject([a, b]) && membersOf(a, TIME) === membersOf(b, TIME);
   return (
-    differInSubject ||
+    (differInSubject && !isRenamed) ||
     differ(originOf(a).server, originOf(b).server) ||
     differ(declaredHostOf(a), declaredHostOf(b))
   );
@@ -295,6 +300,7 @@ export const topicOf = (resource: Resource): string | undefined => membersOf(res
 /** Whether two entries whose ids may collide refer to different drugs. A URN may be new in each export. */
 export function differInDrug(a: Resource, b: Resource): boolean {
   if (isGloballyUnique(sourceIdOf(a))) return false;
+  if (namesOtherDrug(originOf(a), originOf(b))) return true;
   const drugs = [a['medicationReference'], b['medicationReference']];
   const names = drugs.map((drug) => textOf(at(drug, 'display'))?.toLowerCase());
   const keys = drugs.map(referenceKeyOf).filter((key) => key?.startsWith('Medication/'));
@@ -328,6 +334,7 @@ function replaces(newer: Resource, older: Resource): boolean {
   if (isSameServer(newer, older)) return true;
   if (areDistinct(newer, older)) return false;
   if (isGloballyUnique(sourceIdOf(newer))) return true;
+  if (namesOtherDrug(originOf(newer), originOf(older)) && contentOf(newer) === contentOf(older)) return false;
   const identifiers = identifiersOf(older['identifier']);
   if (identifiersOf(newer['identifier']).some((one) => identifiers.includes(one))) return true;
   if (JSON.stringify(newer) === JSON.stringify(older)) return true;

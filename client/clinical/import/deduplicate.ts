@@ -25,7 +25,9 @@ export async function* deduplicate(
     const digest = digest64(one.kind === 'record' ? (one.key ?? one.bytes) : `${one.line}/${one.code}`);
     // Include the server in the key, because two servers may send identical bytes for different things.
     const server =
-      one.kind === 'record' ? (soleNameOf(one.resource, one.origin) ?? one.origin?.server) : undefined;
+      one.kind === 'record'
+        ? (soleNameOf(one.resource, one.origin) ?? one.origin?.server ?? one.origin?.drug)
+        : undefined;
     const identity = server === undefined ? digest : digest64(`${server} ${digestHex(digest)}`);
     // A repeat is not stored twice, but its restriction must reach the first copy.
     const restricts = one.kind === 'record' && one.restriction !== undefined && restricted.add(...identity);

@@ -1,6 +1,13 @@
 /** Notes which references lead out of an import, so that they never resolve to another source's resource of the same id. */
+import { drugKeyOf } from '../identity/drug-key.ts';
 import { exportOf, isNamedAfter, parseOrigin } from '../identity/origin.ts';
-import { mayCollide, parseReference, referencesIn, resourceKeyOf } from '../identity/reference.ts';
+import {
+  mayCollide,
+  parseReference,
+  referencesIn,
+  referenceTextOf,
+  resourceKeyOf,
+} from '../identity/reference.ts';
 import { isPart, partReferencesOf } from '../parts.ts';
 import type { ParsedItem } from './import-item.ts';
 
@@ -11,7 +18,7 @@ const HELD_BYTES_MAX = 2 * 1024 * 1024;
 const HELD_MAX = 2_000;
 const NAMES_MAX = 50_000;
 
-/** Sets `Origin.lacks`, and keeps the order of the items. */
+/** Sets `Origin.lacks` and `Origin.drug`, and keeps the order of the items. */
 export async function* noteLackingTargets(items: AsyncIterable<ParsedItem>): AsyncGenerator<ParsedItem> {
   const names = new TargetNames();
   const held: { readonly item: ParsedItem; readonly keys: readonly string[] }[] = [];
@@ -26,7 +33,10 @@ export async function* noteLackingTargets(items: AsyncIterable<ParsedItem>): Asy
         const knowsAll = names.size < NAMES_MAX;
         if (!keys.some(isLacking) || (input === 'ended' && knowsAll)) {
           const lacks = keys.filter(isLacking).join(' ') || 'none';
-          noted = { ...item, origin: { ...item.origin, ...parseOrigin({ lacks }) } };
+          noted = {
+            ...item,
+            origin: { ...item.origin, ...parseOrigin({ lacks, drug: names.drugOf(item) }) },
+          };
         } else if (input === 'open' && knowsAll && held.length < HELD_MAX && heldBytes < HELD_BYTES_MAX)
           return;
       }
@@ -59,10 +69,10 @@ export async function* noteLackingTargets(items: AsyncIterable<ParsedItem>): Asy
  * Medication that an entry of its own file uses belongs to that file alone.
  */
 class TargetNames {
-  readonly #names = new Set<string>();
+  readonly #names = new Map<string, string | undefined>();
   /** The file that is being read, the source of each of its parts, and the targets of its entries. */
   #file = '';
-  readonly #parts = new Map<string, string>();
+  readonly #parts = new Map<string, readonly [source: string, drug: string | undefined]>();
   readonly #used = new Set<string>();
 
   get size(): number {
@@ -73,6 +83,13 @@ class TargetNames {
     return [sourceOf(from), fileOf(from)].some((scope) => this.#names.has(`${scope} ${key}`));
   }
 
+  drugOf(from: RecordItem): string | undefined {
+    const { key } = parseReference(referenceTextOf(from.resource['medicationReference']) ?? '');
+    return from.origin?.server
+      ? undefined
+      : (this.#names.get(`${fileOf(from)} ${key}`) ?? this.#names.get(`${sourceOf(from)} ${key}`));
+  }
+
   add(item: RecordItem, targets: readonly string[]): void {
     const { resource, origin } = item;
     const [file, source] = [fileOf(item), sourceOf(item)];
@@ -81,14 +98,16 @@ class TargetNames {
     if (!isPart(resource) && this.#used.size < NAMES_MAX) for (const key of targets) this.#used.add(key);
     const mayBeOwn =
       isPart(resource) && origin?.server === undefined && !isNamedAfter(file, resource.resourceType);
+    const drug = resource.resourceType === 'Medication' ? drugKeyOf(resource) : undefined;
     for (const key of localKeys([resourceKeyOf(resource), origin?.fullUrl])) {
-      this.#names.add(`${mayBeOwn ? file : source} ${key}`);
-      if (mayBeOwn) this.#parts.set(key, source);
+      this.#names.set(`${mayBeOwn ? file : source} ${key}`, drug);
+      if (mayBeOwn) this.#parts.set(key, [source, drug]);
     }
   }
 
   endFile(): void {
-    for (const [key, source] of this.#parts) if (!this.#used.has(key)) this.#names.add(`${source} ${key}`);
+    for (const [key, [source, drug]] of this.#parts)
+      if (!this.#used.has(key)) this.#names.set(`${source} ${key}`, drug);
     this.#parts.clear();
     this.#used.clear();
   }

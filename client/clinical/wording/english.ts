@@ -77,6 +77,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'relative-risk': 'relative risk {ratio}',
   'link-unsure': 'unclear link, may refer to {names}',
   'id-clash': 'another entry has the same ID and may be another version',
+  reinstated: 'another version may have changed or ended this, check which applies',
   'care-plan': 'Care plan',
   'care-team': 'Care team',
   goal: 'Goal',

@@ -36,6 +36,7 @@ import {
   parseJsonKeepingDecimals,
   parseResource,
   withExactDecimals,
+  withReinstatedTag,
   type Phrase,
   type Resource,
 } from '#client/clinical';
@@ -171,8 +172,8 @@ const isMedicine = ({ hit }: OpenedRecord): boolean => hit.compartment.category 
 function copyOf(record: OpenedRecord, author: Uint8Array): UploadRecord {
   const { patient, compartment } = record.hit;
   const stored = parseJsonKeepingDecimals(new TextDecoder().decode(record.resource)) as Resource;
-  const id = isOwner(stored, patient) ? stored['id'] : crypto.randomUUID();
-  const bytes = utf8(JSON.stringify(withExactDecimals({ ...stored, id })));
+  const copy = isOwner(stored, patient) ? stored : withReinstatedTag({ ...stored, id: crypto.randomUUID() });
+  const bytes = utf8(JSON.stringify(withExactDecimals(copy)));
   const init = { bytes, category: compartment.category, author: toHex(author) };
   // The entry was checked for urgent values when it was first written.
   return { ...resourceRecord(parseResource(bytes), init), urgent: [], isDerived: true };

@@ -1,6 +1,6 @@
 /** Writes to a chart under a submission key. */
 import { equalBytes } from '#crypto';
-import { deviceStreamOf, isCurrentListEntry, isEnteredInError } from '#client/clinical';
+import { deviceStreamOf, isCurrentListEntry, isEnteredInError, withoutReinstatedTag } from '#client/clinical';
 import { isListEntry, isServerWrite, objectsOf, rewordsOwnWishes, separateWishes } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import type { Act, SubmissionKey } from '../network/submission-key.ts';
@@ -107,7 +107,7 @@ async function writeVersion(
 ): Promise<UploadedRecord> {
   const { key, input, ...options } = given;
   const patient = await patientToTreat(context, options);
-  const edited = asEdit(resource, context.now());
+  const edited = asEdit(withoutReinstatedTag(resource), context.now());
   const { records } = await prepareResource(context.client, edited, { ...options, patient }, async () =>
     parseRecordResource(await context.records.get(id, options)),
   );

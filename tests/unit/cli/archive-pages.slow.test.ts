@@ -225,6 +225,16 @@ describe('a drug that another entry names', () => {
     ]);
   });
 
+  it('is not taken from the ward’s other file, if another writer had stored its own file’s', async () => {
+    const { patient } = await hospital.admit(ward);
+    const chart = ward.doctor.chart({ patient });
+    await gp.chart({ patient }).import(fileWith('Apixaban', 'first'));
+    await chart.import(fileWith('Warfarin'));
+    await chart.import(fileWith('Apixaban', 'second'));
+    await ward.collect();
+    expect(ward.page(patient)).toContain(ELSEWHERE);
+  });
+
   it.each([
     ['another writer', () => gp, ELSEWHERE],
     ['the ward', () => ward.doctor, 'Apixaban'],

@@ -94,3 +94,20 @@ it('shows the service and instructions of an R5 appointment in the form', () => 
   };
   expect(toAppointmentEntry(stored)).toMatchObject({ what: 'Colonoscopy', note: 'Fast; Do not drive' });
 });
+
+it('replaces a place and a doctor that are contained or named by a URN', () => {
+  const room = { resourceType: 'Location', name: 'Room 4' };
+  const stored = {
+    ...appointmentResource(entry, by),
+    contained: [{ resourceType: 'Practitioner', id: 'd', name: [{ given: ['Eva'], family: 'Berg' }] }],
+    participant: [{ actor: { reference: 'urn:uuid:1' } }, { actor: { reference: '#d' } }],
+  };
+  const resolve = (actor: unknown) => (JSON.stringify(actor).includes('urn:uuid:1') ? room : undefined);
+  const read = toAppointmentEntry(stored, resolve)!;
+  expect(read).toMatchObject({ who: 'Eva Berg', place: 'Room 4' });
+  const changed = appointmentResource({ ...read, who: 'Dr Ek', place: 'Room 9' }, { ...by, resolve }, stored);
+  expect(changed['participant']).toMatchObject([
+    { actor: { display: 'Room 9' } },
+    { actor: { display: 'Dr Ek' } },
+  ]);
+});

@@ -21,6 +21,15 @@ export function bundleEntryKey(entry: JsonObject): string | undefined {
   return keyInUrl(entry['fullUrl']) ?? keyInUrl(at(entry, 'request', 'url'));
 }
 
+/** A patch, or a deletion by a condition, which only the source's server can resolve. A history has the patched resource. */
+function isUnapplied(entry: JsonObject): boolean {
+  const [method, type] = [at(entry, 'request', 'method'), textOf(at(entry, 'resource', 'resourceType'))];
+  if (method === 'PATCH') return [undefined, 'Binary', 'Parameters'].includes(type);
+  return (
+    method === 'DELETE' && at(entry, 'request', 'url') !== undefined && bundleEntryKey(entry) === undefined
+  );
+}
+
 /** The entry's key including its server, since a history may combine several servers. */
 function identityOf(entry: JsonObject, defaultServer: string | undefined): string | undefined {
   const key = bundleEntryKey(entry);
@@ -77,7 +86,7 @@ function newestOf(entries: readonly JsonObject[], server: string | undefined): M
  */
 export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefined)[] {
   const list = Array.isArray(bundle['entry']) ? bundle['entry'] : [];
-  const entries = list.filter(isObject);
+  const entries = list.filter(isObject).filter((entry) => !isUnapplied(entry));
   // A transaction can also contain deletions.
   const hasVersions =
     bundle['type'] === 'history' ||
@@ -91,6 +100,7 @@ export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefin
   return list.map((entry: unknown) => {
     if (!isObject(entry)) return undefined;
     if (textOf(at(entry, 'search', 'mode')) === 'outcome') return 'server-remark';
+    if (isUnapplied(entry)) return 'change-unapplied';
     if (newest === undefined) return undefined;
     const last = newest.get(identityOf(entry, server) ?? '');
     if (last === undefined) return undefined;

@@ -4,6 +4,8 @@ import { readPerson, STATE, stateKeys } from '#consensus/ledger';
 import { PERSON_SYSTEM, type Authorship, type Resource, type Restriction } from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import type { ReadingClient } from '../../reading/reading-client.ts';
 import { readableProfile } from '../../people/registration/readable-profile.ts';
 import { hidesEntry } from '../../records/marks/marks.ts';
 import type { RecordsClient } from '../../records/records-client.ts';
@@ -27,6 +29,20 @@ export async function readRestrictions(
   for (const id of chosen)
     if (STATE.mark.read(get, patient, patient, id)?.isByPatient) restrictions.set(toHex(id), 'patient');
   return restrictions;
+}
+
+/** The hex ids of the records on withheld lines, including the repeats that were allowed. */
+export async function readLineRecords(
+  client: ReadingClient,
+  patient: Uint8Array,
+  options: CallOptions,
+  records = client.chart({ patient }).records,
+): Promise<Set<string>> {
+  const { findLineMembers } = await import('../../writing/withholding/withheld-lines.ts').catch(
+    throwUnreachable,
+  );
+  const { withheld, allowed } = await findLineMembers({ client, records, patient }, options);
+  return new Set([...withheld, ...allowed]);
 }
 
 /** The author of a patient summary. Undefined if that is the patient. */

@@ -91,11 +91,15 @@ export async function carryDecisions(
   earlier: EarlierImport,
   options: CallOptions & { readonly keepsEarlier?: boolean },
 ): Promise<Decisions> {
-  const { ids, isSameFile } = earlier;
+  const { ids } = earlier;
   const readings = await listReadings(target, file.items, ids, options);
-  // Only a table's records depend on answers, and a journal does not tell them from documents.
-  const isComparable = isSameFile && file.form.tables.length > 0 && file.documents.length === 0;
-  const kept = new Set(readings.map((one) => one.earlier));
+  // Only a table's records depend on answers.
+  const isComparable = earlier.isSameFile && file.form.tables.length > 0;
+  const documents = await findDocuments(target, file, options);
+  const kept = new Set([
+    ...readings.map((one) => one.earlier),
+    ...ids.flatMap((id, place) => (documents.has(id) ? place : [])),
+  ]);
   const hasChanged = isComparable && ids.some((_, place) => !kept.has(place));
   if (earlier.decisions === undefined) {
     if (!hasChanged) return { erased: new Set(), withheld: new Set() };
@@ -112,6 +116,32 @@ export async function carryDecisions(
     Array.from(successors(some), (nonce) => withGrant(nonce, grant)),
   );
   return { erased: successors(decisions.erased), withheld: new Set(withheld) };
+}
+
+/** The hex ids of the chart's documents, which an archive's journal does not tell from its rows. */
+async function findDocuments(
+  { records }: Target,
+  { documents }: OpenedFile,
+  options: CallOptions,
+): Promise<Set<string>> {
+  if (documents.length === 0) return new Set();
+  const query = { categories: ['document'], keywords: ['type:DocumentReference'], isByPeople: true };
+  const found = await Promise.all([
+    records.find(query, options),
+    records.find({ ...query, isErased: true }, options),
+  ]);
+  return new Set(found.flatMap(({ hits }) => hits.map(({ recordId }) => toHex(recordId))));
+}
+
+/** Those of these stored records that the file gives just as they are. */
+export async function findRepeated(
+  target: Target,
+  { items }: OpenedFile,
+  ids: readonly string[],
+  options: CallOptions,
+): Promise<Set<string>> {
+  const readings = await listReadings(target, items, ids, options);
+  return new Set(readings.flatMap(({ earlier }) => ids[earlier ?? -1] ?? []));
 }
 
 /**

@@ -8,11 +8,13 @@
  * | `<id>` | a record |
  * | `part <id>` | a record with the contents of a file, or with a reading's unread columns |
  * | `withdrawn <id>` | a version that marks an older record as entered in error |
+ * | `seen <fingerprint>` | the file had undated list entries that the chart has too; a digest of its name may follow |
  * | `done` | the import has read its whole file |
  * | `undoing`, `undone` | the last import is being undone, or has been |
  * | `erased <id>`, `withheld <id>` | what had been decided about a record before its undo |
  * | `withheld <id> <grant>` | the same, for one share or for the marks of lines |
  * | `omit <nonce>`, `withhold <nonce>`, `withhold <nonce> <grant>` | the same decision, for a record that takes its place |
+ * | `rereads <fingerprint>` | this file is an edit of the earlier ones, and reads their rows in another way; its empty import is cancelled |
  * | `refused` | cancels the preceding `undoing`, which erased nothing; releases up to 0.6.0 ignore it |
  */
 import { BoundedMap } from '#base';
@@ -30,6 +32,8 @@ export type JournalKind = 'record' | 'part' | 'withdrawn';
 
 const ID_LINE = /^(?:(part|withdrawn) )?([0-9a-f]{64})$/;
 const DECISION_LINE = /^(erased|withheld|omit|withhold) ([0-9a-f]{64}(?: [0-9a-f]{64})?)$/;
+const FILE_LINE = /^(?:import|seen) ([0-9a-f]{16})(?: ([0-9a-f]{16}))?$/;
+const REREAD_LINE = /^rereads ([0-9a-f]{16})$/;
 const FIRST_LINE = /^import ([0-9a-f]{16})$/;
 
 /** More ids than one batch journals. */
@@ -79,10 +83,14 @@ async function scan(journal: ImportJournal) {
   let before = { wasUndone, endsWithUndo, restored, isDone: false, undoneAt: imports[0]?.undoneAt };
   /** The imports that were undone since the last record was stored, oldest first. */
   let undone: JournalledImport[] = [];
+  const edits = new Set<string>();
   for await (const line of journal.read()) {
     at += 1;
     const last = imports.at(-1);
     const [fingerprint, isId] = [FIRST_LINE.exec(line)?.[1], ID_LINE.test(line)];
+    const edit = REREAD_LINE.exec(line)?.[1];
+    if (edit !== undefined) edits.add(edit);
+    if (edit !== undefined && last?.fingerprint === edit && last.from === last.to) imports.pop();
     if (isId) endsWithUndo = false;
     if (isId && undone.length > 0) undone = [];
     if (isId) latest.set(line, true);
@@ -105,7 +113,7 @@ async function scan(journal: ImportJournal) {
       last.undoneAt = before.undoneAt;
     }
   }
-  return { imports, undone, wasUndone, endsWithUndo, restored, latest };
+  return { imports, undone, edits, wasUndone, endsWithUndo, restored, latest };
 }
 
 async function decisionsIn(journal: ImportJournal) {
@@ -181,6 +189,10 @@ export interface JournalWriter {
   readonly carried: Decisions;
   /** The earlier imports that can affect this one. There are none once it has stored a record. */
   earlier(): Promise<EarlierImport[]>;
+  /** The hex ids of the records of all its imports that have not been undone, in their order. */
+  storedIds(): Promise<string[]>;
+  /** Notes that this import stopped because it reads the rows of the earlier ones in another way. */
+  noteRereading(): Promise<void>;
   carry(decisions: Decisions): Promise<void>;
   add(kind: JournalKind, ids: readonly Uint8Array[]): Promise<void>;
   finish(): Promise<void>;
@@ -192,7 +204,7 @@ export async function openJournal(
   fingerprint: string,
   isResumed: boolean,
 ): Promise<JournalWriter> {
-  const { imports, undone, wasUndone, endsWithUndo, restored, latest } = await scan(journal);
+  const { imports, undone, edits, wasUndone, endsWithUndo, restored, latest } = await scan(journal);
   const { omit, withhold, ...decisions } = await decisionsIn(journal);
   const last = imports.at(-1);
   let hasBegun = last?.isDone === false && ((isResumed && !endsWithUndo) || last.fingerprint === fingerprint);
@@ -220,10 +232,18 @@ export async function openJournal(
       return [
         ...(storedIds.length > 0 ? [{ ids: storedIds, isSameFile: true }] : []),
         ...(isDecided
-          ? [{ ids, isSameFile: gone.every((one) => one.fingerprint === fingerprint), decisions }]
+          ? [
+              {
+                ids,
+                isSameFile: edits.has(fingerprint) || gone.every((one) => one.fingerprint === fingerprint),
+                decisions,
+              },
+            ]
           : []),
       ];
     },
+    storedIds: async () => [...(await idsIn(journal, imports)).record],
+    noteRereading: async () => await journal.append([`rereads ${fingerprint}`]),
     async carry({ erased, withheld }) {
       for (const nonce of erased) omit.add(nonce);
       for (const nonce of withheld) withhold.add(nonce);
@@ -241,6 +261,35 @@ export async function openJournal(
       if (hasBegun) await append(['done']);
     },
   };
+}
+
+/** What a journal knows about a file, before its import begins. */
+export interface FileHistory {
+  /** Whether the chart has yet to see the file. Undefined if the journal cannot tell. */
+  readonly isNew: boolean | undefined;
+  readonly noteSeen: () => Promise<void>;
+}
+
+/** @param file.name the digest of its name, which matters only if the journal serves files of any name */
+export async function readFileHistory(
+  journal: ImportJournal,
+  { fingerprint, name }: { readonly fingerprint: string; readonly name: string | undefined },
+): Promise<FileHistory> {
+  let isNew: boolean | undefined;
+  for await (const line of journal.read()) {
+    const [, contents, named] = FILE_LINE.exec(line) ?? [];
+    if (contents === undefined) continue;
+    if (contents !== fingerprint) isNew = true;
+    else if (name === undefined || named === name) isNew = false;
+  }
+  const noteSeen = async (): Promise<void> => {
+    try {
+      if (isNew !== false) await journal.append([`seen ${fingerprint} ${name ?? ''}`.trim()]);
+    } catch {
+      // An import that stores nothing needs no journal, and its folder may be read-only.
+    }
+  };
+  return { isNew, noteSeen };
 }
 
 /** Marks an interrupted import or undo of these contents as a finished import, because the chart has them all. */

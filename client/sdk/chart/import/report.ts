@@ -79,6 +79,7 @@ export const LISTED_MAX = 200;
 const NO_LOSS: ReadonlySet<RejectCode> = new Set([
   'document-alone',
   'file-erased',
+  'earlier-state',
   'column-unknown',
   'system-file',
   'package-file',

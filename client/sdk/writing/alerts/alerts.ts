@@ -228,7 +228,7 @@ export class Alerts {
    * `settling` takes the codes of an adult's pulse (`8867-4`) and glucose (`15074-8`): their brief episodes then go to the results
    * to review once they have ended. No clinician has reviewed the bounds of a brief episode.
    *
-   * Pass the `height` of `limits` as `seenHeight`, so that another doctor's later change is not overwritten.
+   * Pass the `height` of `limits` as `seenHeight`, so that no later change is overwritten, not even the caller's own.
    *
    * @example
    * await doctor.alerts.setLimits(patient, { limits: { '8867-4': { low: 45, high: 110 } }, silenceHours: 24 });

@@ -1,4 +1,4 @@
-/** Keeps a doctor from replacing limits that a colleague has just saved. Loaded on demand. */
+/** Keeps a doctor from replacing limits that she has not seen, from a colleague or from her other tab. Loaded on demand. */
 import { MINUTE_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { STATE, type RecordEntry } from '#consensus/ledger';
@@ -9,6 +9,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Records } from '../../records/store/records.ts';
 import { resourceRecord } from '../../records/store/resource-record.ts';
 import type { UploadedRecord } from '../../records/store/seal-and-upload.ts';
+import type { AlertLimits } from './limits-store.ts';
 
 /** A save stores its record a moment before it links to it. An older record without a link was given up. */
 const LINKING_MS_MAX = MINUTE_MS;
@@ -27,16 +28,22 @@ type Stored = Pick<RecordEntry, 'height' | 'writer'>;
 const isUnseen = ({ connection, seenHeight }: LimitsSave, { height, writer }: Stored): boolean =>
   height > seenHeight && !equalBytes(writer, connection.keys.id);
 
-/** @param linked the record of the limits that are in force */
+/**
+ * Her own record that is not in force is from an interrupted save, which she may repeat or change.
+ * @param linked the record of the limits that are in force
+ * @param isRepeat whether those are the limits that are being saved
+ */
 export async function requireSeen(
   save: LimitsSave,
   linked: RecordEntry | undefined,
+  isRepeat: () => Promise<boolean>,
   options: CallOptions,
 ): Promise<void> {
   const id = linked?.amendedBy;
   const next = id && (await save.connection.state.entry(STATE.record, id, options));
   const last = next && save.startMs - next.timeMs < LINKING_MS_MAX ? next : linked;
   if (last && isUnseen(save, last)) throw errorFor('limits-changed');
+  if (linked && linked.height > save.seenHeight && !(await isRepeat())) throw errorFor('limits-changed');
 }
 
 /**
@@ -73,4 +80,23 @@ export async function requireFirst(
   const amends = { recordId: own.recordId, header: own.header };
   await records.upload({ patient, records: [{ ...record, amends }] }, options);
   throw errorFor('limits-changed');
+}
+
+type Settings = Pick<AlertLimits, 'limits' | 'saturationScale' | 'settling'> & {
+  readonly silenceHours?: number | null | undefined;
+};
+
+/** Whether saving `wanted` would leave the settings as they are. */
+export function changesNothing(wanted: Settings, current: Settings): boolean {
+  const textOf = ({ limits, saturationScale = 1, settling = [], silenceHours }: Settings): string =>
+    JSON.stringify([
+      Object.entries(limits)
+        .map(([code, range]) => JSON.stringify([code, range?.low, range?.high]))
+        .toSorted(),
+      saturationScale,
+      settling.toSorted(),
+      silenceHours,
+    ]);
+  const { settling = current.settling, silenceHours = current.silenceHours } = wanted;
+  return textOf({ ...wanted, settling, silenceHours }) === textOf(current);
 }

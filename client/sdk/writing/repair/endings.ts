@@ -18,8 +18,12 @@ export interface Ending {
 }
 
 /** The ends in the key information's records that are not withheld. */
-export async function findEndings(run: RepairRun): Promise<Ending[]> {
-  const records = await run.keyRecords();
+export async function findEndings(run: RepairRun, shares: readonly RepairedShare[]): Promise<Ending[]> {
+  if (shares.length === 0) return [];
+  // A share of some months can have an entry whose end is history to the checkpoint.
+  let isWhole = false;
+  for (const share of shares) isWhole ||= await run.isLimited(share);
+  const records = await run.keyRecords(isWhole);
   const byResource = new Map<unknown, OpenedRecord>(records.map((one) => [parseRecordResource(one), one]));
   const context = buildDisplayContext(records, undefined, { nowMs: run.context.now() });
   return [...findListEndings(context)].flatMap(([end, entries]) => {

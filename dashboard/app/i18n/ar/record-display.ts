@@ -72,6 +72,7 @@ export const recordDisplayAr: DisplayMessages = {
   'relative-risk': 'الخطر النسبي {ratio}',
   'link-unsure': 'رابط غير واضح، قد يشير إلى {names}',
   'id-clash': 'يحمل إدخال آخر المعرف نفسه وقد يكون نسخة أخرى',
+  reinstated: 'ربما غيّرت نسخة أخرى هذا الإدخال أو أنهته، تحقق أيهما ينطبق',
   'care-plan': 'خطة رعاية',
   'care-team': 'فريق الرعاية',
   goal: 'هدف',

@@ -407,9 +407,22 @@ describe('the standing of a Bundle entry', () => {
     const request = { method: 'DELETE', url: `MedicationAdministration?request=${url}` };
     const bundle = { resourceType: 'Bundle', type: 'transaction', entry: [{ request }, { resource }] };
     expect(said(await all(importBundle([utf8(JSON.stringify(bundle))])))).toEqual([
-      [1, 'not-a-resource'],
+      [1, 'change-unapplied'],
       [1, 'record'],
     ]);
+  });
+
+  it.each([
+    [
+      'change-unapplied',
+      { resourceType: 'Binary', contentType: 'application/json-patch+json', data: 'W10=' },
+    ],
+    ['change-unapplied', { resourceType: 'Parameters', parameter: [{ name: 'operation' }] }],
+    ['record', resource],
+  ])('is a %s if it is a PATCH with %j', async (code, body) => {
+    const entry = [{ request: { method: 'PATCH', url }, resource: body }];
+    const bundle = { resourceType: 'Bundle', type: 'history', entry };
+    expect(said(await all(importBundle([utf8(JSON.stringify(bundle))])))).toEqual([[1, code]]);
   });
 
   it.each([

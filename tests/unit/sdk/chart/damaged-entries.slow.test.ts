@@ -88,7 +88,9 @@ describe('a merge', () => {
       expect(await scene.merge()).toMatchObject({ obstacle: 'unreadable', isFinished: false });
       expect(await scene.merge({ despite: 'unreadable' })).toMatchObject({ copied: 1, isFinished: true });
       expect(await scene.merge({ despite: 'unreadable' })).toMatchObject({ copied: 0 });
-      expect(await linesOf(await chartOf(scene.world), 'allergies')).toContain('Penicillin');
+      expect(await linesOf(await chartOf(scene.world), 'allergies')).toMatch(
+        /Penicillin.*check which applies/,
+      );
     },
   );
 
@@ -157,7 +159,9 @@ it('a dose by name does not restart a medicine whose stop cannot be read', async
     reason: 'list-incomplete',
   });
   await chart.setAside(await damagedIn(chart));
+  expect(await linesOf(chart, 'drugs')).toMatch(/Warfarin.*check which applies/);
   await chart.changeDose('Warfarin', { dose: '3 mg' });
+  expect(await linesOf(chart, 'drugs')).not.toContain('check which applies');
 });
 
 it.each(['this release', '0.9.0'])(

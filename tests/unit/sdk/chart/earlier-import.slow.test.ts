@@ -115,3 +115,45 @@ it('replaces what release 0.10.0 misread, without the result that the patient ha
   await chart.import(table, options);
   expect(await values()).toEqual([4]);
 });
+
+const newJournal = () => {
+  const lines: string[] = [];
+  return { read: () => lines, append: (more: readonly string[]) => void lines.push(...more) };
+};
+const EDITED = utf8(new TextDecoder().decode(DIARY).replace('Beats', 'Remark'));
+
+it('stops an edited table too, and keeps its decisions through the undo', async () => {
+  const { maria } = await openClinic();
+  const [chart, journal] = [maria.chart(), newJournal()];
+  await chart.import(DIARY, { ...inZone('east'), journal });
+  await chart.erase((await readings(maria, chart))[1].entry);
+  const again = () => chart.import(EDITED, { ...inZone('west'), columns: { Remark: 'ignore' }, journal });
+  await expect(again()).rejects.toMatchObject({ code: 'read-differently' });
+  expect(await chart.undoImport({ journal })).toMatchObject({ erased: 3, earlierImports: 0 });
+  await again();
+  expect((await readings(maria, chart)).map(({ text }) => text)).toEqual(['70 west', '72 west', '73 west']);
+});
+
+it('stops a table whose earlier import has another journal, but no other day’s or device’s readings', async () => {
+  const { chart } = await setUp();
+  const store = (table: Uint8Array, more: ImportOptions) =>
+    chart.import(table, { ...more, journal: newJournal() });
+  await expect(store(DIARY, inZone('west'))).rejects.toMatchObject({ code: 'resembles-stored' });
+  for (const rows of [
+    '2026-03-01 08:00,69.5\n2026-03-04 08:00,72.5',
+    '2026-03-05 08:00,70\n2026-03-06 08:00,73',
+  ])
+    expect(await store(utf8(`Date,Weight (kg)\n${rows}\n`), inZone('east'))).toMatchObject({ stored: 2 });
+  expect(await store(DIARY, { ...inZone('west'), keepsEarlier: true })).toMatchObject({ stored: 4 });
+});
+
+it('stops a table in a folder with documents', async () => {
+  const chart = (await openClinic()).maria.chart();
+  const files = [new File([DIARY], 'diary.csv'), new File([new Uint8Array(9)], 'scan.bin')];
+  const folder = { files: files.map((file) => ({ path: file.name, file })) };
+  await chart.import(folder, inZone('east'));
+  await expect(chart.import(folder, inZone('west'))).rejects.toMatchObject({ code: 'read-differently' });
+  expect(await chart.import(folder, { ...inZone('east'), columns: { Beats: 'heart rate' } })).toMatchObject({
+    stored: 4,
+  });
+});

@@ -122,6 +122,19 @@ describe('chart.erase', () => {
     },
   );
 
+  it('is finished by another client after it left the summaries for later', async () => {
+    const { recordId } = await chart.create(condition('private'));
+    await chart.create(condition('later'));
+    await maria.erasure.erase(patient, [recordId], { summary: 'later' });
+    await alice.emergencies.refresh(patient);
+    expect(await words()).toContain('private');
+    await network.client(maria.keys).emergencies.refresh(patient);
+    expect([await words(), await summaryWords()]).toEqual([
+      ['kept', 'later'],
+      ['kept', 'later'],
+    ]);
+  });
+
   it('also erases a summary that a doctor writes during the erasure', async () => {
     const entry = await chart.create(condition('private'));
     const { submit } = maria;

@@ -142,3 +142,28 @@ it("a month that is added for a current entry opens that entry's stop, but no ot
   await own.keyInformation();
   expect(await everyWord(shared)).toBe('zqbleed zqdnr zqtaken');
 });
+
+it('a share of some months gets the end of its condition, although a checkpoint only counts that end', async () => {
+  using scene = await openFilingScene();
+  const { own } = scene;
+  const condition = (id: string, more: object) => ({
+    resourceType: 'Condition',
+    id,
+    code: { text: 'zqgout' },
+    ...more,
+  });
+  const ended = (id: string, year: number, text: string) =>
+    condition(id, {
+      code: { text },
+      recordedDate: `${year}-06-01`,
+      abatementDateTime: `${year}-06-01`,
+      note: [{ text: `zqend${id}` }],
+    });
+  await own.import(
+    bundle(ended('a', 2016, 'zqgout'), ended('b', 2020, 'zqflu'), ended('c', 2021, 'zqcold')),
+    { summary: 'later' },
+  );
+  await own.import(bundle(condition('open', { recordedDate: '2014-02-10' })));
+  await own.updateCheckpoint({ isForced: true });
+  expect(await everyWord(await scene.give({ from: '2014-02', to: '2014-02' }))).toBe('zqenda zqgout');
+});

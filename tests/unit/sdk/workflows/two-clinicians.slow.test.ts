@@ -246,6 +246,7 @@ it('acknowledges only the values that were shown, and keeps the limits that a co
   const seenHeight = await open(gp);
   await save(partner, 110, seenHeight);
   await save(partner, 110, seenHeight);
+  await expect(save(partner, 130, seenHeight)).rejects.toMatchObject(refusal('limits-changed'));
   await expect(save(gp, 150, seenHeight)).rejects.toMatchObject(refusal('limits-changed'));
   expect((await gp.alerts.limits(patient)).limits['8867-4'].high).toBe(110);
   await save(gp, 150, await open(gp));

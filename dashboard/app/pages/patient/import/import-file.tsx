@@ -218,7 +218,14 @@ const isDoubling = ({ take, errors }: ImportState): boolean =>
 
 /** Offers to undo an earlier import of the file, if a question or an answer shows that it may be wrong. */
 function EarlierImport({ one }: { one: ImportState }) {
-  const { input, overview, report, take } = one;
+  const { input, overview, report, take, errors } = one;
+  const keepBoth = (
+    <Button kind="secondary" onClick={() => void one.store(true)}>
+      {t('patient.import.earlier.keep')}
+    </Button>
+  );
+  // That import was of another file, which this one's journal cannot undo.
+  if (take.error?.code === 'resembles-stored' && errors.includes(take.error)) return keepBoth;
   if (input === undefined || overview?.earlier === undefined || report !== undefined || take.isRunning)
     return null;
   const isDoubted =
@@ -230,11 +237,7 @@ function EarlierImport({ one }: { one: ImportState }) {
   };
   return (
     <UndoEarlierImport earlier={overview.earlier} onDone={onDone}>
-      {isDoubling(one) ? (
-        <Button kind="secondary" onClick={() => void one.store(true)}>
-          {t('patient.import.earlier.keep')}
-        </Button>
-      ) : null}
+      {isDoubling(one) ? keepBoth : null}
     </UndoEarlierImport>
   );
 }

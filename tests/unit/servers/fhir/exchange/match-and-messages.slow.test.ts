@@ -52,6 +52,14 @@ describe('Patient/$match', () => {
     expect(await grades(patient)).toEqual(expected);
   });
 
+  it.each(['Example, Pat', 'Pat Example'])('grades the name text "%s"', (text) => {
+    const context = { numbers: new PatientNumbers([]), isUnique: false };
+    const named = (name: object) => ({ resourceType: 'Patient', birthDate: '1961-04-12', name: [name] });
+    const grade = (given: string) =>
+      gradeMatch(named({ text }), named({ family: 'Example', given: [given] }), context)?.grade;
+    expect([grade('Pat'), grade('Sam')].map((one) => one === 'probable')).toEqual([true, false]);
+  });
+
   it('never grades a sibling as a certain match, whatever identifiers the siblings share', () => {
     const context = { numbers: new PatientNumbers(['urn:mrn']), isUnique: true };
     const twin = (given: string, more = {}) => person(given, { identifier: [mrn('1')], ...more });

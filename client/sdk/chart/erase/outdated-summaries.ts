@@ -1,0 +1,46 @@
+/**
+ * Erases the replaced emergency summaries that may quote an erased entry. It goes by the ledger alone, so it finishes an
+ * erasure with `summary: 'later'` whichever client began it.
+ */
+import { ERASE_RECORDS_MAX } from '#consensus/ledger';
+import { chunks } from '../../network/collections.ts';
+import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
+import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
+import { KEY_INFORMATION_QUERY } from '../../reading/checkpoint/key-records.ts';
+import { EMERGENCY_COMPARTMENT } from '../../reading/emergency/compartment.ts';
+import { findReadable, readEntries } from '../../reading/entries/entry-copies.ts';
+import { isReplaced } from '../../records/store/versions.ts';
+import type { ErasureContext } from './plan.ts';
+import { isPatientOrGuardian, withRights } from './rights.ts';
+
+export async function eraseOutdatedSummaries(
+  { client, records, patient }: ErasureContext,
+  given: CallOptions,
+): Promise<void> {
+  const options = unlogged(given);
+  if (!(await isPatientOrGuardian(client, patient, options))) return;
+  const { hits: gone } = await findReadable(records, { ...KEY_INFORMATION_QUERY, isErased: true }, options);
+  if (gone.length === 0) return;
+  const { category, period } = EMERGENCY_COMPARTMENT;
+  const query = { categories: [category], months: [period], keywords: [SUMMARY_KEYWORD], isByPeople: true };
+  const replaced = (await findReadable(records, query, options)).hits.filter(isReplaced);
+  const quotable = gone.filter((one) => replaced.some(({ height }) => height >= one.height));
+  const erased = await readEntries(
+    client,
+    quotable.map(({ recordId }) => recordId),
+    options,
+  );
+  const outdated = replaced.filter(({ height }) =>
+    erased.some((one) => one.height <= height && height <= (one.erasedHeight ?? 0)),
+  );
+  const copies = await withRights(
+    client,
+    patient,
+    outdated.map(({ recordId }) => ({ id: recordId })),
+    options,
+  );
+  // A request would alarm her doctors, and nobody has asked for one.
+  const due = copies.flatMap(({ id, isDue }) => (isDue ? [id] : []));
+  for (const ids of chunks(due, ERASE_RECORDS_MAX))
+    await client.submit('record.erase', { patient, records: ids }, options);
+}
