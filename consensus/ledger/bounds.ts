@@ -171,6 +171,12 @@ export const WITHHOLD_RECORDS_MAX = 256;
 export const MARKS_PER_PAGE = 64;
 /** Maximum number of identity tags: name with date of birth, and a lifelong identifier, each with two witnesses. */
 export const IDENTIFIERS_MAX = 4;
+/** Maximum number of further identity tags of one patient. A full list refuses more, so that nobody can push a name out. */
+export const ALIASES_MAX = 36;
+/** Maximum number of patients who share one further tag. */
+export const ALIAS_HOLDERS_MAX = 8;
+/** Number of a patient's newest notes about her details that the state links. */
+export const DETAIL_NOTES_MAX = 8;
 /** Number of blocks for which a superseded writer kit is still accepted. */
 export const KIT_GRACE_HEIGHTS = 256;
 /** Maximum number of key changes for one person. All former keys stay in the state. */

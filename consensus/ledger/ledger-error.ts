@@ -109,6 +109,7 @@ export const REFUSAL_CODES = [
   'too-many-reviews',
   'move-unknown',
   'too-many-moves',
+  'too-many-aliases',
   'evidence-invalid',
   'evidence-known',
   'institution-not-member',

@@ -230,7 +230,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'erasure-not-requested': [
     'There is no open request for this erasure.',
-    'As a guardian or a recovered account, request the erasure and repeat it after seven days.',
+    'Request the erasure, and repeat it after seven days.',
   ],
   'too-many-erasure-requests': [
     'The patient has the maximum number of open erasure requests.',
@@ -275,6 +275,10 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   'move-unknown': [
     'The person has not asked to move here.',
     'Ask the patient to request the move ("phr move ask"), or check which institution they asked.',
+  ],
+  'too-many-aliases': [
+    'The patient has the maximum number of further names, or too many patients share this one.',
+    'Ask her, or an administrator of her institution, to remove a name.',
   ],
   'too-many-moves': [
     'The guardian has reached the maximum number of open requests to move.',

@@ -31,6 +31,7 @@ export const ALERT_KINDS = {
   /** Whether an anchor may tell the nodes that a record is urgent, so that they send e-mail. */
   'alert.consent': kind({
     by: ['patient', 'doctor'],
+    alsoBy: { roles: ['staff'], since: RULES.noticesAtEnrolment },
     since: RULES.alerts,
     body: { patient: idShape, isOn: consentShape },
   }),

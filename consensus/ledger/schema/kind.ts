@@ -24,6 +24,8 @@ interface Terms {
    * From `RULES.objections` on, suspended people may also send this kind. Its rule checks which of them may.
    */
   readonly objection?: true;
+  /** A suspended patient may also send this kind if nobody can reinstate her; see `isStranded`. */
+  readonly whileStranded?: true;
   /** The rules version that introduced this kind. The default is 1. */
   readonly since?: number;
   /** Roles that a later version added to `by`. */

@@ -1,6 +1,12 @@
 /** People and their devices. */
-import { ADMINISTRATORS_MAX, IDENTIFIERS_MAX } from '../bounds.ts';
-import { idShape, linkShape, listShape, oneOf, orNull, publicKeysShape } from '../shape.ts';
+import {
+  ADMINISTRATORS_MAX,
+  ALIAS_HOLDERS_MAX,
+  ALIASES_MAX,
+  DETAIL_NOTES_MAX,
+  IDENTIFIERS_MAX,
+} from '../bounds.ts';
+import { idShape, linkShape, listShape, objectShape, oneOf, orNull, publicKeysShape } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
 import {
   countShape,
@@ -12,7 +18,7 @@ import {
   SMALL,
   type Id,
 } from './field.ts';
-import { kind, type BodyOf, type Sent } from './kind.ts';
+import { itsPatient, kind, type BodyOf, type Sent } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
 /** Roles that a person can register in. Staff are nurses, receptionists and programs. A device is enrolled, never registered. */
@@ -30,6 +36,7 @@ export type PersonStatus = (typeof PERSON_STATUSES)[number];
 const PERSONS_REMEMBERED_MAX = 1024;
 
 const identifiersShape = listShape(idShape, 1, IDENTIFIERS_MAX);
+const aliasesShape = listShape(idShape, 0, ALIASES_MAX);
 const decision = {
   by: ['administrator'],
   body: { person: idShape, reason: linkOrNull },
@@ -73,6 +80,13 @@ export const PERSON_KINDS = {
       identifiers: orNull(listShape(idShape, 0, IDENTIFIERS_MAX)),
     },
     about: decision.about,
+  }),
+  /** `note` links a sealed change or copy of her details, which the ledger does not interpret. `add` and `drop` are identity tags. */
+  'person.details': kind({
+    by: ['patient', 'doctor', 'staff', 'administrator'],
+    since: RULES.deskDetails,
+    body: { patient: idShape, note: linkOrNull, add: aliasesShape, drop: aliasesShape },
+    about: itsPatient,
   }),
   'person.phone': kind({
     by: ['doctor', 'administrator'],
@@ -131,6 +145,13 @@ export const PERSON_STATE = {
   nonce: at<[sender: Id]>('nonce', 1).holds(16, { count: countShape }),
   /** The patient whom an institution approved under this identity tag. */
   identifier: at<[home: Id, identifier: Uint8Array]>('identifier', 2).holdsId(),
+  /** The patients who have this further tag. It names no institution, so it survives a move, and it blocks no `identifier`. */
+  alias: at<[tag: Uint8Array]>('alias', 1).holds(512, { ids: listShape(idShape, 1, ALIAS_HOLDERS_MAX) }),
+  /** A patient's further tags, and the newest notes about her details, oldest first. */
+  details: at<[patient: Id]>('details', 1).holds(4096, {
+    tags: aliasesShape,
+    notes: listShape(objectShape({ by: idShape, note: linkShape, height: heightShape }), 0, DETAIL_NOTES_MAX),
+  }),
   /** The tags of a person's identity, so that an erasure finds them. */
   identifiersOf: at<[person: Id]>('identifiers-of', 1).holds(256, { ids: identifiersShape }),
 };

@@ -20,6 +20,7 @@ import {
   readSharing,
   readTeam,
   respondersOf,
+  RULES,
   standing,
   STATE,
   TEAM_STARTS_MAX,
@@ -487,8 +488,13 @@ export const CARE_STORIES = {
 
     s.ok('gp', 'care.open', s.admission('gp', practice, 30, next));
     const home = { ...s.referral(practice), untilMs: null };
-    s.step('consent-needed', 'gp', 'care.open', home);
-    s.ok('gp', 'care.open', consented(chain, 'gp', 'care.open', home, next));
+    if (chain.rules >= RULES.homeByApproval) {
+      for (const by of ['gp', 'east-admin-1'])
+        s.ok(by, 'care.home', { patient, team: practice, card: card(next).id });
+    } else {
+      s.step('consent-needed', 'gp', 'care.open', home);
+      s.ok('gp', 'care.open', consented(chain, 'gp', 'care.open', home, next));
+    }
     s.stands('gp', 'home-doctor');
     deepStrictEqual(isReader(), false);
     s.ok(
@@ -574,7 +580,7 @@ export const CARE_STORIES = {
     chain.timeMs += 30 * DAY_MS;
     s.step('erasure-not-requested', name, 'person.erase', { patient: victim.patient });
     s.ok(name, 'person.erase', { patient: byWard.patient });
-    s.ok(name, 'person.erase', { patient });
+    chain.eraseAccount(name);
     deepStrictEqual(
       [twin, twinOfTwin, unmerged, victim].map((one) => readPerson(chain.get, one.patient).status),
       ['revoked', 'revoked', 'active', 'active'],

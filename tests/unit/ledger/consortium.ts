@@ -33,6 +33,10 @@ import {
   signTransaction,
   storedHashOf,
   TransactionDecoder,
+  epochAt,
+  OBJECTION_WINDOW_MS,
+  RULES,
+  rulesAt,
   type Applied,
   type BlockContext,
   type Bodies,
@@ -148,6 +152,11 @@ export class Consortium {
 
   readonly get = (key: Uint8Array): Uint8Array | undefined => this.state.get(key);
 
+  /** The version of the rules for the next block. */
+  get rules(): number {
+    return rulesAt(this.get, this.height + 1);
+  }
+
   fork(): Consortium {
     const copy = new Consortium(this.genesis);
     copy.state = this.state;
@@ -245,6 +254,34 @@ export class Consortium {
     for (let i = 1; i <= needed; i++) {
       this.must(`${home}-admin-${i}`, 'person.approve', { person: person(name).id, reason: null });
     }
+  }
+
+  /** Signs a transaction of the kind that an institution's node sends. */
+  signAsNode<K extends TransactionKind>(name: string, kind: K, body: Bodies[K]): Uint8Array {
+    const { id: sender, validator } = node(name);
+    const envelope = {
+      version: 1,
+      chainId: this.chainId,
+      sender,
+      nonce: readNonce(this.get, sender),
+      expiresAtHeight: this.height + 100,
+    };
+    return signTransaction(backend, { ...envelope, kind, body } as Transaction, validator.secretKey);
+  }
+
+  /** Signs a node's report that it has no shares left to move. */
+  finishResharing(name: string): Uint8Array {
+    return this.signAsNode(name, 'reshare.finish', { epoch: epochAt(this.get, this.height + 1).number });
+  }
+
+  /** Erases a patient's account, after the wait that the rules in force ask of her. */
+  eraseAccount(name: string): void {
+    const patient = person(name).id;
+    if (this.rules >= RULES.erasuresWait) {
+      this.must(name, 'erasure.request', { patient, records: null });
+      this.timeMs += OBJECTION_WINDOW_MS;
+    }
+    this.must(name, 'person.erase', { patient });
   }
 
   /** Makes a doctor a custodian of a patient. */

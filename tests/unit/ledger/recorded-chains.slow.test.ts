@@ -171,6 +171,31 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     versions: { 6: { from: 1, kinds: 16 }, 7: { from: 94, kinds: 24 } },
     refusals: 42,
   },
+  'rules-8.chain': {
+    root: '18940d08f8596182cb88e63dffe9a36c21ae0809a4d93bcdc592381199af7f9e',
+    versions: { 7: { from: 1, kinds: 33 }, 8: { from: 148, kinds: 104 } },
+    refusals: 93,
+  },
+  'rules-8-genesis.chain': {
+    root: 'cb9339676ae5c4b4681d6f860deafc033ea264eb79a3825996f38fded2ec008f',
+    versions: { 8: { from: 1, kinds: 33 } },
+    refusals: 43,
+  },
+  'rules-8-disclosures.chain': {
+    root: 'd209b2043ba49a5122f6d9a9616eeb1750c8e87b1e160ca8a41aa8c194536d81',
+    versions: { 8: { from: 1, kinds: 10 } },
+    refusals: 2,
+  },
+  'rules-8-care.chain': {
+    root: 'cc8f8e5f17a1a9903a6ac11cafb66854cc46bb9381d77942dc73918fad02d601',
+    versions: { 8: { from: 1, kinds: 64 } },
+    refusals: 118,
+  },
+  'rules-8-safeguards.chain': {
+    root: '30b61af60b7e306c96f3acc95bc58c0d634d9e99817e78cbe4be070683a5ab63',
+    versions: { 7: { from: 1, kinds: 8 }, 8: { from: 57, kinds: 42 } },
+    refusals: 55,
+  },
 };
 
 const backend = await createNativeBackend();

@@ -59,6 +59,7 @@ test('every linked block except a record header is stored by all nodes and erase
       "person.suspend: 1 of maria",
       "person.reinstate: 1 of suspended of north",
       "person.correct: 1 of maria",
+      "person.details: 1 of maria",
       "person.phone: 1 of alice",
       "keyring.update: 1 of maria",
       "keyring.give: 1 of maria",

@@ -79,6 +79,7 @@ test('lists each role’s permissions under rules version 1, for the sender’s 
     person.suspend        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.reinstate      unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.correct        unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
+    person.details        unknown       inactive      later         later         role          later         later         later         later         role          role          later         inactive
     person.phone          unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
     device.enrol          unknown       inactive      +             +             role          role          role          role          role          role          role          role          inactive
     device.enrol-for      unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
@@ -93,6 +94,7 @@ test('lists each role’s permissions under rules version 1, for the sender’s 
     keyring.supplement    unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     team.set              unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
     team.change           unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
+    team.accept           unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     team.remove           unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
     team.assign           unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     team.link             unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
@@ -102,6 +104,7 @@ test('lists each role’s permissions under rules version 1, for the sender’s 
     key.request           unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     care.open             unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     care.extend           unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
+    care.home             unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
     care.end              unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     person.enrol          unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     person.enrol-stay     unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
@@ -188,6 +191,7 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     person.suspend        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.reinstate      unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.correct        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
+    person.details        unknown       inactive      + / no        no            role          + / no        no            no            no            role          role          + / no        inactive
     person.phone          unknown       inactive      role          role          role          +             +             +             +             role          role          +             inactive
     device.enrol          unknown       inactive      +             +             role          role          role          role          role          role          role          role          inactive
     device.enrol-for      unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
@@ -202,6 +206,7 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     keyring.supplement    unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
     team.set              unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     team.change           unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
+    team.accept           unknown       inactive      role          role          role          not-in-team   not-in-team   not-in-team   not-in-team   role          role          role          inactive
     team.remove           unknown       inactive      role          role          role          none          none          none          none          role          role          none          inactive
     team.assign           unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
     team.link             unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
@@ -211,6 +216,7 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     key.request           unknown       inactive      care          care          role          care          care          care          care          role          role          role          inactive
     care.open             unknown       inactive      none          none          role          none          none          none          none          role          role          role          inactive
     care.extend           unknown       inactive      role          role          role          care          care          care          care          role          role          care          inactive
+    care.home             unknown       inactive      role          role          role          none          none          none          none          role          role          none          inactive
     care.end              unknown       inactive      none / no     no            role          no            no            no            no            role          role          role          inactive
     person.enrol          unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
     person.enrol-stay     unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
@@ -220,7 +226,7 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     person.close          unknown       inactive      no            no            role          + / no        no            no            no            role          role          + / no        inactive
     emergency.allow       unknown       inactive      box / no      no            role          no            no            no            no            role          role          role          inactive
     record.anchor         unknown       inactive      + / no        keys / no     + / patient   + / no        +             no            no            role          role          role          inactive
-    record.erase          unknown       inactive      + / no        wait / no     role          role          role          role          role          role          role          role          inactive
+    record.erase          unknown       inactive      wait / no     wait / no     role          role          role          role          role          role          role          role          inactive
     grant.request         unknown       inactive      role          role          role          +             +             +             +             +             role          role          inactive
     grant.refuse          unknown       inactive      + / no        keys / no     role          + / no        +             no            no            role          role          role          inactive
     grant.create          unknown       inactive      + / no        keys / no     role          + / no        +             no            no            role          role          role          inactive
@@ -231,8 +237,8 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     access.search         unknown       inactive      role          role          role          no            no            no            +             no            role          role          inactive
     access.report         unknown       inactive      + / no        + / no        role          + / no        +             no            no            role          role          role          inactive
     person.rotate-keys    unknown       inactive      +             +             role          +             +             +             +             +             +             +             inactive
-    person.erase          unknown       inactive      + / no        wait / no     role          role          role          role          role          role          role          role          inactive
-    person.move           unknown       inactive      busy / no     keys / no     role          role          role          role          role          role          role          no            inactive
+    person.erase          unknown       inactive      wait / no     wait / no     role          role          role          role          role          role          role          role          inactive
+    person.move           unknown       inactive      busy          busy          role          role          role          role          role          role          role          busy          inactive
     person.receive        unknown       inactive      role          role          role          role          role          role          role          role          role          none          inactive
     recovery.start        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     recovery.veto         unknown       inactive      + / no        + / no        role          + / no        no            no            no            no            no            + / no        no
@@ -246,7 +252,7 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     guardianship.accept   unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
     guardianship.end      unknown       inactive      + / no        + / no        role          + / no        no            no            no            role          role          + / home      no
     erasure.request       unknown       inactive      + / no        + / no        role          role          role          role          role          role          role          role          inactive
-    erasure.cancel        unknown       inactive      + / no        + / no        role          + / no        no            no            no            role          role          role          no
+    erasure.cancel        unknown       inactive      + / no        no            role          no            no            no            no            role          role          role          no
     identity.publish      unknown       inactive      role          role          role          role          role          role          role          role          role          invalid       inactive
     dashboard.declare     unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     emergency.share       unknown       inactive      + / no        keys / no     role          open / no     keys          no            no            role          role          role          inactive

@@ -253,6 +253,7 @@ test('each transaction kind returns a consistent result for a nonexistent subjec
     person.suspend        person-unknown
     person.reinstate      person-unknown
     person.correct        rules-not-in-force
+    person.details        rules-not-in-force
     person.phone          rules-not-in-force
     device.enrol          ok
     device.enrol-for      rules-not-in-force
@@ -267,6 +268,7 @@ test('each transaction kind returns a consistent result for a nonexistent subjec
     keyring.supplement    rules-not-in-force
     team.set              rules-not-in-force
     team.change           rules-not-in-force
+    team.accept           rules-not-in-force
     team.remove           rules-not-in-force
     team.assign           rules-not-in-force
     team.link             rules-not-in-force
@@ -276,6 +278,7 @@ test('each transaction kind returns a consistent result for a nonexistent subjec
     key.request           rules-not-in-force
     care.open             rules-not-in-force
     care.extend           rules-not-in-force
+    care.home             rules-not-in-force
     care.end              rules-not-in-force
     person.enrol          rules-not-in-force
     person.enrol-stay     rules-not-in-force
@@ -358,6 +361,7 @@ test('lists the transaction kinds whose result for a nonexistent subject differs
   expect(`\n${changed.join('\n')}\n`).toMatchInlineSnapshot(`
     "
     person.correct        person-unknown
+    person.details        person-unknown
     person.phone          ok
     device.enrol-for      person-unknown
     keyring.give          person-unknown
@@ -365,6 +369,7 @@ test('lists the transaction kinds whose result for a nonexistent subject differs
     keyring.supplement    person-unknown
     team.set              no-network-key
     team.change           team-unknown
+    team.accept           not-in-team
     team.remove           team-unknown
     team.assign           team-unknown
     team.link             team-unknown
@@ -374,6 +379,7 @@ test('lists the transaction kinds whose result for a nonexistent subject differs
     key.request           not-in-care
     care.open             person-unknown
     care.extend           not-in-care
+    care.home             person-unknown
     care.end              not-permitted
     person.enrol          team-unknown
     person.enrol-stay     team-unknown

@@ -22,7 +22,7 @@ const STATES: Readonly<Record<string, (chain: Consortium) => Uint8Array>> = {
     return MARIA;
   },
   erased: (chain) => {
-    chain.must('maria', 'person.erase', { patient: MARIA });
+    chain.eraseAccount('maria');
     return MARIA;
   },
   pending: (chain) => {
@@ -40,6 +40,7 @@ const STATES: Readonly<Record<string, (chain: Consortium) => Uint8Array>> = {
 const EMPTY_ROWS: Readonly<Record<string, readonly TransactionKind[]>> = {
   'concerns staff or a team, not a patient': [
     'team.change',
+    'team.accept',
     'team.remove',
     'team.assign',
     'team.link',
@@ -63,7 +64,7 @@ const EMPTY_ROWS: Readonly<Record<string, readonly TransactionKind[]>> = {
     'key.confirm',
   ],
   'creates its patient, who has no status yet': ['person.enrol', 'person.enrol-stay'],
-  'needs a patient without an account, and Maria has one': ['card.consent'],
+  'needs a patient without an account, and Maria has one': ['card.consent', 'care.home'],
   'needs recovered keys, and every actor signs with her first ones': ['recovery.prove'],
 };
 
@@ -148,6 +149,7 @@ test('lists the permissions for each patient status under rules version 1', () =
     person.suspend | administrator |  |  |  |
     person.reinstate |  | administrator |  |  |
     person.correct |  |  |  |  |
+    person.details |  |  |  |  |
     person.phone |  |  |  | - | -
     device.enrol | patient guardian | guardian | guardian | - | -
     device.enrol-for |  |  |  |  |
@@ -162,6 +164,7 @@ test('lists the permissions for each patient status under rules version 1', () =
     keyring.supplement |  |  |  |  |
     team.set |  |  |  | - | -
     team.change |  |  |  | - | -
+    team.accept |  |  |  | - | -
     team.remove |  |  |  |  |
     team.assign |  |  |  | - | -
     team.link |  |  |  | - | -
@@ -171,6 +174,7 @@ test('lists the permissions for each patient status under rules version 1', () =
     key.request |  |  |  |  |
     care.open |  |  |  |  |
     care.extend |  |  |  |  |
+    care.home |  |  |  |  |
     care.end |  |  |  |  |
     person.enrol |  |  |  |  |
     person.enrol-stay |  |  |  |  |
@@ -257,6 +261,7 @@ test('lists the permissions for each patient status under the newest rules', () 
     person.suspend | administrator |  |  |  |
     person.reinstate |  | administrator |  |  |
     person.correct | administrator | administrator |  |  |
+    person.details | patient custodian administrator | custodian administrator |  |  |
     person.phone | custodian cover doctor delegate administrator | custodian cover doctor delegate administrator | custodian cover doctor delegate administrator | - | -
     device.enrol | patient guardian | guardian | guardian | - | -
     device.enrol-for | patient custodian | custodian |  |  |
@@ -271,6 +276,7 @@ test('lists the permissions for each patient status under the newest rules', () 
     keyring.supplement | patient custodian | custodian |  |  |
     team.set | administrator | administrator | administrator | - | -
     team.change |  |  |  | - | -
+    team.accept |  |  |  | - | -
     team.remove |  |  |  |  |
     team.assign |  |  |  | - | -
     team.link |  |  |  | - | -
@@ -280,6 +286,7 @@ test('lists the permissions for each patient status under the newest rules', () 
     key.request | team-doctor team-nurse | team-doctor team-nurse |  |  |
     care.open | patient custodian team-doctor team-nurse | custodian team-doctor team-nurse |  |  |
     care.extend | administrator team-doctor | administrator team-doctor |  |  |
+    care.home |  |  |  |  |
     care.end | patient custodian team-doctor team-nurse | custodian team-doctor team-nurse |  |  |
     person.enrol |  |  |  |  |
     person.enrol-stay |  |  |  |  |
@@ -315,7 +322,7 @@ test('lists the permissions for each patient status under the newest rules', () 
     guardianship.accept | patient custodian | custodian |  |  |
     guardianship.end | patient guardian custodian administrator | patient guardian custodian administrator | guardian custodian administrator |  |
     erasure.request | patient guardian | guardian |  |  |
-    erasure.cancel | patient guardian custodian | patient guardian custodian |  |  |
+    erasure.cancel | patient | patient guardian custodian |  |  |
     identity.publish |  |  |  | - | -
     dashboard.declare | administrator | administrator | administrator | - | -
     emergency.share | patient |  |  |  |
@@ -325,7 +332,7 @@ test('lists the permissions for each patient status under the newest rules', () 
     emergency.confirm | patient custodian | custodian |  |  |
     emergency.request | cover doctor delegate | cover doctor delegate |  |  |
     emergency.countersign | administrator | administrator |  | - | -
-    emergency.end | patient custodian cover administrator | custodian cover administrator | custodian cover administrator | - | -
+    emergency.end | patient custodian cover administrator | custodian cover administrator |  | - | -
     emergency.review | patient auditor administrator | auditor administrator | auditor administrator | - | -
     alert.consent | patient |  |  |  |
     alert.limits | patient custodian | custodian |  |  |

@@ -1,7 +1,7 @@
 /** What some transaction kinds need beyond the matrix fixture before anybody can send them about Maria. */
-import { EMERGENCY_READER, type Bodies, type TransactionKind } from '#consensus/ledger';
+import { EMERGENCY_READER, RULES, type Bodies, type TransactionKind } from '#consensus/ledger';
 import { addTeam, admission, card, keyRequest, referral, sealing } from '../care-teams.ts';
-import { DAY_MS, link, node, person, type Consortium } from '../consortium.ts';
+import { DAY_MS, link, node, person, recordId, type Consortium } from '../consortium.ts';
 
 export interface Scene<Body = unknown> {
   /** Senders besides those of the fixture, by role. */
@@ -41,6 +41,11 @@ export const SCENES: { readonly [K in TransactionKind]?: (chain: Consortium) => 
     return { actors: { 'new-administrator': 'west-admin-1' } };
   },
   'recovery.veto': inRecovery,
+  'person.erase': afterWait,
+  'record.erase': (chain) => {
+    chain.must('maria', 'record.anchor', chain.anchor('maria', 'maria', { 'her own': [] }));
+    return { body: () => ({ patient, records: [recordId('her own', 'maria', 'maria')] }) };
+  },
   'recovery.finish': inRecovery,
   'recovery.endorse': (chain) => {
     inRecovery(chain);
@@ -67,6 +72,12 @@ function onWard<Body>(chain: Consortium, bodyFor: (team: Uint8Array) => Body): S
 function issueCard(chain: Consortium): void {
   chain.must('maria', 'card.set', { patient, card: card(CARD).publicKeys });
   chain.must('maria', 'keyring.seal', sealing(chain, card(CARD).id, 'full', patient));
+}
+
+/** Waits until the fixture's request to erase her account is due. */
+function afterWait(chain: Consortium): Scene<never> {
+  if (chain.rules >= RULES.erasuresWait) chain.timeMs += 7 * DAY_MS;
+  return {};
 }
 
 /** Starts a recovery, and waits until it can be finished. */

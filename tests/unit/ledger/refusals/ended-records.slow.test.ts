@@ -95,7 +95,7 @@ function outcomesAround(kind, end): string[] {
 }
 
 test.each(Object.keys(ACTS))('%s is refused for an erased patient', (kind) => {
-  const erase = (s) => s.ok(s.name, 'person.erase', { patient: s.patient });
+  const erase = (s) => s.chain.eraseAccount(s.name);
   expect(outcomesAround(kind, erase)).toEqual(['ok', 'person-not-active']);
 });
 

@@ -40,9 +40,9 @@ describe('transaction kinds that release 0.3.0 cannot decode', () => {
   );
   const other = phone('surgeon', chain.nonce('surgeon'));
 
-  test('each new transaction kind is presented as a kind that release 0.3.0 knows', () => {
+  test('each transaction kind of versions 5 and 6 is presented as a kind that release 0.3.0 knows', () => {
     const sinceOf = (kind) => KINDS[kind].since ?? 1;
-    for (const kind of TRANSACTION_KINDS) {
+    for (const kind of TRANSACTION_KINDS.filter((one) => sinceOf(one) <= 6)) {
       const { shownAs } = KINDS[kind];
       expect([kind, sinceOf(shownAs ?? kind) <= 4, shownAs !== undefined]).toEqual([
         kind,

@@ -6,7 +6,7 @@ import { addStandardActors, backend, GRANT_NONCE, id32, INSTITUTIONS, link, node
 import { settleNetworkKey, unlockEvidence } from '../../../unit/ledger/network-key.ts';
 import { addVersion4, bodyOf, createMatrixFixture, type Patient } from '../../../unit/ledger/permissions/matrix-fixture.ts';
 import type { Recorder } from './recorder.ts';
-import { addTeam, enrolment, jobs, teamChange, useCareKinds } from '../../../unit/ledger/care-teams.ts';
+import { addTeam, admission, enrolment, jobs, teamChange, useCareKinds } from '../../../unit/ledger/care-teams.ts';
 
 /**
  * Transaction kinds that the role matrix scenario has not used yet, in an order in which all of them apply.
@@ -69,14 +69,18 @@ export function useEveryKind(chain: Recorder): void {
   if (chain.rules >= RULES.treatingShares)
     chain.must('tom', 'grant.treat', bodyOf(chain, 'grant.treat', 'tom', 'tom', played) as Bodies['grant.treat']);
   const steps = isVersion4 ? [...VERSION_4_STEPS, ...STEPS] : STEPS;
-  for (const [sender, kind, patient = 'maria'] of steps)
-    chain.must(sender, kind, bodyOf(chain, kind, sender, patient, played) as Bodies[typeof kind]);
+  for (const [sender, kind, patient = 'maria'] of steps) {
+    const body = bodyOf(chain, kind, sender, patient, played) as Bodies[typeof kind];
+    // From version 8 her doctor's record would wait, so she erases her wearable's.
+    const isWaiting = kind === 'record.erase' && chain.rules >= RULES.erasuresWait;
+    chain.must(sender, kind, isWaiting ? { ...body, records: [recordId('r2', 'gateway')] } : body);
+  }
   if (isVersion4) {
     useCareKinds(chain, (request) => chain.must('day nurse', 'evidence.unlock', unlockEvidence(chain, request, 'east')));
     const proof = chain.recoveryProof('tom', 'recovered tom');
     chain.expect('ok', chain.signWith('recovered tom', 'tom', 'recovery.prove', proof));
   }
-  if (chain.rules >= RULES.oneModelOfCare) useVersion5Kinds(chain);
+  if (chain.rules >= RULES.oneModelOfCare) useLaterKinds(chain);
   // `device.enrol-for` is the first use of version 5, so only later chains need it here.
   if (chain.rules >= RULES.withholding)
     chain.must('nina', 'device.enrol-for', { patient: person('nina').id, ...chain.device('nina', 'first') });
@@ -87,11 +91,11 @@ export function useEveryKind(chain: Recorder): void {
   chain.must('west-admin-1', 'person.receive', { person: maria, identifiers: [id32('identifier')] });
   reshareDeposit(chain);
   if (isVersion4) settleNetworkKey(chain);
-  chain.must('maria', 'person.erase', { patient: maria });
+  chain.eraseAccount('maria');
   chain.must('north-admin-1', 'rules.propose', { version: chain.rules + 1, fromHeight: chain.height + 50 });
 }
 
-function useVersion5Kinds(chain: Recorder): void {
+function useLaterKinds(chain: Recorder): void {
   const team = addTeam(chain, 'casualty', 'south', ['registrar', 'triage nurse']);
   const stay = { ...enrolment(team, 'card for a stay'), untilMs: chain.timeMs + MOVE_WINDOW_MS };
   chain.must('triage nurse', 'person.enrol-stay', stay);
@@ -101,6 +105,11 @@ function useVersion5Kinds(chain: Recorder): void {
   chain.must('registrar', 'team.change', teamChange(chain, team, ['registrar', 'triage nurse']));
   chain.must('registrar', 'team.link', { team, number: 1, keyNumber: 2, box: link('earlier key') });
   chain.must('registrar', 'team.check', { team, throughMs: chain.timeMs });
+  if (chain.rules < RULES.homeByApproval) return;
+  chain.must('triage nurse', 'team.accept', { team });
+  chain.must('triage nurse', 'person.details', { patient: stay.patient, note: link('details'), add: [id32('alias')], drop: [] });
+  chain.must('registrar', 'care.open', admission(chain, 'registrar', team, { patient: stay.patient }, 'card for a stay'));
+  for (const by of ['registrar', 'south-admin-1']) chain.must(by, 'care.home', { patient: stay.patient, team, card: stay.patient });
 }
 
 const signAs = (name: string, domain: Parameters<typeof signTagged>[1], message: Uint8Array): Uint8Array =>

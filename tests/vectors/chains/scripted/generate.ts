@@ -2,15 +2,17 @@
  * Records the chains for a version of the ledger's rules: `node tests/vectors/chains/scripted/generate.ts <version>`.
  * `rules-<version>.chain` begins one version earlier, votes the new one in, and then uses every transaction kind.
  * `rules-<version>-genesis.chain`, `-disclosures.chain` and `-care.chain` begin at the new version.
- * `rules-6-merges.chain`, `rules-6-pilot.chain` and `rules-7-moves.chain` begin one version earlier, and vote theirs in.
+ * `rules-6-merges.chain`, `rules-6-pilot.chain`, `rules-7-moves.chain` and `rules-8-safeguards.chain` begin one version
+ * earlier, and vote theirs in.
  *
  * For a new version, add an entry to `FIRST_USE` and its changes to `useVersionedRules`.
  */
 import { quorum } from '#consensus';
 import { APPOINTMENT_WINDOW_MS, signNodeKeyChange, type MemberChange, PROVISIONAL_RECORDS_MAX, type Bodies } from '#consensus/ledger';
-import { backend, genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
+import { backend, genesisOf, INSTITUTIONS, link, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
 import { addRegion, CARE_STORIES, Story } from '../../../unit/ledger/care-stories.ts';
 import { WITHHOLDING_STORIES } from '../../../unit/ledger/withholding-stories.ts';
+import { SAFEGUARD_STORIES } from '../../../unit/ledger/safeguard-stories.ts';
 import { useCare } from './care.ts';
 import { useDisclosures } from './disclosures.ts';
 import { useEveryKind } from './every-kind.ts';
@@ -32,6 +34,7 @@ const FIRST_USE: Record<number, ((chain: Recorder) => Uint8Array) | null> = {
   5: (chain) => chain.sign('nina', 'device.enrol-for', { patient: nina, ...chain.device('nina', 'first') }),
   6: (chain) => chain.sign('nina', 'record.checked', { patient: nina, height: 1 }),
   7: null,
+  8: (chain) => chain.sign('north-admin-1', 'person.details', { patient: nina, note: link('first'), add: [], drop: [] }),
 };
 
 const version = Number(process.argv[2]);
@@ -71,6 +74,13 @@ const late = { version: version + 1, fromHeight: founded.height + 4 };
 founded.agree(founded.must('north-admin-1', 'rules.propose', late), ...INSTITUTIONS);
 if (version >= 4) updateMember(upgraded);
 
+if (version === 8) {
+  const guarded = new Recorder(genesisOf('guarded', 7));
+  const teams = addRegion(guarded);
+  guarded.advance(voteForRules(guarded, version));
+  for (const [name, play] of Object.entries(SAFEGUARD_STORIES)) play(new Story(guarded, teams, name));
+  guarded.save(`rules-${version}-safeguards`);
+}
 if (version === 7) {
   const moving = new Recorder(genesisOf('moving', 6));
   useMoves(moving, version);

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { decodeCertificate, decodeHeader, encodeBlock, lastCommitHashOf, txRootOf, type CommitCertificate } from '#consensus';
-import { encodeGenesis, epochAt, headerVersionAt, isMemberAt, readInstitution, readNonce, rulesAt, signTransaction, validatorsAt, validatorsHashAt, type Bodies, type Transaction, type TransactionKind } from '#consensus/ledger';
+import { encodeGenesis, headerVersionAt, isMemberAt, readInstitution, validatorsAt, validatorsHashAt, type Bodies } from '#consensus/ledger';
 import { CertifiedChain } from '../../../unit/ledger/certified-chain.ts';
-import { backend, Consortium, node } from '../../../unit/ledger/consortium.ts';
+import { Consortium } from '../../../unit/ledger/consortium.ts';
 import { encodeChain, type RecordedRefusal } from '../recorded-chain.ts';
 
 /** A test consortium that keeps a certified block for every height, and every transaction that was refused. */
@@ -10,11 +10,6 @@ export class Recorder extends Consortium {
   readonly #blocks: { block: Uint8Array; certificate: Uint8Array }[] = [];
   readonly #refusals: RecordedRefusal[] = [];
   #lastCommit: CommitCertificate | null = null;
-
-  /** The version of the rules for the next block. */
-  get rules(): number {
-    return rulesAt(this.get, this.height + 1);
-  }
 
   /** Names of the members that vote on the next block. */
   get members(): string[] {
@@ -70,24 +65,6 @@ export class Recorder extends Consortium {
   expect(code: string, ...transactions: Uint8Array[]): void {
     const actual = this.apply(...transactions);
     if (actual !== code) throw new Error(`expected ${code}, got ${actual} ${JSON.stringify(this.lastFacts)}`);
-  }
-
-  /** Signs a transaction of the kind that an institution's node sends. */
-  signAsNode<K extends TransactionKind>(name: string, kind: K, body: Bodies[K]): Uint8Array {
-    const { id: sender, validator } = node(name);
-    const envelope = {
-      version: 1,
-      chainId: this.chainId,
-      sender,
-      nonce: readNonce(this.get, sender),
-      expiresAtHeight: this.height + 100,
-    };
-    return signTransaction(backend, { ...envelope, kind, body } as Transaction, validator.secretKey);
-  }
-
-  /** Signs a node's report that it has no shares left to move. */
-  finishResharing(name: string): Uint8Array {
-    return this.signAsNode(name, 'reshare.finish', { epoch: epochAt(this.get, this.height + 1).number });
   }
 
   /** Writes `<name>.chain` beside the other chains. Never replaces a recorded chain. */
