@@ -137,7 +137,7 @@ function screeningRows({ urgent, unchecked, unmapped = [] }: ImportReportJson): 
 
 export function formatUndoneImport(
   name: string,
-  { erased, restored, changedSince, earlierImports }: UndoneImport,
+  { erased, restored, changedSince, earlierImports, waitingUntilMs }: UndoneImport,
 ): string {
   const back = restored === 0 ? '' : `; ${restored} records that it had withdrawn are restored`;
   return [
@@ -145,6 +145,9 @@ export function formatUndoneImport(
     changedSince === 0
       ? ''
       : `  Changed after the import: ${changedSince}. Their newer versions stay in the record.\n`,
+    waitingUntilMs === undefined
+      ? ''
+      : `  Copies that a clinician saved, such as an emergency summary, stay until ${new Date(waitingUntilMs).toISOString()}.\n  Then erase them under "Security notices" on the pages.\n`,
     earlierImports === 0
       ? ''
       : `  Earlier imports of this file: ${earlierImports}. Each further --undo removes one.\n`,

@@ -116,6 +116,8 @@ const ACTS = {
       (by) => by.submit('care.open', body),
       (by) => by.carePeriods.setHomeTeam({ patient, team }),
       (by) => by.carePeriods.extend(patient, team),
+      (by) => by.submit('care.home', { patient, team, card: patient }),
+      (by) => by.teams.accept(practice),
       (by) => by.carePeriods.bar(patient, practice),
       (by) => by.emergencies.allow(patient),
     );

@@ -15,6 +15,7 @@ import { finding, openHospital } from '../sdk/support/archive.ts';
 import { serveNode } from '../servers/fhir/serve-node.ts';
 import { filesIn, textIn } from './archive-files.ts';
 import { validationErrors } from './outside-reader.ts';
+import { eraseAccount } from '../sdk/support/erasure.ts';
 
 const hospital = await openHospital();
 const { network, gp, fresh } = hospital;
@@ -122,7 +123,7 @@ describe('the name on a page', () => {
       await ward.collect();
       expect(ward.page(patient)).toContain('STRAND');
     });
-    await self.erasure.erasePerson(patient);
+    await eraseAccount(network, self);
     await ward.collect();
     expect(ward.bundle(patient).entry[0].resource).toMatchObject({
       name: [{ family: 'STRAND' }],

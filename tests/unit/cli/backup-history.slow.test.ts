@@ -20,6 +20,7 @@ import { backend } from '../ledger/consortium.ts';
 import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { writeLedgerFiles, writeNodeFiles } from './node-files.ts';
+import { eraseAccount } from '../sdk/support/erasure.ts';
 
 const idOf = (number: number): Uint8Array => sha256(uint32(number));
 const boxOf = (number: number): Uint8Array => sha256(idOf(number));
@@ -104,7 +105,7 @@ it('keeps the history that its node has lost, however it is updated, until the p
     await update();
     expect(backedUp()).toEqual({ notes: [boxOf(1), boxOf(2)], refusals: [1, 2], searches: 1 });
   }
-  await clinic.maria.submit('person.erase', { patient: clinic.maria.keys.id });
+  await eraseAccount(clinic.network, clinic.maria);
   commit();
   await update();
   expect([1, 2].map((number) => holdsBytes(directory, boxOf(number)))).toEqual([false, false]);
@@ -189,7 +190,7 @@ it('a restore over an outdated ledger brings back no erased note or older row', 
   store.put('recovered-accounts', READER, idOf(1));
   store.close();
   renameSync(files.ledger, stale);
-  await clinic.maria.submit('person.erase', { patient: clinic.maria.keys.id });
+  await eraseAccount(clinic.network, clinic.maria);
   mkdirSync(files.ledger);
   loseLedger();
   store.put('recovered-accounts', READER, idOf(2));

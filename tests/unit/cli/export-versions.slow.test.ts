@@ -17,6 +17,7 @@ import { CURRENT, dosesIn, shareWith, uploadLetter, writeVersions } from '../sdk
 import { runExportIn } from './run-export.ts';
 import { phr } from './run-phr.ts';
 import { until } from '../../until.ts';
+import { eraseAccount } from '../sdk/support/erasure.ts';
 
 const cwd = mkdtempSync(join(tmpdir(), 'phr-versions-'));
 afterAll(() => rmSync(cwd, { recursive: true }));
@@ -185,7 +186,7 @@ it('refuses at once to export an erased account', async () => {
   const erna = await registerAndApprove(network, 'erna', 'patient');
   await administratorsAt(network, 0)[0].care.assign(erna.keys.id, alice.keys.id);
   await erna.care.acceptAssignment(alice.keys.id);
-  await erna.erasure.erasePerson(erna.keys.id);
+  await eraseAccount(network, erna);
   const run = await commandsOf(alice);
   const { err } = await run(`export --patient ${toHex(erna.keys.id)} --out erased.json`, { fails: true });
   expect(err).toContain('has been erased');

@@ -33,6 +33,7 @@ import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '.
 import { backend, genesisOf, node as nodeKeys } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { generationOf, newestSerial } from '../sdk/support/generations.ts';
+import { eraseAccount } from '../sdk/support/erasure.ts';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -498,7 +499,7 @@ describe('block retention', () => {
       await linkAsKeys(puppet, puppet, box);
       const steps = [
         () => linkAsKeys(clinic[sender], clinic.maria, box),
-        () => puppet.erasure.erasePerson(puppet.keys.id),
+        () => eraseAccount(clinic.network, puppet),
       ];
       for (const step of when === 'after' ? steps : steps.toReversed()) {
         await step();
@@ -521,7 +522,7 @@ describe('block retention', () => {
     const [node, late] = [await openNode(clinic), await openNode(clinic, [body, box])];
     await Promise.all([node.follow(), late.follow()]);
     for (const cid of [body, box]) await linkAsKeys(alice, maria, cid);
-    await ida.erasure.erasePerson(ida.keys.id);
+    await eraseAccount(clinic.network, ida);
     await Promise.all([node.follow(), late.follow()]);
     expect(await Promise.all(hers.map(node.holds))).toEqual([false, false, false]);
     for (const cid of hers)
@@ -559,7 +560,7 @@ describe('block retention', () => {
     await tom.submit('keyring.update', { patient: tom.keys.id, entries: own, kitSerial: 0 });
     await node.follow();
     for (const cid of hers) expect(await node.holds(cid)).toBe(true);
-    await eve.erasure.erasePerson(eve.keys.id);
+    await eraseAccount(clinic.network, eve);
     await node.follow();
     const left = await Promise.all(hers.map(async (cid) => await node.holds(cid)));
     expect(left).toEqual(hers.map(() => false));

@@ -13,6 +13,7 @@ import { CONSULT_NOTES_PER_HOUR } from '../../../node/services/consult-relay.ts'
 import { CONSULT_RETENTION_MS } from '../../../node/services/consult-store.ts';
 import { failureCode, NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
 import { refusalResponse } from '../sdk/support/fake-responses.ts';
+import { eraseAccount } from '../sdk/support/erasure.ts';
 
 const DAY_MS = 86_400_000;
 const CANARY = 'pheochromocytoma-canary';
@@ -260,7 +261,7 @@ describe('notes under a grant', () => {
     expect((await alice.advice.threads()).map((one) => toHex(one.grant))).toEqual([toHex(later)]);
     const piece = posts[0]!.read(alice.keys.id, later)[0]!.box.slice(0, 64);
     expect(isOnDisk(piece)).toBe(true);
-    await maria.submit('person.erase', { patient: maria.keys.id });
+    await eraseAccount(network, maria);
     sweep('person.erase');
     expect([await alice.advice.threads(), await bob.advice.threads()]).toEqual([[], []]);
     expect(isOnDisk(piece)).toBe(false);

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { encode, linkOf, utf8 } from '#crypto';
 import { API_PREFIX } from '#client/sdk';
 import { World } from '../../sim/lifetimes/world.ts';
+import { eraseAccount } from './support/erasure.ts';
 
 const store = ({ network, patient }: World, bytes: Uint8Array): Promise<Response> =>
   network.fetchOf()(`http://node.test${API_PREFIX}/store`, {
@@ -24,7 +25,7 @@ it('deletes an erased record, a revoked share and an erased account, and refuses
   expect((await store(world, network.everStored(erased.header)!)).status).toBe(403);
   await pat.sharing.revoke(grant!.id);
   expect(held()).toEqual([false, false, true, true]);
-  await pat.erasure.erasePerson(world.patient);
+  await eraseAccount(world.network, pat);
   expect(held()).toEqual([false, false, false, false]);
 });
 

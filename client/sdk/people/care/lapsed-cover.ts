@@ -1,6 +1,6 @@
 /**
- * Cover lapses when the person who named it is no longer in charge. The ledger keeps it until its last day, and
- * revives it if that person returns, so clients end it for good.
+ * Cover lapses when the person who named it is no longer in charge. Before rules version 8, the ledger keeps it
+ * until its last day and revives it if that person returns, so clients end it for good.
  */
 import { equalBytes } from '#crypto';
 import {

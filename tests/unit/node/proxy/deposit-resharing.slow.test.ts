@@ -290,7 +290,7 @@ describe('the ledger', () => {
     for (const [what, end] of [
       ['taken back', () => chain.must('maria', 'emergency.unshare', { patient: maria.id })],
       ['replaced', () => deposit('emergency', 9)],
-      ['erased', () => chain.must('maria', 'person.erase', { patient: maria.id })],
+      ['erased', () => chain.eraseAccount('maria')],
     ] as const) {
       const { state, height, timeMs } = chain;
       end();

@@ -17,6 +17,7 @@ import { failureCode } from '../support/clinic.ts';
 import { rowsInMemory } from '#testing/fake-identities.ts';
 import { firstRows } from '../../../tier.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
+import { eraseAccount } from '../support/erasure.ts';
 
 const PIA: Identity = { familyName: 'Müller-Sørensen', givenNames: 'Pia Maria', birthDate: '1961-03-09' };
 const NUMBER = { country: 'CH', value: '756.1234.5678.97' };
@@ -245,7 +246,7 @@ describe('identity tags', () => {
       [toHex(pia), 'names'],
       [toHex(pia), 'number'],
     ]);
-    await network.client(network.person('pia'), { node: 0 }).erasure.erasePerson(pia);
+    await eraseAccount(network, network.client(network.person('pia'), { node: 0 }));
     const state = [...network.state.entries()].flat().map((bytes) => Buffer.from(bytes));
     for (const identifier of identifiers) {
       expect(isIn(state, identifier)).toBe(false);

@@ -2,6 +2,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { firstRows } from '../../../tier.ts';
 import { finding, openHospital, type Hospital } from '../support/archive.ts';
 import { DAY_MS, wait } from '../support/region.ts';
+import { eraseAccount } from '../support/erasure.ts';
 
 let hospital: Hospital;
 let office;
@@ -33,7 +34,7 @@ const TEAM = ['doctor', 'nurse', 'feed'];
 
 /** Who writes, how they get access, and how it ends. `begin` may return the share in which they write. */
 const ENDINGS = {
-  'the erasure of the account': [TEAM, admit, ({ self, patient }) => self.erasure.erasePerson(patient)],
+  'the erasure of the account': [TEAM, admit, ({ self, patient }) => eraseAccount(hospital.network, self)],
   'a stopped share': [['doctor'], share, ({ self }, { grant }) => self.chart().revoke(grant)],
   'a discharge': [TEAM, admit, ({ patient, lead, team }) => lead.carePeriods.end(patient, team)],
   'an expiry': [TEAM, admit, () => pass(93)],

@@ -6,6 +6,7 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { failureCode, openClinic, selectAllRecords, wearableReadings } from '../support/clinic.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
+import { eraseAccount } from '../support/erasure.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -198,7 +199,7 @@ describe('reading without a quorum', () => {
     network.tampering = { isStopped: true };
     await doctor.records.openAll(hits);
     network.tampering = {};
-    await maria.erasure.erasePerson(patient);
+    await eraseAccount(network, maria);
     await doctor.records.flushReports();
     expect(await doctor.records.pendingReports()).toBe(0);
   });

@@ -11,6 +11,7 @@ import { createFhirClient, person } from '../../servers/fhir/ward.ts';
 import { openClinic, registerAndApprove } from '../support/clinic.ts';
 import { createNetworkKey } from '../support/network-key.ts';
 import { administratorsAt, DAY_MS } from '../support/region.ts';
+import { eraseEntry, eraseRecords } from '../support/erasure.ts';
 
 const { network, maria, alice, bob } = await openClinic();
 vi.setSystemTime(network.timeMs);
@@ -272,8 +273,8 @@ it('reports a clinician’s removed entry once for all its versions, and only wi
   const [written] = await alice.records.upload({ patient, records: noteRecords(alice, note) });
   await own.import(bundleOf(drug('Mistake', 'one', { id: 'mistake' })));
   await own.undoImport();
-  await own.erase((await entriesOf(own, 'Naltrexone'))[0]);
-  await own.erase(written);
+  await eraseEntry(network, own, (await entriesOf(own, 'Naltrexone'))[0]);
+  await eraseEntry(network, own, written);
   const { entries, complete } = await doctor.removedEntries();
   expect([entries.map(({ category }) => category).toSorted(), complete]).toEqual([
     ['document', 'medication'],
@@ -289,7 +290,7 @@ it('reports a clinician’s removed entry once for all its versions, and only wi
   // Another way to hide an entry: correct it, then erase only the doctor's version.
   const first = await doctor.create(drug('Morphine', 'one'));
   await own.update(first, drug('Morphine', 'ten'));
-  await maria.erasure.erase(patient, [first.recordId]);
+  await eraseRecords(network, maria, [first.recordId]);
   expect(await linesOf(doctor, 'Morphine')).toEqual([
     expect.stringMatching(/ten.*\[stated by the patient\]$/),
   ]);
@@ -346,7 +347,7 @@ it('reports who confirmed the medication list and what has changed since', async
   ]);
   await own.create(drug('Ginkgo', 'one'));
   await doctor.stopMedication((await entriesOf(doctor, 'Warfarin'))[0]);
-  await own.erase((await entriesOf(own, 'Zinc'))[0]);
+  await eraseEntry(network, own, (await entriesOf(own, 'Zinc'))[0]);
   expect(await stateOf(own)).toEqual([
     expect.stringContaining('changed since: Ginkgo, Warfarin, 1 no longer listed'),
   ]);

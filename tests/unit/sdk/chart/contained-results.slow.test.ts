@@ -6,6 +6,7 @@ import { KEY_INFORMATION_KEYWORDS, keywordsOf } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { allergy, everyWord, openScene, wordsIn } from '../withholding/scene.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 const result = (id: string, code: object, valueString: string) => ({
   resourceType: 'Observation',
@@ -62,7 +63,7 @@ it('puts the key results into the emergency summary without the rest of the repo
   for (const chart of [scene.bob.chart({ emergency }), released.chart({ emergency }), chief])
     expect(wordsIn((await bloodOf(chart))?.lines)).toBe('zqgroup zqkell');
   expect(await everyWord(chief)).toBe('zqgroup zqkell');
-  await own.erase(id);
+  await eraseEntry(world.network, own, id);
   expect(await everyWord(own)).toBe('');
 });
 

@@ -9,6 +9,7 @@ import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { DAY_MS } from '../../../sim/lifetimes/world.ts';
 import { allergy, drug, openScene, PART, reasonOf } from '../treating/scene.ts';
 import { pulse } from '../worklist/support.ts';
+import { eraseEntry, makeErasable } from '../support/erasure.ts';
 
 const scene = await openScene();
 const { world, patient, doctor } = scene;
@@ -80,7 +81,7 @@ it('does not take other content, or an erased entry, for saved', async () => {
   const [written] = await change('62.5 mcg');
   expect(await change('62.5 mcg')).toMatchObject([{ recordId: written.recordId }]);
   expect(await reasonOf(change('250 mcg'))).toBe('previous-amended');
-  await (await chartOf('pat')).erase(entry);
+  await eraseEntry(world.network, await chartOf('pat'), entry);
   expect(await reasonOf(change('62.5 mcg'))).toBe('entry-erased');
 });
 
@@ -170,11 +171,13 @@ it('leaves no version of an entry whose dose is changed during its erasure', asy
     await doctor.create(drug('Lithium', '1 g')),
     await doctor.create(drug('Lithium salt', '1 g')),
   ];
+  await makeErasable(world.network, await world.as('pat'), [early.recordId, late.recordId]);
   const change = (entry) => () => reasonOf(doctor.changeDose(entry, { dose: '2 g' }));
   expect(await overtake('record.erase', change(early), () => own.erase(early))).toMatchObject([
     'ok',
-    { complete: true, kept: [] },
+    { complete: true, kept: [], waiting: [{ kind: 'version' }] },
   ]);
+  await eraseEntry(world.network, own, early);
   expect((await overtake('record.anchor', () => own.erase(late), change(late)))[1]).toBe('record-erased');
   expect((await doctor.search({ text: 'Lithium' })).entries).toEqual([]);
 });

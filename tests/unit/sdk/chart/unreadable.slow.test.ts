@@ -281,8 +281,8 @@ it('erases the extract of a damaged letter with it', async () => {
   const { patient } = world;
   const letter = resourceOf(newEntry('structured letter', 'gp'), patient, new Date(world.now).toISOString());
   const bad = await (await damaging(world, 'gp', 'type:composition')).chart({ patient }).create(letter);
-  const { erased } = await (await world.fresh('pat')).chart().erase(bad, { dryRun: true });
-  expect(erased.map(({ kind }) => kind)).toContain('extract');
+  const { waiting } = await (await world.fresh('pat')).chart().erase(bad, { dryRun: true });
+  expect(waiting.map(({ kind }) => kind)).toContain('extract');
 });
 
 it('lets no nurse bring back a medicine whose stop was damaged', async () => {

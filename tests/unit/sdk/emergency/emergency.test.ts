@@ -10,6 +10,7 @@ import {
   wearableReadings,
   type Clinic,
 } from '../support/clinic.ts';
+import { eraseAccount } from '../support/erasure.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -91,7 +92,7 @@ describe('emergencies and erasure', () => {
     await alice.care.fetchKeys(patient);
     const { hits } = await alice.records.search({ ...selectAllRecords(patient), keywords: '*' });
     await alice.records.open(hits[0]!);
-    await tom.erasure.erasePerson(patient);
+    await eraseAccount(network, tom);
     // A node may not have deleted the blocks yet, so the client must go by the ledger.
     for (const [cid, bytes] of network.deletedBlocks) network.blocks.set(cid, bytes);
     expect(network.blocks.has(hits[0]!.header.toString())).toBe(true);

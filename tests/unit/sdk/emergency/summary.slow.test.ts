@@ -14,6 +14,7 @@ import {
   wearableReadings,
 } from '../support/clinic.ts';
 import { anchoredSince, findableWith, openableWith, snapshotKeys } from '../support/key-snapshots.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 const HOUR_MS = 3_600_000;
 /** Upload options that skip the summary update, like an older client or a client that crashes. */
@@ -74,7 +75,7 @@ const CURRENT = { allergies: ['Latex', 'Penicillin'], complete: true, summary: '
 const BEHIND = { allergies: ['Latex'], complete: false, summary: 'behind' };
 
 it('renewing a deposit does not make the renewer the author of a note', async () => {
-  const { alice, maria, bob, patient, begin } = await scene();
+  const { network, alice, maria, bob, patient, begin } = await scene();
   const note = { ...uploadRecordFixture(allergyFixture('Peanut')), category: 'emergency', month: 'all' };
   await alice.records.upload({ patient, records: [note] });
   await maria.emergencies.renew({ patient });
@@ -88,7 +89,7 @@ it('renewing a deposit does not make the renewer the author of a note', async ()
   ]);
   const [own] = await notesIn(maria.chart());
   expect(own).toMatchObject({ isImported: true });
-  await maria.chart().erase(own!);
+  await eraseEntry(network, maria.chart(), own!);
   expect(await notesIn(maria.chart())).toEqual([]);
 });
 

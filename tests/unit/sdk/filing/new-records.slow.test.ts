@@ -12,6 +12,7 @@ import {
   prescription,
   unclassified,
 } from './scene.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 describe('a directive or an unclassified entry', () => {
   it('reaches a running share, and the last release imports no duplicate', async () => {
@@ -102,7 +103,8 @@ describe('a Binary or a Medication', () => {
     await scene.doctors.import(bundle(letter('scan', now()), prescription('again', 'active', now())));
     expect(await everyWord(shared)).toBe('zqagain zqscan');
     expect((await own.search({ type: 'Binary' })).entries).toHaveLength(1);
-    for (const entry of (await own.search({ type: 'DocumentReference' })).entries) await own.erase(entry);
+    for (const entry of (await own.search({ type: 'DocumentReference' })).entries)
+      await eraseEntry(scene.world.network, own, entry);
     expect(
       (await pat.records.search({ patient, categories: ['document'], keywords: '*', withRefiled: true }))
         .hits,

@@ -15,6 +15,7 @@ import {
   unclassified,
 } from './scene.ts';
 import { useLiveTimers } from '../support/live.ts';
+import { eraseEntry, passErasureWait } from '../support/erasure.ts';
 
 const consents = async (chart) =>
   (await chart.search({ type: 'Consent' })).entries.filter(({ resource }) => resource.id === 'd');
@@ -166,7 +167,7 @@ describe('bringing in what an earlier release stored', () => {
     expect(await found(shared, { categories: ['condition'] })).toEqual({ words: '', complete: false });
     await own.stopWithholding(entry);
     expect(await everyWord(shared)).toBe('zqdnr');
-    await own.erase(entry);
+    await eraseEntry(scene.world.network, own, entry);
     expect([await everyWord(shared), await everyWord(own)]).toEqual(['', '']);
     expect((await own.removedEntries()).entries).toEqual([]);
   });
@@ -177,7 +178,15 @@ describe('bringing in what an earlier release stored', () => {
     const shared = await scene.give();
     await scene.doctors.import(bundle(prescription('shared', 'active')));
     expect(await everyWord(shared)).toBe('zqshared');
-    expect(await scene.own.undoImport()).toMatchObject({ erased: 2, changedSince: 0 });
+    expect(await scene.own.undoImport()).toMatchObject({
+      erased: 2,
+      changedSince: 0,
+      waitingUntilMs: expect.any(Number),
+    });
+    const { erasure } = await scene.world.as('pat');
+    passErasureWait(scene.world.network);
+    for (const { records } of await erasure.requests(scene.world.patient))
+      await erasure.erase(scene.world.patient, records);
     expect(await everyWord(shared)).toBe('');
   });
 });

@@ -16,6 +16,7 @@ import { admitFifthNode, fifthNode } from '../support/membership-changes.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
 import { createNetworkKey } from '../support/network-key.ts';
 import { createTeam } from '../support/region.ts';
+import { makeErasable, passErasureWait } from '../support/erasure.ts';
 
 const DAY_MS = 86_400_000;
 const note = (text: string) => ({
@@ -302,6 +303,7 @@ describe('a client after an agreed network restart', () => {
     'after a restart rolls back an account’s erasure, its status is %s if the records %j were written since',
     async (status, texts) => {
       const { network, maria, alice } = await openClinic();
+      await makeErasable(network, maria, 'person');
       const restore = network.backUp();
       await maria.erasure.erasePerson(maria.keys.id);
       restore();
@@ -332,6 +334,10 @@ describe('a client after an agreed network restart', () => {
       await device.head();
     }
     expect((await maria.restarts.check())?.toRedo).toEqual([]);
+    // Her doctor wrote that summary, so it is replaced now, and its erasure waits.
+    const [request] = await maria.erasure.requests(patient);
+    passErasureWait(network);
+    await maria.erasure.erase(patient, request!.records!);
     const { hits } = await maria.records.search({
       patient,
       categories: ['emergency'],
@@ -427,6 +433,7 @@ describe('a client after an agreed network restart', () => {
 
   it('does not list the lost records of an erased patient', async () => {
     const { network, maria, alice } = await openClinic();
+    await makeErasable(network, maria, 'person');
     const restore = network.backUp();
     await write(alice, 'lost', maria.keys.id);
     restore();

@@ -8,6 +8,7 @@ import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { failureCode, openClinic } from '../support/clinic.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
+import { eraseRecords } from '../support/erasure.ts';
 
 /** Sets up Alice to write for Maria. `start` restarts her program on the same disk. */
 async function scene() {
@@ -106,11 +107,11 @@ describe('the outbox', () => {
   });
 
   it('accepts an idempotency key once, and does not recreate an erased entry', async () => {
-    const { maria, patient, start, pulse, chart, stored } = await scene();
+    const { network, maria, start, pulse, chart, stored } = await scene();
     const save = () => start().save({ ...pulse(70), key: 'form 1' });
     await save();
     expect([(await save()).kind, await stored()]).toEqual(['stored', [70]]);
-    await maria.erasure.erase(patient, [(await chart()).hits[0]!.recordId]);
+    await eraseRecords(network, maria, [(await chart()).hits[0]!.recordId]);
     await expect(save()).rejects.toThrow('erased');
     expect([await stored(), await start().list()]).toEqual([[], []]);
   });

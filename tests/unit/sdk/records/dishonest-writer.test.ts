@@ -29,6 +29,7 @@ import {
   type Clinic,
 } from '../support/clinic.ts';
 import { fetchUrl, refusalResponse, signReceipts } from '../support/fake-responses.ts';
+import { makeErasable } from '../support/erasure.ts';
 
 const NAME = { category: 'vital-signs', generation: 0, period: NOVEMBER };
 
@@ -173,6 +174,7 @@ describe('a custodian who anchors a forged record', () => {
     network.blocks.delete(String(hit.header));
     expect(await failureCode(maria.records.openAll([hit]))).toBe('block-unavailable');
     expect([await maria.records.openAll([hit], skipping), skipped]).toEqual([[], [hit]]);
+    await makeErasable(network, maria, [hit.recordId]);
     await maria.submit('record.erase', { patient: maria.keys.id, records: [hit.recordId] });
     expect(await maria.records.openAll([hit])).toEqual([]);
   });

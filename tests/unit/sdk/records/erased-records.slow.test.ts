@@ -3,6 +3,7 @@ import { decodeRecordHeader, toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import { NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
 import { NETWORK_START_MS } from '../support/fake-network.ts';
+import { eraseAccount } from '../support/erasure.ts';
 
 it('an erased record does not break a listing for its owner, her doctor or a delegate', async () => {
   const { maria, alice, bob, network } = await openClinic();
@@ -99,7 +100,7 @@ it.each(['device', 'questions'] as const)(
     const [before, after] = [1, 2].map(() => network.client(alice.keys, { matching }));
     expect((await before!.records.search(all)).hits).toHaveLength(4);
 
-    await maria.erasure.erasePerson(patient);
+    await eraseAccount(network, maria);
     for (const doctor of [before!, after!])
       expect(await doctor.records.search(all)).toMatchObject({ hits: [], complete: true });
   },

@@ -2,9 +2,10 @@ import { expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { openClinic } from '../support/clinic.ts';
+import { eraseRecords } from '../support/erasure.ts';
 
 it('a record is found by its name in its newest version, from any generation of keys, until it is erased', async () => {
-  const { maria, alice, bob } = await openClinic();
+  const { network, maria, alice, bob } = await openClinic();
   const name = { patient: maria.keys.id, category: 'demographics', name: 'who' };
   const write = async (by: PhrClient, text: string, more = {}): Promise<void> => {
     const record = { resource: utf8(text), category: 'demographics', month: 'all', keywords: ['who'] };
@@ -26,7 +27,7 @@ it('a record is found by its name in its newest version, from any generation of 
   expect(await read(maria)).toBe('second');
   expect((await bob.records.named(name)).hit).toBeUndefined();
 
-  await maria.erasure.erase(maria.keys.id, [(await maria.records.named(name)).hit!.recordId]);
+  await eraseRecords(network, maria, [(await maria.records.named(name)).hit!.recordId]);
   const again = await maria.records.named(name);
   expect([again.hit, toHex(again.nonce) === toHex(nonce)]).toEqual([undefined, false]);
   await write(maria, 'third', { nonce: again.nonce });

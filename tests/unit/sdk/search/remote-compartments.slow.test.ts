@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import type { SearchResult } from '#client/sdk';
 import { openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
+import { eraseAccount } from '../support/erasure.ts';
 
 let clinic: Clinic;
 const months = ['1987-03', '2026-10', '2026-11', 'all'];
@@ -94,6 +95,6 @@ it('returns nothing for an erased patient, whose tags the node has deleted', asy
   const ask = (): Promise<Uint8Array | undefined> =>
     network.tagIndex.find(patient, new Uint8Array(16 * 512), new AbortController().signal);
   expect(await ask()).toEqual(new Uint8Array(64));
-  await maria.erasure.erasePerson(patient);
+  await eraseAccount(network, maria);
   expect(await ask()).toBeUndefined();
 });

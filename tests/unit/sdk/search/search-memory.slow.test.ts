@@ -11,6 +11,7 @@ import { fc } from '../../../seeded.ts';
 import { byTier } from '../../../tier.ts';
 import { NOVEMBER, openClinic, registerAndApprove } from '../support/clinic.ts';
 import { DAY_MS } from '../support/region.ts';
+import { makeErasable } from '../support/erasure.ts';
 
 const CATEGORIES = ['laboratory', 'condition'];
 const MONTHS = ['2019-03', '2026-10', NOVEMBER, 'all'];
@@ -32,7 +33,7 @@ async function setUp() {
   await maria.records.upload({ patient, records: [entry('encounter', NOVEMBER, 'first')] });
   const share = async () => {
     const terms = { patient, delegate: bob.keys.id, categories: CATEGORIES, months: MONTHS };
-    return (await maria.sharing.grant({ ...terms, expiresAtMs: network.timeMs + DAY_MS })).grant;
+    return (await maria.sharing.grant({ ...terms, expiresAtMs: network.timeMs + 90 * DAY_MS })).grant;
   };
   return { ...clinic, patient, share };
 }
@@ -64,13 +65,14 @@ it('finds exactly the matching records after every write, renewal and erasure', 
     fc.array(step, { minLength: 12, maxLength: 12 }),
     fc.array(query, { minLength: 4, maxLength: 4 }),
     async (steps, queries) => {
-      const { maria, alice, bob, patient, share } = await setUp();
+      const { network, maria, alice, bob, patient, share } = await setUp();
       const grant = await share();
       const stored: (Exclude<(typeof steps)[number], string> & { recordId: Uint8Array })[] = [];
       for (const one of steps) {
         if (one === 'renew') await maria.care.startGeneration(patient);
         else if (one === 'erase') {
           const last = stored.pop();
+          if (last?.isByDoctor) await makeErasable(network, maria, [last.recordId]);
           if (last) await maria.erasure.erase(patient, [last.recordId]);
         } else {
           const [[category, ...categories], [month, ...months]] = [one.categories, one.months];

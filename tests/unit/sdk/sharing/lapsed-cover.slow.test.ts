@@ -1,6 +1,6 @@
-/** The ledger revives cover when the person who named it returns, so clients must end it. */
+/** Before rules version 8, the ledger revives cover when the person who named it returns, so clients must end it. */
 import { beforeAll, expect, it } from 'vitest';
-import { RULES_KNOWN } from '#consensus/ledger';
+import { RULES } from '#consensus/ledger';
 import { Scene } from '../moves/scene.ts';
 import { registerAndApprove } from '../support/clinic.ts';
 import { DAY_MS } from '../support/region.ts';
@@ -8,7 +8,7 @@ import { DAY_MS } from '../support/region.ts';
 let scene: Scene;
 let count = 0;
 beforeAll(async () => {
-  scene = await Scene.open(RULES_KNOWN);
+  scene = await Scene.open(RULES.endedForGood - 1);
 });
 
 /** A patient with one entry, and a doctor of another institution who may become her cover. */

@@ -15,6 +15,7 @@ import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { DAY_MS, recover } from '../support/region.ts';
 import { letter } from '../withholding/scene.ts';
 import { bundle, exportOf, ODILE, openStudyWorld, PROFILE, PROTOCOL, subject } from './study-world.ts';
+import { eraseAccount } from '../support/erasure.ts';
 
 let world, odile, rita, patient;
 const potassium = (value = 4.4) =>
@@ -204,7 +205,7 @@ describe('the export', () => {
     for (const one of [odile, leaver, erased]) await world.enrol(one, rita, terms);
     const [{ person }] = (await exportOf(rita)).measurements;
     await world.withdraw(leaver);
-    await erased.erasure.erasePerson(erased.keys.id);
+    await eraseAccount(world.network, erased);
     for (const manager of [rita, second]) {
       expect(await statuses(manager)).toEqual([['invited', 'declined', 'taking-part', 'withdrawn']]);
       const { participants, measurements, report } = await exportOf(manager);

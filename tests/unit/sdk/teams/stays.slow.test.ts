@@ -125,9 +125,10 @@ it('a patient’s single-stay enrolment ends when a practice becomes her home te
   await dayNurse.carePeriods.end(patient, ward);
   await gp.carePeriods.admit({ card, team: practice });
   const name = (init = { card }) => gp.carePeriods.setHomeTeam({ patient, team: practice, ...init });
-  expect(await refusalOf(name({}))).toBe('consent-needed');
-  await interrupt('care.open', true, name);
-  await name();
+  expect(await refusalOf(name({}))).toBe('not-permitted');
+  await interrupt('care.home', true, name);
+  expect(await name()).toMatchObject({ awaitsApproval: true });
+  await approvePending(administratorsAt(network, 1)[0]);
   expect(await gp.cards.stay(patient)).toBeUndefined();
   await gp.cards.block(patient);
   await expect(consultant.cards.wake(patient)).rejects.toMatchObject({ code: 'not-found' });

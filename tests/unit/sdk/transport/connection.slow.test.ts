@@ -4,6 +4,7 @@ import { readPerson } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { openClinic, type Clinic } from '../support/clinic.ts';
 import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
+import { makeErasable } from '../support/erasure.ts';
 
 let clinic: Clinic;
 beforeAll(async () => {
@@ -83,6 +84,7 @@ it('signs out of a session that has expired', async () => {
 it('erases an account whose other device takes the nonce first', async () => {
   const own = await openClinic();
   const { id } = own.maria.keys;
+  await makeErasable(own.network, own.maria, 'person');
   let written: Promise<unknown> | undefined;
   const client = intercepting('POST /transactions', (send) => (written ??= write(own.maria)).then(send), own);
   await client.erasure.erasePerson(id);

@@ -5,6 +5,7 @@ import { readKeyPart } from '../../../../client/sdk/reading/checkpoint/key-recor
 import { openEverything } from '../planted-words/open-everything.ts';
 import { ago } from '../worklist/support.ts';
 import { note, openScene, PART, RELEASES } from './scene.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 async function writeNote({ world, patient, grant }, title) {
   const entry = { patient, share: { grant }, note: { title, text: `${title} in full`, date: ago(0) } };
@@ -30,7 +31,7 @@ it('is the last note, stands beside the patient’s correction, and leaves a pla
   await own.update(his, note('All is well'));
   expect(await titlesIn(doctor)).toEqual(['All is well', expect.stringMatching(/^DNACPR/), 'zqsecret note']);
   expect(await titlesIn(bob)).toEqual([expect.stringMatching(/^DNACPR/)]);
-  await own.erase(his);
+  await eraseEntry(world.network, own, his);
   expect((await doctor.removedEntries()).entries).toMatchObject([{ author: { id: await world.id('bob') } }]);
 });
 

@@ -10,6 +10,7 @@ import { Tab } from './tab.ts';
 import { resourceRecord } from '#client/sdk';
 import { DAMAGE, Forger } from '../../../sim/faulty-writer/forge.ts';
 import { Random } from '../../../sim/consensus/random.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 /** What an act is given. It is the same when the act is repeated. */
 export interface Submission {
@@ -257,7 +258,7 @@ const erases = (follows: Event): Event => ({
   does: `erases ${follows.kind}`,
   kind: follows.kind,
   follows,
-  act: ({ chart }, { before }) => chart.erase(before!.record),
+  act: ({ chart, world }, { before }) => eraseEntry(world.network, chart, before!.record),
   effect: () => undefined,
 });
 

@@ -23,6 +23,7 @@ import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { openClinic } from '../support/clinic.ts';
 import { wait } from '../support/region.ts';
 import { openScene } from '../withholding/scene.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 afterEach(() => vi.useRealTimers());
 
@@ -353,7 +354,7 @@ it.each(times(byTier(1, 8), (i) => i + 1))('follows a history of changes (seed %
       const old = takeShown();
       await doctor.update(old.id, resourceOf(old, { status: 'entered-in-error' }));
     },
-    erased: () => maria.chart().erase(takeShown().id),
+    erased: () => eraseEntry(network, maria.chart(), takeShown().id),
   };
   const upkeep = [async () => undefined, renew, async () => renew(await released())];
   for (let i = 0; i < 8; i += 1) await add();

@@ -17,6 +17,7 @@ import {
   SODIUM,
   wordsIn,
 } from './scene.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 type Scene = Awaited<ReturnType<typeof openScene>>;
 
@@ -195,7 +196,7 @@ it('follows a correction, a retraction and an erasure', async () => {
   await doctors.update(second, composition('Allergies', 'zqsecond', { status: 'entered-in-error' }));
   expect([await extracted(shared), wordsIn(await linesOf(shared))]).toEqual(['', '']);
   expect(await extracted(own)).toBe('zqfirst zqsecond');
-  await own.erase(second);
+  await eraseEntry(scene.world.network, own, second);
   expect(await extracted(own)).toBe('');
 });
 

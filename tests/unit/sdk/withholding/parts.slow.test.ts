@@ -6,6 +6,7 @@ import type { Chart } from '#client/sdk';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { diagonal } from '../../../tier.ts';
 import { bundle, everyWord, found, openScene, RESTRICTED, wordsIn } from './scene.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 const [DAY, EARLIER] = ['2026-03-10T09:00:00Z', '2025-11-10T09:00:00Z'];
 const LABORATORY = [{ coding: [{ code: 'laboratory' }] }];
@@ -251,7 +252,7 @@ describe('a drug', () => {
 
     await doctors.import(bundle(prescription('second'), METHADONE));
     for (const chart of [own, shared]) expect(await listOf(chart)).toBe('zqmethadone');
-    await own.erase(await named(own, 'second'));
+    await eraseEntry(scene.world.network, own, await named(own, 'second'));
     expect(await everyWord(shared)).toBe('');
 
     // The ledger now has the mark as her own choice, so only she can lift it.

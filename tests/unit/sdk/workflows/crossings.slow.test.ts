@@ -12,6 +12,7 @@ import { CAST } from '../../../sim/lifetimes/cast.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { createFhirClient } from '../../servers/fhir/ward.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 const HANDLERS = new Map([...COMMON_HANDLERS, ...(await loadStaffHandlers())]);
 const WILL = 'No blood products';
@@ -128,7 +129,7 @@ it('keeps the facts of a chart through erasure, new keys, a guardian, a merge, a
     expect(await factsFor(world, 'bob', grant), `the share after ${step}`).toEqual(facts(shared));
   }
 
-  await (await own()).erase(fromHex(results.Urea));
+  await eraseEntry(world.network, await own(), fromHex(results.Urea));
   await expectFacts('an erasure', ['alice'], [6.9, 99, 131]);
 
   await (await own()).withhold(fromHex(results.Chloride));

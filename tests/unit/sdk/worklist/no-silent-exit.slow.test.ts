@@ -22,6 +22,7 @@ import {
   results,
   untilChecked,
 } from './support.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 async function ask(world: World): Promise<string[]> {
   const { recordId } = await (await world.as('pat')).messages.send({}, { text: 'My stools are black.' });
@@ -206,7 +207,7 @@ describe('a new version', () => {
     expect(await listed(alice)).toEqual([]);
     world.wait(1);
     const withdrawn = { ...communication(patient, alice.keys.id, 'Wrong chart'), status: 'entered-in-error' };
-    if (how === 'erased') await (await world.as('pat')).chart().erase(reply.recordId);
+    if (how === 'erased') await eraseEntry(world.network, (await world.as('pat')).chart(), reply.recordId);
     else await replace(world, 'alice', toHex(reply.recordId), withdrawn);
     await expectListed(world, 'alice', message);
   });

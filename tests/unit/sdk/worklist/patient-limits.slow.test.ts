@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { resourceRecord } from '#client/sdk';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { add, ago, listed, pulse } from './support.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 async function correctToInfant(world: World): Promise<void> {
   const chart = (await world.fresh('gp')).chart({ patient: world.patient });
@@ -46,7 +47,7 @@ it('running clients and devices return to the defaults once her limits are erase
   const write = async () => [await add(world, gp, pulse(170)), await add(world, watch, pulse(170))];
   const [limits] = (await pat.chart().search({ categories: ['vital-signs'] })).entries;
   await write();
-  await pat.chart().erase(limits!);
+  await eraseEntry(world.network, pat.chart(), limits!);
   const urgent = await write();
   expect(await listed(gp)).toContainEqual(['urgent-value', ...urgent.toSorted()]);
 });

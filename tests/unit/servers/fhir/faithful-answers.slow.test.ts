@@ -7,6 +7,7 @@ import { capabilityStatement } from '../../../../servers/fhir/handlers/capabilit
 import { until } from '../../../until.ts';
 import { createTestRouter, responseResources, type FhirTestResponse } from './router-fixture.ts';
 import { createFhirClient, openWard, postEntry, putEntry, result, to, type Ward } from './ward.ts';
+import { passErasureWait } from '../../sdk/support/erasure.ts';
 
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 const REDIRECT = 'http://localhost/back';
@@ -82,7 +83,10 @@ afterAll(async () => {
 
 async function erase(key: string): Promise<void> {
   const router = createTestRouter(ward.maria);
-  expect((await createFhirClient(router).call('DELETE', key)).status).toBe(204);
+  const remove = async () => (await createFhirClient(router).call('DELETE', key)).status;
+  expect(await remove()).toBe(409);
+  passErasureWait(ward.network);
+  expect(await remove()).toBe(204);
   await router.close();
 }
 

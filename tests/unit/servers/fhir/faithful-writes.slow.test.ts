@@ -24,6 +24,7 @@ import {
   type SentResource,
   type Ward,
 } from './ward.ts';
+import { passErasureWait } from '../../sdk/support/erasure.ts';
 
 const [ONE, TWO] = [
   'urn:uuid:0f6b7a52-1d0c-4c47-9d0e-3a1f5c2b7e01',
@@ -53,7 +54,10 @@ afterAll(() => ward.router.close());
 const maria = (): string => `Patient/${toHex(ward.maria.keys.id)}`;
 async function eraseAsMaria(key: string): Promise<void> {
   const own = createTestRouter(ward.maria);
-  expect((await createFhirClient(own).call('DELETE', key)).status).toBe(204);
+  const remove = async () => (await createFhirClient(own).call('DELETE', key)).status;
+  expect(await remove()).toBe(409);
+  passErasureWait(ward.network);
+  expect(await remove()).toBe(204);
   await own.close();
 }
 

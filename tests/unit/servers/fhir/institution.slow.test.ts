@@ -9,6 +9,7 @@ import { createTeam, DAY_MS, wait } from '../../sdk/support/region.ts';
 import { openHospital, type Hospital } from './hospital.ts';
 import { fhirUploadRecord, responseResources } from './router-fixture.ts';
 import { entryStatuses, mrn, postEntry, putEntry, result, to } from './ward.ts';
+import { eraseAccount } from '../../sdk/support/erasure.ts';
 
 type Admitted = Awaited<ReturnType<Hospital['admit']>>;
 
@@ -371,7 +372,7 @@ describe("an institution's FHIR server", () => {
     expect(JSON.stringify((await server.get('Observation/_history')).body).match(/"DELETE"/g)).toHaveLength(
       2,
     );
-    await maria.submit('person.erase', { patient: id });
+    await eraseAccount(hospital.network, maria);
     expect((await server.get(`Patient/${toHex(id)}`)).status).toBe(404);
   });
 

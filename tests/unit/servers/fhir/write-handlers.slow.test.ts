@@ -13,6 +13,7 @@ import {
   type FhirFixture,
   type FhirTestResponse,
 } from './router-fixture.ts';
+import { passErasureWait } from '../../sdk/support/erasure.ts';
 
 const NUMBER = { system: 'urn:hospital', value: 'MRN-7' };
 const glucose = (value: number, more = {}) => ({
@@ -314,6 +315,8 @@ describe('writing through the FHIR server', () => {
     });
     expect((await catchFhirError(post('', without(`Patient/${fixture.patient}`)))).status).toBe(403);
     expect((await fixture.call('GET', `Observation/${other.id}`)).body.status).toBe('final');
+    expect((await catchFhirError(maria('DELETE', `Observation/${body.id}`))).status).toBe(409);
+    passErasureWait(fixture.network);
     const done = responseEntries(await maria('POST', '', { body: without(`Observation/${body.id}`) }));
     // The patient's change to a clinician's entry is created beside it, as a correction.
     expect(done.map(({ response }) => response.status.slice(0, 3))).toEqual(['204', '201']);

@@ -13,6 +13,7 @@ import { startMockSource } from '../fhir/exchange/mock-source.ts';
 import { responseResources } from '../fhir/router-fixture.ts';
 import { mrn, openWard, person, type Ward } from '../fhir/ward.ts';
 import { adt, hl7Time, hour, message, msh, obr, obx, pid, potassium, segment } from './messages.ts';
+import { eraseAccount, eraseEntry } from '../../sdk/support/erasure.ts';
 
 const TOKEN = 't'.repeat(32);
 const scratch = mkdtempSync(join(tmpdir(), 'phr-hl7-'));
@@ -394,7 +395,7 @@ it('discards only the held and parked messages of a patient who erases her accou
   expect(await deliver(late, ofSomebodyElse, critical)).toEqual(['not-in-care']);
   expect(init.inbox.counts().parked).toBe(2);
 
-  await fay.erasure.erasePerson(fay.keys.id);
+  await eraseAccount(network, fay);
   const afterwards = potassium(13, 'F', '3', { 3: 'F4' }, pid('Fay'));
   await deliver(afterwards);
   await deliver();
@@ -515,7 +516,7 @@ describe('a resend under a new control id', () => {
   it('does not bring back an erased result of a panel', async () => {
     const panel = message(sent('U2', 10, '4.2'), sodium('139'));
     await deliver(panel);
-    await own.erase(await entryWith(4.2));
+    await eraseEntry(ward.network, own, await entryWith(4.2));
     expect(await deliver(resent(panel))).toEqual([]);
     expect(await results('Una', 'U2')).toEqual(['final 139 v1']);
   });
@@ -531,7 +532,7 @@ describe('a resend under a new control id', () => {
   it("keeps an erasure when all of an order's messages are replayed", async () => {
     const history = [sent('U5', 10, '4.7'), sent('U5', 11, '4.8')].map((one) => message(one, sodium('138')));
     await deliver(...history);
-    await own.erase(await entryWith(4.8));
+    await eraseEntry(ward.network, own, await entryWith(4.8));
     expect(await deliver(...history.map(resent))).toEqual([]);
     expect(await results('Una', 'U5')).toEqual(['final 138 v1']);
   });
@@ -562,7 +563,7 @@ describe('a resend under a new control id', () => {
     const cells = (unit: string): string =>
       message(msh(), pid('Una'), obr({ 3: value }), obx({ 2: 'ST', 3: 'C^Cells', 5: value, 6: unit }));
     await deliver(cells(''));
-    await own.erase(await entryNamed('Cells'));
+    await eraseEntry(ward.network, own, await entryNamed('Cells'));
     expect(await deliver(resent(cells('^^^/HPF^^L')))).toEqual(['erased']);
   });
 
@@ -573,7 +574,7 @@ describe('a resend under a new control id', () => {
 
     it('does not bring back an erased result', async () => {
       await deliver(stored('U7', '3.71'));
-      await own.erase(await entryWith(3.71));
+      await eraseEntry(ward.network, own, await entryWith(3.71));
       expect(await deliver(again('U7', '3.71'))).toEqual(['erased']);
     });
 
@@ -588,7 +589,7 @@ describe('a resend under a new control id', () => {
 
   it('does not bring back an erased result that was stored without its unit', async () => {
     await deliver(sent('U3', 10, '4.3').replace('mmol/L', ''));
-    await own.erase(await entryWith(4.3));
+    await eraseEntry(ward.network, own, await entryWith(4.3));
     expect(await deliver(resent(sent('U3', 10, '4.3').replace('mmol/L', '^^^mmol/L^^L')))).toEqual([
       'erased',
     ]);

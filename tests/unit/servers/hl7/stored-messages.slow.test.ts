@@ -15,6 +15,7 @@ import { IS_LONG } from '../../../tier.ts';
 import { everyWord, message, openScene, wordsIn } from '../../sdk/withholding/scene.ts';
 import { messagesOf } from './filed-chart.ts';
 import { obr, obx, segment } from './messages.ts';
+import { eraseRecords } from '../../sdk/support/erasure.ts';
 
 const FILE = new File(messagesOf('stored-earlier'), 'day.hl7');
 const CONFIRMED = parseLocalCodes(
@@ -128,13 +129,14 @@ it('brings back nothing that was erased, whatever its category and month', async
 
 it('recognises a resend after an erasure by record ids, which is how the pages complete a request', async () => {
   using scene = await openScene();
-  const { patient, pat, own, doctors } = scene;
+  const { pat, own, doctors } = scene;
   await doctors.import(message(1, obx()));
   const { erased } = await own.erase((await own.search({ type: 'Observation' })).entries[0]!, {
     dryRun: true,
   });
-  await pat.erasure.erase(
-    patient,
+  await eraseRecords(
+    scene.world.network,
+    pat,
     erased.map(({ id }) => id),
   );
   expect((await doctors.import(message(2, obx()))).stored).toBe(0);
