@@ -264,6 +264,7 @@ beforeAll(async () => {
   };
   for (const name of ['maria', 'her guardian', 'patient', 'guardian', 'erased']) await join(name, 'patient');
   for (const name of ['alice', 'suspended']) await join(name, 'doctor');
+  await nodes.makeErasable(clients.get('erased'), 'person');
   for (const role of [...CLINICIANS, 'researcher', 'auditor']) await join(role, role);
   for (const name of ['applicant', 'refused']) await join(name, 'auditor', []);
   await join('waiting', 'patient', []);

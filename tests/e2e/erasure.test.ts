@@ -201,6 +201,7 @@ describe('erasure over four nodes', () => {
     // None of Maria's plaintext was ever stored.
     expect((await scan(encodedNeedles(canaries.stem))).hits).toEqual([]);
 
+    await nodes.makeErasable(patient, 'person');
     await patient.erasure.erasePerson(patient.keys.id);
     await waitUntilDeleted(hers, 'all gone');
     // A node compacts its packs every few hours, and when it starts.

@@ -5,6 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -12,7 +13,7 @@ import { DAY_MS, HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import { LOINC, OBSERVATION_CATEGORY, UCUM } from '#client/clinical';
-import { deviceAnswer, type PhrClient } from '#client/sdk';
+import { DESK_SYSTEM, deviceAnswer, type PhrClient } from '#client/sdk';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { seededPassphrase, seededPersonKeys } from '../../scripts/devnet/seeded-keys.ts';
@@ -22,6 +23,8 @@ import {
   unpackReleasedPhr,
   type ReleasedSdk,
 } from '../support/released-programs.ts';
+import { WAIT_MS } from '../tier.ts';
+import { hl7Time, pid, potassium } from '../unit/servers/hl7/messages.ts';
 import { until } from '../until.ts';
 import { ReleasedNetwork, releasedStatusOutput, runNodeProgram } from './support/released-network.ts';
 
@@ -32,6 +35,7 @@ const NEWCOMER = 'ida-strand';
 const CARD =
   'PHR1981QWC2XW6G3PP6HVCKC8BFP5W1TSZ6ATQPPXR2PD01JAWYH4B6C12Z8AG4S326QNGEBEXF7V0HNQ07F6DGSK83D611C59M2X69XSD096ZB1NYCV';
 const NODE = { north: 0, east: 1, south: 2, west: 3 };
+const TOKEN = 'a-token-for-the-installed-server-0123456789';
 
 let network: ReleasedNetwork;
 let genesis: Uint8Array;
@@ -89,7 +93,7 @@ async function enrolWithCurrentClient(): Promise<void> {
   const own = await network.signIn(PATIENT, NODE.south, 'keys');
   const { backend, chainId } = consultant;
   const team = (await consultant.teams.mine())[0]!.id;
-  const profile = { given: 'Nils', family: 'Holm', birthDate: '1960-01-01' };
+  const profile = { given: 'Nils', family: 'Holm', birthDate: '1960-01-01', number: 'Nils' };
   stay = (await consultant.cards.enrol({ profile, team, emergency: false, stay: true })).patient;
   await own.carePeriods.open({ patient: own.keys.id, team });
   const watch = seededPersonKeys(backend, network.plan.seed, 'watch');
@@ -101,18 +105,132 @@ async function enrolWithCurrentClient(): Promise<void> {
   });
 }
 
+/** Runs a command of the old `phr` until the test ends. */
+function runInBackground(...words: string[]) {
+  const child = spawn(process.execPath, [old.phr, ...words], { stdio: ['ignore', 'pipe', 'ignore'] });
+  const exited = once(child, 'exit');
+  onTestFinished(async () => {
+    child.kill();
+    await exited;
+  });
+  return child.stdout;
+}
+
+/** Enrols and starts the old gateway. Returns a function that posts the next pulse. */
+async function startGateway(): Promise<(value: number) => Promise<void>> {
+  const account = signedInAs(PATIENT, NODE.south);
+  const [code, answer] = [
+    ['--code', file('code')],
+    ['--answer', file('answer')],
+  ];
+  const home = ['--data', file('gateway'), '--passphrase-file', file(PATIENT)];
+  await phr('gateway', 'invite', ...account, ...code);
+  await phr('gateway', 'enrol', ...home, ...code, ...answer);
+  await phr('gateway', 'admit', ...account, ...code, ...answer, '--months', '2');
+  const { secret } = JSON.parse(await phr('gateway', 'source', ...home, '--name', 'watch')) as {
+    secret: string;
+  };
+  const port = await findFreeBasePort(1, 27_000);
+  const options = ['--port', String(port), '--segment-seconds', '1', '--quiet-minutes', '1'];
+  runInBackground('gateway', 'run', ...home, ...options).resume();
+  let count = 0;
+  return async (value) => {
+    const readings = [{ n: ++count, timeMs: Date.now(), code: '8867-4', value }];
+    await until(async () => {
+      const response = await fetch(`http://127.0.0.1:${port}/v1/readings`, {
+        method: 'POST',
+        headers: { 'phr-source': 'watch', authorization: `Bearer ${secret}` },
+        body: JSON.stringify({ readings }),
+      });
+      expect(await response.json()).toMatchObject({ next: count + 1 });
+    }, 500);
+  };
+}
+
+/** Starts the old FHIR server. `hl7` is the address of its listener, if `more` asks for one. */
+async function startServer(...more: string[]): Promise<{ url: string; hl7: string }> {
+  writeFileSync(file('token'), TOKEN, { mode: 0o600 });
+  const options = ['--token-file', file('token'), '--port', '0', '--index', file('index'), ...more];
+  const output = runInBackground('fhir', ...options, ...signedInAs('noor-jansen', NODE.south));
+  for await (const line of createInterface(output)) {
+    if (!line.includes('"url"')) continue;
+    output.resume();
+    return JSON.parse(line);
+  }
+  throw new Error('the server did not start');
+}
+
+/** Starts the old HL7 listener. Returns a function that sends a potassium of the patient who stays. */
+async function startFeed(): Promise<(value: string) => Promise<void>> {
+  const numbers = [`--number-system=${DESK_SYSTEM}`, `--hl7-authority=EAST=${DESK_SYSTEM}`];
+  const { hl7 } = await startServer(
+    ...numbers,
+    '--hl7-port=0',
+    '--hl7-zone=UTC',
+    '--hl7-inbox',
+    file('inbox'),
+  );
+  let count = 0;
+  return async (value) => {
+    const socket = connect(Number(hl7.split(':')[1]), '127.0.0.1');
+    const order = { 3: `L${++count}`, 7: hl7Time(Date.now()) };
+    socket.write(
+      `\v${potassium(9 + count, 'F', value, order, pid('Nils', { 5: 'Holm^Nils', 7: '19600101', 8: '' }))}\u001C\r`,
+    );
+    expect(String(await once(socket, 'data'))).toMatch(/MSA\|[AC]A/);
+    socket.destroy();
+  };
+}
+
 describe(`the programs of release ${LAST_RELEASE} beside current nodes`, () => {
   beforeAll(async () => {
     network = new ReleasedNetwork(LAST_RELEASE);
     genesis = new Uint8Array(readFileSync(genesisFile(network.dataDir)));
     old = { ...(await releasedSdk(LAST_RELEASE)), phr: unpackReleasedPhr(LAST_RELEASE, file('installed')) };
     await network.start();
-    await network.adoptRules(RULES_KNOWN);
     await enrolWithCurrentClient();
     patient = await signIn(PATIENT, NODE.south);
   });
   afterEach(() => expect(forbidden.splice(0)).toEqual([]));
   afterAll(() => network.stop());
+
+  it(
+    'votes with work pending, while the gateway and the HL7 feed go on delivering urgent values',
+    async () => {
+      const [postPulse, sendPotassium] = [await startGateway(), await startFeed()];
+      const doctor = await network.signIn('noor-jansen', NODE.south, 'keys');
+      const [{ id: team }] = await doctor.teams.mine();
+      const deliver = async (pulseValue: number, potassiumValue: string): Promise<void> => {
+        await Promise.all([postPulse(pulseValue), sendPotassium(potassiumValue)]);
+        for (const [about, value] of [
+          [patient.keys.id, pulseValue],
+          [stay, potassiumValue],
+        ] as const)
+          await until(async () => {
+            const { items } = await doctor.worklist.list({ patient: about, kinds: ['urgent-value'] });
+            expect(items.map(({ text }) => text).join()).toContain(String(value));
+          }, 1000);
+      };
+      const { id } = patient.keys;
+      await patient.erasure.request(id, 'person');
+      await doctor.carePeriods.extend(stay, team);
+      await deliver(192, '7.1');
+
+      await Promise.all([network.adoptRules(RULES_KNOWN), sendPotassium('6.9')]);
+      await deliver(25, '7.3');
+      const { items } = await doctor.worklist.list({ patient: stay, kinds: ['urgent-value'] });
+      expect(items.map(({ text }) => text).join()).toContain('6.9');
+      const administrator = await signIn('south-admin-1', NODE.south);
+      const [extension] = await administrator.teams.pending(administrator.nodeId);
+      expect([extension?.kind, await patient.erasure.requests(id)]).toMatchObject([
+        'care.extend',
+        [{ by: id }],
+      ]);
+      await administrator.teams.approve(extension!);
+      await patient.erasure.cancel(id);
+    },
+    4 * WAIT_MS,
+  );
 
   it('lets the SDK write, search, share, open and prove who has read a record', async () => {
     const { id } = patient.keys;
@@ -227,7 +345,7 @@ describe(`the programs of release ${LAST_RELEASE} beside current nodes`, () => {
     expect(readFileSync(file('ward.json'), 'utf8')).toContain('Peanuts');
   });
 
-  it('lets a patient enrol a device, read what it writes, and erase her account', async () => {
+  it('lets a patient enrol a device, read what it writes, and ask to erase her account', async () => {
     const owner = await signIn(NEWCOMER, NODE.south);
     const { id } = owner.keys;
     const keys = seededPersonKeys(old.backend, network.plan.seed, 'pulse-meter');
@@ -243,9 +361,9 @@ describe(`the programs of release ${LAST_RELEASE} beside current nodes`, () => {
       complete: true,
     });
 
-    await owner.erasure.erasePerson(id);
-    const administrator = await network.signIn('south-admin-1', NODE.south, 'keys');
-    expect(await administrator.people.find(id)).toMatchObject({ status: 'revoked' });
+    await expect(owner.erasure.erasePerson(id)).rejects.toMatchObject({ reason: 'erasure-not-requested' });
+    await owner.erasure.request(id, 'person');
+    await expect(owner.erasure.erasePerson(id)).rejects.toMatchObject({ reason: 'window-open' });
   });
 
   it('lets phr show the status and the members, export records, and save and verify an audit', async () => {
@@ -281,70 +399,9 @@ describe(`the programs of release ${LAST_RELEASE} beside current nodes`, () => {
     expect(readFileSync(file('opened.txt'), 'utf8')).toBe('Dear colleague');
   });
 
-  it('lets a gateway enrol and store a reading', async () => {
-    const account = signedInAs(PATIENT, NODE.south);
-    const [code, answer] = [
-      ['--code', file('code')],
-      ['--answer', file('answer')],
-    ];
-    const home = ['--data', file('gateway'), '--passphrase-file', file(PATIENT)];
-    await phr('gateway', 'invite', ...account, ...code);
-    await phr('gateway', 'enrol', ...home, ...code, ...answer);
-    await phr('gateway', 'admit', ...account, ...code, ...answer, '--months', '2');
-    const { secret } = JSON.parse(await phr('gateway', 'source', ...home, '--name', 'watch')) as {
-      secret: string;
-    };
-
-    const port = await findFreeBasePort(1, 27_000);
-    const options = ['--port', String(port), '--segment-seconds', '1', '--quiet-minutes', '1'];
-    const gateway = spawn(process.execPath, [old.phr, 'gateway', 'run', ...home, ...options], {
-      stdio: 'ignore',
-    });
-    const exited = once(gateway, 'exit');
-    onTestFinished(async () => {
-      gateway.kill();
-      await exited;
-    });
-    const readings = [{ n: 1, timeMs: Date.now(), code: '8867-4', value: 192 }];
-    await until(async () => {
-      const response = await fetch(`http://127.0.0.1:${port}/v1/readings`, {
-        method: 'POST',
-        headers: { 'phr-source': 'watch', authorization: `Bearer ${secret}` },
-        body: JSON.stringify({ readings }),
-      });
-      expect(await response.json()).toMatchObject({ next: 2 });
-    }, 500);
-
-    const query = { patient: patient.keys.id, categories: ['vital-signs'], keywords: 'source:watch' };
-    await until(async () => expect((await patient.records.search(query)).hits).not.toEqual([]), 1000);
-  });
-
   it('lets the FHIR server store an urgent result, which a current client lists for her doctors', async () => {
-    const token = 'a-token-for-the-installed-server-0123456789';
-    writeFileSync(file('token'), token, { mode: 0o600 });
-    const options = [
-      '--token-file',
-      file('token'),
-      '--port',
-      '0',
-      '--index',
-      file('index'),
-      ...signedInAs('noor-jansen', NODE.south),
-    ];
-    const server = spawn(process.execPath, [old.phr, 'fhir', ...options], {
-      stdio: ['ignore', 'pipe', 'ignore'],
-    });
-    const exited = once(server, 'exit');
-    onTestFinished(async () => {
-      server.kill();
-      await exited;
-    });
-    let url = '';
-    for await (const line of createInterface(server.stdout))
-      if ((url = JSON.parse(line).url ?? '') !== '') break;
-    server.stdout.resume();
-
-    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/fhir+json' };
+    const { url } = await startServer();
+    const headers = { authorization: `Bearer ${TOKEN}`, 'content-type': 'application/fhir+json' };
     const body = JSON.stringify({ ...pulse(201), subject: { reference: `Patient/${toHex(stay)}` } });
     await until(async () => {
       const created = await fetch(`${url}/Observation`, { method: 'POST', headers, body });

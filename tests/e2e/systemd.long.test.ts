@@ -313,28 +313,31 @@ describe('with a backup disk elsewhere', () => {
   survivesFaultsOf('/backup', { isHidden: false });
 });
 
-it('her doctor answers a request for access, until the patient has erased her account', STEP, async () => {
-  const [administrator] = await administratorsAt(north);
-  await administrator!.care.assign(maria.keys.id, bob.keys.id);
-  await maria.care.acceptAssignment(bob.keys.id);
-  const patient = toHex(maria.keys.id);
-  const [commands] = blocksOf(sectionOf('DATA-PROTECTION.md', 'Answer a request for access'), 'sh access');
-  await east.asOperator(`echo '${bob.account.recoveryCode()}' > code
+it(
+  'her doctor answers a request for access, with the patient’s request to erase her account',
+  STEP,
+  async () => {
+    const [administrator] = await administratorsAt(north);
+    await administrator!.care.assign(maria.keys.id, bob.keys.id);
+    await maria.care.acceptAssignment(bob.keys.id);
+    const patient = toHex(maria.keys.id);
+    const [commands] = blocksOf(sectionOf('DATA-PROTECTION.md', 'Answer a request for access'), 'sh access');
+    await east.asOperator(`echo '${bob.account.recoveryCode()}' > code
     phr keys --recovery-code-file code --passphrase-file passphrase --out bob.keystore --public bob.json`);
-  const answer = (): Promise<string> =>
-    east.asOperator(`rm -f ${patient}.*
+    const answer = (): Promise<string> =>
+      east.asOperator(`rm -f ${patient}.*
       export PHR_NODE_URL=http://127.0.0.1:7401 PHR_GENESIS=genesis.cbor PHR_KEYSTORE=bob.keystore PHR_PASSPHRASE_FILE=passphrase
       ${commands!.replaceAll('PATIENT', patient).replace(/^phr export.*/m, '$& 2> refusal || true')}`);
-  await answer();
-  expect(String(east.read(`${OPERATOR_HOME}/${patient}.tar`))).toContain('Penicillin');
-  expect(String(east.read(`${OPERATOR_HOME}/${patient}.csv`))).toContain(toHex(bob.keys.id));
-  await maria.erasure.erasePerson(maria.keys.id);
-  await vi.waitFor(async () => {
     await answer();
-    expect(String(east.read(`${OPERATOR_HOME}/${patient}.csv`))).toContain('person.erase');
-    expect(String(east.read(`${OPERATOR_HOME}/refusal`))).toContain('has been erased');
-  }, WAIT);
-});
+    expect(String(east.read(`${OPERATOR_HOME}/${patient}.tar`))).toContain('Penicillin');
+    expect(String(east.read(`${OPERATOR_HOME}/${patient}.csv`))).toContain(toHex(bob.keys.id));
+    await maria.erasure.request(maria.keys.id, 'person');
+    await vi.waitFor(async () => {
+      await answer();
+      expect(String(east.read(`${OPERATOR_HOME}/${patient}.csv`))).toContain('erasure.request');
+    }, WAIT);
+  },
+);
 
 it('a member that ends the pilot keeps no file or process of its node', STEP, async () => {
   await follow(east, sectionOf('DATA-PROTECTION.md', 'End a pilot'), 'destruction');

@@ -246,12 +246,6 @@ describe('a doctor in charge', () => {
       await current.locator('[data-correction]').waitFor({ state: 'detached' });
     }
     await current.getByText('confirmed by Alice Brunner (doctor)').waitFor();
-
-    await maria.chart().erase(prescribed);
-    await navigateInApp(page, '/doctor');
-    await navigateInApp(page, `/doctor/patients/${patient}`);
-    await page.getByText(/1 entry, written by Alice Brunner \(doctor\)/).waitFor();
-    expect(await current.innerText()).toContain('changed since: 1 no longer listed');
   });
 
   it("replies to a patient's message, and both then see the reply with no unread messages", async () => {

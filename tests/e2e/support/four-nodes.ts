@@ -12,7 +12,7 @@ import {
   type PersonKeys,
 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { decodeGenesis, stateKeys, type Genesis } from '#consensus/ledger';
+import { decodeGenesis, OBJECTION_WINDOW_MS, stateKeys, type Genesis } from '#consensus/ledger';
 import { createDashboard } from '#dashboard';
 import { conversionsSchema, createClient, type NodeStatus, type PhrClient, type Vault } from '#client/sdk';
 import { dataLayout, loadConfig } from '#node/config';
@@ -166,6 +166,15 @@ export class FourNodes {
 
   pass(ms: number): void {
     this.#offsetMs += ms;
+  }
+
+  /** Asks to erase a patient's own records or account, and lets the wait pass. The erasure itself then takes one call. */
+  async makeErasable(patient: PhrClient, what: readonly Uint8Array[] | 'person'): Promise<void> {
+    const { id } = patient.keys;
+    await patient.erasure.request(id, what);
+    this.pass(OBJECTION_WINDOW_MS);
+    // Clients go by the time of the newest block.
+    await patient.submit('access.report', { patient: id, records: [], action: 'search' });
   }
 
   keysOf(name: NodeName): NodeKeys {

@@ -11,6 +11,7 @@ import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decis
 import { personNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { ClosureNotice } from '../patient/closure-notice.tsx';
+import { StrandedMove } from './stranded-move.tsx';
 import { dateText } from '../../i18n/format.ts';
 
 interface Props<Kind extends Alert['kind'] = Alert['kind']> {
@@ -35,7 +36,12 @@ export function Page() {
   return (
     <PageLayout title={t('alerts.title')} lead={t('alerts.lead')}>
       {user?.state === 'suspended' ? <Notice tone="halt" {...titleAndText('alerts.suspended')} /> : null}
-      {user?.state === 'suspended' && user.role === 'patient' ? <ClosureNotice /> : null}
+      {user?.state === 'suspended' && user.role === 'patient' ? (
+        <>
+          <StrandedMove patient={user.id} />
+          <ClosureNotice />
+        </>
+      ) : null}
       <CommitNotice height={height} />
       <CallResult state={state}>
         {({ alerts, names }) =>
@@ -166,13 +172,17 @@ function Renewal({ alert, isOwn, nameOf, onAsk }: Props<'renewal'>) {
 }
 
 function Erasure({ alert, isOwn, nameOf, onAsk }: Props<'erasure'>) {
-  const { person, records } = alert;
+  const { person, records, isHersAlone } = alert;
   const [name, by] = [nameOf(person), nameOf(alert.by)];
   return (
     <Choice
-      title={isOwn ? t('alerts.erasure.own') : t('alerts.erasure', { name })}
+      title={
+        isOwn
+          ? t(alert.by === person ? 'alerts.erasure.self' : 'alerts.erasure.own')
+          : t('alerts.erasure', { name })
+      }
       decisions={[
-        { act: 'cancel-erasure', person },
+        (isOwn || !isHersAlone) && { act: 'cancel-erasure', person },
         alert.mayComplete && { act: 'complete-erasure', person, records },
       ]}
       {...{ name, onAsk }}
@@ -182,7 +192,9 @@ function Erasure({ alert, isOwn, nameOf, onAsk }: Props<'erasure'>) {
           ? t('alerts.erasure.account', { by })
           : t('alerts.erasure.records', { by, number: records.length })}
       </p>
+      {isHersAlone ? <p>{t(isOwn ? 'alerts.erasure.self.text' : 'alerts.erasure.hers')}</p> : null}
       <Deadline label={t('alerts.from')} atMs={alert.fromMs} />
+      {alert.mayComplete ? <Deadline label={t('alerts.erasure.until')} atMs={alert.untilMs} /> : null}
       {records === null && alert.mayComplete ? <Duplicates {...{ person, name, onAsk }} /> : null}
     </Choice>
   );

@@ -64,6 +64,9 @@ function MoveRequestPanel({ id, onReceived }: { id: string; onReceived: (height:
       {(detail) => (
         <>
           {detail.isHanded ? <Notice {...titleAndText('administrator.move.handed')} /> : null}
+          {detail.isInDoubt && !detail.isStopped ? (
+            <Notice tone="wait" {...titleAndText('administrator.move.doubt')} />
+          ) : null}
           {needsDetails(detail) ? <Notice {...titleAndText('administrator.move.unread')} /> : null}
           <SummaryList rows={profileRows(detail)} />
           <Signature detail={detail} onReceived={onReceived} />

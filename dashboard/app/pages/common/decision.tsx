@@ -1,4 +1,7 @@
+import { useEffect } from 'preact/hooks';
 import { Button, Literal, SummaryList } from '../../design/index.ts';
+import { accountErasure } from '../../state/account-erasure.ts';
+import { endSession } from '../../state/end-session.ts';
 import type { ConfirmationState } from '../../state/use-confirmation.ts';
 import type { Decision } from '../../worker/account/decisions.ts';
 import { t } from '../../i18n/translate.ts';
@@ -48,6 +51,15 @@ export function DecisionQuestion({
   const { act } = decision;
   const entries = decision.act === 'complete-erasure' ? decision.records : undefined;
   const isOwn = session.value.kind === 'signed-in' && session.value.person.id === decision.person;
+  const endsSession = isOwn && (entries === null || act === 'erase-without-duplicates');
+  // The node ends the session before the call returns, which must not lock the page.
+  useEffect(() => {
+    if (!endsSession) return undefined;
+    accountErasure.value = 'running';
+    return () => {
+      if (accountErasure.value === 'running') accountErasure.value = undefined;
+    };
+  }, [endsSession]);
   const code =
     'guardian' in decision
       ? { label: t('alerts.guardian-number'), value: decision.guardian.replaceAll(/(.{8})(?=.)/g, '$1 ') }
@@ -61,6 +73,7 @@ export function DecisionQuestion({
       kind={CONSENTS.has(act) ? 'primary' : 'danger'}
       guard={ERASURES.has(act) ? ErasureGuard : undefined}
       {...answer}
+      {...(endsSession && { onDone: leaveErasedAccount })}
     >
       <p>{t(entries === null ? 'alerts.complete-erasure.account' : `alerts.${act}.text`, { name })}</p>
       {entries && <EntryNames patient={isOwn ? '' : decision.person} ids={entries} />}
@@ -69,4 +82,9 @@ export function DecisionQuestion({
       ) : null}
     </ConfirmDialog>
   );
+}
+
+function leaveErasedAccount(): void {
+  accountErasure.value = 'done';
+  endSession('sign-out');
 }

@@ -32,7 +32,11 @@ export function DepartedTeam({ view, name, onDone }: RegistrationProps) {
 }
 
 /** Makes one of the user's teams the home team, with the patient's card. */
-export function HomeTeamForm({ view: { patient }, teams, onDone }: RegistrationProps & { teams: TeamRow[] }) {
+export function HomeTeamForm({
+  view: { patient, home, homeApproval },
+  teams,
+  onDone,
+}: RegistrationProps & { teams: TeamRow[] }) {
   const refer = useAction('team.refer');
   const [team, setTeam] = useState(teams.length === 1 ? (teams[0]?.id ?? '') : '');
   const [card, setCard] = useState('');
@@ -51,11 +55,22 @@ export function HomeTeamForm({ view: { patient }, teams, onDone }: RegistrationP
   return (
     <>
       <h3>{t('desk.stay.home')}</h3>
+      {homeApproval?.isPending ? (
+        <Notice
+          tone="wait"
+          title={t('desk.stay.home.pending')}
+          text={t('desk.stay.home.pending.text', { home })}
+        />
+      ) : null}
+      {homeApproval?.isPending === false ? <p>{t('desk.stay.home.approval', { home })}</p> : null}
       <Form onSubmit={submit} problems={problems}>
         <TeamField teams={teams} hint={t('desk.enrol.purpose.home.hint')} value={team} onChange={setTeam} />
         <CardField hint={t('desk.stay.home.card')} value={card} onInput={setCard} />
         <ActionStatus of={refer} working={t('design.commit.waiting')} />
-        <SubmitRow label={t('desk.stay.home.action')} isBusy={refer.isRunning} />
+        <SubmitRow
+          label={t(homeApproval ? 'desk.stay.home.ask' : 'desk.stay.home.action')}
+          isBusy={refer.isRunning}
+        />
       </Form>
     </>
   );

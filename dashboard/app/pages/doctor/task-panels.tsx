@@ -14,6 +14,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { LoadFailure } from '../common/load-failure.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { HomeNotices } from '../desk/home-notices.tsx';
+import { TeamInvitations } from '../team/invitations.tsx';
 import { PendingActs } from '../team/pending-acts.tsx';
 import { RequestList } from './request-list.tsx';
 import { categoryName } from '../../i18n/clinical-names.ts';
@@ -44,6 +45,7 @@ export function TaskPanels({ home, jobs }: TaskProps) {
       </Panel>
       {hasRequests ? <OpenRequests /> : null}
       <PendingActs />
+      <TeamInvitations />
       {hasNotices ? <HomeNotices /> : null}
     </>
   );

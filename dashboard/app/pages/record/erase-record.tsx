@@ -13,6 +13,7 @@ import { ErasureGuard } from '../common/erasure-guard.tsx';
 import { EntryLinks } from '../sharing/entry-links.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { OtherReadings } from './other-readings.tsx';
+import { WithholdButtons } from './withhold-record.tsx';
 
 /** Shows what erasing an entry will and will not remove, then erases it or requests its erasure. */
 export function EraseRecord({
@@ -24,7 +25,7 @@ export function EraseRecord({
   children,
 }: {
   chart: ChartLocation;
-  view: Pick<RecordView, 'id'> & Partial<Pick<RecordView, 'read'>>;
+  view: Pick<RecordView, 'id'> & Partial<Pick<RecordView, 'read' | 'withholding'>>;
   /** Says which entry it is. */
   subject: ComponentChildren;
   /** Told whether the dialog is open. */
@@ -71,6 +72,14 @@ export function EraseRecord({
           ) : null}
           {children}
           <Remainder base={chart.base} view={plan} />
+          {isRequest && view.withholding?.canChange === true && !view.withholding.isWithheld ? (
+            <>
+              <p>{t('ties.erase.meanwhile')}</p>
+              <WithholdButtons chart={chart} record={view.id} choices={['withhold']}>
+                {subject}
+              </WithholdButtons>
+            </>
+          ) : null}
           <OtherReadings count={plan.otherReadings} />
           {plan.kept.some((kind) => kind === 'file' || kind === 'original') ? (
             <CheckboxesField
@@ -109,13 +118,14 @@ export function ErasureOutcome({ chart, result }: { chart: ChartLocation; result
 
 /** Lists the copies that are awaiting deletion, are retained, or may not have been found. */
 function Remainder({ base, view }: { base: string; view: ErasureView }) {
-  const { waiting, fromMs, kept, keptRows, isComplete } = view;
+  const { waiting, fromMs, kept, keptRows, isComplete, isOwnDecision } = view;
   return (
     <>
-      <Copies lead={t('ties.erase.waiting')} kinds={waiting} />
+      <Copies lead={t(isOwnDecision ? 'ties.erase.waiting.own' : 'ties.erase.waiting')} kinds={waiting} />
       {waiting.length === 0 ? null : (
         <p>
-          {t('ties.erase.waiting.from')} <Time atMs={fromMs} />
+          {t(isOwnDecision ? 'ties.erase.waiting.own.from' : 'ties.erase.waiting.from')}{' '}
+          <Time atMs={fromMs} />
         </p>
       )}
       {kept.map((kind) =>

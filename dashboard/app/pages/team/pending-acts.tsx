@@ -3,6 +3,7 @@ import {
   Button,
   CommitNotice,
   EmptyState,
+  Link,
   Literal,
   Notice,
   PageLayout,
@@ -81,6 +82,14 @@ export function PendingActs({ isAlone = false }) {
                 />
                 {act.kind === 'extend' && act.needsOutsideApproval ? (
                   <p>{t('team.pending.outside')}</p>
+                ) : null}
+                {act.kind === 'home' && act.canApprove && act.by.role === 'doctor' ? (
+                  <p>
+                    {t('team.pending.home.why')}{' '}
+                    <Link to={`/administrator/people/${act.patient.id}`}>
+                      {t('team.pending.home.details')}
+                    </Link>
+                  </p>
                 ) : null}
                 {act.kind === 'wake' || act.kind === 'wake-closed' || act.kind === 'wake-duplicate' ? (
                   <p>{t(`team.pending.${act.kind}.why`)}</p>

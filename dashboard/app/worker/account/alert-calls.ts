@@ -32,11 +32,21 @@ async function alertsOf(context: WorkerContext): Promise<Alert[]> {
   return await alertsAmong(context, wards);
 }
 
-/** The kinds of the pending alerts. The user's own erasure request counts only once it can be completed. */
+/** The kinds of the alerts that need the user's attention. */
 async function pendingAlertKinds(context: WorkerContext): Promise<Alert['kind'][]> {
   const { id, role } = context.signedIn().person;
   const find = role === 'doctor' ? (await loadDoctorAlerts()).recentDoctorAlerts : alertsOf;
   return (await find(context))
-    .filter((alert) => alert.kind !== 'erasure' || alert.by !== id || alert.mayComplete)
+    .filter((alert) => alert.kind !== 'erasure' || needsAttention(alert, id))
     .map(({ kind }) => kind);
+}
+
+/**
+ * A request in the patient's own name always counts for her, because a thief may have made it. Others cannot cancel it, so
+ * it counts for them only during its wait. A guardian's own request counts once he can complete it.
+ */
+function needsAttention(alert: Extract<Alert, { kind: 'erasure' }>, user: string): boolean {
+  if (alert.person === user) return true;
+  if (alert.isHersAlone) return Date.now() < alert.fromMs;
+  return alert.by !== user || alert.mayComplete;
 }

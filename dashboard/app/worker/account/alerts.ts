@@ -1,8 +1,10 @@
 /** Alerts: recoveries, guardianships, erasure requests and suspensions that concern the user or somebody in their care. */
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
+  ERASURE_REQUEST_LIFETIME_MS,
   inChargeKeys,
   isCaredFor,
+  isHersAlone,
   OBJECTION_WINDOW_MS,
   readErasureRequests,
   readerKeys,
@@ -65,6 +67,10 @@ export type Alert = { person: string } & (
       /** Null for the whole account. */
       records: string[] | null;
       fromMs: number;
+      /** When the request expires. */
+      untilMs: number;
+      /** Whether the patient asked, and nobody else can cancel it. */
+      isHersAlone: boolean;
       mayComplete: boolean;
     }
   | { kind: 'suspension'; height: number }
@@ -223,7 +229,8 @@ function renewalAlerts(subject: Subject): Alert[] {
   });
 }
 
-function erasureAlerts({ get, now: { timeMs: nowMs }, id, me, amActive }: Subject): Alert[] {
+function erasureAlerts({ get, now, id, me, amActive }: Subject): Alert[] {
+  const { timeMs: nowMs } = now;
   return readErasureRequests(get, id, nowMs).map(({ by, records, height, timeMs }) => {
     const fromMs = timeMs + erasureWindowMs(get, id);
     const isMine = equalBytes(by, me) && height > readRecoveredHeight(get, me);
@@ -233,6 +240,8 @@ function erasureAlerts({ get, now: { timeMs: nowMs }, id, me, amActive }: Subjec
       by: toHex(by),
       records: records?.map(toHex) ?? null,
       fromMs,
+      untilMs: timeMs + ERASURE_REQUEST_LIFETIME_MS,
+      isHersAlone: isHersAlone(get, id, { by, height }, now),
       mayComplete: isMine && amActive && nowMs >= fromMs,
     };
   });

@@ -4,6 +4,9 @@ import {
   CONSORTIUM,
   duplicatesOf,
   hasLeftNetwork,
+  isInFirstStay,
+  isSameId,
+  needsHomeApproval,
   readCare,
   readPerson,
   readTeam,
@@ -30,20 +33,23 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
   const { client, options } = callerOf(context);
   const patient = parseHexId(input.patient);
   const me = await ownPerson(client, options);
-  const { person, care, periods, hasKeys, mine, rules, homeTeam, duplicates } = await followState(
-    client,
-    (get, block) => ({
-      person: readPerson(get, patient),
-      care: readCare(get, patient),
-      periods: runningPeriods(readCare(get, patient), block.timeMs),
-      hasKeys: standing(get, patient, patient, block).hasKeys,
-      rules: rulesAt(get, block.height + 1),
-      homeTeam: readHomeTeam(get, patient, block),
-      duplicates: duplicatesOf(get, patient).map((id) => toHex(id)),
-      mine: standing(get, patient, me.id, block),
-    }),
-    options,
-  );
+  const { person, care, periods, hasKeys, mine, rules, homeTeam, duplicates, needsApproval } =
+    await followState(
+      client,
+      (get, block) => ({
+        person: readPerson(get, patient),
+        care: readCare(get, patient),
+        periods: runningPeriods(readCare(get, patient), block.timeMs),
+        hasKeys: standing(get, patient, patient, block).hasKeys,
+        rules: rulesAt(get, block.height + 1),
+        homeTeam: readHomeTeam(get, patient, block),
+        needsApproval:
+          needsHomeApproval(get, patient, block) && !isInFirstStay(get, patient, me.id, block.timeMs),
+        duplicates: duplicatesOf(get, patient).map((id) => toHex(id)),
+        mine: standing(get, patient, me.id, block),
+      }),
+      options,
+    );
   if (person?.role !== 'patient') throw new ClientError('not-found', { what: 'person' });
   const admissions = periods.filter(({ card, untilMs }) => card !== null && untilMs !== null);
   const [teams, acts, card, stay, devices] = await Promise.all([
@@ -73,6 +79,17 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
     account: hasKeys ? ('own' as const) : care.enrolment ? ('unclaimed' as const) : ('locked' as const),
     card: { ...card, letters: care.card && lettersOf(care.card) },
     stay,
+    /** Null unless her institution must approve the user's team as her home team. */
+    homeApproval: needsApproval
+      ? {
+          isPending: pending.some(
+            ({ kind, body }) =>
+              kind === 'care.home' &&
+              isSameId(care.card, body.card) &&
+              stay?.homeTeams.some(({ id }) => id === toHex(body.team)),
+          ),
+        }
+      : null,
     /** The rules version that the members must adopt before a dormant team can be woken; null if they have. */
     wakingNeedsRules: missingRules(rules, WAKING_RULES[care.closure?.reason ?? 'open']),
     handover,

@@ -11,6 +11,7 @@ import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.t
 import { departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { areTeamsAvailable, byName, lookUpTeams } from '../team/teams.ts';
 import { grantRows } from './sharing.ts';
+import { decidesErasureAlone } from './own-erasure.ts';
 
 export async function getAccessList(context: WorkerContext, whose?: WriteTarget) {
   const chart = await requireWriteAccess(readingContext(context), whose?.patient);
@@ -26,13 +27,14 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
   ];
   const ids = [...people.map(({ person }) => person), ...covers.flatMap(({ namedBy }) => namedBy)];
   const teamIds = [...teams, ...(dormantTeam ? [dormantTeam] : [])].map(({ team }) => team);
-  const [who, teamOf, shares, hasTeams, head, erasures] = await Promise.all([
+  const [who, teamOf, shares, hasTeams, head, erasures, decidesAlone] = await Promise.all([
     lookUpPeople(client, ids, options),
     lookUpTeams(client, [...teamIds, ...barredTeams], options),
     grantRows(chart, list.shares),
     areTeamsAvailable(client, options),
     client.head(options),
     client.erasure.requests(patient, options),
+    decidesErasureAlone(chart),
   ]);
   const named = ({ person, reads, obstacle }: PersonAccess) => {
     const { id, name, home } = who(person);
@@ -91,6 +93,7 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
     devices: list.devices.map(({ id, whoCanEnd }) => ({ id: toHex(id), whoCanEnd })),
     hasCard: list.hasCard,
     duplicates: await mapConcurrently(list.duplicates, (one) => duplicateRow(chart, one)),
+    decidesErasureAlone: decidesAlone,
     erasure: erasures.some(({ records }) => records === null) ? ('requested' as const) : list.erasure,
   };
 }

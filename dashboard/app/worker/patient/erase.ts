@@ -8,6 +8,7 @@ import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { entryRows, type EntryRow } from '../sharing/late-entries.ts';
+import { decidesErasureAlone } from './own-erasure.ts';
 
 interface EraseInput extends RecordLocator {
   /** The hex id of the entry that the page shows this record to correct. */
@@ -28,6 +29,8 @@ export interface ErasureView {
   count: number;
   /** The time from which all pending copies can be erased. */
   fromMs: number;
+  /** Whether nobody else can object to what is `waiting`. */
+  isOwnDecision: boolean;
   kept: CopyKind[];
   /** The entries behind the kinds `part` and `drug`, without their files and earlier versions. */
   keptRows: Record<'part' | 'drug', EntryRow[]>;
@@ -58,6 +61,8 @@ export async function eraseEntry(
     waiting: kindsOf(result.waiting),
     count: result.erased.length + result.waiting.length,
     fromMs: Math.max(0, ...result.waiting.map(({ fromMs }) => fromMs)),
+    // The erasure has happened by now, so a failure must cost only this wording.
+    isOwnDecision: result.waiting.length > 0 && (await decidesErasureAlone(access).catch(() => false)),
     kept: kindsOf(result.kept),
     keptRows: {
       part: await keptRows(access, result.kept, 'part'),

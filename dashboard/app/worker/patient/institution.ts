@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { readMove, readPerson, readRecovery, stateKeys } from '#consensus/ledger';
+import { readMove, readPerson, readRecovery, RULES, rulesAt, stateKeys } from '#consensus/ledger';
 import { ClientError, emptyProfile, readableProfile, type Profile } from '#client/sdk';
 import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
 import { currentInstitutions, isCurrentInstitution } from '../institutions.ts';
@@ -20,6 +20,8 @@ export interface InstitutionView {
   others: Institution[];
   /** Null if no move has been requested. */
   pendingMove: (Institution & { askedMs: number; receiveFromMs: number; isDue: boolean }) | null;
+  /** Her institution has left, so its suspension or recovery of her account holds no move. */
+  isStranded: boolean;
   /** A recovery is in progress, during which a move can be neither requested nor accepted. */
   isRecovering: boolean;
   /** The details that the patient gave the current institution, used as the form's initial values. */
@@ -29,14 +31,19 @@ export interface InstitutionView {
 export async function getInstitution(context: WorkerContext): Promise<InstitutionView> {
   const { client, patient, options } = ownChartAccess(context);
   const proven = await client.read(
-    [stateKeys.person(patient), stateKeys.move(patient), stateKeys.recovery(patient)],
+    [stateKeys.person(patient), stateKeys.move(patient), stateKeys.recovery(patient), stateKeys.rules()],
     options,
   );
   const chart = readPerson(proven.get, patient);
   if (chart === undefined) throw new ClientError('not-found', { what: 'person' });
-  const [profile, head] = await Promise.all([readableProfile(client, chart, options), client.head(options)]);
+  const [profile, head] = await Promise.all([
+    // A suspended account cannot fetch sealed blocks.
+    chart.status === 'suspended' ? null : readableProfile(client, chart, options),
+    client.head(options),
+  ]);
   const isMember = isCurrentInstitution(client, chart.home);
   const move = readMove(proven.get, patient);
+  const isStranded = !isMember && rulesAt(proven.get, proven.height + 1) >= RULES.nobodyStranded;
   return {
     home: { id: toHex(chart.home), name: institutionDisplayName(client, chart.home), isMember },
     others: currentInstitutions(client)
@@ -53,15 +60,17 @@ export async function getInstitution(context: WorkerContext): Promise<Institutio
             receiveFromMs: move.receiveFromMs,
             isDue: !isMember || head.time >= move.receiveFromMs,
           },
-    isRecovering: readRecovery(proven.get, patient)?.status === 'open',
+    isStranded,
+    isRecovering: !isStranded && readRecovery(proven.get, patient)?.status === 'open',
     // Clear the patient number, which belongs to the old institution.
     profile: { ...(profile ?? emptyProfile), number: '', message: '' },
   };
 }
 
-/** Requests a move to an institution. The patient's details are encrypted for its administrators. */
-export const requestMove = transaction(({ client, options }, input: { home: string; profile: Profile }) =>
-  client.people.move({ home: parseHexId(input.home), profile: input.profile }, options),
+/** Requests a move to an institution. The patient's details are encrypted for its administrators; a suspended account can send none. */
+export const requestMove = transaction(
+  ({ client, options }, { home, profile }: { home: string; profile?: Profile }) =>
+    client.people.move({ home: parseHexId(home), ...(profile && { profile }) }, options),
 );
 
 /** Cancels a pending move. On the ledger this is a request to move to the current institution. */

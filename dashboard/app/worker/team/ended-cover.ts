@@ -30,8 +30,9 @@ export async function findEndings(
   const endings = new Map<string, Ending>();
   let start: Promise<number> | undefined;
   await mapConcurrently(await readTies(caller, doctor, uncovered), async (tie) => {
-    for await (const { kind, subject, actor, height } of newestLines(caller, tie)) {
-      if (subject === null || !equalBytes(subject, doctor)) continue;
+    for await (const { kind, subject, actor, action, height } of newestLines(caller, tie)) {
+      // Nobody chose to end lapsed cover. Its line's actor only sent the patient's next transaction.
+      if (subject === null || !equalBytes(subject, doctor) || action === 'lapsed') continue;
       // He was let in again after any earlier end.
       if (kind === 'keyring.give') return;
       if (kind !== 'cover.end' && kind !== 'assignment.end') continue;

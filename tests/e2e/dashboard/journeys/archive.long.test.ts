@@ -222,7 +222,10 @@ it('has every version or names it, after new keys, a discharge, the erasure and 
   const { nodes } = fixture;
   await doctor.chart({ patient }).create(problem('zqoldkeys'));
   doctor = (await doctor.rotation.replaceKeys({ recoveryCode: newRecoveryCode(nodes.backend) })).client;
-  await maria.chart().erase(await doctor.chart({ patient }).create(problem('zqnewkeys')));
+  const erased = await doctor.chart({ patient }).create(problem('zqnewkeys'));
+  await maria.chart().erase(erased);
+  await nodes.makeErasable(maria, 'person');
+  await maria.chart().erase(erased);
   await whileStopped(['create']);
   uncopied.push(toHex((await doctor.chart({ patient }).create(problem('zqunsaved'), LONG_RETRY)).recordId));
   await doctor.carePeriods.end(patient, ward, LONG_RETRY);

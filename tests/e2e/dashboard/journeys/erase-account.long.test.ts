@@ -1,9 +1,13 @@
-/** A patient erases her own account. A guardian erases her ward's account, into which another person's record was merged by mistake. */
+/** A patient erases her doctor's entry and her own account. A guardian erases her ward's account, into which another person's record was merged by mistake. */
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import type { PhrClient } from '#client/sdk';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { givePassphrase, inspect } from '../support/desk-steps.ts';
-import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
+import { navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { axeViolations } from '../support/page-checks.ts';
+import { openEntryPrivacy } from '../support/record-steps.ts';
 import { uiText } from '../support/ui-text.ts';
 
 const DAY_MS = 86_400_000;
@@ -14,22 +18,79 @@ beforeAll(async () => {
 });
 afterAll(() => time?.close());
 
-it('lets a patient erase her own account after reauthenticating', async () => {
-  const una = await time.admit('una', { role: 'patient', family: 'Berg', given: 'Una', at: 'north' });
-  await una.createResource({ resourceType: 'Basic', code: { text: 'An entry' } });
+async function signIn(name: string, role: string, path: string): Promise<Page> {
   const page = await time.window('north');
-  await signInToHome(page, 'una', 'patient');
+  await signInToHome(page, name, role);
+  await navigateAndWait(page, path);
+  return page;
+}
+
+/** Completes the only open request, a week after it was made. */
+async function completeErasure(patient: PhrClient, screen: string): Promise<Page> {
+  time.nodes.pass(8 * DAY_MS);
+  await patient.submit('access.report', { patient: patient.keys.id, records: [], action: 'search' });
+  const page = await signIn('una', 'patient', '/account/alerts');
+  await page.getByRole('button', { name: uiText('alerts.complete-erasure') }).click();
+  await givePassphrase(page);
+  await inspect(page, screen);
+  await press(page.getByRole('dialog'), uiText('alerts.complete-erasure.action'));
+  return page;
+}
+
+it('lets a patient erase her doctor’s entry and then her account, each a week after she has asked', async () => {
+  const una = await time.admit('una', { role: 'patient', family: 'Berg', given: 'Una', at: 'north' });
+  const doctor = await time.admit('noor', { role: 'doctor', family: 'Lind', given: 'Noor', at: 'north' });
+  const [[administrator], patient] = [time.nodes.administrators('north'), una.keys.id];
+  await administrator.care.assign(patient, doctor.keys.id);
+  await una.care.acceptAssignment(doctor.keys.id, { writeName: true });
+  const { recordId } = await doctor.chart({ patient }).create({
+    resourceType: 'MedicationStatement',
+    status: 'active',
+    medicationCodeableConcept: { text: 'Oxycodone' },
+  });
+  await doctor.chart({ patient }).confirmMedication();
+
+  const asking = await signIn('una', 'patient', `/patient/records/${toHex(recordId)}`);
+  await openEntryPrivacy(asking);
+  await press(asking, uiText('ties.erase.patient'));
+  const dialog = asking.getByRole('dialog');
+  await dialog.getByText(uiText('ties.erase.waiting.own')).waitFor();
+  await inspect(asking, 'erase-entry-wait');
+  await press(dialog, uiText('sharing.withhold'));
+  await press(asking.getByRole('dialog', { name: uiText('sharing.withhold') }), uiText('sharing.withhold'));
+  await asking.getByText(uiText('ties.erase.meanwhile')).waitFor({ state: 'detached' });
+  await press(dialog, uiText('alerts.request-erasure.action'));
+  await asking.getByText(uiText('ties.erase.guardian.done')).waitFor();
+  await asking.getByText(uiText('shell.alerts.erasure')).waitFor();
+  await asking.context().close();
+
+  const warned = await signIn('noor', 'doctor', '/account/alerts');
+  await warned.getByText(uiText('alerts.erasure.hers')).waitFor();
+  expect(await warned.getByRole('button', { name: uiText('alerts.cancel-erasure') }).count()).toBe(0);
+  await inspect(warned, 'erase-doctor-told');
+  await warned.context().close();
+
+  const page = await completeErasure(una, 'erase-entry');
+  await page.getByText(uiText('alerts.none')).waitFor();
+  const chart = await signIn('noor', 'doctor', `/doctor/patients/${toHex(patient)}`);
+  await chart.getByText(/1 entry, written by Noor Lind \(doctor\)/).waitFor();
+  expect(await chart.locator('main').innerText()).toContain('changed since: 1 no longer listed');
+  await chart.context().close();
+
   await navigateAndWait(page, '/account');
   await press(page, uiText('access.erase'));
-  const dialog = page.getByRole('dialog');
-  await dialog.getByLabel(uiText('account.confirm.passphrase')).fill(JOURNEY_PASSPHRASE);
-  await inspect(page, 'erase-account');
-  await dialog.getByRole('button', { name: uiText('account.confirm.action'), exact: true }).click();
-  await press(dialog, uiText('alerts.complete-erasure.action'));
-  await page.getByText(uiText('access.erase.done')).waitFor();
-  const [administrator] = time.nodes.administrators('north');
-  expect(await administrator.people.find(una.keys.id)).toMatchObject({ status: 'revoked' });
+  await page.getByText(uiText('access.erase.wait.own')).waitFor();
+  await inspect(page, 'erase-account-wait');
+  await press(page.getByRole('dialog'), uiText('alerts.request-erasure.action'));
+  await page.getByRole('link', { name: uiText('ties.guardian.ward.erasure') }).click();
+  await page.getByText(uiText('alerts.erasure.self.text')).waitFor();
+  await inspect(page, 'erase-account-requested');
   await page.context().close();
+
+  const last = await completeErasure(una, 'erase-account');
+  await last.getByText(uiText('access.erase.done')).waitFor();
+  expect(await administrator.people.find(patient)).toMatchObject({ status: 'revoked' });
+  await last.context().close();
 });
 
 it('reports that a duplicate record cannot be erased yet, and erases only the main account if the patient asks', async () => {

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { RULES_KNOWN } from '#consensus/ledger';
+import { RULES } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../support/jobless-staff.ts';
 import { NODE_NAMES, pollUntilDefined, type NodeName } from '../../support/four-nodes.ts';
@@ -115,12 +115,12 @@ it('says in each place which vote is needed', async () => {
     nodes.administrators(name),
   );
   const { hash } = await first!.consortium.proposeRules({
-    version: RULES_KNOWN,
+    version: RULES.reopening,
     fromHeight: (await first!.head()).height + 8,
   });
   for (const voter of voters) await voter.consortium.vote(hash);
   await pollUntilDefined(
-    () => nodes.status('north')?.rules?.inForce === RULES_KNOWN || undefined,
+    () => nodes.status('north')?.rules?.inForce === RULES.reopening || undefined,
     'the new rules',
   );
 });

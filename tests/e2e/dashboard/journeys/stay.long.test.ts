@@ -100,7 +100,7 @@ it('finds the patient by name, and replaces her lost card once another instituti
   await nurse.carePeriods.end(patient, ward);
 });
 
-it("lets a practice open the patient's record with the new card, and become her home team", async () => {
+it("lets a practice open the patient's record with the new card, and become her home team once her institution approves", async () => {
   surgery = await signIn('greta', 'doctor', 'north');
   await admit(surgery, card);
   await see(surgery, 'Latex');
@@ -108,6 +108,17 @@ it("lets a practice open the patient's record with the new card, and become her 
   await see(surgery, uiText('desk.stay.home'));
   await inspect(surgery, 'stay-home');
   await scan(surgery, card);
+  await see(surgery, uiText('desk.stay.home.pending'));
+  await inspect(surgery, 'stay-home-asked');
+
+  const office = await fixture.window('east');
+  await signInToHome(office, 'east-admin-1', 'administrator');
+  await navigateAndWait(office, '/administrator/pending');
+  await see(office, uiText('team.pending.home.why'));
+  await inspect(office, 'stay-home-approval');
+  await confirm(office, uiText('team.approve'));
+  await office.close();
+  await surgery.getByText(uiText('desk.stay.home.pending')).waitFor({ state: 'detached' });
   await see(surgery, uiText('desk.account.unclaimed'));
   expect(await gp.cards.stay(patient)).toBeUndefined();
 });

@@ -262,7 +262,10 @@ it('alerts home doctors immediately to erasure requests and suspensions', async 
   await paula.submit('erasure.request', { patient, records: null });
   expect(await alertsOf(looking)).toMatchObject([{ kind: 'erasure', person: toHex(patient) }]);
   expect(await kinds(counting)).toEqual(['erasure']);
-  await decide(counting, { act: 'cancel-erasure', person: toHex(patient) });
+  // A thief may have asked, so her own pages warn her too.
+  const hers = benchWorkerContext(paula, 'patient');
+  expect([await kinds(hers), await alertsOf(looking)]).toMatchObject([['erasure'], [{ isHersAlone: true }]]);
+  await decide(hers, { act: 'cancel-erasure', person: toHex(patient) });
   expect(await kinds(counting)).toEqual([]);
 
   await administratorsAt(network, 0)[0].submit('person.suspend', { person: patient, reason: null });

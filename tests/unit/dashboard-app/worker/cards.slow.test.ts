@@ -77,7 +77,7 @@ it('asks for the card when a patient claims her account, even after her stay has
 });
 
 it("lets a home team at another institution confirm with the patient's card", async () => {
-  const { gp, desk, dayNurse, ward, practice } = await openRegion();
+  const { network, gp, desk, dayNurse, ward, practice } = await openRegion();
   const { patient, card } = await dayNurse.cards.enrol({
     profile: ERNA,
     team: ward,
@@ -89,6 +89,7 @@ it("lets a home team at another institution confirm with the patient's card", as
   expect(await isOurs(gp)).toBe(false);
   await gp.carePeriods.admit({ card, team: practice });
   await gp.carePeriods.setHomeTeam({ patient, team: practice, card });
+  await approvePending(administratorsAt(network, 1)[0]);
   // The receptionist belongs to the practice's institution, but is not a member of the team.
   expect([await isOurs(gp), await isOurs(desk)]).toEqual([true, false]);
 });

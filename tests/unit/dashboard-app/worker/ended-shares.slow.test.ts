@@ -11,6 +11,7 @@ import { getSharedGrant, listSharedWithMe } from '../../../../dashboard/app/work
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { fetchForPages } from '../../sdk/scale/page-routes.ts';
+import { eraseAccount } from '../../sdk/support/erasure.ts';
 
 const idsOf = (all) => all.map(({ id }) => (typeof id === 'string' ? id : toHex(id)));
 
@@ -119,7 +120,7 @@ it('lists ended shares on request, newest first, and forgets the name of an eras
   ];
   expect(await names()).toEqual(Array(5).fill('KELLER, Maria'));
   await rememberRequestedPatient(bob, patient, 'Maria Keller');
-  await pat.erasure.erasePerson(world.patient);
+  await eraseAccount(world.network, pat);
   expect(await names()).toEqual(Array(5).fill(''));
   expect(await loadCachedView(bob, 'asked 1')).toEqual([]);
 });

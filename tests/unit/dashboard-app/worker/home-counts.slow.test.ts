@@ -6,13 +6,18 @@ import { unreadMessages } from '../../../../dashboard/app/worker/messaging/unrea
 import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 import { fakeWorkerContext } from './helpers.ts';
+import { eraseEntry } from '../../sdk/support/erasure.ts';
 
 it('no longer counts an erased message as unread', async () => {
-  const { maria, alice } = await openClinic();
+  const { network, maria, alice } = await openClinic();
   const message = { person: toHex(maria.keys.id), text: 'Please call us.', answers: '' };
   await messagingCalls['contact.sendChatMessage'](fakeWorkerContext(alice, 'doctor'), message);
   expect(await unreadMessages(fakeWorkerContext(maria))).toBe(1);
-  await maria.chart().erase((await maria.chart().search({ type: 'Communication' })).entries[0]);
+  await eraseEntry(
+    network,
+    maria.chart(),
+    (await maria.chart().search({ type: 'Communication' })).entries[0],
+  );
   expect(await unreadMessages(fakeWorkerContext(maria))).toBe(0);
 });
 

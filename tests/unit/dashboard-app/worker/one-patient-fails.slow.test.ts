@@ -13,6 +13,7 @@ import { until } from '../../../until.ts';
 import { createRouterCaller, createTestRouter } from '../../servers/fhir/router-fixture.ts';
 import { refusalResponse } from '../../sdk/support/fake-responses.ts';
 import { fakeWorkerContext } from './helpers.ts';
+import { eraseAccount } from '../../sdk/support/erasure.ts';
 
 const STUDY = { protocol: 'HR-1', title: 'Pulse' };
 let world: World;
@@ -144,7 +145,7 @@ describe('after one patient has erased her account', () => {
   beforeAll(async () => {
     signedIn = await contextOf('bob');
     expect((await getWorklist(signedIn)).charts).toEqual(including(urgent(dad), urgent(pat)));
-    await (await world.as('pat')).erasure.erasePerson(world.patient);
+    await eraseAccount(world.network, await world.as('pat'));
   });
 
   it('ends her share, in a new session and in an open one, without asking for her blocks', async () => {

@@ -9,6 +9,7 @@ import { DEATH, Scene } from '../../sdk/moves/scene.ts';
 import { mailsOf } from '../../sdk/support/notifications.ts';
 import { approvePending, DAY_MS } from '../../sdk/support/region.ts';
 import { fakeWorkerContext } from './helpers.ts';
+import { eraseEntry } from '../../sdk/support/erasure.ts';
 
 const CALLS = { ...administratorCalls, ...deskCalls, ...patientCalls, ...teamCalls };
 const OWN = { patient: '' };
@@ -161,7 +162,7 @@ it('warns the survivor of a merge that the other patient undid, once', async () 
   await close(id, null, ada);
   const again = (await open()).filter(({ resource }) => resource.status === 'active');
   expect(again).toHaveLength(1);
-  await eva.chart().erase(again[0]);
+  await eraseEntry(scene.network, eva.chart(), again[0]);
   expect(await open(eva)).toHaveLength(1);
 });
 

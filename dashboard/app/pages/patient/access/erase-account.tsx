@@ -16,8 +16,8 @@ import type { SectionProps } from './access-row.tsx';
 import { useWardName } from './use-ward-name.ts';
 
 /**
- * Erases the account and its whole record: immediately if the patient has the keys, and otherwise after a
- * waiting period.
+ * Asks to erase the account and its whole record. Before rules version 8, a patient who has her keys erases it at
+ * once.
  */
 export function EraseAccount(section: SectionProps) {
   const { ward, list } = section;
@@ -73,13 +73,14 @@ function Erasure({ ward, list, onDone, onClose }: SectionProps & { onClose: () =
           list.erasure !== 'now' ||
           all.some(({ erasure }) => erasure === 'unrequested' || erasure === 'waiting');
         const stay = all.some(({ erasure }) => erasure === 'impossible');
+        const waitText = list.decidesErasureAlone ? 'access.erase.wait.own' : 'access.erase.wait';
         return (
           <>
             {mustWait ? (
               <p>{ward === '' ? t('access.erase.text') : t('ward.access.erase.whose', { name: wardName })}</p>
             ) : null}
             <p>
-              <strong>{t(mustWait ? 'access.erase.wait' : 'access.erase.now')}</strong>
+              <strong>{t(mustWait ? waitText : 'access.erase.now')}</strong>
             </p>
             <p>{t('access.erase.stays')}</p>
             {all.length === 0 ? null : (

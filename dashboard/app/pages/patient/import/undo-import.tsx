@@ -5,6 +5,7 @@ import { Button, CommitNotice, Literal, Notice, Panel, Time } from '../../../des
 import { useCall } from '../../../state/use-call.ts';
 import { useConfirmation } from '../../../state/use-confirmation.ts';
 import type { LastImport } from '../../../worker/patient/import.ts';
+import { dateText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
 
@@ -83,6 +84,12 @@ export function UndoneNotice({ undone }: { undone: UndoneImport | undefined }) {
     <>
       <CommitNotice height={undone?.height} what={t('patient.import.undone')} />
       {count === 0 ? null : <Notice text={t('patient.import.undone.changed', { count })} />}
+      {undone?.waitingUntilMs === undefined ? null : (
+        <Notice
+          tone="wait"
+          text={t('patient.import.undone.waiting', { date: dateText(undone.waitingUntilMs) })}
+        />
+      )}
     </>
   );
 }
