@@ -10,6 +10,7 @@ import { Forger } from './forge.ts';
 import { openScene, SHARED, WRITERS } from './scene.ts';
 import { VIEWS, type View } from './views.ts';
 import { type Completeness, type Hit } from '#client/sdk';
+import { eraseEntry } from '../../unit/sdk/support/erasure.ts';
 
 /** Far more than a seed takes on a busy machine. */
 const HANG_MS = 120_000;
@@ -125,7 +126,8 @@ const REACTIONS: Readonly<
   async 'pat erases the new entries that she cannot read'({ world }, effects) {
     await using tab = new Tab(world, 'pat');
     const isNew = ({ previous }: Hit): boolean => previous === null;
-    for (const hit of unreadableIn(await tab.chart.search()).filter(isNew)) await tab.chart.erase(hit);
+    for (const hit of unreadableIn(await tab.chart.search()).filter(isNew))
+      await eraseEntry(world.network, tab.chart, hit);
     if (unreadableIn(await tab.chart.search()).some(isNew)) throw new Error('the warning stays');
     return effects.filter(({ unreadable }) => !unreadable);
   },

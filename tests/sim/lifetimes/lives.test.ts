@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { CATEGORIES } from '#client/clinical';
 import { DAY_MS, outcomeOf, World } from './world.ts';
+import { eraseRecords } from '../../unit/sdk/support/erasure.ts';
 
 const everything = (...tokens: string[]) => ({ tokens, complete: true });
 
@@ -242,7 +243,7 @@ describe('an erased diagnosis', () => {
     const pat = await world.as('pat');
     await pat.emergencies.allow(world.patient);
     const { recordId } = await world.write('alice', 'condition', 'zqprivate');
-    await pat.erasure.erase(world.patient, [recordId]);
+    await eraseRecords(world.network, pat, [recordId]);
     await world.write('alice', 'allergy', 'zqlatex');
     const { tokens } = await world.readEmergency('erik', await world.emergency('erik'));
     expect(tokens).toEqual(['zqlatex']);

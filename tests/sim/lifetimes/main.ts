@@ -11,6 +11,7 @@ interface RunOptions {
   without?: string[];
   steps: number;
   rules?: number;
+  votesHalfway?: boolean;
   keepGoing?: boolean;
 }
 
@@ -48,13 +49,13 @@ function report({ script, failure }: Outcome): void {
 }
 
 async function run(seeds: ReturnType<typeof parseSeeds> | undefined, options: RunOptions): Promise<void> {
-  const { minutes, acts: features, without, steps, rules, keepGoing } = options;
+  const { minutes, acts: features, without, steps, rules, votesHalfway, keepGoing } = options;
   const first = seeds?.first ?? (minutes ? Math.floor(Math.random() * 1e9) : 1);
   const last = seeds?.last ?? (minutes ? Infinity : 10);
   const total = { lifetimes: 0, steps: 0, days: 0, failed: 0 };
   const kinds = new Set<string>();
   for (let seed = first; seed <= last && performance.now() < (minutes ?? Infinity) * 60_000; seed++) {
-    const outcome = await play(drawScript(seed, { features, without, steps, rules }));
+    const outcome = await play(drawScript(seed, { features, without, steps, rules, votesHalfway }));
     const { script, days, failure } = outcome;
     total.lifetimes += 1;
     total.steps += script.steps.length;
@@ -93,6 +94,7 @@ program
   .option('--without <names>', 'never use these acts and faults', parseFeatures)
   .option('--steps <number>', 'steps in a lifetime, before the closing checks', parseNumber, 30)
   .option('--rules <version>', 'found every network with these rules', parseRules)
+  .option('--votes-halfway', 'found every network one version earlier, and vote for the newest halfway')
   .option('--keep-going', 'go on after a failure, and shrink one of each kind')
   .action(run);
 program

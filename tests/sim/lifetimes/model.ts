@@ -11,8 +11,9 @@ import { SUMMARY_KINDS, type EntryKind } from './entries.ts';
 import { Exposure } from './exposure.ts';
 
 export const OLDEST_RULES = 3;
-export const NEWEST_RULES = 7;
+export const NEWEST_RULES = 8;
 export const CARE_DAYS = 92;
+export const ERASURE_WAIT_DAYS = 7;
 
 export type Scope = 'full' | 'summary';
 
@@ -38,6 +39,8 @@ export interface Entry {
   isStopped?: boolean;
   isGone?: boolean;
   isAcknowledged?: boolean;
+  /** The patient's request to erase it, which covers the versions up to `versionNumber`. */
+  request?: { day: number; versionNumber: number | undefined } | undefined;
   /** Who keeps the entry out of shares. */
   withheldBy?: 'family' | 'doctor' | undefined;
 }
@@ -52,7 +55,9 @@ export interface Appointment {
    * to appoint one.
    */
   readonly namedBy?: string;
-  /** The cover had lapsed, and a client has ended it, so it does not return with that person. */
+  /** The step at which this cover was named. */
+  readonly step?: number;
+  /** The cover had lapsed, and a client or the ledger has ended it, so it does not return with that person. */
   hasEnded?: true;
 }
 
@@ -105,6 +110,8 @@ export class Model {
   rules: number;
   day = 0;
   step = 0;
+  /** The first step under rules version 8. */
+  stepOfVersion8: number;
   entriesWritten = 0;
   /**
    * The stage of the network's membership: only the founders, after a fifth institution has joined, or after
@@ -119,6 +126,8 @@ export class Model {
   readonly teams = new Map<string, Team>();
   /** The teams that are their own archive, with the texts that each must keep. */
   readonly archives = new Map<string, string[]>();
+  /** Those who were added to a team under version 8 and have not accepted it, as `team/name`. */
+  readonly invited = new Set<string>();
 
   patient: 'unknown' | 'card-only' | 'account' | 'erased' = 'unknown';
   patientHasKeys = false;
@@ -144,6 +153,8 @@ export class Model {
    * open it.
    */
   dormantTeam: string | undefined;
+  /** Whether that team has cared for her ever since the enrolment. */
+  isInFirstStay = false;
   readonly barred = new Set<string>();
   /** The newest share of each delegate. */
   readonly shares = new Map<string, Share>();
@@ -171,6 +182,7 @@ export class Model {
 
   constructor(rules: number) {
     this.rules = rules;
+    this.stepOfVersion8 = rules >= 8 ? 0 : Infinity;
   }
 
   clone(): Model {
@@ -192,25 +204,36 @@ export class Model {
     const appointment = this.appointments.get(name);
     if (!appointment || appointment.until <= this.day || appointment.hasEnded) return undefined;
     const { role, namedBy } = appointment;
-    return namedBy === undefined || this.#backsCover(namedBy) ? role : undefined;
+    return namedBy === undefined || this.#backsCover(namedBy, appointment) ? role : undefined;
   }
 
   /** What the client of `by` does before it accepts a doctor or a guardian. A suspension only pauses cover. */
   endLapsedCovers(by: string): void {
     const isPatientAbsent = !this.patientHasKeys || this.suspended.has('pat');
-    if (!this.isHerSide(by) && !(this.rules >= 5 && isPatientAbsent)) return;
-    const homeTeams = [...this.teams.keys()].filter((team) => this.#isHome(this.periodOf(team)));
-    const isInCharge = (name: string): boolean =>
-      name === 'pat' ||
-      (this.appointments.get(name)?.role !== 'cover' && this.roleOf(name) !== undefined) ||
-      homeTeams.some((team) => this.cliniciansOf(team).includes(name));
-    for (const one of this.appointments.values())
-      if (one.namedBy !== undefined && !isInCharge(one.namedBy)) one.hasEnded = true;
+    if (this.isHerSide(by) || (this.rules >= 5 && isPatientAbsent)) this.#endLapsedCovers();
   }
 
-  #backsCover(name: string): boolean {
+  #endLapsedCovers(): void {
+    const isInCharge = (name: string, cover: Appointment): boolean =>
+      name === 'pat' ||
+      (this.appointments.get(name)?.role !== 'cover' && this.roleOf(name) !== undefined) ||
+      this.#backsAsHomeDoctor(name, cover);
+    for (const one of this.appointments.values())
+      if (one.namedBy !== undefined && !isInCharge(one.namedBy, one)) one.hasEnded = true;
+  }
+
+  /** From version 8, a doctor who joins a team backs no cover from before she joined. */
+  #backsAsHomeDoctor(name: string, { step = 0 }: Appointment): boolean {
+    return [...this.teams].some(([team, { since }]) => {
+      const joined = since.get(name) ?? Infinity;
+      const isMember = this.#isHome(this.periodOf(team)) && this.cliniciansOf(team).includes(name);
+      return isMember && (joined <= step || joined < this.stepOfVersion8);
+    });
+  }
+
+  #backsCover(name: string, cover: Appointment): boolean {
     if (name === 'pat') return this.isActive(name) || this.rules >= 5;
-    const isHomeDoctor = this.rules >= 5 && this.isHomeDoctor(name);
+    const isHomeDoctor = this.rules >= 5 && this.isHomeDoctor(name) && this.#backsAsHomeDoctor(name, cover);
     const role = this.appointments.get(name)?.role === 'cover' ? undefined : this.roleOf(name);
     return isHomeDoctor || (this.isActive(name) && role !== undefined);
   }
@@ -407,18 +430,21 @@ export class Model {
       rules: this.rules,
       writer,
     });
-    if (copier) this.archive(copier, this.entries.at(-1)!.token);
+    if (copier) this.archive(copier, this.entries.at(-1)!.token, SUMMARY_KINDS.includes(kind));
     if (writer !== undefined) this.summaryMayLag = !this.readsAll(writer) || this.isBehind(writer);
   }
 
   /** Notes a text that the writer's archives must keep. */
-  archive(writer: string, text: string): void {
-    for (const team of this.keepersOf(writer)) this.archives.get(team)!.push(text);
+  archive(writer: string, text: string, isInSummary = true): void {
+    for (const team of this.keepersOf(writer)) {
+      const canOpen = isInSummary || this.periodOf(team)?.scope === 'full';
+      if (canOpen || !this.invited.has(`${team}/${writer}`)) this.archives.get(team)!.push(text);
+    }
   }
 
   /**
    * The archives that get what this person writes for the patient now ("Who gets a copy" in ARCHIVE.md).
-   * @param named the model that says which teams have an archive
+   * @param named a later model, which says which teams have an archive, and whether she has accepted one or it can open the entry
    */
   keepersOf(writer: string, named: Model = this): string[] {
     const own = [...this.teams]
@@ -426,7 +452,10 @@ export class Model {
       .toSorted(([, a], [, b]) => a.since.get(writer)! - b.since.get(writer)!)
       .map(([team]) => team);
     const archived = own.filter((team) => named.archives.has(team));
-    if (!own.some((team) => this.periodOf(team))) return archived.slice(0, 1);
+    const isAccepted = (team: string): boolean =>
+      [this, named].some((one) => !one.invited.has(`${team}/${writer}`));
+    if (!own.some((team) => this.periodOf(team)))
+      return archived.filter((team) => isAccepted(team) || named.periodOf(team)).slice(0, 1);
     const inFull = archived.filter((team) => this.periodOf(team)?.scope === 'full');
     return inFull.length > 0 ? inFull : archived.filter((team) => this.periodOf(team));
   }
@@ -474,6 +503,8 @@ export class Model {
   settle(before: Model, participants: readonly string[]): void {
     this.step += 1;
     this.periods = this.periods.filter(({ team, until }) => until > this.day && this.periodOf(team));
+    this.isInFirstStay &&= this.dormantTeam !== undefined && this.periodOf(this.dormantTeam) !== undefined;
+    if (this.rules >= 8) this.#endLapsedCovers();
     const isGapPassedOn = participants.some((name) => before.isBehind(name));
     for (const name of this.appointments.keys()) this.everAppointed.add(name);
     // A client that lacks earlier keys may be unable to extend a share. See "Running shares" in SDK.md.

@@ -51,7 +51,7 @@ const SCRIPTS = {
     'rules 4; register; assign pat alice; suspend alice; write pat allergy; reinstate alice; share alice bob',
   "a patient's corrections stand beside her doctor's entry until he answers or she erases it":
     'register; assign pat gp; write gp allergy; correct pat allergy; checkpoint gp; check gp new; correct pat allergy; ' +
-    'check gp warm; correct gp allergy; check pat new; correct pat allergy; erase allergy',
+    'check gp warm; correct gp allergy; check pat new; correct pat allergy; ask-erase allergy; erase allergy',
   'a revocation whose answer was lost is repeated after a restart':
     'register; cover pat bob; backup; end-cover bob bob ! lose-answer 1; restart',
   'the lists of everybody who read a record load after its erasure':

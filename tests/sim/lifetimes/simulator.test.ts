@@ -101,7 +101,8 @@ describe('the simulator’s self-checks', () => {
     expect(await failureOf(script, dropCopies)).toBe('an archive lacks an entry');
   });
 
-  const TWO_TEAMS = 'register; found practice; found clinic; archive clinic; assign pat gp';
+  const TWO_TEAMS =
+    'register; found practice; found clinic; accept-team gp clinic; archive clinic; assign pat gp';
 
   it('the checks detect that 0.9.0 sends a doctor’s own work to both of her archives', async () => {
     const writeAsBefore = (world: World): void => {

@@ -32,14 +32,22 @@ export interface DrawOptions {
   readonly steps?: number | undefined;
   /** The version with which the network is founded. */
   readonly rules?: number | undefined;
+  /** Founds the network one version earlier, and votes for the newest halfway through. */
+  readonly votesHalfway?: boolean | undefined;
 }
 
 export function drawScript(
   seed: number,
-  { features, without = [], steps: length = 30, rules: chosenRules }: DrawOptions = {},
+  {
+    features,
+    without = [],
+    steps: length = 30,
+    votesHalfway,
+    rules: chosenRules = votesHalfway ? NEWEST_RULES - 1 : undefined,
+  }: DrawOptions = {},
 ): Script {
   const random = new Random(seed);
-  const swarm = drawSwarm(random, features, without);
+  const swarm = drawSwarm(random, features, votesHalfway ? [...without, 'vote'] : without);
   const canVote = swarm.acts.some(({ name }) => name === 'vote');
   const isOld = random.chance(canVote ? 0.9 : features ? 0 : 0.2);
   const rules = chosenRules ?? (isOld ? random.between(OLDEST_RULES, NEWEST_RULES - 1) : NEWEST_RULES);
@@ -52,6 +60,7 @@ export function drawScript(
     return after !== undefined;
   };
   for (let attempt = 0; steps.length < length && attempt < length * ATTEMPTS_MAX; attempt++) {
+    if (votesHalfway && steps.length >= length / 2) take({ name: 'vote', args: [] });
     const step = drawStep(random, swarm, model);
     if (!step || model.patient === 'erased') break;
     // Congestion commits hundreds of blocks, which would dominate the run time if it came often.

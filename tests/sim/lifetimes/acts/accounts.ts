@@ -22,6 +22,8 @@ function givesKeys(model: Model, by: string, to: string): boolean {
 function recover(model: Model, name: string): void {
   model.day += RECOVERY_DAYS;
   model.personalKeysChanged(name);
+  // A request from before a recovery does not count.
+  if (name === 'pat') for (const entry of model.entries) entry.request = undefined;
 }
 
 export const ACCOUNT_ACTS: Acts = {
@@ -200,7 +202,10 @@ export const ACCOUNT_ACTS: Acts = {
       model.rules >= 7 &&
       model.patient === 'card-only' &&
       !model.suspended.has('pat') &&
-      !GUARDIANS.some((name) => model.roleOf(name) === 'guardian') &&
+      !GUARDIANS.some(
+        (name) =>
+          model.roleOf(name) === 'guardian' && (model.rules < 8 || model.appointments.get(name)!.hasKeys),
+      ) &&
       model.homeTeam !== undefined &&
       homeOfTeam(model.homeTeam) !== model.home &&
       // Each receipt uses one of the six identity checks that a patient has.

@@ -59,6 +59,7 @@ export const APPOINTMENT_ACTS: Acts = {
         until: model.day + COVER_DAYS,
         hasKeys: true,
         namedBy: by,
+        step: model.step,
       }),
     async run(world, _model, by, doctor) {
       const terms = { doctors: [await world.id(doctor)], untilMs: world.now + COVER_DAYS * DAY_MS };

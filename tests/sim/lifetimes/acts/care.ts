@@ -1,8 +1,11 @@
 /** Actions on a patient's care: registration, cards, care teams, and closing the record. */
+import { equalBytes } from '#crypto';
 import { CONSORTIUM } from '#consensus/ledger';
+import { hasReason } from '#client/sdk';
 import { CAST, DOCTORS, FAMILY, PEOPLE, TEAM_NAMES } from '../cast.ts';
+import { must } from '../checks/failure.ts';
 import { loadLists } from '../checks/lists.ts';
-import { CARE_DAYS, isDoctor, type Model, type Period, type Scope } from '../model.ts';
+import { CARE_DAYS, ERASURE_WAIT_DAYS, isDoctor, type Model, type Period, type Scope } from '../model.ts';
 import type { Acts } from './act.ts';
 
 const SCOPES = ['full', 'full', 'summary'];
@@ -53,6 +56,12 @@ function setHomeTeam(model: Model, team: string): void {
   model.dormantTeam = undefined;
   openCare(model, team, 'full', { until: Infinity });
 }
+
+/** From version 8, only the team of her first stay names a home team with her card alone. */
+const needsApproval = (model: Model, by: string): boolean =>
+  model.rules >= 8 &&
+  model.dormantTeam !== undefined &&
+  !(model.isInFirstStay && model.jobOf(by, model.dormantTeam));
 
 /**
  * A team doctor's referral is based on her team's care period and inherits its end. Any other referral counts
@@ -107,7 +116,7 @@ export const CARE_ACTS: Acts = {
       model.jobOf(by, 'ward'),
     apply(model, by) {
       enrol(model, by);
-      model.dormantTeam = 'ward';
+      Object.assign(model, { dormantTeam: 'ward', isInFirstStay: true });
       openCare(model, 'ward', 'full');
     },
     run: (world, _model, by) => world.enrol('pat', { by, team: 'ward', stay: true }),
@@ -199,11 +208,42 @@ export const CARE_ACTS: Acts = {
       widens(model, team, 'full') &&
       !model.barred.has(team) &&
       (model.isHerSide(by) ||
-        (model.hasCard && (model.dormantTeam ? isDoctor(by) && model.readsAll(by) : model.isHomeDoctor(by)))),
+        (model.hasCard &&
+          !needsApproval(model, by) &&
+          (model.dormantTeam ? isDoctor(by) && model.readsAll(by) : model.isHomeDoctor(by)))),
     apply: (model, _by, team) => setHomeTeam(model, team),
     async run(world, _model, by, team) {
       const terms = { team: await world.team(team), ...(isDoctor(by) && { card: world.card }) };
       await (await world.as(by)).carePeriods.setHomeTeam({ patient: world.patient, ...terms });
+    },
+  },
+
+  /** A team asks to become the home team of a patient who was enrolled for one stay. Without an approval, it has only admitted her. */
+  'ask-home-team': {
+    weight: 6,
+    args: [DOCTORS, TEAM_NAMES, ['approved', 'ignored']],
+    needs: ['found'],
+    isFaultless: true,
+    when: (model, by, team) =>
+      needsApproval(model, by) &&
+      model.hasCard &&
+      model.jobOf(by, team) &&
+      widens(model, team, 'full') &&
+      !model.barred.has(team),
+    apply: (model, _by, team, answer) =>
+      answer === 'approved' ? setHomeTeam(model, team) : openCare(model, team, 'full'),
+    async run(world, _model, by, name, answer) {
+      const [team, office] = [await world.team(name), world.administratorOf('pat')];
+      const terms = { patient: world.patient, team, card: world.card };
+      must(
+        (await (await world.as(by)).carePeriods.setHomeTeam(terms)).awaitsApproval,
+        'a card alone makes a home team',
+      );
+      if (answer !== 'approved') return;
+      const acts = await office.teams.pending(office.nodeId);
+      await office.teams.approve(
+        acts.find(({ kind, body }) => kind === 'care.home' && equalBytes(body.team, team))!,
+      );
     },
   },
 
@@ -299,9 +339,18 @@ export const CARE_ACTS: Acts = {
     args: [],
     isFaultless: true,
     when: (model) => model.readsAll('pat') && model.entries.length >= 1,
-    apply: (model) => void (model.patient = 'erased'),
-    async run(world) {
-      await (await world.as('pat')).erasure.erasePerson(world.patient);
+    apply(model) {
+      model.patient = 'erased';
+      if (model.rules >= 8) model.day += ERASURE_WAIT_DAYS;
+    },
+    async run(world, model) {
+      const { erasure } = await world.as('pat');
+      if (model.rules >= 8) {
+        const outcome = await erasure.erasePerson(world.patient).catch((error: unknown) => error);
+        must(hasReason(outcome, 'duplicates-waiting'), 'her account does not wait');
+        world.wait(ERASURE_WAIT_DAYS);
+      }
+      await erasure.erasePerson(world.patient);
       await loadLists(world.administratorOf('pat'), 'administrator');
     },
   },

@@ -38,6 +38,7 @@ export const NETWORK_ACTS: Acts = {
       // Before version 4, nobody confirms that the emergency summary is up to date (older-networks.md).
       model.summaryMayLag ||= model.rules < 4;
       model.rules += 1;
+      if (model.rules === 8) model.stepOfVersion8 = model.step;
     },
     run: (world, model) => world.voteRules(model.rules + 1),
   },

@@ -2,12 +2,31 @@
 import { DOCTORS, FAMILY, PEOPLE, STAFF } from '../cast.ts';
 import { must } from '../checks/failure.ts';
 import { ENTRY_KINDS, SUMMARY_KINDS, type EntryKind } from '../entries.ts';
-import type { Entry, Model } from '../model.ts';
+import { ERASURE_WAIT_DAYS, type Entry, type Model } from '../model.ts';
 import type { World } from '../world.ts';
 import type { Acts } from './act.ts';
 
 const oldest = (model: Model, kind: string): Entry | undefined =>
   model.currentEntries.find((entry) => entry.kind === kind);
+
+const mayErase = (model: Model, kind: string): unknown =>
+  model.readsAll('pat') && !model.isBehind('pat') && oldest(model, kind);
+
+const isByClinician = ({ writer, author = writer }: Entry): boolean =>
+  [...DOCTORS, ...STAFF].includes(author!);
+
+/** Whether a clinician may have saved a version, for example by changing a dose or refiling a document. */
+const mayWait = (model: Model, entry: Entry): boolean =>
+  model.rules >= 8 &&
+  (!FAMILY.includes(entry.author ?? entry.writer!) ||
+    entry.versionNumber !== undefined ||
+    entry.kind === 'file');
+
+/** A request can be completed for 30 days after its wait. */
+const isDue = ({ day }: Model, { request, versionNumber }: Entry): boolean =>
+  request !== undefined &&
+  request.versionNumber === versionNumber &&
+  day < request.day + ERASURE_WAIT_DAYS + 30;
 
 function removeCorrections({ entries }: Model, { number }: Entry): void {
   for (const entry of entries) if (entry.corrects === number) entry.isGone = true;
@@ -80,10 +99,45 @@ export const RECORD_ACTS: Acts = {
     },
   },
 
-  erase: {
+  /** She asks to erase a clinician's entry, and a week passes. The entry stays until she erases it. */
+  'ask-erase': {
     weight: 2,
     args: [ENTRY_KINDS],
-    when: (model, kind) => model.readsAll('pat') && !model.isBehind('pat') && oldest(model, kind),
+    needs: ['erase'],
+    isFaultless: true,
+    when: (model, kind) =>
+      mayErase(model, kind) && mayWait(model, oldest(model, kind)!) && !isDue(model, oldest(model, kind)!),
+    apply(model, kind) {
+      const entry = oldest(model, kind)!;
+      entry.request = { day: model.day, versionNumber: entry.versionNumber };
+      model.day += ERASURE_WAIT_DAYS;
+    },
+    async run(world, model, kind) {
+      const [pat, entry] = [await world.as('pat'), oldest(model, kind)!];
+      for (const { recordId } of await recordsOf(world, 'pat', entry)) {
+        const { erased } = await pat.chart().erase(recordId, { dryRun: true });
+        must(
+          erased.length === 0 || !isByClinician(entry),
+          'a clinician’s entry is erased at once',
+          entry.token,
+        );
+        if (erased.length === 0) await pat.chart().erase(recordId);
+        else
+          await pat.erasure.request(
+            world.patient,
+            erased.map(({ id }) => id),
+          );
+      }
+      world.wait(ERASURE_WAIT_DAYS);
+    },
+  },
+
+  erase: {
+    weight: 3,
+    args: [ENTRY_KINDS],
+    needs: ['ask-erase'],
+    when: (model, kind) =>
+      mayErase(model, kind) && (!mayWait(model, oldest(model, kind)!) || isDue(model, oldest(model, kind)!)),
     apply(model, kind) {
       const entry = oldest(model, kind)!;
       removeCorrections(model, entry);

@@ -19,6 +19,8 @@ const canSpare = (model: Model, team: string, name: string): boolean =>
 function joinTeam(model: Model, lead: string, team: string, name: string, job: Job): void {
   const { members, behind, since } = model.teams.get(team)!;
   if (!members.has(name)) since.set(name, model.step);
+  const getsKey = job !== 'receptionist' && !model.cliniciansOf(team).includes(name);
+  if (getsKey && model.rules >= 8) model.invited.add(`${team}/${name}`);
   members.set(name, job);
   if (behind.has(lead) && job !== 'receptionist') behind.add(name);
   model.teamKeyCheckedBy(lead, team);
@@ -41,6 +43,9 @@ export const TEAM_ACTS: Acts = {
       const since = new Map(foundersOf(team).map((name) => [name, model.step]));
       model.teams.set(team, { leads: new Set(TEAMS[team]!.leads), members, behind: new Set(), since });
       for (const name of members.keys()) model.registered.add(name);
+      // The first lead makes the team's key, and has thereby accepted it.
+      if (model.rules >= 8)
+        for (const name of foundersOf(team).slice(1)) model.invited.add(`${team}/${name}`);
     },
     run: (world, _model, team) => world.team(team),
   },
@@ -55,6 +60,18 @@ export const TEAM_ACTS: Acts = {
       mayHire(model, lead, team, name) && !model.teams.get(team)!.members.has(name),
     apply: (model, lead, team, name) => joinTeam(model, lead, team, name, 'clinician'),
     run: (world, _model, lead, team, name) => world.hire(lead, team, name),
+  },
+
+  'accept-team': {
+    weight: 3,
+    args: [DOCTORS, TEAM_NAMES],
+    needs: ['found', 'archive'],
+    isGeneral: true,
+    afterRestart: 'lost',
+    when: (model, name, team) => model.jobOf(name, team) && model.invited.has(`${team}/${name}`),
+    apply: (model, name, team) => model.invited.delete(`${team}/${name}`),
+    run: async (world, _model, name, team) =>
+      await (await world.as(name)).teams.accept(await world.team(team)),
   },
 
   dismiss: {
