@@ -1,11 +1,11 @@
 /** Finds the columns that may change whose a value is or what it means, and that only the user can explain. */
 import { HEIGHT, WEIGHT } from '../../codes/vital-sign-codes.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
-import { isOtherSpecimen } from '../../laboratory/specimen-names.ts';
+import { isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { namesOtherEvent } from './column-names.ts';
 import { columnKeys, isMeasured, type ImportColumn } from './header-row.ts';
-import { isInertColumn, isInertLabel, nameIn } from './inert.ts';
+import { isInertColumn, isInertLabel, nameIn, namesOwner } from './inert.ts';
 import { panelColumn } from './layout.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
@@ -17,6 +17,7 @@ import { plainText } from './table-row.ts';
 export const EARLIER_RESULT = /\((?:previous|prev|prior|vorwert|vorbefund|change|delta)\b/i;
 
 const ID_HEADING = /^$|id$|\b(?:no|nr|number|code|slot|memory)\b/;
+const DEVICE_HEADING = /\b(?:device|source)\b/;
 const GROUPS_MAX = 6;
 const CELLS_MAX = 2_000;
 /** A fraction or a sentence shows that its column holds measurements or remarks. */
@@ -38,13 +39,18 @@ function rivalColumns(columns: readonly ImportColumn[]): ImportColumn[] {
   ];
 }
 
-/** A cell that names a specimen is read as such in any column. */
+/** A cell that names a specimen is read as such in any column. A bare number may be a time, but also somebody's id. */
 const isUnderstood = (cell: string): boolean =>
   isBlankCell(cell) ||
-  parseTimeCell(cell) !== undefined ||
-  /^[ap]\.? ?m\.?$/i.test(cell) ||
-  isInertLabel(cell) ||
-  isOtherSpecimen(cell);
+  (!/^\d+$/.test(cell) &&
+    (parseTimeCell(cell) !== undefined ||
+      /^[ap]\.? ?m\.?$/i.test(cell) ||
+      isInertLabel(cell) ||
+      isOtherSpecimen(cell)));
+
+/** Whether the cells could number a few people, as "P1" and "P2" do. */
+const areFewCodes = (cells: readonly string[]): boolean =>
+  cells.length > 1 && cells.length <= GROUPS_MAX && cells.every((cell) => /[1-9]/.test(cell));
 
 /** Whether a few groups of weights or heights are too far apart to be one body's. */
 const areApart = (sizes: readonly (readonly [number, number])[]): boolean =>
@@ -55,7 +61,7 @@ interface Watched {
   readonly column: ImportColumn;
   readonly line: number;
   /** A column of names is open even if all of its cells are equal. */
-  readonly kind: 'rival' | 'component' | 'name' | 'stated' | 'unread' | 'inert';
+  readonly kind: 'rival' | 'component' | 'name' | 'stated' | 'device' | 'unread' | 'inert';
   /** The lowest and the highest weight or height beside each of its first cells. */
   readonly sizes: Map<string, readonly [number, number]>;
   readonly cells: Set<string>;
@@ -89,6 +95,7 @@ export class ColumnQuestions {
       if (rivals.includes(column)) return 'rival';
       if (this.#panel && column.role === 'test' && column !== this.#panel) return 'component';
       if (column.role !== undefined || tellsPeopleApart([column])) return undefined;
+      if (DEVICE_HEADING.test(column.words)) return 'device';
       if (isInertColumn(column)) return this.#size && column.writtenUnit === undefined ? 'inert' : undefined;
       if (isOwnersNamePart(column)) return 'stated';
       return /\bname$/.test(column.words) ? 'name' : 'unread';
@@ -152,20 +159,32 @@ export class ColumnQuestions {
         const about = { column: key, samples, ...(proposed && { proposed }) };
         return filled.length === 0 ? [] : [{ kind: 'reject', line, code: 'column-rival', about }];
       }
+      const owners =
+        kind === 'device' ? filled.filter((cell) => !titlesOtherSpecimen(cell) && namesOwner(cell)) : [];
+      if (owners.length > 0) {
+        const about = { column: key, samples: someOf(owners), mayNamePerson: true as const };
+        return [{ kind: 'reject', line, code: 'column-unclear', about }];
+      }
       const names = samples.map((cell) => (/^\p{Ll}/u.test(cell) ? '' : nameIn(cell)));
       const hasTwoBodies = !isHarmless && areApart([...watched.sizes.values()]);
       const mayNamePerson =
         hasTwoBodies ||
         kind === 'name' ||
         kind === 'stated' ||
+        (column.words === 'id' && filled.length > 1) ||
         mayHoldPeople(column) ||
         names.some((name) => /^\p{Lu}\p{Ll}+ \p{Lu}\p{Ll}/u.test(name));
-      // Scores and codes in a diary with one row a day leave no room for a second person.
+      // A diary with one row a day leaves no room for more than a few people.
       const mayDivide =
-        cells.size > 1 && (watched.hasName || this.#sharesDays || ID_HEADING.test(column.words));
+        cells.size > 1 &&
+        (watched.hasName || this.#sharesDays || ID_HEADING.test(column.words) || areFewCodes(filled));
       // The owner's only name is compared with the patient's.
       const isSettled =
-        kind === 'inert' || (kind === 'stated' && filled.length < 2) || !hasLabel || isHarmless;
+        kind === 'inert' ||
+        kind === 'device' ||
+        (kind === 'stated' && filled.length < 2) ||
+        !hasLabel ||
+        isHarmless;
       if (!hasTwoBodies && (isSettled || !(mayDivide || mayNamePerson))) return [];
       const proposed = mayHoldPeople(column) ? 'person' : !mayNamePerson && !names.some(Boolean) && 'ignore';
       const about = {

@@ -5,7 +5,7 @@ import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { analyteByPrintedName } from '../../laboratory/analytes.ts';
 import { titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { ImportTable } from '../questions.ts';
-import { parseHeading } from './column-heading.ts';
+import { isPlanned, parseHeading } from './column-heading.ts';
 import { columnRoleFor, isEntryTime, isVitalRole, meaningOf, namesOtherEvent } from './column-names.ts';
 import { lacksYear } from './date-parts.ts';
 import { columnKeys, hasMeasure, hasTime, type ImportColumn } from './header-row.ts';
@@ -72,6 +72,7 @@ function evidentMeaning(
   if (headed !== undefined) return headed;
   if (areMost(cells, (cell) => /^\d{2,3} ?\/ ?\d{2,3}$/.test(cell) && Number.parseInt(cell) > 60))
     return 'blood pressure';
+  if (areMost(cells, (cell) => /^[^\s@]+@[^\s@]+$/.test(cell))) return 'person';
   if (areMost(cells, titlesOtherSpecimen)) return 'specimen';
   if (lacks('test') && areMost([...new Set(cells)], namesTest)) return 'test name';
   if (lacks('unit') && areMost(cells, (cell) => cell.includes('/') && parseLabUnit(cell) !== undefined))
@@ -125,6 +126,8 @@ function proposalsFor(
   const isKnown = hasMeasure(columns) || meanings.includes('weight');
   for (const column of isKnown ? [] : numbers)
     if (meanings.includes('test name')) propose(column, 'value');
+    else if (column.qualified && !isPlanned(column.qualified.qualifier))
+      propose(column, meaningOf(column.qualified.role));
     else if (titled && numbers.length === 1) propose(column, meaningOf(titled));
     // A measure that we do not know is kept under its own heading.
     else if (column.writtenUnit !== undefined && column.role === undefined)

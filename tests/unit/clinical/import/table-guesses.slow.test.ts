@@ -295,6 +295,20 @@ it.each([
   expect(form.questions).toMatchObject([question]);
 });
 
+it.each([
+  [`Date,current_weight|${DAY},195.5`, ['current_weight weight', 'current_weight undefined']],
+  [`Date,goal_weight|${DAY},195.5`, ['goal_weight undefined']],
+  [`Date,Count|${DAY},14`, ['Count undefined'], { columns: { Count: 'glucose' } }],
+  [
+    `a@example.org,${DAY},60|b@example.org,${DAY},70`,
+    ['#1 person', '#2 time', '#3 undefined', '#1 undefined'],
+  ],
+])('has all the questions about %s on one screen', async (table, expected, options = {}) => {
+  const form = new ImportForm();
+  await Array.fromAsync(parse(table, { form, ...options })).catch(() => undefined);
+  expect(form.questions.map(({ key, proposed }) => `${key} ${proposed}`)).toEqual(expected);
+});
+
 it.each(['Collected Date', 'Date of collection', 'Drawn Date', 'tested_at'])(
   'dates a result by "%s"',
   async (heading) => {
@@ -327,6 +341,38 @@ it.each([
   expect(new Set(items.map(({ code, failure }) => code ?? failure))).toEqual(
     new Set(['line-unclear', 'table-unclear']),
   );
+});
+
+const HER = [{ resourceType: 'Patient', name: [{ given: ['Maria'], family: 'Rossi' }] }];
+const measuredBy = (heading: string, ...cells: string[]): string =>
+  [`Date,Pulse,${heading}`, ...cells.map((cell, i) => `2024-03-1${i},6${i},${cell}`)].join('|');
+
+it.each([
+  ...['Paolo report', 'Export Paolo 2024', 'Omron export Bianchi'].map((title) => [
+    true,
+    `${title}|${PULSES}`,
+  ]),
+  ...['Maria Rossi report', 'Omron export', 'SmartBP report', 'Pulse report', 'Riverside Clinic report'].map(
+    (title) => [false, `${title}|${PULSES}`],
+  ),
+  ...['Paolo’s iPhone', 'Paolo Bianchi', 'Paolo', 'Apple Watch Paolo’s', 'Paolo Garmin'].flatMap((cell) => [
+    [true, measuredBy('Device', cell)],
+    [true, measuredBy('sourceName', 'iPhone', cell)],
+  ]),
+  ...['Apple Watch', 'Omron Evolv', 'FreeStyle Libre 3', 'manual', 'Manual', 'BM57'].map((cell) => [
+    false,
+    measuredBy('Source', cell, 'iPhone'),
+  ]),
+  [true, measuredBy('Tag', 'P1', 'P2', 'P1', 'P2')],
+  [true, measuredBy('Key', '1', '2', '1', '2')],
+  [true, measuredBy('id', '1503960366', '1503960366', '1927972279', '1927972279')],
+  [true, measuredBy('Key', '1001', '1001', '1002')],
+  [false, measuredBy('log id', '1462233599000', '1462319999000', '1462406399000')],
+  [false, measuredBy('Stress', ...'1 2 3 4 5 6 7 3 3'.split(' '))],
+])('asks (%s) whether somebody else is named in %s', async (isAsked, table) => {
+  const form = new ImportForm();
+  await Array.fromAsync(parse(table, { form, knownOf: async () => HER })).catch(() => undefined);
+  expect(form.questions).toHaveLength(Number(isAsked));
 });
 
 it('keeps the specimen below a title that the user has dismissed', async () => {

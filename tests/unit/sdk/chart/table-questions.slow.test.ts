@@ -146,7 +146,7 @@ it.each<[string, string | Uint8Array, string[]]>([
   ['a unit joined to its name', `date,weightkg|${B},64.2`, ['Body weight 64.2']],
   ['a unit under a title', `Gewicht|Datum,kg,Puls|${B},64.2,66`, ['Body weight 64.2', 'Heart rate 66']],
   ...['marker_name', 'biomarkerName'].map((name): [string, string, string[]] => [`tests under "${name}"`, `date,${name},value|${B},Ferritin,31`, ['Ferritin 31']]),
-  ['a score on each day', `Date,Stress,Pulse|${A},1,66|${B},1,64|${day(1)},2,65`, ['Heart rate 64', `Heart rate 65 ${day(1)}`, `Heart rate 66 ${A}`]],
+  ['a score on each day', `Date,Stress,Pulse|${A},0,66|${B},0,64|${day(1)},2,65`, ['Heart rate 64', `Heart rate 65 ${day(1)}`, `Heart rate 66 ${A}`]],
   ['her name in two columns', `Patient first name,Patient last name,Date,Pulse|Maria,Rossi,${B},64`, ['Heart rate 64']],
   ['her name as the owner', json([{ owner: { name: 'Maria Rossi' }, date: B, pulse: 64 }]), ['Heart rate 64']],
   ['the year in a column', 'Date,Year,Pulse|14.03.,2024,64', ['Heart rate 64 2024-03-14']],

@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { CATEGORIES } from '#client/clinical';
 import { formatImportReport, reportJson } from '../../../../cli/commands/import/report.ts';
@@ -68,17 +68,11 @@ async function expectNothingUndone(release, input: ReimportCase, act, isChosen) 
   }
 }
 
-/** The forms by which an import looks for each of its records, without storing any. An HL7 result is found by its message. */
-async function formsOf(client, input: ReimportCase): Promise<string[][]> {
-  const lookUp = vi.spyOn(client.records, 'withoutAnchored').mockResolvedValue({ fresh: [], opened: [] });
+/** Imports a file, and returns the number of records that the patient then has. */
+async function countAfter(client, input: ReimportCase): Promise<number> {
   await importInto(client.chart(), { ...input, options: await optionsFor(client.chart(), input) });
-  const records = lookUp.mock.calls.flatMap(([init]) => init.records);
-  lookUp.mockRestore();
-  return records.map(({ earlierForms = [], originals = [], ...record }) =>
-    [...originals, record, ...earlierForms.map((resource) => ({ ...record, resource }))].map(
-      ({ category, month, resource }) => `${category} ${month} ${new TextDecoder().decode(resource)}`,
-    ),
-  );
+  const query = { patient: client.keys.id, categories: CATEGORIES, keywords: '*' };
+  return (await client.records.search(query)).hits.length;
 }
 
 it.each(CONVERSIONS)('gives an empty chart the right values of $name', async (input) => {
@@ -101,11 +95,12 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
   // CI gives each of the last three releases a different tenth of the fixtures.
   const fixtures = FIXTURES.filter((_, row) => IS_LONG || row % 10 === INSTALLED_RELEASES.indexOf(release));
 
-  it.each(fixtures)('looks for every record of the fixture $name', async (input) => {
+  it.each(fixtures)('doubles no record of the fixture $name', async (input) => {
     const { network, maria } = await openClinic();
-    const stored = await formsOf(await releasedClientOf(release, network, maria.keys), input);
-    const sought = new Set((await formsOf(maria, input)).flat());
-    expect(stored.map(([first]) => first).filter((form) => !sought.has(form))).toEqual([]);
+    const stored = await countAfter(await releasedClientOf(release, network, maria.keys), input);
+    const total = await countAfter(maria, input);
+    // Today's import may read more of a file, but no more than it gives an empty chart.
+    expect(total).toBe(total > stored ? await countAfter((await openClinic()).maria, input) : stored);
   });
 
   it('keeps an HL7 result erased when it is resent with a new time, but stores a new value', async () => {
