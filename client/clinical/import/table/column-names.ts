@@ -155,7 +155,7 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
   [
     'person',
     `user, user name, username, user id, userid, name, person, patient, patient name, profile, member, benutzer, nutzer,
-    anwender, utilisateur, usuario, utente, gebruiker, uzytkownik, anvandare, المستخدم, المريض, ユーザー, 用户`,
+    anwender, utilisateur, usuario, utente, gebruiker, uzytkownik, anvandare, المستخدم, المريض, ユーザー, 用户, 姓名, 名前, 氏名`,
   ],
   [
     'kind',

@@ -172,6 +172,7 @@ export class ColumnQuestions {
         kind === 'name' ||
         kind === 'stated' ||
         (column.words === 'id' && filled.length > 1) ||
+        (watched.hasName === true && filled.length === 1 && filled.every(namesOwner)) ||
         mayHoldPeople(column) ||
         names.some((name) => /^\p{Lu}\p{Ll}+ \p{Lu}\p{Ll}/u.test(name));
       // A diary with one row a day leaves no room for more than a few people.

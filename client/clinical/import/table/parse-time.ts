@@ -139,7 +139,7 @@ function dateOf(text: string): WrittenDate | undefined {
 
 function dateWithoutWeekday(text: string): WrittenDate | undefined {
   const compact = /^(\d{4})(\d{2})(\d{2})$/.exec(text);
-  const written = compact ?? /^(\d{4})\s?[-./年]\s?(\d{1,2})\s?[-./月]\s?(\d{1,2})日?$/.exec(text);
+  const written = compact ?? /^(\d{4})\s?[-./年]\s?(\d{1,2})\s?[-./月]\s?(\d{1,2})[日.]?$/.exec(text);
   if (written) return { date: [Number(written[1]), Number(written[2]), Number(written[3])] };
   const figures = /^(\d{1,2})\s?[-./]\s?(\d{1,2})\s?[-./]\s?(\d{4}|\d{2})$/.exec(text);
   if (figures) return { date: [Number(figures[1]), Number(figures[2]), Number(figures[3])], isOpen: true };

@@ -124,11 +124,12 @@ function proposalsFor(
     .map(columnRoleFor)
     .find((role) => typeof role === 'object');
   const isKnown = hasMeasure(columns) || meanings.includes('weight');
+  const only = numbers.length === 1 ? numbers[0] : numbers.find(({ words }) => words.startsWith('value'));
   for (const column of isKnown ? [] : numbers)
     if (meanings.includes('test name')) propose(column, 'value');
     else if (column.qualified && !isPlanned(column.qualified.qualifier))
       propose(column, meaningOf(column.qualified.role));
-    else if (titled && numbers.length === 1) propose(column, meaningOf(titled));
+    else if (titled && column === only) propose(column, meaningOf(titled));
     // A measure that we do not know is kept under its own heading.
     else if (column.writtenUnit !== undefined && column.role === undefined)
       propose(column, 'laboratory result');
@@ -143,10 +144,16 @@ export function describeColumns(
   rows: SampleRows,
   title: string,
 ): ImportTable['columns'] {
+  const isUnnamed = !columns.some(
+    (one) => one.role === 'test' || one.role === 'kind' || (!one.role && holds(one, rows, namesTest)),
+  );
   // "Measurement" may hold the measure's name or its value.
   const isOpen = (one: ImportColumn): boolean =>
     one.answer === undefined &&
-    (one.role === undefined || (one.role === 'kind' && !hasMeasure(columns) && holds(one, rows, isQuantity)));
+    (one.role === undefined ||
+      ((one.role === 'kind' || (one.role === 'value' && isUnnamed)) &&
+        !hasMeasure(columns) &&
+        holds(one, rows, isQuantity)));
   const keys = columnKeys(headings);
   const proposals = proposalsFor(columns.filter(isOpen), columns, rows, title);
   return columns.flatMap((column) => {

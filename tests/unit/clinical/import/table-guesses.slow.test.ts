@@ -39,6 +39,7 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Collected: ${NEXT}|Test,Result|,mmol/L|Sodium,140`,
     [`140 ${NEXT}`],
   ],
+  ['a date that ends in a point', 'Date,Pulse|2024.03.13.,60', ['60']],
   ['a date in the cell beside its label', `Collected:,${DAY}|Test,Result|Sodium,140`, ['140']],
   [
     'a heading that is repeated for each panel',
@@ -297,6 +298,7 @@ it.each([
 
 it.each([
   [`Date,current_weight|${DAY},195.5`, ['current_weight weight', 'current_weight undefined']],
+  [`Date,value|${DAY},144`, ['value weight', 'value undefined'], { name: 'weight_data.csv' }],
   [`Date,goal_weight|${DAY},195.5`, ['goal_weight undefined']],
   [`Date,Count|${DAY},14`, ['Count undefined'], { columns: { Count: 'glucose' } }],
   [
@@ -367,6 +369,11 @@ it.each([
   [true, measuredBy('Key', '1', '2', '1', '2')],
   [true, measuredBy('id', '1503960366', '1503960366', '1927972279', '1927972279')],
   [true, measuredBy('Key', '1001', '1001', '1002')],
+  ...['Paolo', '吳建佑', 'Павел'].map((name) => [true, measuredBy('Kto', name, name)]),
+  ...['Fasting', 'left', 'Normal', 'FreeStyle LibreLink'].map((word) => [
+    false,
+    measuredBy('Kto', word, word),
+  ]),
   [false, measuredBy('log id', '1462233599000', '1462319999000', '1462406399000')],
   [false, measuredBy('Stress', ...'1 2 3 4 5 6 7 3 3'.split(' '))],
 ])('asks (%s) whether somebody else is named in %s', async (isAsked, table) => {
