@@ -10,7 +10,7 @@ import { panelColumn } from './layout.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
 import type { TableHeader } from './table-header.ts';
-import { isOwnersNamePart, tellsPeopleApart } from './table-people.ts';
+import { isOwnersNamePart, tellsPeopleApart, WHO } from './table-people.ts';
 import { plainText } from './table-row.ts';
 
 /** A result that its heading marks as an earlier one. It is reported and not stored. */
@@ -18,6 +18,7 @@ export const EARLIER_RESULT = /\((?:previous|prev|prior|vorwert|vorbefund|change
 
 const ID_HEADING = /^$|id$|\b(?:no|nr|number|code|slot|memory)\b/;
 const DEVICE_HEADING = /\b(?:device|source)\b/;
+const NUMBERED_PERSON = new RegExp(`^(?:${WHO})[ _-]?\\d`, 'i');
 const GROUPS_MAX = 6;
 const CELLS_MAX = 2_000;
 /** A fraction or a sentence shows that its column holds measurements or remarks. */
@@ -165,10 +166,12 @@ export class ColumnQuestions {
         const about = { column: key, samples: someOf(owners), mayNamePerson: true as const };
         return [{ kind: 'reject', line, code: 'column-unclear', about }];
       }
+      const areNumberedPeople = filled.length > 1 && filled.every((cell) => NUMBERED_PERSON.test(cell));
       const names = samples.map((cell) => (/^\p{Ll}/u.test(cell) ? '' : nameIn(cell)));
       const hasTwoBodies = !isHarmless && areApart([...watched.sizes.values()]);
       const mayNamePerson =
         hasTwoBodies ||
+        areNumberedPeople ||
         kind === 'name' ||
         kind === 'stated' ||
         (column.words === 'id' && filled.length > 1) ||
@@ -186,7 +189,7 @@ export class ColumnQuestions {
         (kind === 'stated' && filled.length < 2) ||
         !hasLabel ||
         isHarmless;
-      if (!hasTwoBodies && (isSettled || !(mayDivide || mayNamePerson))) return [];
+      if (!hasTwoBodies && !areNumberedPeople && (isSettled || !(mayDivide || mayNamePerson))) return [];
       const proposed = mayHoldPeople(column) ? 'person' : !mayNamePerson && !names.some(Boolean) && 'ignore';
       const about = {
         column: key,

@@ -5,7 +5,7 @@ import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { analyteByPrintedName } from '../../laboratory/analytes.ts';
 import { titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { ImportTable } from '../questions.ts';
-import { isPlanned, parseHeading } from './column-heading.ts';
+import { parseHeading } from './column-heading.ts';
 import { columnRoleFor, isEntryTime, isVitalRole, meaningOf, namesOtherEvent } from './column-names.ts';
 import { lacksYear } from './date-parts.ts';
 import { columnKeys, hasMeasure, hasTime, type ImportColumn } from './header-row.ts';
@@ -112,8 +112,9 @@ function proposalsFor(
   }
   // A date as a heading dates its values once the rows have names.
   const numbers = free().filter((one) => holds(one, rows, isQuantity) && !parseTimeCell(one.text)?.date);
+  const values = numbers.filter(({ words, isSummary }) => !isSummary && !/\bid$/.test(words));
   const upper = systolicAmong(
-    numbers.filter(({ words }) => !hasMeasure(columns) || /bp|press|druck|sys|dia/.test(words)),
+    values.filter(({ words }) => !hasMeasure(columns) || /bp|press|druck|sys|dia/.test(words)),
     rows,
   );
   for (const [i, meaning] of upper ? ['systolic', 'diastolic'].entries() : [])
@@ -124,10 +125,10 @@ function proposalsFor(
     .map(columnRoleFor)
     .find((role) => typeof role === 'object');
   const isKnown = hasMeasure(columns) || meanings.includes('weight');
-  const only = numbers.length === 1 ? numbers[0] : numbers.find(({ words }) => words.startsWith('value'));
-  for (const column of isKnown ? [] : numbers)
+  const only = values.length === 1 ? values[0] : values.find(({ words }) => words.startsWith('value'));
+  for (const column of isKnown ? [] : values)
     if (meanings.includes('test name')) propose(column, 'value');
-    else if (column.qualified && !isPlanned(column.qualified.qualifier))
+    else if (column.qualified && /^(?:current|today|actual)$/i.test(column.qualified.qualifier))
       propose(column, meaningOf(column.qualified.role));
     else if (titled && column === only) propose(column, meaningOf(titled));
     // A measure that we do not know is kept under its own heading.

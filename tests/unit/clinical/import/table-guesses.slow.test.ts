@@ -299,6 +299,10 @@ it.each([
 it.each([
   [`Date,current_weight|${DAY},195.5`, ['current_weight weight', 'current_weight undefined']],
   [`Date,value|${DAY},144`, ['value weight', 'value undefined'], { name: 'weight_data.csv' }],
+  [
+    `Date,glucoseId,max_hr,min_hr|${DAY},14,145,58`,
+    ['glucoseId undefined', 'max_hr undefined', 'min_hr undefined'],
+  ],
   [`Date,goal_weight|${DAY},195.5`, ['goal_weight undefined']],
   [`Date,Count|${DAY},14`, ['Count undefined'], { columns: { Count: 'glucose' } }],
   [
@@ -374,6 +378,7 @@ it.each([
     false,
     measuredBy('Kto', word, word),
   ]),
+  [true, measuredBy('Nom', 'Patient_1_73a4', 'Patient_2_b20f')],
   [false, measuredBy('log id', '1462233599000', '1462319999000', '1462406399000')],
   [false, measuredBy('Stress', ...'1 2 3 4 5 6 7 3 3'.split(' '))],
 ])('asks (%s) whether somebody else is named in %s', async (isAsked, table) => {
