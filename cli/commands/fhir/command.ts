@@ -23,6 +23,7 @@ import { readFirstLine, readSmallJsonFile, writeNewPrivateFile } from '../../fil
 import { loadNativeBackend } from '../../native-backend.ts';
 import { journalStoreOf } from '../../write-journal.ts';
 import { HL7_OPTIONS, openHl7Listener, readHl7Options } from './hl7-listener.ts';
+import { recodeAfterChange } from './changed-codes.ts';
 import { migrateAtFirstStart } from './first-start.ts';
 import { logRestarts } from './restart-log.ts';
 import { openTeamAccount } from './team-account.ts';
@@ -185,9 +186,11 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
     );
     const migration =
       options.text('data') === undefined &&
-      migrateAtFirstStart(served.account.clientFor(''), args).catch((error: unknown) => {
-        if (!io.signal.aborted) onFailure(error);
-      });
+      recodeAfterChange(served.account.clientFor(''), args)
+        .then(() => migrateAtFirstStart(served.account.clientFor(''), args))
+        .catch((error: unknown) => {
+          if (!io.signal.aborted) onFailure(error);
+        });
     await whenAborted(io.signal);
     await migration;
     return EXIT.ok;

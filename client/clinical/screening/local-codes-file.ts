@@ -132,6 +132,13 @@ export function parseLocalCodes(file: Uint8Array | string): LocalCodes {
       problems.push(`senders[${i}]: this sender is listed twice`);
   const local = {
     codes: readCodes(sources, findings),
+    unmapped: new Set(
+      sources
+        .filter(isConfirmed)
+        .flatMap((source) =>
+          source.codes.flatMap(({ code, loinc }) => (loinc === null ? codeKey(source, code) : [])),
+        ),
+    ),
     bedside: new Set(
       sources
         .filter(isConfirmed)

@@ -46,6 +46,8 @@ export interface SenderHabits {
 export interface LocalCodes {
   /** Local tests, keyed by `codeKey`. */
   readonly codes: ReadonlyMap<string, LocalTest>;
+  /** The codes that are listed without a LOINC code, keyed like `codes`. @internal */
+  readonly unmapped?: ReadonlySet<string>;
   /** The codes that are bedside charting, keyed like `codes`. */
   readonly bedside?: ReadonlySet<string>;
   readonly flags: readonly LocalFlag[];
@@ -132,6 +134,31 @@ export function withLocalCodes(resource: Resource, local: LocalCodes | undefined
   const meaning: LocalMeaning = { codes, flags, limits: [...own, ...kept] };
   const isEmpty = codes.length + flags.length + meaning.limits.length === 0;
   return isEmpty ? resource : withOrigin(resource, { ...origin, local: meaning });
+}
+
+/**
+ * Returns a stored resource without the mappings that the file has since withdrawn or changed, and with today's instead.
+ * Undefined if it has none. A code that the file does not list may be another institution's, and so may a bare name.
+ * @param isOwn whether the caller stored it
+ */
+export function withCorrectedCodes(
+  resource: Resource,
+  local: LocalCodes,
+  isOwn: boolean,
+): Resource | undefined {
+  const origin = originOf(resource);
+  const sent = observationsIn(resource)
+    .flatMap((one) => [one, ...objectsOf(one['component'])])
+    .flatMap(({ code }) => sourcedCodes(code))
+    .filter(({ facility, system }) => isOwn || (facility ?? system) !== undefined);
+  const isWrong = ({ code, loinc }: LocalTest): boolean => {
+    const keys = sent.flatMap((one) => (one.code === code ? codeKey(one, code) : []));
+    const [today] = keys.flatMap((key) => local.codes.get(key) ?? []);
+    return today ? today.loinc !== loinc : keys.some((key) => local.unmapped?.has(key));
+  };
+  if (!origin.local?.codes.some(isWrong)) return undefined;
+  const kept = { ...origin.local, codes: origin.local.codes.filter((one) => !isWrong(one)) };
+  return withLocalCodes(withOrigin(resource, { ...origin, local: kept }), local);
 }
 
 /** Whether the institution has marked a result's code or its panel's as bedside charting, or those of all a report's results. */

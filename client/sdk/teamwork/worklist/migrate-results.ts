@@ -86,7 +86,11 @@ export async function migrateResults(
   return { patients: patients.length, listed, corrected, unchecked };
 }
 
-async function patientsOf({ care, carePeriods, keys, teams }: TeamworkClient, options: CallOptions) {
+/** The patients of the caller and of her teams whose full record she can open. */
+export async function patientsOf(
+  { care, carePeriods, keys, teams }: TeamworkClient,
+  options: CallOptions,
+): Promise<Uint8Array[]> {
   const assigned = (await care.patients(keys.id, options)).filter(({ hasKeys }) => hasKeys);
   const joined = (await teams.mine(options)).filter(({ job }) => job !== 'receptionist');
   const periods = await Promise.all(joined.map(({ id }) => carePeriods.patients(id, options)));
